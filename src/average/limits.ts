@@ -109,15 +109,15 @@ export const LATE_WAY = 0.3
 export const NEARER = 0.9
 
 /**
- * How many of this peer's recent update distances set the clip radius. Their median is used, or the latest if that is larger. The large
- * distances at the start of training therefore stop counting after three averaging steps.
+ * How many recent rounds set the clip radius. The radius follows the median distance that this peer's own updates covered in them, or the
+ * latest distance if that is larger. The large distances at the start of training therefore stop counting after three averaging steps.
  */
 export const CLIP_MEMORY = 5
 
 /**
  * With at least CROWD_LEAST other senders, a difference is scaled down if its norm exceeds both CROWD_FACTOR times their median norm and
- * this peer's last update distance. The differences of honest peers that average with the same partners vary by a factor of two. Three is
- * the smallest number whose median withstands one dishonest peer.
+ * the distance that this peer's own updates covered in the last round. The differences of honest peers that average with the same partners
+ * vary by a factor of two. Three is the smallest number whose median withstands one dishonest peer.
  */
 export const CROWD_FACTOR = 3
 export const CROWD_LEAST = 3

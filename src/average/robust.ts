@@ -48,9 +48,9 @@ export function clipRadius(state: ClipState): number {
 
 /**
  * The factor in [0, 1] that scales down a difference which is an outlier among the norms `others`. It is 1 if there are fewer than
- * CROWD_LEAST others. `moved` is this peer's last update distance. Beyond both CROWD_FACTOR times the median and `moved`, a larger
- * difference has less effect, so a forged snapshot achieves most when it is close to the honest ones. When two halves of a partitioned
- * swarm meet again, the distant half can set the median, and is then not treated as an outlier.
+ * CROWD_LEAST others. `moved` is how far this peer's own updates moved it in the last round. Beyond both CROWD_FACTOR times the median and
+ * `moved`, a larger difference has less effect, so a forged snapshot achieves most when it is close to the honest ones. When two halves of
+ * a partitioned swarm meet again, the distant half can set the median, and is then not treated as an outlier.
  */
 export function crowdFactor(norm: number, others: readonly number[], moved: number): number {
   // Most differences are within the limit, which a count shows without sorting.

@@ -71,7 +71,7 @@ export interface TaskTimes {
   readonly link?: 'lan' | 'internet'
 }
 
-/** One peer's counts over a window of time with shared rollouts. */
+/** One peer's step counts and timing over one time window of shared rollouts. */
 export interface SharingWindow {
   readonly ownSteps: number
   /** Other peers' steps that arrived in time to be learned from. */

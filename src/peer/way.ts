@@ -1,4 +1,7 @@
-/** The lifecycle of a way of cooperating. A peer calls `start`, `run` and `arrive` in this order, and stops a way by its context's signal. */
+/**
+ * The lifecycle of a way of cooperating. A peer calls `start`, `run` and `arrive` in this order, and stops the way by aborting its
+ * context's signal.
+ */
 
 import type { Facts } from '../cooperation/types.ts'
 import type { PeerStatus } from '../observe/events.ts'

@@ -2,7 +2,10 @@
 
 export type Activation = 'tanh' | 'relu' | 'silu' | 'linear'
 
-/** Dense kernels are [inputs, units]; convolution kernels [height, width, inputs, filters], valid padding, NHWC; a convolution's output is flattened row-major where a dense layer follows. */
+/**
+ * Dense kernels are [inputs, units]. Convolution kernels are [height, width, inputs, filters], with valid padding and NHWC layout. A
+ * convolution's output is flattened row-major if a dense layer follows.
+ */
 export type LayerSpec =
   /**
    * `batchNorm` is for critics only. It normalises the matrix product over the batch before applying a gain and the bias, and keeps each

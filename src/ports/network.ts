@@ -135,7 +135,10 @@ export interface Network {
   start(signal: AbortSignal): Promise<void>
   /** Closes all connections gracefully and releases every handle. Idempotent. */
   stop(): Promise<void>
-  /** Sends to all subscribers; resolves with the number of peers it was handed to (0 is no error). Throws `too_large` over the topic's limit. */
+  /**
+   * Sends a message to all subscribers, and resolves with the number of peers that it was sent to, which may be 0. Throws `too_large` if
+   * the message exceeds the topic's limit.
+   */
   publish(topic: string, bytes: Uint8Array): Promise<number>
   /** Messages over `maxBytes` are rejected before `validator` sees them. */
   subscribe(topic: string, maxBytes: number, validator: Validator): void

@@ -1,4 +1,7 @@
-/** The steps that other trusted peers had made at a run's last checkpoint, in `steps/RUN.json`. A damaged file counts as empty: peers report them again. */
+/**
+ * Stores in `steps/RUN.json` the steps that other trusted peers had made at a run's last checkpoint. A damaged file counts as empty,
+ * because the peers report their steps again.
+ */
 
 import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'

@@ -23,7 +23,7 @@ export const INBOUND_CONNECTIONS_PER_SECOND = 64
 /** Inbound connections that have not finished their handshake: as many as may arrive in one second. */
 export const MAX_PENDING_INBOUND = 64
 
-/** Sockets the kernel keeps waiting for us to accept: two bursts of a whole swarm. */
+/** The most connections that the kernel queues for us to accept: enough for a whole swarm to connect at once, twice. */
 export const LISTEN_BACKLOG = 128
 
 /**
@@ -169,7 +169,7 @@ export const MAX_GOSSIP_MESSAGE_BYTES = 1_048_576
  */
 export const MAX_GOSSIP_FRAME_BYTES = 4_194_304
 
-/** Unsent gossip for one neighbour, in bytes, before its stream is given up and repaired: two of the largest frames. */
+/** The most unsent gossip for one neighbour, in bytes, before its stream is closed and repaired. It is two of the largest frames. */
 export const MAX_GOSSIP_BACKLOG_BYTES = 8_388_608
 
 /**

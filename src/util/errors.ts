@@ -2,8 +2,8 @@
 export type Fault = 'local' | 'peer' | 'network'
 
 /**
- * The one error class. `code` says what happened in a form that programs compare. `fault` says which side caused it. `message` is one sentence for a
- * person: what happened, why, what to do. `data` is structured-cloneable.
+ * The class of all Grapevine errors. `code` identifies the error for programs, and `fault` says which side caused it. `message` is one
+ * sentence for the user: what happened, why, and what to do. `data` can be structured-cloned.
  */
 export class GrapevineError<Code extends string = string> extends Error {
   readonly code: Code

@@ -1,10 +1,10 @@
 /**
- * sin, cos, exp, log and pow that give the same bits on every machine: only + - * /, comparisons, integer arithmetic and tables made of them
- * (the engine's own Math.sin and friends may differ between versions). Special values as in Math.*.
+ * sin, cos, exp, log and pow that give bit-identical results on every machine, unlike Math.sin and the others, which can differ between
+ * JavaScript engine versions. They use only basic arithmetic, comparisons and tables computed from those. Special values are as in Math.
  *
- * Errors, measured against the exact value: sin and cos below 1 ulp or 1e-16 absolute up to |x| = 2^20, beyond that the argument is first
- * reduced modulo the double nearest 2 pi (error |x| * 4e-17); exp, log and pow about 1 ulp.
- * Reductions and polynomial coefficients are those of fdlibm (Sun Microsystems, 1993, freely usable).
+ * Measured errors: sin and cos are within 1 ulp or 1e-16 absolute up to |x| = 2^20. Beyond that, the argument is first reduced modulo the
+ * double nearest 2 pi, with an error of |x| * 4e-17. exp, log and pow are within about 1 ulp.
+ * The argument reductions and polynomial coefficients are those of fdlibm (Sun Microsystems, 1993, freely usable).
  */
 
 const HALF_PI_INVERSE = 0.6366197723675814

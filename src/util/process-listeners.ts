@@ -1,6 +1,6 @@
 /**
- * Loads a library that adds listeners for uncaught errors to the process, and removes them again. Code compiled by Emscripten adds such listeners.
- * They throw what they catch once more, which turns a plain crash (exit code 1) into exit code 7.
+ * Loads a library that adds process listeners for uncaught errors, and removes those listeners again. Code compiled by Emscripten adds such
+ * listeners. They rethrow what they catch, which turns an ordinary crash (exit code 1) into exit code 7.
  */
 import process from 'node:process'
 

@@ -1,4 +1,7 @@
-/** JSON with the keys of every object in one order, so that equal values give equal text. A manifest does not keep the order that a user wrote. */
+/**
+ * JSON with every object's keys sorted, so that equal values give equal text. This is needed because a manifest does not preserve the key
+ * order that a user wrote.
+ */
 export function sortedJson(value: unknown): string {
   return JSON.stringify(value, (_, one: unknown) => {
     if (one === null || typeof one !== 'object' || Array.isArray(one)) return one

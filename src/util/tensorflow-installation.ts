@@ -5,7 +5,7 @@ import { delimiter, dirname, isAbsolute, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ownFile } from './own-files.ts'
 
-/** In order of preference. Both register the backend `tensorflow`. */
+/** The native packages, in order of preference. Both register the backend `tensorflow`. */
 const PACKAGES = ['@tensorflow/tfjs-node-gpu', '@tensorflow/tfjs-node']
 
 const moduleFolders = new Set<string>()

@@ -3,7 +3,7 @@
  * kinds and settings, which older peers answer with "unknown", and never changes a message layout.
  */
 
-/** [major, minor] of the wire formats. A manifest may name a later minor: see abilities.ts. */
+/** [major, minor] of the wire formats. A manifest may declare a later minor version: see abilities.ts. */
 export const PROTOCOL_VERSION: readonly [number, number] = [1, 0]
 
 /**

@@ -89,7 +89,10 @@ export const BYTES_PER_PARAMETER = 48
  */
 export const BYTES_PER_PROGRAM_PARAMETER = 100
 
-/** Memory of a peer beside its parameters, in bytes: code, threads and sockets take about 200 MiB, and garbage up to 256 MiB before it is collected. */
+/**
+ * A peer's memory besides its parameters, in bytes. Code, threads and sockets take about 200 MiB, and garbage takes up to 256 MiB before it
+ * is collected.
+ */
 export const PROCESS_BYTES = 536_870_912
 
 /**

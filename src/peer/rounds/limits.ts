@@ -25,7 +25,10 @@ export const WORK_TOLERANCE = 0.03
  */
 export const WHOLE_TOLERANCE = 0.08
 
-/** Weight of the last round in the running means of times: a peer follows a change of speed within a few rounds, and ignores one slow round. */
+/**
+ * The weight of the last round in the running means of times. A peer thus adapts to a change of speed within a few rounds, but ignores one
+ * slow round.
+ */
 export const TIME_WEIGHT = 0.2
 
 /** A measured time counts as at most this many times its running mean: a stall says little about the next round. */
@@ -34,7 +37,10 @@ export const MOST_TIME_RISE = 2
 /** Rounds after its last message for which a peer still counts as taking part. */
 export const MATE_ROUNDS = 4
 
-/** How far, in rounds, a start may lag behind the most advanced one and still be averaged with it; one that lags more is replaced. */
+/**
+ * By how many rounds a peer's starting parameters may lag the most advanced ones and still be averaged with them. Ones that lag more are
+ * replaced.
+ */
 export const LAG_ROUNDS = 2
 
 /**

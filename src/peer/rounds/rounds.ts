@@ -54,7 +54,7 @@ export class CommonRounds implements Way, TurnTaker {
   #round = 0
   /** Iterations in the next round; null before the first. */
   #iterations: number | null = null
-  /** Digest of the start that all peers in the round are known to have; null: their starts may differ. */
+  /** The digest of the starting parameters that all peers in the round are known to share, or null if theirs may differ. */
   #agreed: number | null = null
   #step: CommonStep | null = null
   /** How long after the others this peer began the current round; below 0: before them. */
@@ -167,7 +167,7 @@ export class CommonRounds implements Way, TurnTaker {
   #behindMs(round: number, isLate: boolean, pace: RoundPace): number {
     const nowMs = this.#options.clock.now()
     const theirsAtMs = this.#inbox.halfInAtMs(round)
-    // They continued immediately, or after waiting for this peer until their deadline.
+    // The others continued either immediately, or after waiting for this peer until their deadline.
     if (theirsAtMs !== null) return isLate ? Math.max(0, nowMs - theirsAtMs - pace.deadlineMs / 2) : 0
     // Changes of the previous round are still in the inbox if they arrived after this peer had ended it.
     const beganAtMs = this.#inbox.halfInAtMs(round - 1)
@@ -185,7 +185,7 @@ export class CommonRounds implements Way, TurnTaker {
     return furthest >= scheduleSteps && nowMs - (this.#inbox.halfInAtMs(round) ?? nowMs) > pace.deadlineMs
   }
 
-  /** Publishes the change of `work`, or that this peer skips the round. */
+  /** Publishes this peer's parameter change from `work`, or a notice that it skips the round. */
   async #contribute(work: RoundWork, pace: RoundPace): Promise<{ readonly own: Contributed; readonly isLate: boolean }> {
     const { network, incarnation } = this.#options
     this.#inbox.keep(this.#transport.ready())

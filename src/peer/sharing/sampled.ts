@@ -1,4 +1,7 @@
-/** A shared sample of experience: periodically a peer offers what its learner selects, and pulls the offers of a few random trusted peers. */
+/**
+ * Shares a sample of experience. Periodically, a peer offers what its learner selects, and fetches the offers of a few random trusted
+ * peers.
+ */
 import { HOLDING_PERIOD_MS, REQUEST_TIMEOUT_MS } from '../membership/limits.ts'
 import type { Way } from '../way.ts'
 import { EXPERIENCE_PACE, EXPERIENCE_PERIOD_UPDATES, EXPERIENCE_PULLS, EXPERIENCE_REQUEST_RATE } from './limits.ts'

@@ -73,7 +73,7 @@ const SLOW_TASK = { 'set.maxStepsPerSecond': '200' }
 /** The peers of a search make different numbers of updates per step. A common step rate keeps their step counts equal. */
 const EQUAL_STEPS = { 'set.maxStepsPerSecond': String(SEARCH_STEPS_PER_SECOND) }
 
-/** What the runs of a comparison are judged by. */
+/** The measure by which the runs of a comparison are judged. */
 export function measureOf(results: readonly CellResult[]): 'return' | 'success rate' {
   return results[0]?.cell.ofSuccess === true ? 'success rate' : 'return'
 }

@@ -1,6 +1,7 @@
 /**
- * The safetensors format (github.com/huggingface/safetensors): a length, a JSON header that names each tensor, its bytes. Runs in Node and in a
- * browser. Decoding checks every length before it copies anything and throws GrapevineError `bad_tensors` with the problem in `data`.
+ * The safetensors format (github.com/huggingface/safetensors): a header length, a JSON header that describes each tensor, and the tensors'
+ * bytes. This module runs in Node and in a browser. Decoding checks every length before it copies anything, and throws `bad_tensors` with
+ * the problem in `data`.
  */
 import type { Tensor, TensorFile } from '../../ports/tensors.ts'
 import { GrapevineError } from '../../util/errors.ts'

@@ -15,7 +15,7 @@ export type Shell = 'sh' | 'git-bash' | 'cmd' | 'powershell' | 'legacy-powershel
 export function userShell(platform: string = globalThis.process?.platform, env: Variables = globalThis.process?.env): Shell {
   if (platform !== 'win32') return 'sh'
   if (env.MSYSTEM) return 'git-bash'
-  // Git Bash and Python pass names on in upper case.
+  // Git Bash and Python convert the names of environment variables to upper case.
   const modules = (env.PSModulePath ?? env.PSMODULEPATH ?? '').split(';')
   if (modules.some((folder) => /powershell[\\_]7|\\Users\\.*\\PowerShell\\Modules/i.test(folder)))
     return isThroughNpm(env) ? 'legacy-powershell' : 'powershell'

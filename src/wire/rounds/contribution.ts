@@ -54,7 +54,7 @@ export interface RoundShape {
 const MAGIC = [0x47, 0x56, 0x43, 0x4f]
 const FIXED_BYTES = MAGIC.length + PROTOCOL_VERSION.length + 4 * 8 + 3 * 4 + 1
 
-/** Values of `parts`. */
+/** The values of the byte that says how many parts follow the header. */
 const NOTE = 0
 const CHANGE = 1
 const CHANGE_AND_START = 2

@@ -14,7 +14,7 @@ export interface ExchangeName {
   readonly role: 'initiator' | 'responder'
   readonly partner: PeerId
   readonly id: ExchangeId
-  /** The initiator's round. */
+  /** The initiator's round number, which also selects the coordinates in both frames. */
   readonly draw: number
   /** True if the partner rule pairs the two peers in the round `draw`. */
   readonly paired: boolean

@@ -2,8 +2,8 @@
  * Validates received parameter snapshots. Nothing is averaged unless it passes here, and snapshots are rejected nowhere else. Data sent
  * alongside one, such as a push-sum weight, is checked where it is read. The checks run in this order:
  *
- * 1. Before the frame is read: it must not be this peer's own, and its sender must not be muted (trust.ts) or over its rate limit
- *    (quota.ts). For a frame that is fetched, the announced length is checked before the download.
+ * 1. Before the frame is read. A gossiped frame must not be this peer's own, and its sender must not be muted (trust.ts) or over its rate
+ *    limit (quota.ts). For a frame that is fetched by request, only the announced length is checked, before the download.
  * 2. Without reading the payload: the frame must decode, and its author must be the authenticated sender. Its run, codec, element count and
  *    byte length must match the manifest.
  * 3. With one pass over the payload: the digest must match, the normalisers must have the run's sizes, and all values and moments must be
