@@ -168,6 +168,7 @@ function switchedLearner(learner: Learner, gossip: { readonly on: boolean }): Le
     },
     mix: (delta) => learner.mix(delta),
     mergeNormalisers: (others) => learner.mergeNormalisers(others),
+    setRunTime: (ms) => learner.setRunTime(ms),
     setOthersSteps: (others) => learner.setOthersSteps(others),
     setRateFactor: (factor) => learner.setRateFactor(factor),
     setShrink: (times, batchTimes) => learner.setShrink(times, batchTimes),

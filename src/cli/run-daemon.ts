@@ -96,7 +96,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
       if (options.detach && !options.json && ['listening', 'peer', 'served'].includes(event.event)) return
       if (event.event === 'stopped' && event.reason === 'detached' && !options.json) {
         const folder = settings.dataDir ?? daemon.dataDir!
-        if (!options.quiet) io.out.write(detachedText(daemon.settings!, folder, daemon.status().environment, daemon.rows!, options.program))
+        if (!options.quiet) io.out.write(detachedText(daemon.settings!, folder, daemon.status(), daemon.rows!, options.program))
         return
       }
       const status = event.event === 'listening' && options.concludes !== true ? statusOf(daemon) : null

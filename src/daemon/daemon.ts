@@ -242,6 +242,7 @@ class Daemon implements PeerDaemon {
       incarnation,
       addresses: () => peer.addressBook(),
       othersSteps: () => peer.swarmSteps.byPeer(),
+      runClock: peer.runClock,
       pathOf: (name) => join(folder, name),
       emit: this.#emit,
     })

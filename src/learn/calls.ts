@@ -41,6 +41,7 @@ export abstract class CalledByName implements LearnerCalls {
   readonly mergeNormalisers = this.#named('mergeNormalisers')
   readonly setRateFactor = this.#named('setRateFactor')
   readonly setOthersSteps = this.#named('setOthersSteps')
+  readonly setRunTime = this.#named('setRunTime')
   readonly setShrink = this.#named('setShrink')
   readonly offerExperience = this.#named('offerExperience')
   readonly takeExperience = this.#named('takeExperience')
@@ -96,6 +97,7 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
     mergeNormalisers: (others) => core.mergeNormalisers(others),
     setRateFactor: (factor) => core.setRateFactor(factor),
     setOthersSteps: (others) => core.setOthersSteps(others),
+    setRunTime: (ms) => core.setRunTime(ms),
     setShrink: (times, batchTimes) => core.setShrink(times, batchTimes),
     offerExperience: (most) => core.offerExperience(most),
     takeExperience: (author, experience) => core.takeExperience(author, experience),

@@ -13,7 +13,7 @@ import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { SharedExperience } from '../ports/experience.ts'
 import type { GroupDescription } from '../ports/group.ts'
 import type { LearnerDescription, OthersSteps, Progress, RoundStart } from '../ports/learner.ts'
-import type { LearnerSettings } from '../ports/learner-settings.ts'
+import type { Horizon, LearnerSettings } from '../ports/learner-settings.ts'
 import type { LearnerState, MomentMix, Normaliser, Replica, SaveOptions } from '../ports/replica.ts'
 import type { SearchAnswer, SearchCall } from '../ports/search.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -27,11 +27,12 @@ import { GroupMember } from './group-member.ts'
 import { resolveHyperparameters } from './hyperparameters.ts'
 import { MAX_BAD_UPDATES } from './limits.ts'
 import { mostShrink, widened } from './machine/widening.ts'
+import { openPosition, schedulePosition } from './maths/schedules.ts'
 import { initialParameters } from './networks/initialise.ts'
 import { mixMoments, readMoments } from './networks/moments.ts'
 import { type Population, populationOf } from './search/population.ts'
 import { requireSharing } from './sharing-support.ts'
-import { arenaField, optimiserFields, type Room, restoreFields, type StateFields, saveFields } from './state.ts'
+import { arenaField, optimiserFields, type Room, RUN_TIME_FIELD, restoreFields, type StateFields, saveFields } from './state.ts'
 
 /** Where a snapshot is written: arrays of the caller. */
 export interface SnapshotTarget {
@@ -55,6 +56,8 @@ export class LearnerCore {
   readonly #normalisers: readonly RunningMoments[]
   readonly #untilSteps: number | null
   readonly #untilTotal: number
+  readonly #horizon: Horizon
+  readonly #deterministic: boolean
   readonly #mostShrink: number
   readonly #faults: NonNullable<Progress['actors']>
   #updates = 0
@@ -67,6 +70,8 @@ export class LearnerCore {
   #others: OthersSteps = { sum: 0, lead: 0 }
   /** `#totalSteps` after the last update, so that only an update ends a learner that is under way; null before the first. */
   #totalAtUpdate: number | null = null
+  /** The run's time, as the peer told it last. */
+  #runMs = 0
   #rateFactor = 1
   /** Of the last update that somebody asked for. */
   #statistics: Record<string, number> = {}
@@ -89,9 +94,10 @@ export class LearnerCore {
     this.#faults = faults
     this.#untilSteps = settings.untilSteps
     this.#untilTotal = settings.untilTotal ?? Number.POSITIVE_INFINITY
-    const { horizonCounts } = settings.algorithm
-    if (horizonCounts === 'peer') algorithm.update.countedSteps = () => Math.max(this.steps, this.#others.lead)
-    if (horizonCounts === 'total') algorithm.update.countedSteps = () => this.#totalSteps
+    this.#horizon = settings.algorithm
+    this.#deterministic = settings.deterministic
+    // Each member of a search has a place of its own in the schedules.
+    if (settings.search === undefined) algorithm.update.countedSteps = () => this.#schedulePosition
     this.#mostShrink = mostShrink(settings)
     this.hasTarget = target !== null
     this.#resetMoments = settings.moments === 'reset'
@@ -142,6 +148,19 @@ export class LearnerCore {
 
   setOthersSteps(others: OthersSteps): void {
     this.#others = others
+  }
+
+  setRunTime(ms: number): void {
+    if (!this.#deterministic) this.#runMs = Math.max(this.#runMs, ms)
+  }
+
+  get #schedulePosition(): number {
+    const { horizonSteps, horizonCounts, horizonSeconds } = this.#horizon
+    const ofPeer = Math.max(this.steps, this.#others.lead)
+    const steps = horizonCounts === undefined ? this.scheduleSteps : horizonCounts === 'peer' ? ofPeer : this.#totalSteps
+    const position = schedulePosition(this.#horizon, steps, this.#runMs)
+    // A deterministic learner ignores the clock, so in a run that ends at a time its steps move the schedules on.
+    return this.#deterministic && horizonSeconds !== undefined ? Math.max(position, openPosition(horizonSteps, steps)) : position
   }
 
   get solved(): Progress['solved'] {
@@ -340,6 +359,14 @@ export class LearnerCore {
         this.#adoptedSteps = adoptedSteps!
       },
     )
+    if (this.#horizon.horizonSeconds !== undefined && (!fields.restoring || fields.has(RUN_TIME_FIELD)))
+      fields.numbers(
+        RUN_TIME_FIELD,
+        () => [this.#runMs],
+        ([runMs]) => {
+          this.#runMs = runMs!
+        },
+      )
     episodes.state(fields.under('episodes'))
     // Before the environments, which may begin anew and count what they see then.
     for (const [i, { memory }] of this.#normalisers.entries()) {

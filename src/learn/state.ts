@@ -187,6 +187,14 @@ export function savedScheduleSteps(state: LearnerState): number {
   return adoptedSteps + savedCounters(state).steps
 }
 
+/** Only in runs whose schedules follow the clock. */
+export const RUN_TIME_FIELD = 'runMs'
+
+/** The run's time when the learner was saved, in milliseconds; 0 where it keeps none. */
+export function savedRunMs(state: LearnerState): number {
+  return state[RUN_TIME_FIELD]?.[0] ?? 0
+}
+
 /** Whether a snapshot is made of this field of a saved learner. */
 export function isOfSnapshot(name: string): boolean {
   return /^(parameters|target|counters|episodes\/counters|normaliser\/.*|optimiser\/.*)$/.test(name)

@@ -139,7 +139,7 @@ export interface PeerStatus extends InfoMetrics {
   /** Of all trusted peers; only with `--until total=N`. */
   readonly totalSteps?: number
   /** Why the run has its algorithm, and its preset and network, in words; only from the process that created it. */
-  readonly choice?: { readonly algorithm: string; readonly settings: string }
+  readonly choice?: { readonly algorithm: string; readonly settings: string; readonly schedule?: string }
   /** These three are absent from the status of a released daemon. `cooperation`: what its trusted peers do together and why, in words. */
   readonly swarm?: SwarmTotals
   readonly trusts?: TrustScope

@@ -7,7 +7,7 @@ import { hasTrials } from '../envs/trials/option.ts'
 import { savedReturnMean, savedReturns } from '../learn/collect/episodes.ts'
 import { EQUAL_WITHIN_ERRORS } from '../learn/games/limits.ts'
 import { meanAndError } from '../learn/search/rule.ts'
-import { replicaState, savedCounters } from '../learn/state.ts'
+import { RUN_TIME_FIELD, replicaState, savedCounters } from '../learn/state.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import type { LearnerState, Replica } from '../ports/replica.ts'
 import type { PeerSettings } from '../settings/settings.ts'
@@ -33,6 +33,8 @@ export interface KeeperOptions {
   readonly incarnation: number
   readonly addresses: () => readonly string[]
   readonly othersSteps?: () => StepsByPeer
+  /** Absent or null: the run keeps no time. */
+  readonly runClock?: { readonly elapsedMs: number } | null
   /** The path of a stored file, for messages. */
   readonly pathOf: (name: string) => string
   readonly emit: (event: PeerEvent) => void
@@ -152,17 +154,22 @@ export class Keeper {
 
   /** Never rejects. */
   async #save(isLast: boolean): Promise<void> {
-    const { run, ports, othersSteps, pathOf, emit } = this.#options
+    const { run, ports, othersSteps, runClock, pathOf, emit } = this.#options
     try {
-      const state = await this.#state()
+      const saved = await this.#state()
+      // The learner has the time at which its last update began, which may be minutes ago.
+      const state = runClock ? { ...saved, [RUN_TIME_FIELD]: Float64Array.of(runClock.elapsedMs) } : saved
       const facts = this.#facts(
         savedCounters(state),
         savedReturnMean(state, run.environment?.threshold ?? null) ?? run.learner.progress().returnMean,
         null,
       )
       const { version, steps } = facts
+      // A later time alone is worth a last checkpoint, but must not replace a checkpoint that has the replay buffer.
+      const isLater = isLast && Boolean(runClock) && !run.learner.progress().statistics['replay/size']
+      const isSame = steps === this.#saved.steps && version === this.#saved.version && !isLater
       // The state that a failed learner left behind may be older than the last checkpoint.
-      if (steps < this.#saved.steps || (steps === this.#saved.steps && version === this.#saved.version)) return
+      if (steps < this.#saved.steps || isSame) return
       // Read the returns before `sealTensors`, which transfers the state's buffers to another thread.
       const returns = isMostlyLuck(run.manifest) ? savedReturns(state) : null
       const bytes = await ports.workers.compute.sealTensors(checkpointFile({ facts, manifestBytes: run.manifestBytes, state }))

@@ -30,6 +30,7 @@ import { Authors } from './membership/authors.ts'
 import type { PeerContext } from './membership/context.ts'
 import type { OwnCredential } from './membership/credentials.ts'
 import { Membership, muted } from './membership/membership.ts'
+import { RunClock } from './membership/run-clock.ts'
 import { SwarmSteps } from './membership/steps.ts'
 import { type Granted, TrustedPeers, trustScope } from './membership/trusted.ts'
 import { Observer } from './observer.ts'
@@ -102,6 +103,8 @@ export class Peer {
   /** Parameter averaging, and the other ways of cooperating that the run uses. */
   readonly ways: readonly Way[]
   readonly swarmSteps: SwarmSteps
+  /** null: the run's schedules do not follow the clock. */
+  readonly runClock: RunClock | null
   readonly #context: PeerContext
   readonly #options: PeerOptions
   readonly #membership: Membership
@@ -149,6 +152,7 @@ export class Peer {
       this.#learnerFailed = true
     })
     this.swarmSteps = new SwarmSteps(context, options.knownSteps)
+    this.runClock = run.manifest.algorithm?.horizonSeconds === undefined ? null : new RunClock(context)
     this.#membership = new Membership({
       ...context,
       knownAddresses: options.knownAddresses,
@@ -219,6 +223,10 @@ export class Peer {
     const { manifest } = this.run
     if (this.#options.endsAtTotal || manifest.algorithm?.horizonCounts !== undefined)
       this.#loops.push(this.swarmSteps.run().catch(this.#context.onFailure))
+    if (this.runClock !== null) {
+      await this.runClock.start(this.#options.adopted?.standing.from)
+      this.#loops.push(this.runClock.run().catch(this.#context.onFailure))
+    }
     await Promise.all(this.ways.flatMap((way) => way.arrive?.(this.#options.adopted?.standing.from) ?? []))
     await this.#training.begin()
   }

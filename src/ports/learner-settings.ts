@@ -101,4 +101,8 @@ export interface Horizon {
    * includes other peers' steps.
    */
   readonly horizonCounts?: HorizonCounts
+  /** The schedules end after this much of the run's time. With `horizonCounts` they end at `horizonSteps` if those come first; without, steps do not count. */
+  readonly horizonSeconds?: number
+  /** The run has no budget, so its schedules slow down and never end. */
+  readonly horizonOpen?: true
 }

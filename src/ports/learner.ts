@@ -129,6 +129,8 @@ export interface LearnerCalls {
   setRateFactor(factor: number): Promise<void>
   /** Reports other peers' step counts, for the schedules and limits that count them. */
   setOthersSteps(others: OthersSteps): Promise<void>
+  /** For schedules that follow the run's clock, in milliseconds. An earlier time than the last one is ignored. */
+  setRunTime(ms: number): Promise<void>
   /**
    * From the next rollout on, divides the run's rollout size by `times` and its batch size by `batchTimes` (by default also `times`). A
    * value of 1 restores the run's own size.

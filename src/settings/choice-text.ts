@@ -3,6 +3,7 @@
 import { DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { DEFAULT_PRESET, hasPreset } from '../learn/presets.ts'
 import { presetSubject } from '../learn/trial-plan.ts'
+import type { Horizon } from '../ports/learner-settings.ts'
 import type { LayerSpec, NetworkSpec } from '../ports/model.ts'
 import { flag } from '../util/advice.ts'
 import type { NewRun } from './new-run.ts'
@@ -12,10 +13,30 @@ export interface ChoiceText {
   readonly algorithm: string
   /** The preset and the policy's network. */
   readonly settings: string
+  /** When the learning rate reaches its final value; only for a run that ends at a time. */
+  readonly schedule?: string
 }
 
 export function choiceText(newRun: NewRun, network: NetworkSpec): ChoiceText {
-  return { algorithm: `${newRun.algorithm}, ${reasonText(newRun)}`, settings: `${settingsText(newRun)}; ${networkText(network)}` }
+  const isTimed = newRun.asked.given.until?.minutes !== undefined || newRun.horizonSeconds !== undefined
+  return {
+    algorithm: `${newRun.algorithm}, ${reasonText(newRun)}`,
+    settings: `${settingsText(newRun)}; ${networkText(network)}`,
+    ...(isTimed && { schedule: scheduleText(newRun) }),
+  }
+}
+
+function scheduleText(newRun: NewRun): string {
+  if (newRun.horizonOpen) return 'the learning rate falls with the steps, ever more slowly'
+  const advice = newRun.horizonSeconds === undefined ? ', whatever the time' : ''
+  return `the learning rate reaches its final value after ${budgetText(newRun)}${advice}`
+}
+
+function budgetText({ horizonSteps, horizonCounts, horizonSeconds, horizonOpen }: Horizon): string {
+  const steps = `${horizonSteps.toLocaleString('en-US')} steps`
+  if (horizonSeconds === undefined) return horizonOpen ? 'a run without a budget' : steps
+  const minutes = `${Number((horizonSeconds / 60).toFixed(2))} minute${horizonSeconds === 60 ? '' : 's'}`
+  return horizonCounts === undefined ? minutes : `${steps} or ${minutes}`
 }
 
 function reasonText({ reason, survey, asked }: NewRun): string {
@@ -42,8 +63,9 @@ function settingsText(newRun: NewRun): string {
   return `the entry ${id} of ${origin?.path.replace(/^.*[\\/]/, '')}${instead}, over ${base}`
 }
 
-function presetText({ algorithm, environment, environmentOptions, preset = DEFAULT_PRESET, adapts, horizonSteps }: NewRun): string {
-  if (adapts) return `adaptive defaults for ${horizonSteps.toLocaleString('en-US')} steps`
+function presetText(newRun: NewRun): string {
+  const { algorithm, environment, environmentOptions, preset = DEFAULT_PRESET, adapts } = newRun
+  if (adapts) return `adaptive defaults for ${budgetText(newRun)}`
   if (preset !== DEFAULT_PRESET) return `preset ${preset}`
   return hasPreset(algorithm, presetSubject(environment, environmentOptions)) ? 'tuned preset' : 'general defaults'
 }

@@ -1,18 +1,38 @@
 /** Where the schedules of a new run end, and whose steps count towards that. */
 
+import { CLASSIC_PRESET } from '../learn/presets.ts'
 import type { Horizon } from '../ports/learner-settings.ts'
 import { assignedName, assignment, flag } from '../util/advice.ts'
-import { HORIZON_COUNTS } from '../wire/horizon.ts'
-import { type Assigned, ENVIRONMENT_PREFIX, wholeAssignment } from './assignments.ts'
+import { HORIZON_COUNTS, MAX_HORIZON_SECONDS } from '../wire/horizon.ts'
+import { type Assigned, ENVIRONMENT_PREFIX, isOn, wholeAssignment } from './assignments.ts'
 import type { Faults } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
 import { linearFrom, timestepsIn } from './sb3/entry.ts'
 
 /** The horizon that ends with the run; undefined: it has no fixed number of steps. */
-export function horizonAtEnd({ until }: GivenSettings, assigned: Assigned): Required<Horizon> | undefined {
+export function horizonAtEnd({ until }: GivenSettings, assigned: Assigned): Horizon | undefined {
   if (until?.kind === 'total') return { horizonSteps: until.total, horizonCounts: 'total' }
   const steps = until?.kind === 'steps' ? until.steps : timestepsIn(assigned)
   return steps === undefined ? undefined : { horizonSteps: steps, horizonCounts: 'peer' }
+}
+
+/** `--until minutes=M` as `horizonSeconds`. */
+export function secondsOf(minutes: number): number {
+  return Math.max(1, Math.round(60 * minutes))
+}
+
+/**
+ * The horizon of a run whose schedules end when it does: at its steps, at its minutes, at the first of both, or never. A search and the classic preset
+ * count steps alone. `presetSteps` stands in where no steps are given.
+ */
+export function horizonOfRun(given: GivenSettings, assigned: Assigned, presetSteps: number): Horizon {
+  const { until, deterministic, search, preset } = given
+  const end = horizonAtEnd(given, assigned)
+  if (search || preset === CLASSIC_PRESET || 'n_timesteps' in assigned) return end ?? { horizonSteps: presetSteps }
+  // A limit beside a goal is no budget.
+  const minutes = deterministic || until?.kind === 'solved' || until?.kind === 'success' ? undefined : until?.minutes
+  if (minutes !== undefined) return { horizonSteps: presetSteps, ...end, horizonSeconds: secondsOf(minutes) }
+  return end ?? { horizonSteps: presetSteps, horizonOpen: true }
 }
 
 /** Whether these settings tie the schedules to the end of the run, also where a preset has a horizon. */
@@ -23,7 +43,8 @@ export function endsWithRun(set: Assigned): boolean {
 }
 
 /** What was set, over `usual`. A `horizonSteps` that is set alone counts the steps that the replica has learned from. */
-export function chosenHorizon(usual: Horizon, assigned: Assigned, isSearch: boolean, faults: Faults): Horizon {
+export function chosenHorizon(usual: Horizon, assigned: Assigned, given: GivenSettings, faults: Faults): Horizon {
+  const isSearch = Boolean(given.search)
   const steps = wholeAssignment('horizonSteps', assigned, 1, Number.MAX_SAFE_INTEGER, faults)
   if (timestepsIn(assigned) === undefined) wholeAssignment('n_timesteps', assigned, 1, Number.MAX_SAFE_INTEGER, faults)
   const asked = assigned.horizonCounts ?? (steps === undefined ? usual.horizonCounts : undefined)
@@ -35,5 +56,35 @@ export function chosenHorizon(usual: Horizon, assigned: Assigned, isSearch: bool
       `${flag('search')} spreads its selections over the steps of each peer, which a total leaves open; give them with ${assignment('horizonSteps', 'N')}.`,
     )
   // The peers of a search count their own steps in any case.
-  return { horizonSteps: steps ?? usual.horizonSteps, ...(horizonCounts === undefined || isSearch ? {} : { horizonCounts }) }
+  const counted = { horizonSteps: steps ?? usual.horizonSteps, ...(horizonCounts === undefined || isSearch ? {} : { horizonCounts }) }
+  return {
+    ...counted,
+    ...beyondSteps(steps === undefined && !('horizonCounts' in assigned) ? usual : {}, counted, assigned, given, faults),
+  }
+}
+
+/** `horizonSeconds` or `horizonOpen`, as set or else as `usual` has them. */
+function beyondSteps(
+  usual: Partial<Horizon>,
+  { horizonCounts }: Horizon,
+  assigned: Assigned,
+  given: GivenSettings,
+  faults: Faults,
+): Partial<Horizon> {
+  const seconds = wholeAssignment('horizonSeconds', assigned, 1, MAX_HORIZON_SECONDS, faults)
+  const isOpen = 'horizonOpen' in assigned && isOn('horizonOpen', assigned, faults)
+  const refuse = (name: string, why: string) => faults.add('usage', `${assignedName(name)} ${why}; leave one of them out.`)
+  if (given.search && (seconds !== undefined || isOpen))
+    refuse(isOpen ? 'horizonOpen' : 'horizonSeconds', `does not go with ${flag('search')}, which spreads its selections over steps`)
+  if (given.deterministic && seconds !== undefined)
+    refuse('horizonSeconds', `follows the clock, which ${flag('deterministic', true)} rules out`)
+  if (isOpen && (seconds !== undefined || horizonCounts !== undefined))
+    refuse(
+      'horizonOpen',
+      `is for a run without a budget, and this one has ${seconds === undefined ? 'steps' : assignedName('horizonSeconds')}`,
+    )
+  if (isOpen) return { horizonOpen: true }
+  const horizonSeconds = seconds ?? usual.horizonSeconds
+  if (horizonSeconds !== undefined) return { horizonSeconds }
+  return usual.horizonOpen && !('horizonOpen' in assigned) ? { horizonOpen: true } : {}
 }

@@ -33,7 +33,7 @@ import type { Faults } from './faults.ts'
 import { RUN_FLAGS } from './flag-table.ts'
 import type { GivenSettings } from './flags.ts'
 import { withHindsight } from './hindsight-choice.ts'
-import { chosenHorizon, endsWithRun, horizonAtEnd } from './horizon.ts'
+import { chosenHorizon, endsWithRun, horizonAtEnd, horizonOfRun } from './horizon.ts'
 import { checkEffects, checkHyperparameters } from './hyperparameter-faults.ts'
 import { startingInTime, underOurNames, yieldingTo } from './hyperparameters.ts'
 import { SHARING_PERIOD_TIMES } from './limits.ts'
@@ -75,6 +75,8 @@ const AVERAGING_ASSIGNMENTS = ['outerLearningRate', 'outerMomentum', 'consensusT
 export const EXTRA_ASSIGNMENTS = [
   'horizonSteps',
   'horizonCounts',
+  'horizonSeconds',
+  'horizonOpen',
   'n_timesteps',
   'shrink',
   'opponent',
@@ -201,9 +203,12 @@ function proposeFor(
   if ((Object.keys(choices).length > 0 || definition.actions !== 'any') && canTry) faults.try(() => planTask(task))
   const searched = isValid && given.search
   // A task that nobody tuned has no horizon of its own, and a search spreads its selections over the steps that it has.
-  const isScheduled = Object.entries(own).some(([name, value]) => value !== null && definition.hyperparameters[name]?.endsWithRun)
-  const implied = isUntuned || searched || isScheduled || sets.some(endsWithRun) ? end : undefined
-  const horizon = chosenHorizon(implied ?? { horizonSteps: base?.horizonSteps ?? 1 }, assigned, Boolean(searched), faults)
+  const isScheduled =
+    sets.some(endsWithRun) || Object.entries(own).some(([name, value]) => value !== null && definition.hyperparameters[name]?.endsWithRun)
+  const horizonSteps = base?.horizonSteps ?? 1
+  const ofRun = isUntuned || searched || isScheduled ? horizonOfRun(given, assigned, horizonSteps) : { horizonSteps }
+  // A schedule that the user describes, such as lin_3e-4, keeps its end where the run has none.
+  const horizon = chosenHorizon(isScheduled && ofRun.horizonOpen ? { horizonSteps } : ofRun, assigned, given, faults)
   const centre = searched && isUntuned ? searchCentre({ ...task, ...horizon }, base, faults) : hyperparameters
   const search = searched ? chosenSpace(algorithm, centre, searched, EXTRA_ASSIGNMENTS, faults) : undefined
   const averaging = averagingChoice(given, assigned, task, randomSeed, faults, {

@@ -33,7 +33,7 @@ export function settingsIn(values: unknown, assigned: Assigned = {}, search?: un
     : { set: { addEnvironments: listOf(settings.chosen).includes('environments') ? false : undefined } }
   const local = localOf(asGiven(settings, values), !isMap(manifest) || isInPython(manifest))
   // The printed way of counting belongs to the printed horizon.
-  const counting = 'horizonSteps' in assigned ? { horizonCounts: undefined } : {}
+  const counting = 'horizonSteps' in assigned ? { horizonCounts: undefined, horizonSeconds: undefined, horizonOpen: undefined } : {}
   const set = without(undefined, {
     ...newRun.set,
     ...counting,
@@ -104,7 +104,7 @@ function newRunOf(manifest: Map, settings: Map, { fitted }: Map) {
   const hasRounds = outer !== undefined && isPlainAveraging(mapOf(outer) as unknown as OuterSettings)
   const { learningRate, momentum } = mapOf(hasRounds ? {} : outer)
   const { rule = 'none', from, cap } = mapOf(rate)
-  const { id: algo, hyperparameters, horizonSteps, horizonCounts } = mapOf(algorithm)
+  const { id: algo, hyperparameters, horizonSteps, horizonCounts, horizonSeconds, horizonOpen } = mapOf(algorithm)
   const [module] = listOf(settings.modules)
   // "this peer" is the run's creator, which has no id yet.
   const served = strategy === 'server' ? { server: partner === 'this peer' ? undefined : partner } : { partner }
@@ -124,7 +124,8 @@ function newRunOf(manifest: Map, settings: Map, { fitted }: Map) {
     'share-experience': mapOf(experience).auto === true ? 'adaptive' : (mapOf(experience).share ?? unshared),
     set: {
       ...Object.fromEntries(given),
-      ...{ horizonSteps, horizonCounts, wrappers, consensusTarget: periodTarget, outerLearningRate: learningRate, outerMomentum: momentum },
+      ...{ horizonSteps, horizonCounts, horizonSeconds, horizonOpen },
+      ...{ wrappers, consensusTarget: periodTarget, outerLearningRate: learningRate, outerMomentum: momentum },
       opponent: mapOf(environment).opponent,
       ...{ rateRule: rule, rateFrom: from, rateCap: cap, shrink },
       ...environmentSet(mapOf(environment).options, isInPython(manifest)),

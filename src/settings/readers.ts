@@ -131,12 +131,12 @@ export function readHttp(value: unknown): Read<{ readonly host: string; readonly
 export type UntilGiven =
   | { readonly kind: 'solved'; readonly steps?: number; readonly total?: number; readonly minutes?: number }
   | { readonly kind: 'success'; readonly rate: number; readonly steps?: number; readonly total?: number; readonly minutes?: number }
-  | { readonly kind: 'steps'; readonly steps: number }
+  | { readonly kind: 'steps'; readonly steps: number; readonly minutes?: number }
   /** Steps of all trusted peers together. */
-  | { readonly kind: 'total'; readonly total: number }
+  | { readonly kind: 'total'; readonly total: number; readonly minutes?: number }
   | { readonly kind: 'minutes'; readonly minutes: number }
 
-/** One goal, or `solved` or `success=R` with what ends the run where it is not: solved,steps=1M. Of other goals that are given one after the other the last counts. */
+/** One goal, or several of which the first to be reached ends the run: solved,steps=1M or steps=1M,minutes=30. Of limits in repeated flags the last counts. */
 export function readUntil(value: unknown): Read<UntilGiven> {
   const values: readonly unknown[] = Array.isArray(value) ? value : [value]
   const given = values.flatMap((one) => (typeof one === 'string' ? one.split(',') : [one]))
@@ -149,10 +149,11 @@ export function readUntil(value: unknown): Read<UntilGiven> {
   const [kind, other] = new Set(goals.map((goal) => goal.kind).filter((each) => each === 'solved' || each === 'success'))
   if (other !== undefined) return { fault: 'takes either solved or success=R, not both' }
   if (kind !== undefined) return { value: Object.assign({}, ...goals, { kind }) }
-  const last = goals.at(-1)
-  if (last === undefined || given.length > values.length)
-    return { fault: `takes several goals only where one is solved or success=R, as in solved,steps=1M, not ${shown(given.join(','))}` }
-  return { value: last }
+  const together = goals.slice(-String(values.at(-1)).split(',').length)
+  const [timed, counted] = [together.filter((goal) => goal.kind === 'minutes'), together.filter((goal) => goal.kind !== 'minutes')]
+  if (together.length === 0 || timed.length > 1 || counted.length > 1)
+    return { fault: `takes one limit of steps and one of minutes at most, as in steps=1M,minutes=30, not ${shown(given.join(','))}` }
+  return { value: Object.assign({}, ...timed, ...counted) }
 }
 
 function readGoal(value: unknown): Read<UntilGiven> {

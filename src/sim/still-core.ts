@@ -66,6 +66,8 @@ export class StillCore implements PacedCore {
   setRateFactor(): void {}
 
   setOthersSteps(): void {}
+
+  setRunTime(): void {}
   setShrink(): void {}
 
   offerExperience(): null {

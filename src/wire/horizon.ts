@@ -1,31 +1,53 @@
 /**
- * Stores `algorithm.horizonCounts` in a manifest. From protocol 1.2 on it is an ordinary field, which older peers skip. In earlier
- * protocols, peers reject unknown fields, so the value is encoded in the first half of the nonce instead. Older peers can then still join,
- * and compute their schedules as before.
+ * Stores `horizonCounts`, `horizonSeconds` and `horizonOpen` of `algorithm` in a manifest. From protocol 1.2 on they are ordinary fields, which
+ * older peers skip. In earlier protocols, peers reject unknown fields, so the values are encoded at the start of the nonce instead. Older peers
+ * can then still join, and compute their schedules as before.
  */
-import type { HorizonCounts } from '../ports/learner-settings.ts'
+import type { Horizon, HorizonCounts } from '../ports/learner-settings.ts'
 import { canGrow } from './abilities.ts'
 
 export const HORIZON_COUNTS = ['peer', 'total'] as const satisfies readonly HorizonCounts[]
 
-/** "hz:peer " and "hz:total" in hex. Stored runs depend on these values. A random nonce starts with one of them once in 2^63 runs. */
-const MARKS: Readonly<Record<HorizonCounts, string>> = { peer: '687a3a7065657220', total: '687a3a746f74616c' }
+/** Hex digits of `horizonSeconds` in a nonce. */
+const SECONDS_DIGITS = 8
+/** The most that fits into those digits: 136 years. */
+export const MAX_HORIZON_SECONDS = 0xffff_ffff
+
+/** Stored runs depend on these values. A random nonce starts with one of them once in 2^61 runs. A mark that `isTimed` is followed by `horizonSeconds`. */
+const MARKS: readonly { readonly hex: string; readonly fields: Partial<Horizon>; readonly isTimed?: true }[] = [
+  // "hz:peer ", "hz:total" and "hz:open ".
+  { hex: '687a3a7065657220', fields: { horizonCounts: 'peer' } },
+  { hex: '687a3a746f74616c', fields: { horizonCounts: 'total' } },
+  { hex: '687a3a6f70656e20', fields: { horizonOpen: true } },
+  // "hz:sec  ", "hz:sec+p" and "hz:sec+t".
+  { hex: '687a3a7365632020', fields: {}, isTimed: true },
+  { hex: '687a3a7365632b70', fields: { horizonCounts: 'peer' }, isTimed: true },
+  { hex: '687a3a7365632b74', fields: { horizonCounts: 'total' }, isTimed: true },
+]
 
 interface Marked {
   readonly protocol: readonly [number, number]
   readonly nonce: string
-  readonly algorithm?: { readonly id: string; readonly horizonCounts?: HorizonCounts }
+  readonly algorithm?: { readonly id: string } & Partial<Horizon>
 }
 
 export function horizonAsWritten<Manifest extends Marked>(manifest: Manifest): Manifest {
-  const { horizonCounts, ...algorithm } = manifest.algorithm ?? {}
-  if (horizonCounts === undefined || canGrow(manifest.protocol[1])) return manifest
-  const mark = MARKS[horizonCounts]
-  return { ...manifest, algorithm, nonce: mark + manifest.nonce.slice(mark.length) }
+  const { horizonCounts, horizonSeconds, horizonOpen, ...algorithm } = manifest.algorithm ?? {}
+  const mark = MARKS.find(
+    ({ fields, isTimed = false }) =>
+      fields.horizonCounts === horizonCounts && fields.horizonOpen === horizonOpen && isTimed === (horizonSeconds !== undefined),
+  )
+  if (mark === undefined || canGrow(manifest.protocol[1])) return manifest
+  const start = mark.hex + (horizonSeconds?.toString(16).padStart(SECONDS_DIGITS, '0') ?? '')
+  return { ...manifest, algorithm, nonce: start + manifest.nonce.slice(start.length) }
 }
 
 export function horizonAsRead<Manifest extends Marked>(manifest: Manifest): Manifest {
-  const horizonCounts = HORIZON_COUNTS.find((counts) => manifest.nonce.startsWith(MARKS[counts]))
-  if (horizonCounts === undefined || manifest.algorithm === undefined || canGrow(manifest.protocol[1])) return manifest
-  return { ...manifest, algorithm: { ...manifest.algorithm, horizonCounts } }
+  const mark = MARKS.find(({ hex }) => manifest.nonce.startsWith(hex))
+  if (mark === undefined || manifest.algorithm === undefined || canGrow(manifest.protocol[1])) return manifest
+  const seconds = Number.parseInt(manifest.nonce.slice(mark.hex.length, mark.hex.length + SECONDS_DIGITS), 16)
+  return {
+    ...manifest,
+    algorithm: { ...manifest.algorithm, ...mark.fields, ...(mark.isTimed && { horizonSeconds: Math.max(1, seconds) }) },
+  }
 }

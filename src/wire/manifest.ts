@@ -20,7 +20,7 @@ import { GrapevineError, messageOf } from '../util/errors.ts'
 import { sha256Hex } from '../util/sha256.ts'
 import { canGrow, lackedAbilities, withImplied, withoutImplied } from './abilities.ts'
 import { faultOfCbor } from './cbor-scan.ts'
-import { HORIZON_COUNTS, horizonAsRead, horizonAsWritten } from './horizon.ts'
+import { HORIZON_COUNTS, horizonAsRead, horizonAsWritten, MAX_HORIZON_SECONDS } from './horizon.ts'
 import {
   MAX_MANIFEST_ABILITIES,
   MAX_MANIFEST_BYTES,
@@ -247,6 +247,8 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
     hyperparameters: z.record(key, hyperValue),
     horizonSteps: count,
     horizonCounts: z.exactOptional(z.enum(HORIZON_COUNTS)),
+    horizonSeconds: z.exactOptional(z.int().check(z.positive(), z.lte(MAX_HORIZON_SECONDS))),
+    horizonOpen: z.exactOptional(z.literal(true)),
   }),
   network: networkSchema,
   experience: z.exactOptional(z.strictObject({ share: z.number().check(z.positive(), z.lte(1)), auto: z.exactOptional(z.literal(true)) })),

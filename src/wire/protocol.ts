@@ -20,6 +20,11 @@ export const STATE_PROTOCOL = `/grapevine/state/${PROTOCOL_VERSION[0]}`
  */
 export const CREDENTIAL_PROTOCOL = `/grapevine/credential/${PROTOCOL_VERSION[0]}`
 
+/** The time of a run whose schedules follow the clock. The request is one byte, which is ignored; the answer is the milliseconds in 8 bytes, little-endian. */
+export function runTimeProtocol(run: string): string {
+  return `/grapevine/time/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
+}
+
 /** Exchanges of parameters: see exchange.ts. */
 export const EXCHANGE_PROTOCOL = `/grapevine/exchange/${PROTOCOL_VERSION[0]}`
 

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { callOf, type TrainRequest } from '../../src/cli/python/request.ts'
 import { preset } from '../../src/learn/presets.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
+import type { Manifest } from '../../src/wire/manifest.ts'
 
 function call(keywords: TrainRequest['keywords'], more: Partial<TrainRequest> = {}) {
   return callOf({ env: 'CartPole-v1', set: [], threshold: null, dataDir: '/run', steps: 5_000, join: null, keywords, ...more }, null)
@@ -41,6 +42,34 @@ test('schedules end with the steps, unless those are the limit of a goal or a ho
       [9_000, { kind: 'total', total: 9_000 }],
     ],
   )
+})
+
+test('schedules end with the minutes, or with the steps if those come first', () => {
+  const calls = [
+    resolved({}, { steps: null, minutes: 2 }),
+    resolved({ until: 'minutes=2' }),
+    resolved({ deterministic: true }, { minutes: 2 }),
+    resolved({ until: 'solved' }, { steps: null, minutes: 2 }),
+  ]
+  assert.deepEqual(
+    calls.map(({ horizonSeconds, horizonCounts, until }) => [horizonSeconds, horizonCounts, until]),
+    [
+      [120, undefined, { kind: 'minutes', minutes: 2 }],
+      [120, 'peer', { kind: 'steps', steps: 5_000, minutes: 2 }],
+      [undefined, 'peer', { kind: 'steps', steps: 5_000, minutes: 2 }],
+      [undefined, undefined, { kind: 'solved', minutes: 2 }],
+    ],
+  )
+})
+
+test('a call that continues a run trains for so many more minutes', () => {
+  const until = (horizonSeconds: number) => {
+    const manifest = { algorithm: { id: 'ppo', horizonSteps: 9, horizonSeconds } } as Manifest
+    const request = { env: 'CartPole-v1', set: [], threshold: null, dataDir: '/run', steps: null, minutes: 2, join: null, keywords: {} }
+    return callOf(request, { manifest, steps: 1, totalSteps: 1, runMs: 90_000 }).flags.settings.until
+  }
+  // A limit below the horizon counts from the start of the process.
+  assert.deepEqual([until(120), until(600)], ['minutes=3.5', 'minutes=2'])
 })
 
 test('a joiner keeps what is its own, and leaves the rest to the run', () => {

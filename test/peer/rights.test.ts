@@ -24,6 +24,7 @@ const RUNS = {
   rounds: { algo: 'impala', period: 2, set: SMALL, outer: 'rounds' },
   gradients: { ...PPO, env: 'Pendulum-v1', outer: 'rounds' },
   search: { algo: 'ppo', set: PPO.set, search: true },
+  timed: { algo: 'impala', set: [...SMALL, 'horizonSeconds=600'] },
 }
 
 type Member = VirtualPeer & { readonly policies: SwarmPolicies }
@@ -47,6 +48,12 @@ const offers =
       () => true,
       (error) => (error.code === 'refused' ? false : Promise.reject(error)),
     )
+const movesClock: Probe = async (owner, other) => {
+  const claimedMs = owner.peer.runClock!.elapsedMs + 100_000
+  Object.defineProperty(other.peer.runClock, 'elapsedMs', { value: claimedMs })
+  await owner.ports.clock.sleep(31_000)
+  return owner.peer.runClock!.elapsedMs >= claimedMs
+}
 const membersOf = (owner: Member, of: Member) =>
   owner.peer
     .way(Search)!
@@ -85,6 +92,7 @@ const TABLE: Record<Exclude<MessageKind, `${string}replica`> | 'open', readonly 
     ['gets', 'search', offers(SEARCH_PROTOCOL, (owner) => Uint8Array.of(MEMBER, membersOf(owner, owner)[0]!.member))],
     ["takes the place of the creator's", 'search', (owner) => membersOf(owner, owner).length < 4],
   ],
+  time: [['gives', 'timed', movesClock]],
   name: [
     ['gives', 'sampled', (owner, other) => owner.peer.names().has(other.network.id)],
     ['gets', 'sampled', (owner, other) => other.peer.names().has(owner.network.id)],

@@ -169,8 +169,9 @@ test('until and threshold', () => {
   assert.deepEqual(resolve({ flags: { until: 'solved,steps=1M,minutes=5' } }).until, both)
   assert.deepEqual(resolve({ flags: { until: ['steps=1M', 'solved', 'minutes=5'] } }).until, both)
   assert.deepEqual(resolve({ flags: { until: ['minutes=5', 'steps=7'] } }).until, { kind: 'steps', steps: 7 })
-  assert.deepEqual(faults({ flags: { until: 'steps=7,minutes=5' } }).lines, [
-    '--until takes several goals only where one is solved or success=R, as in solved,steps=1M, not "steps=7,minutes=5".',
+  assert.deepEqual(resolve({ flags: { until: 'steps=7,minutes=5' } }).until, { kind: 'steps', steps: 7, minutes: 5 })
+  assert.deepEqual(faults({ flags: { until: 'steps=7,total=9' } }).lines, [
+    '--until takes one limit of steps and one of minutes at most, as in steps=1M,minutes=30, not "steps=7,total=9".',
   ])
 })
 

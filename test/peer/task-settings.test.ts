@@ -33,6 +33,32 @@ test('a horizon that the end of a run implies counts the same steps, also from a
   assert.match(told({ search: true, until: 'total=9k' }), /--set horizonSteps=N/)
 })
 
+test('schedules end at the minutes of a run, or never, unless something else is chosen; also from a printed file', () => {
+  const horizon = ({ manifest: { algorithm } }: ReturnType<typeof resolve>) => {
+    const { id: _, hyperparameters: __, ...fields } = algorithm
+    return fields
+  }
+  const [steps, timed] = [{ horizonSteps: 1_000_000 }, { horizonSteps: 1_000_000, horizonSeconds: 28_800 }]
+  const open = { ...steps, horizonOpen: true }
+  for (const [flags, expected] of [
+    [{ until: 'minutes=480' }, timed],
+    [{ until: 'minutes=480,total=9k' }, { horizonSteps: 9_000, horizonCounts: 'total', horizonSeconds: 28_800 }],
+    [{}, open],
+    [{ until: 'solved,minutes=480' }, open],
+    [{ until: 'minutes=480', deterministic: true }, open],
+    [{ until: 'minutes=480', preset: 'classic' }, steps],
+    [{ preset: 'classic' }, steps],
+    [{ until: 'minutes=480', set: { horizonSteps: 9_000 } }, { horizonSteps: 9_000 }],
+    [{ set: { horizonOpen: false } }, steps],
+  ] as const) {
+    const first = resolve({ env: 'Acrobot-v1', algo: 'impala', ...flags })
+    assert.deepEqual([horizon(first), horizon(resolve({}, settingsIn(first)))], [expected, expected], JSON.stringify(flags))
+  }
+  assert.match(told({ deterministic: true, set: 'horizonSeconds=60' }), /follows the clock/)
+  assert.match(told({ search: true, set: 'horizonOpen=true' }), /does not go with --search/)
+  assert.match(told({ set: ['horizonOpen=true', 'horizonSeconds=60'] }), /without a budget/)
+})
+
 function told(flags: Readonly<Record<string, unknown>>): string {
   try {
     resolve(flags)

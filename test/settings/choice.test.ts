@@ -85,7 +85,7 @@ test('--preset classic changes nothing where the defaults stayed, and needs no a
   const others = ['a2c', 'a3c', 'impala', 'apex'].map((algo) => ({ env: SWITCH, algo }))
   const builtIn = ['CartPole-v1', 'LunarLander-v3', 'ConnectFour-v0'].map((env) => ({ env }))
   for (const flags of [...others, ...builtIn, { env: SWITCH, set: ['trialEpisodes=2'] }])
-    assert.deepEqual(planned({ ...flags, preset: 'classic' }), planned(flags))
+    assert.deepEqual(planned({ ...flags, until: 'steps=9k', preset: 'classic' }), planned({ ...flags, until: 'steps=9k' }))
   assert.deepEqual(planned({ env: ARM, preset: 'modern' }), planned({ env: ARM }))
   const { needs, averaging } = planned({ env: ARM, preset: 'classic' })
   assert.deepEqual([needs, averaging.outer], [undefined, { learningRate: 1, momentum: 0 }])

@@ -26,7 +26,8 @@ const SLOW = { stepMs: 5, collecting: 0.9, bytesPerSecond: 4_000, partBytes: 2_0
 /** Flags and names of `--set` whose absence no value stands for. The `network` of `--set` covers `layers` and `convolutions`. */
 const WITHOUT_DEFAULT =
   `expect init-from demonstrations rendezvous hosts requirements include exclude announce metrics nice network swarm-key allow max-memory until threshold
-  eval-every program trialEpisodes layers criticLayers normalize policy env_wrapper n_timesteps convolutions maxStepsPerSecond`.split(/\s+/)
+  eval-every program trialEpisodes layers criticLayers normalize policy env_wrapper n_timesteps convolutions maxStepsPerSecond
+  horizonSeconds`.split(/\s+/)
 
 async function planned(flags: Values, program: ProgramOffer | null) {
   const asked = resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 7, program })
@@ -55,7 +56,12 @@ function defaultsOf({ settings, manifest }: Awaited<ReturnType<typeof planned>>)
   const set = {
     ...(algorithm && resolveHyperparameters(algorithm.id, algorithm.hyperparameters)),
     hindsight: algorithm && false,
-    ...{ horizonSteps: algorithm?.horizonSteps, horizonCounts: algorithm?.horizonCounts, opponent: environment?.players && 'random' },
+    ...{
+      horizonSteps: algorithm?.horizonSteps,
+      horizonCounts: algorithm?.horizonCounts,
+      horizonOpen: algorithm?.horizonOpen,
+      opponent: environment?.players && 'random',
+    },
     ...{ rateRule: rate?.rule ?? 'none', rateFrom: rate?.from, rateCap: rate?.cap, shrink, consensusTarget: periodTarget },
     ...{ outerLearningRate: nesterov?.learningRate, outerMomentum: nesterov?.momentum, network, wrappers, memory: network?.memory },
     activation: network && [...network.torso, ...network.heads[0]!.layers].findLast((layer) => layer.kind === 'dense')?.activation,
@@ -86,7 +92,12 @@ async function check(base: Values, singly: boolean, program: ProgramOffer | null
     .filter(([, value]) => value !== undefined)
   for (const name of EXTRA_ASSIGNMENTS) known(name, ofRun.set)
   const set = Object.entries(ofRun.set).filter(([, value]) => value !== undefined)
-  const each = [...flags.map(([name, value]) => ({ [name]: value })), ...set.map(([name, value]) => ({ set: { [name]: value } }))]
+  // The default horizon of a run without a budget is open, which a number of steps alone does not describe.
+  const whole = (name: string) => (name === 'horizonSteps' && ofRun.set.horizonOpen ? { horizonOpen: true } : {})
+  const each = [
+    ...flags.map(([name, value]) => ({ [name]: value })),
+    ...set.map(([name, value]) => ({ set: { [name]: value, ...whole(name) } })),
+  ]
   for (const given of [...(singly ? each : []), { ...Object.fromEntries(flags), set: Object.fromEntries(set) }])
     assert.deepEqual((await planned({ ...base, ...given }, program)).manifest, usual.manifest, JSON.stringify([base, given]))
 }

@@ -132,7 +132,7 @@ test('the settings that a search found make the same run with its values, in sch
   const task = '--seed 1 --env Pendulum-v1 --algo sac --preset modern'
   const found = foundSettings((await printed(`${task} --search`)).manifest, { gamma: 0.93, learningRate: 0.004 }, { options: {} })
   const { manifest } = await printed('--seed 1', found)
-  const { manifest: byHand } = await printed(`${task} --set gamma=0.93 --set learningRate=0.004`)
+  const { manifest: byHand } = await printed(`${task} --set gamma=0.93 --set learningRate=0.004 --set horizonSteps=1000000`)
   assert.deepEqual([manifest.algorithm, manifest.wrappers, manifest.network], [byHand.algorithm, byHand.wrappers, byHand.network])
   assert.match(JSON.stringify(manifest.wrappers), /"gamma":0.93/)
 })

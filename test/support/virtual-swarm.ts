@@ -142,6 +142,7 @@ export class VirtualSwarm {
       incarnation,
       addresses: () => peer.addressBook(),
       othersSteps: () => peer.swarmSteps.byPeer(),
+      runClock: peer.runClock,
       pathOf: (name) => name,
       emit,
     })

@@ -1,4 +1,5 @@
 /** What `start --detach` says when it returns. */
+import type { PeerStatus } from '../../observe/events.ts'
 import { harmless, plural } from '../../observe/format.ts'
 import type { HostRow } from '../../ports/hosts.ts'
 import { environmentFlags, ownAccessFlags } from '../../settings/machines/commands.ts'
@@ -10,7 +11,7 @@ import { withProgram } from '../program-words.ts'
 export function detachedText(
   settings: PeerSettings,
   folder: string,
-  environment: string,
+  { environment, choice }: Pick<PeerStatus, 'environment' | 'choice'>,
   rows: readonly HostRow[],
   program: string,
 ): string {
@@ -29,6 +30,7 @@ export function detachedText(
     namesOf(state).length === 0 ? [] : `; ${listed(namesOf(state))} ${state}`,
   )
   const lines = [
+    ...(choice?.schedule === undefined ? [] : [`  schedule: ${choice.schedule}`]),
     ...Object.entries(commands).map(([what, command]) => withProgram(`  ${what}: ${command}`, program)),
     `detached: ${plural(namesOf('running').length, 'peer')} training${ended.join('')}`,
   ]

@@ -170,6 +170,7 @@ class Reporter {
       tabLink,
     })
     if (choice !== undefined) this.#say({ event: 'line', text: `Using ${choice.algorithm}: ${choice.settings}.` })
+    if (choice?.schedule !== undefined) this.#say({ event: 'line', text: `Schedule: ${choice.schedule}.` })
     if (kernels?.native === false) this.#say({ event: 'line', text: `Kernels: ${kernels.summary}.` })
     const tick = () => {
       this.#progress()

@@ -3,7 +3,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { DEFAULT_OPPONENT } from '../../learn/evaluate/opponents.ts'
 import { resolveHyperparameters } from '../../learn/hyperparameters.ts'
-import { savedScheduleSteps } from '../../learn/state.ts'
+import { schedulePosition } from '../../learn/maths/schedules.ts'
+import { savedRunMs, savedScheduleSteps } from '../../learn/state.ts'
 import { count } from '../../observe/format.ts'
 import { planRun } from '../../peer/joining/create.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
@@ -34,18 +35,20 @@ export async function continuedRun({ dataDir, join, keywords }: TrainRequest): P
   const manifest = requireOwn(decodeManifest(stored.manifestBytes))
   const { run, steps } = stored.facts
   const heard = Object.values(await loadSteps(folderStorage(dataDir), run)).reduce((sum, others) => sum + others, steps)
-  return { manifest, steps, totalSteps: Math.max(heard, savedScheduleSteps(stored.state)) }
+  return { manifest, steps, totalSteps: Math.max(heard, savedScheduleSteps(stored.state)), runMs: savedRunMs(stored.state) }
 }
 
 /** A warning where the learning rate has fallen to its final value, since a run's schedules cannot change; null: it has not. */
-export function endedSchedule({ manifest: { algorithm }, steps, totalSteps }: Continued): string | null {
+export function endedSchedule({ manifest: { algorithm }, steps, totalSteps, runMs = 0 }: Continued): string | null {
   const { learningRate, finalLearningRate = learningRate } = algorithm.hyperparameters
-  if (
-    (algorithm.horizonCounts === 'total' ? totalSteps : steps) < algorithm.horizonSteps ||
-    Number(finalLearningRate) >= Number(learningRate)
-  )
-    return null
-  return `This run's learning rate fell from ${learningRate} to ${finalLearningRate} by step ${count(algorithm.horizonSteps)}, and stays there. To train in several calls, give the first horizon_steps= the steps of all; init_from= begins a new schedule with what was learned.`
+  const { horizonSteps, horizonCounts, horizonSeconds } = algorithm
+  const isTimeUp = horizonSeconds !== undefined && Math.round(runMs / 1_000) >= horizonSeconds
+  const isOver = isTimeUp || schedulePosition(algorithm, horizonCounts === 'total' ? totalSteps : steps, 0) >= horizonSteps
+  if (!isOver || Number(finalLearningRate) >= Number(learningRate)) return null
+  const [when, remedy] = isTimeUp
+    ? [`in ${count(horizonSeconds)} s`, 'horizon_seconds= the time']
+    : [`by step ${count(horizonSteps)}`, 'horizon_steps= the steps']
+  return `This run's learning rate fell from ${learningRate} to ${finalLearningRate} ${when}, and stays there. To train in several calls, give the first ${remedy} of all; init_from= begins a new schedule with what was learned.`
 }
 
 /** `--continue` takes the run as it is, whatever the flags say. A call that says otherwise is refused instead: throws `usage`. */
@@ -76,6 +79,8 @@ function differencesOf(manifest: Manifest, newRun: NewRun, settings: PeerSetting
     ...resolveHyperparameters(algorithm.id, algorithm.hyperparameters),
     horizonSteps,
     horizonCounts,
+    horizonSeconds: algorithm.horizonSeconds ?? 'not set',
+    horizonOpen: algorithm.horizonOpen ?? false,
     opponent,
   }
   const given = Object.entries(underOurNames(algorithm.id, newRun.asked.sets, undefined, algorithm.hyperparameters))

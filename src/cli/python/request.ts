@@ -6,13 +6,16 @@
 import { namedSource } from '../../envs/source.ts'
 import { ALGORITHMS, algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { hyperparameterMeant } from '../../learn/other-names.ts'
+import { CLASSIC_PRESET } from '../../learn/presets.ts'
 import { earlyAssignments, OWN_ASSIGNMENTS } from '../../settings/assignments.ts'
 import type { Fault } from '../../settings/faults.ts'
 import { NEW_RUN_NAMES, SETTING_NAMES } from '../../settings/flags.ts'
 import { flagsOf } from '../../settings/given.ts'
+import { secondsOf } from '../../settings/horizon.ts'
 import { EXTRA_ASSIGNMENTS } from '../../settings/new-run.ts'
 import { conversionsOf } from '../../settings/sb3/conversions.ts'
 import { timestepsIn } from '../../settings/sb3/entry.ts'
+import { asNumber } from '../../settings/values.ts'
 import { NOT_IN_TRAIN, snakeCase } from '../../util/advice.ts'
 import { nearest } from '../../util/nearest.ts'
 import type { Manifest } from '../../wire/manifest.ts'
@@ -31,6 +34,8 @@ export interface TrainRequest {
   readonly steps: number | null
   /** More steps of all trusted peers together. */
   readonly totalSteps?: number | null
+  /** More minutes. */
+  readonly minutes?: number | null
   readonly join: readonly string[] | null
   /** The path of a settings file. */
   readonly config?: string | null
@@ -49,10 +54,24 @@ export interface Continued {
   readonly steps: number
   /** Of all trusted peers. */
   readonly totalSteps: number
+  /** The run's time; 0 or absent where its schedules do not follow the clock. */
+  readonly runMs?: number
 }
 
 /** Of `train` itself, so that a misspelt one is recognised. */
-const PARAMETERS = ['steps', 'total_steps', 'env_kwargs', 'data_dir', 'callback', 'config', 'join', 'processes', 'restart_envs', 'verbose']
+const PARAMETERS = [
+  'steps',
+  'total_steps',
+  'minutes',
+  'env_kwargs',
+  'data_dir',
+  'callback',
+  'config',
+  'join',
+  'processes',
+  'restart_envs',
+  'verbose',
+]
 
 /** The first two have fields of their own in a request. */
 const NO_KEYWORDS = ['env', 'data-dir', ...NOT_IN_TRAIN]
@@ -80,9 +99,9 @@ export function callOf(request: TrainRequest, continued: Continued | null, confi
   const { settings, assigned, faults, ignored } = sorted(request)
   // The file's goal stays beside the call's steps.
   const goal = settings.until ?? (/solved|success/.test(String(config?.flags.until)) ? config?.flags.until : undefined)
-  const goals = goal === undefined ? [] : [goal]
+  const { goals, minutes } = apartFromMinutes(goal, request.minutes ?? null)
   const set = { ...config?.set, ...earlyAssignments([assigned]) }
-  const hasLimit = totalSteps !== null || /steps=|total=|minutes=/.test(String(settings.until ?? config?.flags.until))
+  const hasLimit = totalSteps !== null || minutes !== null || /steps=|total=|minutes=/.test(String(settings.until ?? config?.flags.until))
   const steps = request.steps ?? (hasLimit ? null : (timestepsIn(set) ?? null))
   if (config !== null) faults.push(...configFaults(config, request.set, request.hasFolder === true))
   if (request.needsEnd && !('n_timesteps' in set) && config?.flags.until === undefined)
@@ -94,8 +113,12 @@ export function callOf(request: TrainRequest, continued: Continued | null, confi
     ...(steps === null ? [] : [`steps=${(continued?.steps ?? 0) + steps}`]),
     ...(totalSteps === null ? [] : [`total=${(continued?.totalSteps ?? 0) + totalSteps}`]),
   ]
-  const endsSchedules = goals.length === 0 && limit.length > 0 && !('horizonSteps' in set)
-  const implied = endsSchedules ? [`horizonSteps=${steps ?? totalSteps}`, `horizonCounts=${steps === null ? 'total' : 'peer'}`] : []
+  const counted = limit.length === 0 ? [] : [`horizonSteps=${steps ?? totalSteps}`, `horizonCounts=${steps === null ? 'total' : 'peer'}`]
+  const { deterministic, search, preset } = { ...config?.flags, ...settings }
+  const isTimed = minutes !== null && !(deterministic || search || preset === CLASSIC_PRESET || 'n_timesteps' in set)
+  const timed = isTimed && !('horizonSeconds' in set) ? [`horizonSeconds=${secondsOf(minutes)}`] : []
+  const implied = goals.length === 0 && !('horizonSteps' in set || set.horizonOpen === true) ? [...counted, ...timed] : []
+  if (minutes !== null) limit.push(`minutes=${minutesOfRun(minutes, continued)}`)
   const horizon = continued === null ? implied : [`horizonSteps=${continued.manifest.algorithm.horizonSteps}`]
   const defaults = {
     ...(join === null ? { algo: continued?.manifest.algorithm.id } : {}),
@@ -115,6 +138,20 @@ export function callOf(request: TrainRequest, continued: Continued | null, confi
   }
   const line = { words: join ?? [], faults, config: config?.path ?? null, quiet: true, verbose: false, json: true, dryRun: false }
   return { flags: { ...line, registeredId: request.registeredId, settings: flagsOf(all) }, ignored, steps }
+}
+
+/** Takes `minutes=M` out of `until`, unless the call has its own. What is no valid number stays, and the settings refuse it. */
+function apartFromMinutes(until: unknown, given: number | null): { readonly goals: readonly unknown[]; readonly minutes: number | null } {
+  if (typeof until !== 'string') return { goals: until === undefined ? [] : [until], minutes: given }
+  const parts = until.split(',').map((part) => part.trim())
+  const timed = given === null ? parts.findLast((part) => /^minutes=/.test(part) && asNumber(part.split('=')[1]) > 0) : undefined
+  return { goals: parts.filter((part) => part !== timed), minutes: timed === undefined ? given : asNumber(timed.split('=')[1]) }
+}
+
+/** `--until` counts from the run's start if it lasts at least as long as the schedules, and from now otherwise. */
+function minutesOfRun(more: number, continued: Continued | null): number {
+  const inAll = more + Number(((continued?.runMs ?? 0) / 60_000).toFixed(3))
+  return secondsOf(inAll) >= (continued?.manifest.algorithm.horizonSeconds ?? 0) ? inAll : more
 }
 
 function sorted({ keywords, join }: TrainRequest) {

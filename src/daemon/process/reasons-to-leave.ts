@@ -4,12 +4,16 @@ import { isEnvironmentGivenUp } from '../../envs/singles/patience.ts'
 import type { Keeper } from '../../peer/keeper.ts'
 import type { Peer } from '../../peer/peer.ts'
 import type { Clock } from '../../ports/clock.ts'
+import { secondsOf } from '../../settings/horizon.ts'
 import type { Until } from '../../settings/settings.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type Ends, successWatch } from './success-goal.ts'
 
 const GIB = 1_073_741_824
+
+/** Between two looks at the run's clock, which jumps when another peer turns out to be further. */
+const CLOCK_LOOK_MS = 1_000
 
 export function outOfMemory(usedBytes: number, limitBytes: number): GrapevineError {
   const gib = (bytes: number) => `${(bytes / GIB).toFixed(2)} GiB`
@@ -42,7 +46,7 @@ export function watchUntil(until: Until, clock: Clock, peer: Peer, keeper: Keepe
   const ends: (() => void)[] = []
   if (until.kind === 'solved') ends.push(learner.onProgress((progress) => progress.solved !== null && stop('solved')))
   if (until.kind === 'success') ends.push(learner.onProgress(successWatch(until.rate, learner.progress(), { stop, ...others })))
-  if (minutes !== undefined) ends.push(clock.after(minutes * 60_000, () => stop(`reached ${minutes} minutes`)))
+  if (minutes !== undefined) ends.push(watchMinutes(minutes, clock, peer, { stop, ...others }))
   const watchLimit = (isReached: () => boolean, reason: string) => {
     // In the middle of the last rollout its update is still to come: the learner holds after it.
     const reached = () => learner.progress().holding && isReached()
@@ -63,4 +67,20 @@ export function watchUntil(until: Until, clock: Clock, peer: Peer, keeper: Keepe
   return () => {
     for (const end of ends) end()
   }
+}
+
+/** Minutes count the run's time if its schedules follow the clock. Fewer minutes than the schedules have, and those of an observer, count from now. */
+function watchMinutes(minutes: number, clock: Clock, { run, runClock, observing }: Peer, { stop, warn }: Ends): () => void {
+  const [limitMs, reason] = [minutes * 60_000, `reached ${minutes} minutes`]
+  if (runClock === null || observing || secondsOf(minutes) < run.manifest.algorithm!.horizonSeconds!)
+    return clock.after(limitMs, () => stop(reason))
+  if (limitMs - runClock.elapsedMs < Math.min(CLOCK_LOOK_MS, limitMs / 2))
+    warn('time_is_up', `This run has had its ${minutes} minutes, which count from its start; to train on, give a larger number.`)
+  const look = () => {
+    const leftMs = limitMs - runClock.elapsedMs
+    if (leftMs <= 0) stop(reason)
+    else cancel = clock.after(Math.min(leftMs, CLOCK_LOOK_MS), look)
+  }
+  let cancel = clock.after(0, look)
+  return () => cancel()
 }

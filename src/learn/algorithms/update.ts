@@ -39,7 +39,7 @@ export class UpdateStep {
   learningRate = 0
   /** Of the last gradient, before clipping. */
   gradientNorm = 0
-  /** Counts the steps of schedules where the run has `horizonCounts`; null: they are those given to `begin`. */
+  /** Says where the schedules stand if the run's horizon is more than `horizonSteps`; null: at the steps given to `begin`. */
   countedSteps: (() => number) | null = null
   /** Where a group has agreed that the schedules stand; null: this learner is in none. */
   agreedSteps: number | null = null

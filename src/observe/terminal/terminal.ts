@@ -86,6 +86,7 @@ export function greeting(facts: Greeting): string[] {
       ? []
       : [`  trials       of ${facts.trialEpisodes} episodes each; a trial counts as one episode, and its return is their sum`]),
     ...(facts.choice === undefined ? [] : [`  algorithm    ${facts.choice.algorithm}`, `  settings     ${facts.choice.settings}`]),
+    ...(facts.choice?.schedule === undefined ? [] : [`  schedule     ${facts.choice.schedule}`]),
     ...cooperationLines(facts),
     ...(facts.graph === undefined ? [] : [`  graph        ${facts.graph}`]),
     ...dashboardLines(facts),

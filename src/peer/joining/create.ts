@@ -31,6 +31,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { withProtocol } from '../../wire/abilities.ts'
 import { experienceBytes } from '../../wire/experience.ts'
+import { horizonAsRead, horizonAsWritten } from '../../wire/horizon.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
 import { decodeManifest, encodeManifest, type Manifest } from '../../wire/manifest.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
@@ -74,12 +75,15 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
       hyperparameters,
       horizonSteps: newRun.horizonSteps,
       ...(newRun.horizonCounts && { horizonCounts: newRun.horizonCounts }),
+      ...(newRun.horizonSeconds && { horizonSeconds: newRun.horizonSeconds }),
+      ...(newRun.horizonOpen && { horizonOpen: true }),
     },
     network,
     ...(cooperation.experience && { experience: cooperation.experience }),
     ...(newRun.search === undefined ? {} : { search: newRun.search }),
   }
-  return { plan: withProtocol(plan), cooperation }
+  // The creator's learner names a file by the nonce, so the plan has the nonce that will be written.
+  return { plan: horizonAsRead(horizonAsWritten(withProtocol(plan))), cooperation }
 }
 
 /**

@@ -7,7 +7,7 @@
  * the checkpoint does not fit the settings.
  */
 
-import { savedSnapshot } from '../../learn/state.ts'
+import { savedRunMs, savedSnapshot } from '../../learn/state.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { loadAddresses } from '../../store/addresses.ts'
@@ -61,5 +61,9 @@ export async function resumeRun(
   const { source } = await loadRunAccess(storage, run.id)
   const mayGive = (peer: PeerId, address: string, inTime: AbortSignal) => rule(peer, peer === source || given.includes(address), inTime)
   const addresses = [...new Set([...given, ...(await loadAddresses(storage, run.id))])]
-  return { run, caughtUp: await catchUp(addresses, (fetched?.facts ?? facts).version, run, ports, signal, warn, mayGive) }
+  const resumedAtMs = Math.max(savedRunMs(state), savedRunMs(fetched?.state ?? {}))
+  return {
+    run: { ...run, resumedAtMs },
+    caughtUp: await catchUp(addresses, (fetched?.facts ?? facts).version, run, ports, signal, warn, mayGive),
+  }
 }

@@ -53,6 +53,8 @@ export const RIGHTS = {
   /** The messages of a search: a candidate's reported scores and its state, and a joiner's position. */
   member: { give: 'mutual', get: 'trusted' },
   name: { give: 'trusted' },
+  /** The run's time, which moves the schedules and ends the run. */
+  time: { give: 'trusted' },
 } as const satisfies Record<string, { give: Circle; get?: Circle }>
 
 export type MessageKind = keyof typeof RIGHTS

@@ -54,6 +54,8 @@ export interface Run {
   readonly learner: Learner
   /** True if this peer joined the run, and false if it created it. */
   readonly joined: boolean
+  /** The run's time in the checkpoints that this peer resumed from; absent: it did not resume. */
+  readonly resumedAtMs?: number
   readonly parameterCount: number
   /** The number of values in each normaliser of the run's wrappers, innermost first. */
   readonly normaliserSizes: readonly number[]

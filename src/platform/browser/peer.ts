@@ -214,7 +214,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   for (const event of early) emit(event)
   if (adopted !== null) emit({ event: 'joined', run: run.id, from: adopted.from, version: adopted.version, digest: adopted.digest })
   const addresses = () => peer.addressBook()
-  keeper = new Keeper({ run, ports, settings, incarnation, addresses, pathOf: () => 'kept in this browser', emit })
+  keeper = new Keeper({ run, ports, settings, incarnation, addresses, runClock: peer.runClock, pathOf: () => 'kept in this browser', emit })
   keeper.start()
   // The page asks for play only after `joined`, and learning does not wait for it.
   const { playInTab } = await import('./play.ts')

@@ -210,6 +210,8 @@ export class ProgramLearner implements Learner {
   /** A training loop has its own schedules and its own end. */
   async setOthersSteps(): Promise<void> {}
 
+  async setRunTime(): Promise<void> {}
+
   async takeStart({ parameters, normalisers, scheduleSteps }: RoundStart): Promise<void> {
     for (let i = 0; i < parameters.length; i++) this.#pending[i]! += parameters[i]! - this.#replica[i]!
     this.#replica.set(parameters)

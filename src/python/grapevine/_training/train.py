@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import json
+import math
 import numbers
 import os
 import shutil
@@ -43,6 +44,7 @@ def train(
     steps: float | None = None,
     *,
     total_steps: float | None = None,
+    minutes: float | None = None,
     algo: str | None = None,
     seed: int | None = None,
     config: str | os.PathLike[str] | Mapping[str, Any] | None = None,
@@ -72,6 +74,7 @@ def train(
         which is copied. It runs in worker processes of this Python
     steps: environment steps of this peer, and of each host's; where a run is continued, so many more. A new run's schedules end there
     total_steps: in place of `steps`, the steps of all trusted peers together, so that more machines finish sooner
+    minutes: the time to train; where a run is continued, so much more. A new run's schedules end then, or at `steps` if those come first
     algo: "ppo", "a2c", "sac", "dqn", "impala" or "a3c"; by default chosen for the environment, and printed
     seed: of a new run; with `deterministic=True` a single peer repeats it exactly
     config: a settings file as for `grapevine start --config`, one of rl-zoo3, or a dictionary of the same; keywords override it
@@ -81,7 +84,7 @@ def train(
         `now.set_attr(name, value)` changes the environment
     demonstrations: episodes from which the policy is cloned first: those of `grapevine.record`, an .npz file or its arrays, a list of trajectories
         (such as the imitation library's), a Stable-Baselines3 replay buffer, or a local Minari dataset or its id
-    until: an earlier end: "solved" (see `threshold=`) or "success=0.9"; or, without `steps`, "minutes=10"
+    until: an earlier end: "solved" (see `threshold=`) or "success=0.9"
     hosts: machines that also train, reached by ssh: ["a", "b:4", "c python=~/rl/bin/python"], or a file of such entries
     requirements: a requirements file, which each host installs, with Node, into a virtual environment below ~/.grapevine
     join: the invite token or address of a run to take part in, which then decides algorithm, seed and hyperparameters
@@ -104,7 +107,9 @@ def train(
         raise TypeError("train() takes either steps= (of each peer) or total_steps= (of all peers together); leave one out.")
     if config is not None and not isinstance(config, (str, os.PathLike, Mapping)):
         raise TypeError(f"config must be the path of a settings file, or a dictionary, not {config!r}.")
-    needs_end = all(end is None for end in (steps, total_steps, until, callback, join, settings.get("n_timesteps")))
+    if minutes is not None and (isinstance(minutes, bool) or not isinstance(minutes, numbers.Real) or not 0 < float(minutes) < math.inf):
+        raise ValueError(f"minutes must be a number above 0, such as 30, not {minutes!r}.")
+    needs_end = all(end is None for end in (steps, total_steps, minutes, until, callback, join, settings.get("n_timesteps")))
     if needs_end and config is None:
         raise TypeError('train() needs an end: steps=100_000, until="solved", or a callback that returns False.')
     named = {"algo": algo, "seed": seed, "until": until, "hosts": hosts or None, "requirements": requirements, "lan": lan or None, "rendezvous": rendezvous}
@@ -112,6 +117,7 @@ def train(
     request: Message = {
         "steps": None if steps is None else _whole("steps", steps),
         "totalSteps": None if total_steps is None else _whole("total_steps", total_steps),
+        "minutes": None if minutes is None else float(minutes),
         "join": [join] if isinstance(join, str) else _plain("join", join),
         "needsEnd": needs_end,
         "hasFolder": data_dir is not None,
