@@ -23,9 +23,10 @@ const ADVICE: Readonly<Record<NativeObstacle, string>> = {
 }
 
 export function kernelsInUse(build: KernelBuild, obstacle: NativeObstacle | null, deterministic: boolean): KernelsInUse {
-  if (build === 'avx2' || build === 'avx512') return { build, native: true, summary: NAMES[build] }
+  if (build === 'avx2' || build === 'avx512') return { build, native: true, fixable: false, summary: NAMES[build] }
   const passedOver = deterministic
     ? `${flag('deterministic', true)} excludes the native ones`
     : 'the native ones are installed, but did not win the comparison at the start'
-  return { build, native: false, summary: `${NAMES[build]}; ${obstacle === null ? passedOver : ADVICE[obstacle]}` }
+  const fixable = !deterministic && obstacle !== null && obstacle !== 'platform' && obstacle !== 'cpu'
+  return { build, native: false, fixable, summary: `${NAMES[build]}; ${obstacle === null ? passedOver : ADVICE[obstacle]}` }
 }

@@ -22,6 +22,8 @@ export interface KernelsInUse {
   /** `avx512` and `avx2` are native; `wide`, `relaxed` and `deterministic` are WebAssembly. */
   readonly build: string
   readonly native: boolean
+  /** The native kernels are missing for a reason that the user can remove. */
+  readonly fixable: boolean
   /** In words, with what would enable the native kernels. */
   readonly summary: string
 }

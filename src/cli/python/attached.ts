@@ -171,7 +171,7 @@ class Reporter {
     })
     if (choice !== undefined) this.#say({ event: 'line', text: `Using ${choice.algorithm}: ${choice.settings}.` })
     if (choice?.schedule !== undefined) this.#say({ event: 'line', text: `Schedule: ${choice.schedule}.` })
-    if (kernels?.native === false) this.#say({ event: 'line', text: `Kernels: ${kernels.summary}.` })
+    if (kernels?.fixable) this.#say({ event: 'line', text: `Kernels: ${kernels.summary}.` })
     const tick = () => {
       this.#progress()
       this.#cancel = systemClock.after(LIVE_PERIOD_MS, tick)
