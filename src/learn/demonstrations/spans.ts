@@ -40,10 +40,7 @@ export function spansOf(arrays: FileArrays, options: SpanOptions): Span[] {
   if (!hasBounds && kinds === 0 && arrays.has('rewards')) throw arrays.missing('"terminations" or "dones" that says where episodes end')
   markJumps(marks, arrays)
   marks[steps - 1]! |= CUT
-  requireEpisodes(
-    marks.reduce((count, mark) => count + Math.sign(mark), 0),
-    maxEpisodes,
-  )
+  requireEpisodes(countOf(marks), maxEpisodes)
   const ends: { from: number; steps: number; mark: number }[] = []
   for (let from = 0, row = 0; row < steps; row++) {
     if (marks[row] === 0) continue
@@ -152,6 +149,12 @@ function markRows(marks: Uint8Array, rows: Float32Array): boolean {
   return true
 }
 
+function countOf(marks: Uint8Array): number {
+  let count = 0
+  for (let row = 0; row < marks.length; row++) if (marks[row] !== 0) count++
+  return count
+}
+
 const isFlag = (value: number) => value === 0 || value === 1
 
 /** A flag has a value for each step, or for each of the episodes that are marked already. Returns the bits of those that the file has. */
@@ -159,7 +162,7 @@ function markFlags(marks: Uint8Array, arrays: FileArrays): number {
   const steps = marks.length
   const bounds = marks.slice()
   bounds[steps - 1] = CUT
-  const episodes = bounds.reduce((count, mark) => count + Math.sign(mark), 0)
+  const episodes = countOf(bounds)
   let kinds = 0
   for (const [kind, bit] of Object.entries(FLAG_BITS)) {
     for (const name of arrays.marks(kind as Mark)) {

@@ -102,7 +102,9 @@ function arrayOf(name: string, bytes: Buffer): NumericArray {
   if (start + length * width !== bytes.length) throw new Error(damaged(name))
   const view = new DataView(bytes.buffer, bytes.byteOffset + start)
   const isColumnMajor = /'fortran_order': *True/.test(header)
-  const data = new (type === 'u1' || type === 'b1' ? Uint8Array : Float32Array)(length)
+  const isBytes = type === 'u1' || type === 'b1'
+  if (isBytes && !isColumnMajor) return { shape, data: new Uint8Array(view.buffer, view.byteOffset, length) }
+  const data = new (isBytes ? Uint8Array : Float32Array)(length)
   for (let i = 0; i < length; i++) data[i] = element(view, width * (isColumnMajor ? columnMajor(i, shape) : i), order !== '>')
   return { shape, data }
 }

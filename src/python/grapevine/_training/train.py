@@ -250,6 +250,9 @@ class _Call:
             (self._display.warn if is_bad else self._display.line)(f"host {message['host']}: {with_class_names(message['message'])}")
         elif event == "warning" and message["code"] == "host_exception":
             self._display.warn(f"{with_class_names(message['message'])}\n{message.get('traceback', '')}".rstrip())
+        # An exception that only rules out hindsight replay did not happen in an instance that trains.
+        elif event == "warning" and message["code"] == "no_hindsight":
+            self._display.warn(with_class_names(message["message"]))
         # After an error, `end` stops the hosts.
         elif event == "warning" and not (message["code"] == "hosts_running" and self._command.error_code):
             self._warn(message["message"])
