@@ -1,6 +1,6 @@
 /**
- * The defaults on 24 environments whose names they do not get. The Python tasks need Gymnasium with Box2D and MuJoCo, and MiniGrid. The test
- * tasks take about 50 CPU minutes. The sides `random`, `preset` and `heuristic` measure the ends of a score (suite/tasks.ts); `sb3` is for Gymnasium's
+ * The defaults on 30 environments whose names they do not get. The Python tasks need Gymnasium with Box2D and MuJoCo, and MiniGrid. The test
+ * tasks take about 50 CPU minutes. The sides `random`, `idle`, `preset` and `heuristic` measure the ends of a score (suite/tasks.ts); `sb3` is for Gymnasium's
  * tasks, and `eight` is eight simulated peers with an eighth of the steps each.
  */
 
@@ -22,6 +22,7 @@ export const study: Study<SuiteRun> = {
     sb3: { player: 'sb3' },
     random: { player: 'random' },
     heuristic: { player: 'heuristic' },
+    idle: { player: 'idle' },
   },
   defaultSides: ['classic', 'default'],
   seeds: { first: 1, count: 3 },

@@ -28,7 +28,7 @@ import { type SuiteTask, unnamed } from './tasks.ts'
 
 export interface SuiteRun extends Run<'flags'>, SuiteTask {
   /** Absent: Grapevine, which does not get the environment's name. */
-  readonly player?: 'named' | 'sb3' | 'random' | 'heuristic'
+  readonly player?: 'named' | 'sb3' | 'random' | 'heuristic' | 'idle'
   /** Simulated, with `steps` in all; absent: a learner without a peer around it. */
   readonly peers?: number
   /** At equal distances, in place of EVALUATED_AT. */
@@ -48,7 +48,7 @@ export async function measure(run: SuiteRun): Promise<Result> {
   const { simulation, peer, settings } = await planned(run)
   const { id, options } = settings.environment
   const played = { id, options: { ...options, ...(maxEpisodeSteps && { maxEpisodeSteps }) } }
-  if (player === 'random' || player === 'heuristic') return play(run, played)
+  if (player !== undefined && player !== 'named') return play(run, played)
   const vector = wrapVector(makeVectorEnv(id, EVALUATED_SIDE_BY_SIDE, played.options), settings.wrappers)
   const curve = new Curve(run, new Evaluator(vector, settings.network, await createEngine('wasm', { deterministic: true })))
   const figures = await (simulation ? simulate({ ...simulation, peer }, curve) : train(settings, curve))
@@ -133,9 +133,10 @@ async function simulate(settings: SimulateSettings, curve: Curve): Promise<Resul
   return figures
 }
 
-/** Random actions, or those of the `heuristic` that the task's module exports. */
+/** Random actions, or what the task's module exports: its `heuristic`, or the constant action `idle`. */
 async function play({ env, seed, episodes, player }: SuiteRun, { id, options }: LearnerSettings['environment']): Promise<Result> {
-  const { heuristic } = player === 'heuristic' ? await import(unnamed(env)) : { heuristic: null }
+  const task = player === 'random' ? {} : await import(unnamed(env))
+  const heuristic = player === 'idle' ? () => task.idle : task.heuristic
   const vector = makeVectorEnv(id, 1, options)
   let [ended, action] = [0, 0]
   const { returns } = sampleVector(vector, {

@@ -28,6 +28,8 @@ export const DEVELOPMENT = {
   FrozenLake: task('gym:FrozenLake-v1', 60, 400),
   Dial: task('./dial.py', 12, 200),
   Spot: task('./spot.ts', 12, 24),
+  Stock: task('./stock.py', 400, 48),
+  Farm: task('./farm.py', 400, 48),
 }
 
 export const TEST = {
@@ -43,6 +45,10 @@ export const TEST = {
   DoorKey: task('gym:minigrid:MiniGrid-DoorKey-6x6-v0', 120, 48),
   Jobs: task('./jobs.ts', 200, 4_000),
   Trading: task('./trading.ts', 200, 400),
+  Battery: task('./battery.ts', 400, 16),
+  Machine: task('./machine.ts', 400, 16),
+  Fishery: task('./fishery.ts', 400, 48),
+  Advertising: task('./advertising.ts', 400, 48),
 }
 
 /** The path of a module with this environment, under a name that no preset has. */
@@ -91,4 +97,11 @@ export const SPANS: Readonly<Record<keyof typeof DEVELOPMENT | keyof typeof TEST
   DoorKey: [0.02, 0.965],
   Jobs: [-1_656, -1_130],
   Trading: [-53.5, 27.4],
+  // From doing nothing to a simple rule.
+  Stock: [901, 3_466],
+  Farm: [24.1, 55.6],
+  Battery: [0, 177.6],
+  Machine: [146, 2_211],
+  Fishery: [0, 2_089],
+  Advertising: [28_765, 157_708],
 }
