@@ -52,8 +52,8 @@ const GRID_VALUES = 2_500
 const GRID = { learningRate: 0.0064, finalLearningRate: 0.000064, lambda: 0.8, adaptiveKl: null, optimiserMomentum: 0.9 }
 const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, maxGradientNorm: 0.5, optimiserMomentum: 0.9 }
 
-/** For measured quantities, as in control. An episode that can terminate is worth looking far ahead for; otherwise less noise is worth more. */
-const READINGS = { gamma: 0.995, lambda: 0.95, endlessGamma: 0.98, endlessLambda: 0.8 }
+/** For real-valued observations. A horizon that is too long costs some speed, and one that is too short learns the wrong policy. */
+const REAL_VALUED = { gamma: 0.997, lambda: 0.95 }
 
 /** The hyperparameter that turns on the adaptation of another. */
 const ADAPTED_BY = {
@@ -73,8 +73,8 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset {
     // The divergences of independent actions add up.
     adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.6)),
     ...byObservation(situation),
-    // A bonus would widen continuous actions for ever, and a long horizon makes a robot stand still rather than risk a fall.
-    ...(actionSpace.kind === 'box' && { entropyCoefficient: 0, gamma: 0.99 }),
+    // A bonus would widen continuous actions for ever.
+    ...(actionSpace.kind === 'box' && { entropyCoefficient: 0 }),
   }
   const isChosen = (name: string) => searched.includes(name) || (name in given && given[name] !== usual[name])
   const unadapted = Object.entries(ADAPTED_BY).flatMap(([name, off]) => (isChosen(name) ? Object.entries(off) : []))
@@ -96,7 +96,7 @@ function byObservation({ observationSpace: space, isFlags }: Situation): Values 
   const { parts = [], high } = space
   const isGrid = isFlags && parts.every((part) => part.kind !== 'picture' || part.isGrid)
   if (hasPicture(space)) return isGrid && high.length <= GRID_VALUES ? GRID : IMAGE
-  return openVectors(space).length > 0 ? READINGS : {}
+  return openVectors(space).length > 0 ? REAL_VALUED : {}
 }
 
 function sizes(usual: Values, { observationSpace, agents, budget, given }: Situation): Values {
