@@ -1,6 +1,7 @@
 /** The list of what a daemon warns of. Each warning has its own module. */
 import type { Run } from '../peer/run/run.ts'
 import { systemClock } from '../platform/node/clock.ts'
+import { watchAbsurdValues } from './absurd-values.ts'
 import { watchCompany } from './company.ts'
 import { warnOfEnvironment } from './environment-warnings.ts'
 import { warnOfEngine, warnOfReplay, watchActors, watchReturns } from './learner-warnings.ts'
@@ -25,5 +26,6 @@ export function watchSwarm(running: Running, known: number): void {
   closers.push(watchCompany(watched))
   closers.push(watchSize(watched))
   closers.push(watchLearning(peer.run, watched))
+  closers.push(watchAbsurdValues(peer.run.learner, running))
   closers.push(watchReturns(peer.run, watched))
 }

@@ -250,6 +250,8 @@ export interface FaultTeller {
   readonly first: number
   /** One sentence: which environment was made anew, and why. */
   tell(message: string): void
+  /** Reports an absurd value that was replaced. `finding` continues a sentence whose subject is the environment. */
+  warn?(finding: string): void
   /** Called after each step of each environment. */
   stepped?(): void
 }

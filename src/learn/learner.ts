@@ -50,6 +50,8 @@ export class LearnerCore {
   population: Population | null = null
   /** null: the environment is no game. */
   selfPlay: SelfPlay | null = null
+  /** The absurd values that its environments gave; their owner keeps the count. */
+  absurd: NonNullable<Progress['absurd']> = { count: 0, last: '' }
   /** null: it cannot average gradients. */
   readonly member: GroupMember | null
   readonly #algorithm: Algorithm
@@ -224,6 +226,7 @@ export class LearnerCore {
     if (lengthMean !== null) statistics['rollout/ep_len_mean'] = lengthMean
     const { restarts } = this.#faults
     if (restarts > 0) statistics['environment/restarts'] = restarts
+    if (this.absurd.count > 0) statistics['environment/absurd_values'] = this.absurd.count
     const { goalWarning } = this.#algorithm
     const lateSteps = this.#algorithm.sharing?.lateSteps
     return {
@@ -239,6 +242,7 @@ export class LearnerCore {
       ...(Number.isFinite(this.#untilTotal) ? { totalSteps: this.#settledTotal } : {}),
       statistics,
       actors: copyOf(this.#algorithm.actors ?? (this.#faults.restarts > 0 ? this.#faults : null)),
+      ...(this.absurd.count > 0 && { absurd: { ...this.absurd } }),
       cpuMs,
       ...(goalWarning && { goalWarning }),
       ...(lateSteps === undefined ? {} : { lateSteps }),
@@ -293,7 +297,7 @@ export class LearnerCore {
     for (const [i, moments] of this.#normalisers.entries()) {
       const parts = others.flatMap((peer) => peer[i] ?? [])
       const adopted = this.#adoptedNormalisers[i]
-      const isLess = adopted !== undefined && parts.reduce((sum, { count }) => sum + count, 0) < adopted.count
+      const isLess = adopted !== undefined && !moments.fades && parts.reduce((sum, { count }) => sum + count, 0) < adopted.count
       moments.setOthers(isLess ? [adopted] : parts)
     }
   }
@@ -416,10 +420,15 @@ export async function createLearner(
     faults.restarts++
     faults.lastFault = message
   }
+  const absurd = { count: 0, last: '' }
+  const warn = (finding: string): void => {
+    absurd.count++
+    absurd.last = finding
+  }
   const game = takesTurns(settings.environment.id, settings.environment.options) ? (await import('./games/self-play.ts')).selfPlay() : null
   const make = (count: number, again = false) => {
     if (again) first = environments.length = 0
-    const own = makeEnvironments(settings, count, { first, tell, stepped: () => watch?.stepped() }, again ? moments : undefined)
+    const own = makeEnvironments(settings, count, { first, tell, warn, stepped: () => watch?.stepped() }, again ? moments : undefined)
     const made = game === null ? own : { ...own, rival: game.rival }
     first += count
     if (!again) moments.push(...made.moments)
@@ -444,6 +453,7 @@ export async function createLearner(
     makeUpdateStep: (network, parameters) => new UpdateStep(network, parameters, optimiser(hyperparameters), complete.algorithm),
   })
   const core = new LearnerCore(algorithm, used, settings, moments, faults)
+  core.absurd = absurd
   const parts = { settings: complete, core, algorithm, engine: used, environments, watch, tell }
   core.selfPlay = game?.begin(parts) ?? null
   core.population = populationOf(parts)

@@ -97,6 +97,7 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
   'train/gamma': { meaning: 'discount factor, where PPO adapts', unit: '1' },
   'train/gae_lambda': { meaning: 'lambda of the advantages, where PPO adapts', unit: '1' },
   'train/entropy_bonus': { meaning: 'what the floor under the entropy adds to entropyCoefficient', unit: '1' },
+  'train/novelty_bonus': { meaning: 'weight of the bonus for first visits; 0 once rewards are no longer rare', unit: '1' },
   'train/epochs': {
     meaning: 'epochs over the last rollout, fewer where targetKl stopped them early',
     unit: 'epochs',
@@ -157,6 +158,10 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
   'actors/waits': {
     meaning: 'times that the learner had no data and waited',
     unit: 'waits',
+  },
+  'environment/absurd_values': {
+    meaning: 'rewards and observations that were replaced because they lay far outside all others; absent while there were none',
+    unit: 'values',
   },
   'environment/restarts': {
     meaning:

@@ -25,7 +25,7 @@ import { algorithmNamed } from './algorithms/registry.ts'
 import { withDemonstrations } from './defaults/demonstrated.ts'
 import { entryPreset, entryWrappers, withNatureCnn } from './defaults/entry.ts'
 import { inheritedNetwork, inheritedWrappers } from './defaults/inherited.ts'
-import { type Normalisers, withNormalisers } from './defaults/normalisers.ts'
+import { type Normalisers, withNormalisers, withValueNormaliser } from './defaults/normalisers.ts'
 import { fittedPreset } from './defaults/recipe.ts'
 import { besideGrids, gridsIn, needsFrames } from './defaults/shapes.ts'
 import { suitsGames } from './games-support.ts'
@@ -112,10 +112,8 @@ export function planTask(task: Task): TaskPlan {
     }
     const tuned = task.isEntry || hasPreset(algorithm, subject, task.preset)
     const { normalisation } = algorithmNamed(algorithm)
-    const suiting = [
-      ...((chosen.adapts && shapedWrappers(task, inner)) || taskWrappers(normalisation, inner, isFar(task.survey?.outside))),
-      ...(chosen.scalesRewards ? [DEFERRED_REWARDS] : []),
-    ]
+    const spaced = (chosen.adapts && shapedWrappers(task, inner)) || taskWrappers(normalisation, inner, isFar(task.survey?.outside))
+    const suiting = chosen.normalisesValues ? withValueNormaliser(spaced, chosen.adapts === true && !task.hasOwnModel) : spaced
     const untuned = isAtari(environment, task.environmentOptions) ? withClippedRewards(suiting) : suiting
     const own = task.isEntry ? entryWrappers(inner.observationSpace, isAtari(environment, task.environmentOptions)) : chosen.wrappers
     const usual = tuned ? (own ?? []) : untuned
@@ -138,7 +136,7 @@ export function planTask(task: Task): TaskPlan {
         `${assignedName('convolutions')} are for image observations, and the observations of this environment have none.`,
       )
     const board = game && !tuned ? boardPlan(wrapped.observationSpace) : null
-    const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped, inner.observationSpace) : null
+    const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped, inner.observationSpace, wrappers) : null
     const ofEntry = task.isEntry && withNatureCnn(chosen.network, wrapped.observationSpace, task)
     const plan = networkPlan(ofEntry ?? board ?? (fitted ?? chosen).network, task)
     const planned = task.network ?? networkFor(algorithm, plan, wrapped)
@@ -160,6 +158,7 @@ function fittedTo(
   general: Preset,
   { observationSpace: space, actionSpace, count: agents }: VectorEnvironment,
   raw: BoxSpace,
+  wrappers: readonly WrapperUse[],
 ): Preset {
   const { algorithm, horizonSteps: budget = general.horizonSteps, search = {} } = task
   // Three dimensions that no convolution reads are a vector.
@@ -168,7 +167,19 @@ function fittedTo(
   const all = resolveHyperparameters(algorithm, task.hyperparameters)
   const given = Object.fromEntries((task.given ?? []).map((name) => [name, all[name] ?? null]))
   const isFlags = raw.high.every((most) => most <= 1)
-  const fitted = fittedPreset(general, { observationSpace, isFlags, actionSpace, agents, budget, given, searched: Object.keys(search) })
+  const hasPopArt = wrappers.some(({ id, options }) => id === 'normaliseValues' && options.popArt === true)
+  const isNormalised = wrappers.some(({ id }) => id === 'normaliseObservations')
+  const fitted = fittedPreset(general, {
+    observationSpace,
+    isFlags,
+    hasPopArt,
+    isNormalised,
+    actionSpace,
+    agents,
+    budget,
+    given,
+    searched: Object.keys(search),
+  })
   return { ...fitted, network: besideGrids(fitted.network, space), hyperparameters: overPreset(algorithm, fitted.hyperparameters, given) }
 }
 
@@ -185,8 +196,6 @@ const WRAPPERS: readonly WrapperUse[] = [
   { id: 'rescaleAction', options: {} },
   { id: 'normaliseRewards', options: { epsilon: 1e-24 } },
 ]
-
-const DEFERRED_REWARDS: WrapperUse = { id: 'normaliseRewards', options: { ...WRAPPERS.at(-1)!.options, deferred: true } }
 
 /** `unbounded`: observations were seen far outside their bounds. */
 function taskWrappers(
@@ -221,7 +230,7 @@ function scaledLate(wrappers: readonly WrapperUse[]): readonly WrapperUse[] {
 
 /** Of Atari's games the field learns from the signs of rewards. */
 function withClippedRewards(wrappers: readonly WrapperUse[]): readonly WrapperUse[] {
-  return [...wrappers.filter(({ id }) => id !== 'normaliseRewards'), { id: 'clipRewards', options: {} }]
+  return [...wrappers.filter(({ id }) => id !== 'normaliseRewards' && id !== 'normaliseValues'), { id: 'clipRewards', options: {} }]
 }
 
 /** Whether a wrapper has something to do for these spaces. */
@@ -272,10 +281,11 @@ function withFrames(wrappers: readonly WrapperUse[], frames: number | undefined)
 function withGamma(
   wrappers: readonly WrapperUse[],
   from: Preset | null,
-  { gamma }: Readonly<Record<string, HyperValue>>,
+  { gamma, endlessGamma }: Readonly<Record<string, HyperValue>>,
 ): readonly WrapperUse[] {
   return wrappers.map((wrapper) => {
     const { id, options } = wrapper
+    if (id === 'normaliseValues') return { id, options: { ...options, gamma: endlessGamma ?? gamma } }
     if (id !== 'normaliseRewards' || typeof gamma !== 'number') return wrapper
     const stays = from === null ? options.gamma !== undefined : from.hyperparameters.gamma === gamma && options.gamma !== undefined
     return stays ? wrapper : { id, options: { ...options, gamma } }

@@ -2,6 +2,7 @@
 
 import type { Engine } from '../engines/engine.ts'
 import { makeVectorEnv } from '../envs/registry.ts'
+import { emptyNormalisers } from '../envs/wrappers/wrap.ts'
 import { instancesWithin } from '../learn/collect/instances.ts'
 import type { ActingReplica } from '../learn/evaluate/episode-runner.ts'
 import { type Evaluation, type EvaluationOptions, Evaluator } from '../learn/evaluate/evaluate.ts'
@@ -12,6 +13,7 @@ import { keptLimitWarnings } from '../learn/evaluate/warnings.ts'
 import { MAX_EVALUATION_ROWS } from '../learn/limits.ts'
 import type { Importance } from '../ports/play.ts'
 import type { PolicyFile } from '../ports/policy.ts'
+import type { Normaliser } from '../ports/replica.ts'
 import { Explainer } from './explain.ts'
 
 export interface PolicyPlay extends EvaluationOptions {
@@ -87,12 +89,8 @@ function momentsOf(mean: readonly number[], variance: readonly number[]) {
   return { count: 1, mean: Float64Array.from(mean), m2: Float64Array.from(variance) }
 }
 
-type Placed = ReturnType<typeof momentsOf>
-
 /** Normalisers of rewards have moments, too, which change nothing that a policy sees or its raw returns. */
-function placed(normalisers: Placed[], wrappers: PolicyFile['facts']['wrappers']): Placed[] {
+function placed(normalisers: Normaliser[], wrappers: PolicyFile['facts']['wrappers']): Normaliser[] {
   const left = [...normalisers]
-  return wrappers
-    .filter(({ id }) => id.startsWith('normalise'))
-    .map(({ id }) => (id === 'normaliseObservations' ? left.shift()! : momentsOf([0], [1])))
+  return wrappers.flatMap(({ id }) => (id === 'normaliseObservations' ? left.shift()! : emptyNormalisers(id)))
 }

@@ -12,7 +12,7 @@ import { MOST_MEAN_RETURN } from '../envs/wrappers/normalise.ts'
 import { brightnesses } from '../envs/wrappers/pictures.ts'
 import { normalisedSpans, spansOf } from '../envs/wrappers/spans.ts'
 import { stackedRuns } from '../envs/wrappers/time.ts'
-import type { WrapperUse } from '../envs/wrappers/wrap.ts'
+import { normalisersByWrapper, type WrapperUse } from '../envs/wrappers/wrap.ts'
 import { LOG_STD_BOUNDS } from '../learn/maths/squashed.ts'
 import type { NetworkSpec } from '../ports/model.ts'
 import type { ActionStage, ObservationStage, PolicyFacts } from '../ports/policy.ts'
@@ -42,17 +42,16 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
   const whole = spacesWith(id, options, wrappers, input)
   const observe: ObservationStage[] = []
   const act: ActionStage[] = []
-  let moments = 0
+  const kept = normalisersByWrapper(wrappers, normalisers)
   let rewardScale: number | undefined
   for (const [i, wrapper] of wrappers.entries()) {
     const inner = spaces[i]!
-    if (wrapper.id === 'normaliseObservations') observe.push(normalisation(wrapper, inner.observationSpace, normalisers[moments]))
+    if (wrapper.id === 'normaliseObservations') observe.push(normalisation(wrapper, inner.observationSpace, kept[i]![0]))
     if (wrapper.id === 'scalePictures') observe.push({ kind: 'scale', pictures: brightnesses(inner.observationSpace) })
     const planes = wrapper.id === 'grid' ? gridOf(inner.observationSpace, wrapper.options).planes : null
     if (planes !== null) observe.push({ kind: 'transpose', ...planes })
     if (wrapper.id === 'frameStack') observe.push(stacking(wrapper, inner.observationSpace))
-    if (wrapper.id === 'normaliseRewards') rewardScale = deviation(wrapper, normalisers[moments])
-    if (wrapper.id.startsWith('normalise')) moments++
+    if (wrapper.id === 'normaliseRewards') rewardScale = deviation(wrapper, kept[i]![0])
     if (wrapper.id === 'clipAction') act.unshift(clipping(inner.actionSpace))
     if (wrapper.id === 'rescaleAction') act.unshift(rescaling(wrapper, inner.actionSpace))
   }

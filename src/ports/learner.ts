@@ -52,6 +52,8 @@ export interface Progress extends TrainingInfo {
    * fault. Without actor threads, this is null until an environment fails.
    */
   readonly actors: { readonly restarts: number; readonly lastFault: string | null } | null
+  /** The number of absurd rewards and observations that were replaced, and a description of the last one. Absent if there were none. */
+  readonly absurd?: { readonly count: number; readonly last: string }
   /** The CPU time of the learner's thread in milliseconds, or null if it is unknown. */
   readonly cpuMs: number | null
   /** With shared rollouts, the fraction of the learner's time spent stepping environments. Absent if it is unknown. */

@@ -14,6 +14,8 @@ const ROBOT = {
   observationSpace: boxSpace([17], -10, 10),
   actionSpace: boxSpace([6], -1, 1),
   isFlags: false,
+  hasPopArt: true,
+  isNormalised: true,
   agents: 1,
   budget: 100_000,
   given: {},
@@ -36,7 +38,7 @@ test('rollouts grow with the budget, and have eight updates', () => {
 
 test('what is given or searched is not adapted, and a low learning rate gets more updates', () => {
   const { hyperparameters: h } = fitted({ given: { learningRate: 3e-4, gamma: 0.9, entropyCoefficient: 0.1 }, searched: ['lambda'] })
-  assert.deepEqual([h.adaptiveKl, h.endlessGamma, h.explorationSteps, h.endlessLambda, h.batchSize], [null, null, 0, null, 64])
+  assert.deepEqual([h.adaptiveKl, h.endlessGamma, h.explorationSteps, h.adaptiveLambda, h.batchSize], [null, null, 0, false, 64])
   assert.deepEqual(fitted({ given: fitted().hyperparameters }), fitted())
 })
 

@@ -30,7 +30,7 @@ async function reported(settings: LearnerSettings): Promise<readonly string[]> {
   return names
 }
 
-const ADAPTIVE_PPO = { rolloutLength: 16, adaptiveKl: 0.01, explorationSteps: 500, endlessLambda: 0.8 }
+const ADAPTIVE_PPO = { rolloutLength: 16, adaptiveKl: 0.01, explorationSteps: 500, endlessLambda: 0.8, noveltyBonus: 1 }
 
 function settings(algorithm: string, environment: string, actors: number): LearnerSettings {
   if (environment === 'Test/Faulty-v0') return faultySettings(algorithm, {}, actors)
@@ -51,7 +51,14 @@ function sharing(algorithm: string): LearnerSettings {
 }
 
 /** No Python runs here, no environment has an info (infos.test.ts), and none is a game (opponents.test.ts). */
-const ELSEWHERE = ['environment/restarts', 'rollout/success_rate', 'game/elo', 'game/exploitability', 'game/snapshot_share']
+const ELSEWHERE = [
+  'environment/restarts',
+  'environment/absurd_values',
+  'rollout/success_rate',
+  'game/elo',
+  'game/exploitability',
+  'game/snapshot_share',
+]
 
 test('every algorithm reports exactly what the table says of it', { timeout: 60_000 }, async () => {
   for (const algorithm of ALGORITHMS) {

@@ -4,7 +4,7 @@
  */
 import { sizeOf } from '../spaces.ts'
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
-import { changingObservations, overlay } from './layer.ts'
+import { changingObservations, overlay, type Training } from './layer.ts'
 import { type WrappedVector, type WrapperUse, wrapVector } from './wrap.ts'
 
 /** `wrapVector` for a network whose input has the shape `input`. */
@@ -13,8 +13,14 @@ export function wrapFor(
   environment: VectorEnvironment,
   uses: readonly WrapperUse[],
   shared?: WrappedVector['moments'],
+  training?: Training,
 ): WrappedVector {
-  return wrapVector(readsChannelsFirst(input, environment.observationSpace) ? channelsFirst(environment) : environment, uses, shared)
+  return wrapVector(
+    readsChannelsFirst(input, environment.observationSpace) ? channelsFirst(environment) : environment,
+    uses,
+    shared,
+    training,
+  )
 }
 
 /** Stacked frames lie side by side, so that only the last length of the input may be a multiple. */

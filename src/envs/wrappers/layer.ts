@@ -2,12 +2,27 @@
 import { checkStateLength, packArrays, type StateArray, unpackArrays } from '../memory.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 import type { RunningMoments } from './moments.ts'
+import type { ValueNormaliser } from './values.ts'
+
+/** What a wrapper is given beside its environment and its options. */
+export interface WrapContext {
+  /** Statistics to count into, from this wrapper's first on; empty: it makes its own. */
+  readonly shared: readonly RunningMoments[]
+  /** Null where the environment is evaluated or played. */
+  readonly training: Training | null
+}
+
+export interface Training {
+  /** `finding` continues a sentence whose subject is the environment. */
+  warn(finding: string): void
+}
 
 /** A wrapped environment, and what of the wrapper others need to see. */
 export interface Layer {
   readonly environment: VectorEnvironment
   /** Statistics that belong to the replica. */
-  readonly moments?: RunningMoments
+  readonly moments?: readonly RunningMoments[]
+  readonly values?: ValueNormaliser
   /** [n] rewards of the last step as they were before this wrapper changed them. */
   readonly rawRewards?: Float32Array
   readonly scaling?: Scaling

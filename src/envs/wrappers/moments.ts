@@ -16,7 +16,9 @@ export class RunningMoments {
   readonly size: number
   /** While true the own part does not grow (evaluation). */
   frozen = false
-  /** For saved states: everything but `frozen`. */
+  /** Whether `fade` has been called. */
+  fades = false
+  /** For saved states: everything but `frozen` and `fades`. */
   readonly memory: readonly StateArray[]
   /** Own, others'. */
   readonly #count = new Float64Array(2)
@@ -79,6 +81,15 @@ export class RunningMoments {
     for (const { count, mean, m2 } of parts) {
       if (count > 0) this.#count[1] = merge(this.#othersMean, this.#othersM2, this.#count[1]!, mean, m2, count)
     }
+  }
+
+  /** Makes all that is known the own part, with the weight of at most `samples`, so that later samples count for more. */
+  fade(samples: number): void {
+    const { count, mean, m2 } = this.all()
+    const kept = Math.min(count, samples)
+    this.fades = true
+    this.setOwn({ count: kept, mean, m2: m2.map((value) => (count === 0 ? 0 : (value * kept) / count)) })
+    this.setOthers([])
   }
 
   /** Counts `rows` samples, one after another in `values` [rows, size] from index 0 on. */

@@ -6,7 +6,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import { readOptions } from '../options.ts'
 import { sizeOf } from '../spaces.ts'
 import type { VectorEnvironment } from '../types.ts'
-import { changingObservations, forEnded, type Layer, overlay, type Scaling } from './layer.ts'
+import { changingObservations, forEnded, type Layer, overlay, type Scaling, type WrapContext } from './layer.ts'
 import { RunningMoments } from './moments.ts'
 import { normalisedSpans } from './spans.ts'
 
@@ -20,7 +20,7 @@ type Options = Readonly<Record<string, unknown>>
  * Each observation is counted before it is normalised; final observations are normalised but not counted. Of several parts, pictures and
  * what lies between 0 and 1 anyway are left alone.
  */
-export function normaliseObservations(inner: VectorEnvironment, options: Options, shared?: RunningMoments): Layer {
+export function normaliseObservations(inner: VectorEnvironment, options: Options, { shared }: WrapContext): Layer {
   const { clip, epsilon } = readOptions('normaliseObservations', options, { clip: 10, epsilon: 1e-8 })
   requirePositive('normaliseObservations', { clip, epsilon })
   const { count } = inner
@@ -28,7 +28,7 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   const width = sizeOf(observationSpace)
   const spans = normalisedSpans(observationSpace)
   const size = spans.reduce((sum, span) => sum + span.size, 0)
-  const moments = shared ?? new RunningMoments(size)
+  const moments = shared[0] ?? new RunningMoments(size)
   const mean = new Float64Array(size)
   const scale = new Float64Array(size)
   /** What is counted of some of the rows, one after the other. */
@@ -85,14 +85,14 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
     { observationSpace: { ...observationSpace, low, high }, ...changingObservations(inner, applyNow, learnFrom) },
     moments.memory,
   )
-  return { environment, moments, scaling }
+  return { environment, moments: [moments], scaling }
 }
 
 /**
  * Rewards over the running deviation of the discounted return (`gamma` 0.99), clipped to +-`clip` (10); the mean is left alone, so that
  * no reward changes its sign. `epsilon` (1e-8) is added to the variance. `deferred`: rewards pass as they are, and whoever keeps them scales them later.
  */
-export function normaliseRewards(inner: VectorEnvironment, options: Options, shared?: RunningMoments): Layer {
+export function normaliseRewards(inner: VectorEnvironment, options: Options, { shared }: WrapContext): Layer {
   let { gamma, clip, epsilon, deferred } = readOptions('normaliseRewards', options, {
     gamma: 0.99,
     clip: 10,
@@ -103,7 +103,7 @@ export function normaliseRewards(inner: VectorEnvironment, options: Options, sha
   if (gamma < 0 || gamma > 1)
     throw new GrapevineError('option', 'local', `Option "gamma" of normaliseRewards must lie in 0 to 1, but it is ${gamma}.`)
   const { count } = inner
-  const moments = shared ?? new RunningMoments(1)
+  const moments = shared[0] ?? new RunningMoments(1)
   const returns = new Float64Array(count)
   const rawRewards = new Float32Array(count)
   const mean = new Float64Array(1)
@@ -142,7 +142,7 @@ export function normaliseRewards(inner: VectorEnvironment, options: Options, sha
   const discount = (value: number): void => {
     gamma = value
   }
-  return { environment, moments, rawRewards, discount, ...(deferred ? { scaleRewards } : {}) }
+  return { environment, moments: [moments], rawRewards, discount, ...(deferred ? { scaleRewards } : {}) }
 }
 
 /** `count` values from `at` on, by the moments from `first` on. As a closure with Math.max it takes twice as long, which replayed batches notice. */

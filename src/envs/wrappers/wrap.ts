@@ -10,11 +10,13 @@ import { clipActions, rescaleActions, stickActions } from './actions.ts'
 import { clipRewards } from './clip-rewards.ts'
 import { type EpisodeStatistics, keepEpisodes } from './episode-statistics.ts'
 import { asGrid } from './grid.ts'
-import type { Layer, Scaling } from './layer.ts'
-import type { RunningMoments } from './moments.ts'
+import type { Layer, Scaling, Training, WrapContext } from './layer.ts'
+import type { Moments, RunningMoments } from './moments.ts'
 import { normaliseObservations, normaliseRewards } from './normalise.ts'
+import { screenOutliers } from './outliers.ts'
 import { scalePictures } from './pictures.ts'
 import { limitSteps, stackFrames } from './time.ts'
+import { normaliseValues, VALUE_NORMALISER_SIZES, type ValueNormaliser } from './values.ts'
 
 export interface WrapperUse {
   readonly id: string
@@ -24,13 +26,15 @@ export interface WrapperUse {
 type Wrap = (
   inner: VectorEnvironment,
   options: Readonly<Record<string, unknown>>,
-  shared?: RunningMoments,
+  context: WrapContext,
 ) => Layer & { readonly statistics?: EpisodeStatistics }
 
 const wrappers: Readonly<Record<string, Wrap>> = {
   timeLimit: limitSteps,
   normaliseObservations,
   normaliseRewards,
+  normaliseValues,
+  screenOutliers,
   clipRewards,
   frameStack: stackFrames,
   scalePictures,
@@ -51,7 +55,9 @@ export interface WrappedVector extends VectorEnvironment {
   readonly scaling: Scaling | null
   /** Of a deferred normaliseRewards; null without one. */
   readonly scaleRewards: ((rewards: Float32Array) => void) | null
-  /** Changes the gamma of normaliseRewards; absent without one. */
+  /** Of normaliseValues; null without one. */
+  readonly values: ValueNormaliser | null
+  /** Changes the gamma of normaliseRewards or normaliseValues; absent without one. */
   readonly discount?: Layer['discount']
   /** Of the outermost episodeStatistics; null without one. */
   readonly statistics: EpisodeStatistics | null
@@ -62,6 +68,18 @@ export function wrapperIds(): string[] {
   return Object.keys(wrappers)
 }
 
+/** The normalisers of a wrapper before any sample. Those of normaliseObservations have the size 0 here, since theirs depends on the environment. */
+export function emptyNormalisers(id: string): Moments[] {
+  const sizes = { normaliseObservations: [0], normaliseRewards: [1], normaliseValues: VALUE_NORMALISER_SIZES }[id] ?? []
+  return sizes.map((size) => ({ count: 0, mean: new Float64Array(size), m2: new Float64Array(size) }))
+}
+
+/** Deals the normalisers of a replica out to its wrappers: one list for each wrapper, which is empty if it keeps no statistics. */
+export function normalisersByWrapper(uses: readonly WrapperUse[], normalisers: readonly Moments[]): Moments[][] {
+  const left = [...normalisers]
+  return uses.map(({ id }) => left.splice(0, emptyNormalisers(id).length))
+}
+
 /**
  * Throws `unknown_wrapper` for an id that is none, `option` or `wrapper` for one that does not suit the environment. `shared`: the moments of
  * another vector in the same wrappers, which this one's normalisers count into.
@@ -70,6 +88,7 @@ export function wrapVector(
   environment: VectorEnvironment,
   uses: readonly WrapperUse[],
   shared: readonly RunningMoments[] = [],
+  training: Training | null = null,
 ): WrappedVector {
   const moments: RunningMoments[] = []
   let wrapped = environment
@@ -77,12 +96,14 @@ export function wrapVector(
   let statistics: EpisodeStatistics | null = null
   let scaling: Scaling | null = null
   let scaleRewards: WrappedVector['scaleRewards'] = null
+  let values: ValueNormaliser | null = null
   let discount: Layer['discount']
   for (const { id, options } of uses) {
-    const layer = findWrapper(id)(wrapped, options, shared[moments.length])
+    const layer = findWrapper(id)(wrapped, options, { shared: shared.slice(moments.length), training })
     if (layer.environment.observationSpace !== wrapped.observationSpace) scaling = layer.scaling ?? null
     wrapped = layer.environment
-    if (layer.moments !== undefined) moments.push(layer.moments)
+    moments.push(...(layer.moments ?? []))
+    values ??= layer.values ?? null
     rawRewards ??= layer.rawRewards ?? null
     scaleRewards ??= layer.scaleRewards ?? null
     discount ??= layer.discount
@@ -95,6 +116,7 @@ export function wrapVector(
     rawRewards,
     scaling,
     scaleRewards,
+    values,
     discount,
     statistics,
   }

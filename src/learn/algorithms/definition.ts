@@ -124,8 +124,8 @@ export interface Preset {
   readonly wrappers?: readonly WrapperUse[]
   /** Of `*`: learn/defaults fits its sizes and its network to the environment and the budget. */
   readonly adapts?: true
-  /** Of `*`, with deferred normalisation: rewards are normalised too. */
-  readonly scalesRewards?: true
+  /** Of `*`: outliers are screened, and value targets are normalised in place of rewards. */
+  readonly normalisesValues?: true
   /** Steps per peer over which the schedules run. */
   readonly horizonSteps: number
   /** Updates between two averaging rounds. */

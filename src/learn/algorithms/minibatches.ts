@@ -25,6 +25,8 @@ export interface Samples {
   readonly advantages: Float32Array
   /** Value targets. */
   readonly returns: Float32Array
+  /** What a longer trace would add to the advantages; null or left out: lambda is not adapted. */
+  readonly tails?: Float32Array | null
   /** Null: the network has none. */
   readonly memory: RolloutMemory | null
 }
@@ -32,7 +34,7 @@ export interface Samples {
 /** Floats of an observation from which on a call that copies them is faster than a loop, and a second copy of all is not worth its memory. */
 const LONG_ROW = 64
 
-const COLUMNS = ['observations', 'actions', 'masks', 'absent', 'logProbs', 'values', 'advantages', 'returns'] as const
+const COLUMNS = ['observations', 'actions', 'masks', 'absent', 'logProbs', 'values', 'advantages', 'returns', 'tails'] as const
 
 /** So many minibatches of nearly equal size, which may be empty. `rank` shifts which ones get what is left over. */
 export interface Dealing {
@@ -174,6 +176,7 @@ export function rowsOf(samples: Samples, first: number, end: number): Samples {
     values: view(values),
     advantages: view(advantages),
     returns: view(returns),
+    tails: samples.tails ? view(samples.tails) : null,
     memory: memory && { steps: memory.steps, states: view(memory.states), begins: view(memory.begins) },
   }
 }

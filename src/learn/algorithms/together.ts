@@ -38,14 +38,15 @@ export function powerSums(values: Float32Array, absent: Uint8Array | null = null
   return [present.length, sum, squares]
 }
 
-/** As `standardise`, by the `powerSums` of all members. `widen` may raise their variance. */
+/** As `standardise`, by the `powerSums` of all members. `widen` may raise their variance. `unit`: what counts as a size of 1. */
 export function standardiseBy(
   values: Float32Array,
   [count = 0, sum = 0, squares = 0]: readonly number[],
   widen = (own: number) => own,
+  unit = 1,
 ): void {
   if (count < 2) return
   const mean = sum / count
-  const scale = Math.sqrt(widen(Math.max(0, squares - sum * mean) / (count - 1))) + 1e-8
+  const scale = Math.sqrt(widen(Math.max(0, squares - sum * mean) / (count - 1))) + 1e-8 * unit
   for (let i = 0; i < values.length; i++) values[i] = (values[i]! - mean) / scale
 }

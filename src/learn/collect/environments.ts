@@ -25,7 +25,8 @@ export function makeEnvironments(
   const { id } = environment
   const { input } = network
   const inner = makeVectorEnv(id, count, trainingOptions(settings), faults, machine?.workers)
-  const made = wrapFor(input, inner, wrappers, moments)
+  const training = { warn: (finding: string) => faults?.warn?.(finding) }
+  const made = wrapFor(input, inner, wrappers, moments, training)
   const { shape } = made.observationSpace
   if (shape.length === input.length && shape.every((size, i) => size === input[i])) {
     // Hindsight replay reads each step's infos from the whole vector, which is therefore not split into lanes.
@@ -35,7 +36,7 @@ export function makeEnvironments(
     const inLockStep =
       deterministic || made.begin === undefined || made.saveState !== undefined || wrappers.some((use) => use.id === 'timeLimit')
     if (inner.lanes === undefined || inLockStep) return made
-    return { ...made, split: splitOf(inner, inner.lanes, made, (lane) => wrapFor(input, lane, wrappers, made.moments)) }
+    return { ...made, split: splitOf(inner, inner.lanes, made, (lane) => wrapFor(input, lane, wrappers, made.moments, training)) }
   }
   made.close()
   throw new GrapevineError(

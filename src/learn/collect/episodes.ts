@@ -32,6 +32,7 @@ export class Episodes {
 
   /** Episodes behind the means so far. */
   #recorded = 0
+  #lowest = Number.POSITIVE_INFINITY
 
   /** `environments` rows; `threshold` null: never solved; `counted` [rows]: 1 where returns and lengths enter the means (null: everywhere). */
   constructor(environments: number, threshold: number | null, counted: Uint8Array | null = null) {
@@ -56,6 +57,12 @@ export class Episodes {
   get haveOneReturn(): boolean {
     const returns = this.#lastReturns.subarray(0, this.#recorded)
     return returns.length > 0 && returns.every((each) => each === returns[0])
+  }
+
+  /** The share of those episodes whose return is the lowest that any has had; 0 before the first. */
+  get shareOfLowest(): number {
+    const returns = this.#lastReturns.subarray(0, this.#recorded)
+    return returns.reduce((sum, each) => sum + Number(each === this.#lowest), 0) / Math.max(1, returns.length)
   }
 
   /** Metrics from `info` over the same episodes. */
@@ -119,6 +126,17 @@ export class Episodes {
     )
   }
 
+  /** What `shareOfLowest` needs beside `state`. */
+  lowestState(fields: StateFields): void {
+    fields.numbers(
+      'lowest',
+      () => [this.#lowest],
+      ([lowest]) => {
+        this.#lowest = lowest!
+      },
+    )
+  }
+
   /** Returns and lengths of the episodes that run. */
   runningState(fields: StateFields): void {
     const { returns, lengths, missed } = this.#running
@@ -133,6 +151,7 @@ export class Episodes {
     this.#count(episodeReturn, length)
     const slot = this.#recorded++ % EPISODE_WINDOW
     this.#lastReturns[slot] = episodeReturn
+    this.#lowest = Math.min(this.#lowest, episodeReturn)
     this.#lastLengths[slot] = length
     if (info !== undefined) this.#lastInfos ??= new InfoTable(EPISODE_WINDOW)
     this.#lastInfos?.set(slot, info)

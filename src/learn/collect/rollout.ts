@@ -4,6 +4,7 @@
  */
 
 import type { Arena, EngineNetwork, Memory } from '../../engines/engine.ts'
+import type { ValueUnits } from '../../envs/wrappers/value-units.ts'
 import { copy } from '../../util/copy.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import { discountsOf, generalisedAdvantages, type Trajectory } from '../maths/returns.ts'
@@ -23,6 +24,8 @@ export interface RolloutMemory extends Required<Pick<Memory, 'states' | 'begins'
 export interface RolloutSource {
   /** Of the next rollout; absent: it cannot be changed. */
   gamma?: number
+  /** Absent: the rollout is made of parts that several peers collected. */
+  readonly trajectory?: Trajectory
   readonly rows: number
   /** Observations in which a policy acted [rows, d] */
   readonly observations: Float32Array
@@ -48,7 +51,7 @@ export interface RolloutSource {
   /** Whether an episode of the complete rollout ended otherwise than by a time limit. */
   readonly terminates: boolean
   /** Generalised advantages and value targets of the complete rollout [rows]. */
-  estimate(lambda: number, advantages: Float32Array, returns: Float32Array): void
+  estimate(lambda: number, advantages: Float32Array, returns: Float32Array, units?: ValueUnits): void
   state(fields: StateFields): boolean
   dispose(): void
 }
@@ -166,8 +169,8 @@ export class Rollout implements RolloutSource {
     return this.#experience.terminated.includes(1)
   }
 
-  estimate(lambda: number, advantages: Float32Array, returns: Float32Array): void {
-    generalisedAdvantages(this.trajectory, lambda, advantages, returns)
+  estimate(lambda: number, advantages: Float32Array, returns: Float32Array, units?: ValueUnits): void {
+    generalisedAdvantages(this.trajectory, lambda, advantages, returns, null, units)
   }
 
   state(fields: StateFields): boolean {

@@ -1,7 +1,7 @@
 /** What a new run takes from the policy that it starts from, so that the weights compute what they did. What the user chose wins. */
 import type { VectorEnvironment } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
-import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
+import { emptyNormalisers, normalisersByWrapper, type WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { LayerSpec, NetworkSpec } from '../../ports/model.ts'
 import type { Architecture, InitialWeights } from '../../ports/tensors.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -105,7 +105,11 @@ export function inheritedWeights(weights: InitialWeights, wrappers: readonly Wra
   const [there, here] = [normalising(architecture?.wrappers ?? []), normalising(wrappers)]
   const observing = (ids: readonly string[]) => ids.filter((id) => id === 'normaliseObservations').length
   const areMatched = normalisers.length > 0 && observing(there) === observing(here) && String(there) !== String(here)
-  const matched = here.map((id) => normalisers[there.indexOf(id)] ?? { count: 0, mean: new Float64Array(1), m2: new Float64Array(1) })
+  const theirs = normalisersByWrapper(
+    there.map((id) => ({ id, options: {} })),
+    normalisers,
+  )
+  const matched = here.flatMap((id) => theirs[there.indexOf(id)] ?? emptyNormalisers(id))
   const { logStd } = tensors
   const given = logStd && logStdInit !== undefined && { logStd: { ...logStd, data: new Float32Array(logStd.data.length).fill(logStdInit) } }
   return { ...weights, tensors: { ...tensors, ...given }, normalisers: areMatched ? matched : normalisers }

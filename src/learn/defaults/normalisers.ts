@@ -7,6 +7,15 @@ import type { AlgorithmDefinition } from '../algorithms/definition.ts'
 /** The options of each wrapper; null: it is off. */
 export type Normalisers = Readonly<Record<'normaliseObservations' | 'normaliseRewards', WrapperUse['options'] | null>>
 
+/** `wrappers` with normalised value targets in place of normalised rewards. Both additions are innermost, since they read raw observations. */
+export function withValueNormaliser(wrappers: readonly WrapperUse[], popArt: boolean): readonly WrapperUse[] {
+  return [
+    { id: 'screenOutliers', options: {} },
+    { id: 'normaliseValues', options: popArt ? { popArt } : {} },
+    ...wrappers.filter(({ id }) => id !== 'normaliseRewards'),
+  ]
+}
+
 /** Those that are there keep their place. Throws `usage` for an algorithm that cannot normalise. */
 export function withNormalisers(
   wrappers: readonly WrapperUse[],
@@ -15,6 +24,10 @@ export function withNormalisers(
 ): readonly WrapperUse[] {
   const all = [...wrappers]
   for (const [id, options] of Object.entries(chosen ?? {})) {
+    const values = id === 'normaliseRewards' ? all.findIndex((wrapper) => wrapper.id === 'normaliseValues') : -1
+    // Normalised value targets already do what norm_reward asks for, but they have no clip_reward.
+    if (values >= 0 && options !== null && !('clip' in options)) continue
+    if (values >= 0) all.splice(values, 1)
     const at = all.findIndex((wrapper) => wrapper.id === id)
     if (at >= 0) all.splice(at, 1, ...(options === null ? [] : [{ id, options: { ...all[at]!.options, ...options } }]))
     else if (options !== null) {

@@ -4,7 +4,6 @@
  */
 
 import type { BoxSpace, Space } from '../../envs/types.ts'
-import { openVectors } from '../../envs/wrappers/spans.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import { pow } from '../../util/maths.ts'
 import type { Preset } from '../algorithms/definition.ts'
@@ -20,6 +19,9 @@ export interface Situation {
   readonly actionSpace: Space
   /** Whether no value of an observation is above 1 before it is scaled. */
   readonly isFlags: boolean
+  /** Whether value targets are normalised by PopArt, and whether observations are normalised. */
+  readonly hasPopArt: boolean
+  readonly isNormalised: boolean
   /** Rows of one environment. */
   readonly agents: number
   /** Steps over which the schedules run. */
@@ -49,18 +51,21 @@ const WIDE_FROM = { budget: 5_000_000, values: 16 }
 
 /** A grid of up to so many flags, most of which are 0, bears a higher learning rate than an image or a grid of codes. */
 const GRID_VALUES = 2_500
-const GRID = { learningRate: 0.0064, finalLearningRate: 0.000064, lambda: 0.8, adaptiveKl: null, optimiserMomentum: 0.9 }
+const GRID = { learningRate: 0.0064, finalLearningRate: 0.000064, adaptiveKl: null, optimiserMomentum: 0.9 }
 const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, maxGradientNorm: 0.5, optimiserMomentum: 0.9 }
 
-/** For real-valued observations. A horizon that is too long costs some speed, and one that is too short learns the wrong policy. */
-const REAL_VALUED = { gamma: 0.997, lambda: 0.95 }
+/** While all episodes are equally long. Rewards are then centred, so that a discount near 1 adds little variance. */
+const FIXED_LENGTH_GAMMA = 0.9999
+
+/** For observations that can repeat exactly, which normalised ones do not. */
+const NOVELTY_BONUS = 0.15
 
 /** The hyperparameter that turns on the adaptation of another. */
 const ADAPTED_BY = {
   learningRate: { adaptiveKl: null },
   entropyCoefficient: { explorationSteps: 0 },
   gamma: { endlessGamma: null },
-  lambda: { endlessLambda: null },
+  lambda: { adaptiveLambda: false },
 }
 
 /** Its hyperparameters go with the given ones, but do not include them. */
@@ -72,6 +77,8 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset {
     explorationSteps: Math.min(EXPLORATION.mostSteps, Math.ceil(EXPLORATION.share * budget)),
     // The divergences of independent actions add up.
     adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.6)),
+    ...(situation.hasPopArt && { endlessGamma: FIXED_LENGTH_GAMMA }),
+    ...(!situation.isNormalised && actionSpace.kind === 'discrete' && { noveltyBonus: NOVELTY_BONUS }),
     ...byObservation(situation),
     // A bonus would widen continuous actions for ever.
     ...(actionSpace.kind === 'box' && { entropyCoefficient: 0 }),
@@ -91,12 +98,12 @@ export function rolloutSteps(budget: number, isConvolutional: boolean): number {
   return Math.min(ROLLOUT_STEPS.most, Math.max(ROLLOUT_STEPS.least, nearestPowerOfTwo(wanted)))
 }
 
-/** The preset itself is for flags and one-hot states. */
+/** The preset itself is for vectors. */
 function byObservation({ observationSpace: space, isFlags }: Situation): Values {
   const { parts = [], high } = space
   const isGrid = isFlags && parts.every((part) => part.kind !== 'picture' || part.isGrid)
-  if (hasPicture(space)) return isGrid && high.length <= GRID_VALUES ? GRID : IMAGE
-  return openVectors(space).length > 0 ? REAL_VALUED : {}
+  if (!hasPicture(space)) return {}
+  return isGrid && high.length <= GRID_VALUES ? GRID : IMAGE
 }
 
 function sizes(usual: Values, { observationSpace, agents, budget, given }: Situation): Values {

@@ -5,6 +5,7 @@
  * A wrong length throws GrapevineError `shape`. Sums run in double precision; results are stored as float32.
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
+import { RAW_UNITS, type ValueUnits } from '../../envs/wrappers/value-units.ts'
 import { requireLength } from '../../util/shapes.ts'
 
 /** Experience in time: T steps of B environments. */
@@ -85,6 +86,7 @@ export function nStepReturns(trajectory: Trajectory, n: number, returns: Float32
  * Generalised advantage estimates into `advantages` [T, B] and the value targets A + v_tm1 into `returns` [T, B]:
  * delta_t = r_t + d_t v_t - v_tm1; A_t = delta_t + d_t lambda A_{t+1}, where the sum stops after a truncated step.
  * `ahead` [B]: the advantages of what follows the last step, where that is known (zeros where not); those of the first step are left in it.
+ * The trajectory's values are in the critic's units, which the last argument gives; the results are in those of the rewards.
  * [Schulman et al. 2016, arXiv 1506.02438]
  */
 export function generalisedAdvantages(
@@ -93,6 +95,7 @@ export function generalisedAdvantages(
   advantages: Float32Array,
   returns: Float32Array,
   ahead: Float64Array | null = null,
+  { centre, mean, deviation }: ValueUnits = RAW_UNITS,
 ): void {
   const size = requireTrajectory(trajectory)
   requireLength('advantages', advantages, size)
@@ -102,8 +105,9 @@ export function generalisedAdvantages(
     let next = ahead === null ? 0 : ahead[column]!
     for (let i = size - environments + column; i >= 0; i -= environments) {
       const discount = discounts[i]!
-      const v_tm1 = values[i]!
-      const target = discount === 0 ? rewards[i]! : rewards[i]! + discount * nextValues[i]!
+      const v_tm1 = deviation * values[i]! + mean
+      const r_t = rewards[i]! - centre
+      const target = discount === 0 ? r_t : r_t + discount * (deviation * nextValues[i]! + mean)
       // Not even infinity passes from the next episode.
       const trace = truncated[i] === 1 || discount === 0 ? 0 : discount * lambda * next
       next = target - v_tm1 + trace

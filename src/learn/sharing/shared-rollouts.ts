@@ -9,6 +9,7 @@
 
 import type { Arena } from '../../engines/engine.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
+import type { ValueUnits } from '../../envs/wrappers/value-units.ts'
 import type { RolloutFormat, SharedExperience } from '../../ports/experience.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { Normaliser } from '../../ports/replica.ts'
@@ -165,12 +166,12 @@ export class SharedRollouts implements RolloutSource, Sharing {
     return this.#chosen.some(({ terminated }) => terminated.includes(1))
   }
 
-  estimate(lambda: number, advantages: Float32Array, returns: Float32Array): void {
+  estimate(lambda: number, advantages: Float32Array, returns: Float32Array, units?: ValueUnits): void {
     const size = this.#partRows
     for (let i = this.#chosen.length - 1; i >= 0; i--) {
       if (!goesOn(this.#chosen[i]!, this.#chosen[i + 1])) this.#ahead.fill(0)
       const of = (values: Float32Array) => values.subarray(i * size, (i + 1) * size)
-      generalisedAdvantages(this.#trajectories[i]!, lambda, of(advantages), of(returns), this.#ahead)
+      generalisedAdvantages(this.#trajectories[i]!, lambda, of(advantages), of(returns), this.#ahead, units)
     }
   }
 

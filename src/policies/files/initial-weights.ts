@@ -6,6 +6,7 @@
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { layout } from '../../engines/layout/layout.ts'
+import { emptyNormalisers } from '../../envs/wrappers/wrap.ts'
 import { readTensorFile } from '../../platform/node/bounded-file.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { PolicyFacts } from '../../ports/policy.ts'
@@ -55,11 +56,9 @@ function ofCheckpoint({ manifestBytes, state }: Checkpoint): InitialWeights {
 function exportedNormalisers({ observe, wrappers, steps }: PolicyFacts): Normaliser[] {
   const stages = observe.filter((stage) => stage.kind === 'normalise')
   if (stages.length === 0 || !(steps > 0)) return []
-  return wrappers
-    .filter(({ id }) => id.startsWith('normalise'))
-    .map(({ id }) => {
-      const stage = id === 'normaliseObservations' ? stages.shift() : undefined
-      if (stage === undefined) return { count: 0, mean: new Float64Array(1), m2: new Float64Array(1) }
-      return { count: steps, mean: Float64Array.from(stage.mean), m2: Float64Array.from(stage.variance, (variance) => variance * steps) }
-    })
+  return wrappers.flatMap(({ id }) => {
+    const stage = id === 'normaliseObservations' ? stages.shift() : undefined
+    if (stage === undefined) return emptyNormalisers(id)
+    return { count: steps, mean: Float64Array.from(stage.mean), m2: Float64Array.from(stage.variance, (variance) => variance * steps) }
+  })
 }

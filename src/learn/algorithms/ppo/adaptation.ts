@@ -1,9 +1,10 @@
 /**
- * What PPO adapts between iterations in place of tuning: the policy's learning rate, the entropy bonus, gamma and lambda.
- * Each is off unless its hyperparameter is set. It reads nothing but `Observed`, so learners that observe the same adapt alike.
+ * What PPO adapts between iterations in place of tuning: the policy's learning rate, the entropy and novelty bonuses, gamma and lambda.
+ * Each is off unless its hyperparameter is set. It reads nothing but sums over a whole group, so all members adapt alike.
  */
 import type { StateFields } from '../../state.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
+import type { TraceLength } from './trace-length.ts'
 
 /** Of the scheduled rate. It starts low, since Adam's first steps are its longest. */
 const POLICY_RATE = { first: 0.25, least: 0.01, most: 1 }
@@ -29,17 +30,25 @@ export interface Observed {
   /** Mean, in nats. */
   readonly entropy: number
   readonly steps: number
-  /** Whether an episode ended otherwise than by a time limit. */
+  /** Whether an episode ended otherwise than by a time limit. With normaliseValues, a fixed last step counts as a time limit. */
   readonly terminated: boolean
-  /** Whether episodes have ended, all with the same return: nothing tells actions apart yet. */
+  /** Whether episodes have ended, all with the same return or with rewards that are still rare: little tells actions apart yet. */
   readonly isUnrewarded: boolean
-  /** Whether the mean return is above 0. Below, continuous actions are drawn to doing nothing. */
+  /** Whether the mean return is above 0. Below, continuous actions are drawn to doing nothing. False while its sign depends on an offset alone. */
   readonly gains: boolean
 }
 
 type Settings = Pick<
   Hyperparameters,
-  'adaptiveKl' | 'explorationSteps' | 'endlessGamma' | 'endlessLambda' | 'gamma' | 'lambda' | 'normaliseAdvantages' | 'criticWarmupSteps'
+  | 'adaptiveKl'
+  | 'explorationSteps'
+  | 'endlessGamma'
+  | 'endlessLambda'
+  | 'gamma'
+  | 'lambda'
+  | 'normaliseAdvantages'
+  | 'criticWarmupSteps'
+  | 'noveltyBonus'
 >
 
 export class Adaptation {
@@ -47,6 +56,10 @@ export class Adaptation {
   policyRate: number
   /** Added to the entropy coefficient. */
   entropyBonus = 0
+  /** Of the bonus for first visits, in this iteration. */
+  noveltyWeight = 0
+  /** Null: lambda is not chosen from the rollouts. */
+  readonly trace: TraceLength | null
   #firstEntropy: number | null = null
   /** Steps that do not count towards `explorationSteps`. */
   #unrewardedSteps = 0
@@ -55,7 +68,8 @@ export class Adaptation {
   readonly #settings: Settings
   readonly #continuousActions: number
 
-  constructor(settings: Settings, continuousActions: number) {
+  constructor(settings: Settings, continuousActions: number, trace: TraceLength | null = null) {
+    this.trace = trace
     this.#settings = settings
     this.#continuousActions = continuousActions
     this.policyRate = settings.adaptiveKl === null ? 1 : POLICY_RATE.first
@@ -63,7 +77,7 @@ export class Adaptation {
 
   get isOn(): boolean {
     const { adaptiveKl, explorationSteps, endlessGamma, endlessLambda, normaliseAdvantages } = this.#settings
-    return (adaptiveKl ?? endlessGamma ?? endlessLambda) !== null || explorationSteps > 0 || normaliseAdvantages === 'running'
+    return (adaptiveKl ?? endlessGamma ?? endlessLambda ?? this.trace) !== null || explorationSteps > 0 || normaliseAdvantages === 'running'
   }
 
   get gamma(): number {
@@ -73,7 +87,7 @@ export class Adaptation {
 
   get lambda(): number {
     const { lambda, endlessLambda } = this.#settings
-    return this.#hasTerminated ? lambda : (endlessLambda ?? lambda)
+    return this.trace?.lambda ?? (this.#hasTerminated ? lambda : (endlessLambda ?? lambda))
   }
 
   /** Factor of the policy's steps with so many steps behind the replica: 0 during the critic's warm-up, then rising to 1 over as long again. */
@@ -86,6 +100,11 @@ export class Adaptation {
   atLeastRecent(variance: number): number {
     if (Number.isFinite(variance)) this.#variance = VARIANCE_DECAY * this.#variance + (1 - VARIANCE_DECAY) * variance
     return Math.max(variance, this.#variance)
+  }
+
+  /** `rarity`: of rewards, from 0 to 1. `rateShare`: as in `Observed`. */
+  weighNovelty(rarity: number, rateShare: number): void {
+    this.noveltyWeight = this.#settings.noveltyBonus * rarity * Math.min(1, rateShare)
   }
 
   /** `stepsBefore`: behind the replica when that iteration began. */
@@ -108,22 +127,31 @@ export class Adaptation {
   /** All that it has adapted. */
   get numbers(): readonly number[] {
     const first = this.#firstEntropy
-    return [this.policyRate, this.entropyBonus, this.#variance, this.#unrewardedSteps, this.#hasTerminated, first !== null, first].map(
-      Number,
-    )
+    return [
+      this.policyRate,
+      this.entropyBonus,
+      this.#variance,
+      this.#unrewardedSteps,
+      this.#hasTerminated,
+      first !== null,
+      first,
+      ...(this.trace?.shared ?? []),
+    ].map(Number)
   }
 
-  set numbers([policyRate, entropyBonus, variance, unrewardedSteps, hasTerminated, hasFirst, firstEntropy]: readonly number[]) {
+  set numbers([policyRate, entropyBonus, variance, unrewardedSteps, hasTerminated, hasFirst, firstEntropy, ...trace]: readonly number[]) {
     this.policyRate = policyRate!
     this.entropyBonus = entropyBonus!
     this.#variance = variance!
     this.#unrewardedSteps = unrewardedSteps!
     this.#hasTerminated = hasTerminated === 1
     this.#firstEntropy = hasFirst === 1 ? firstEntropy! : null
+    this.trace?.shared.set(trace)
   }
 
   state(fields: StateFields): void {
     if (!this.isOn) return
+    if (this.trace !== null) fields.array('trace', this.trace.pending)
     fields.numbers(
       'adaptation',
       () => this.numbers,

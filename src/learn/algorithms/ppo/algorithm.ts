@@ -26,11 +26,14 @@ import { withDefaults } from '../rules.ts'
 import { alone, type GroupAlgorithm, powerSums, standardiseBy, summed, type Together } from '../together.ts'
 import type { Iteration, UpdateStep } from '../update.ts'
 import { Adaptation } from './adaptation.ts'
+import { Advantages } from './advantages.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import { type PpoCoefficients, PpoLoss, type PpoTerms } from './loss.ts'
 import { PolicyRate } from './policy-rate.ts'
+import { PopArt } from './pop-art.ts'
 import { type PpoSamples, type Spread, samplesOf } from './samples.ts'
 import { badTerms, meansOf, Sums, weighted } from './sums.ts'
+import { TraceLength } from './trace-length.ts'
 
 /** Where the updates on a rollout end early, over `targetKl`: the policy may overshoot a little. [Stable-Baselines3] */
 const KL_TOLERANCE = 1.5
@@ -69,6 +72,7 @@ export class PPO implements Algorithm {
   #warmth = 1
   /** Null: the policy has the critic's learning rate. */
   readonly #policyRate: PolicyRate | null
+  readonly #advantages: Advantages
   readonly #sums = new Sums()
   /** Approximate KL of a minibatch at which the updates on this rollout end. */
   #mostKl = Number.POSITIVE_INFINITY
@@ -105,7 +109,7 @@ export class PPO implements Algorithm {
     // One environment's actions are scored later, in batches: the kernels round a lone row otherwise, and the first ratios should be 1.
     const source = this.sharing ?? new SizedRollouts({ ...acting, policy: this.#policy, scores: count > 1 }, own.environments, remaking)
     const dealt = (rollout: RolloutSource, size: number, spread?: Spread) =>
-      samplesOf(rollout, size, own.normaliseAdvantages, random, this.network.inputs, spread)
+      samplesOf(rollout, size, own, random, this.network.inputs, spread)
     this.#at = dealt(source instanceof SizedRollouts ? source.next(1) : source, batchSize)
     const {
       normalise,
@@ -122,8 +126,11 @@ export class PPO implements Algorithm {
       return dealt(rollout, Math.min(Math.max(1, Math.round(batchSize / shrink[1])), rollout.rows))
     }
     this.#loss = new PpoLoss(this.network, this.#policy, batchRows)
-    this.#adaptation = new Adaptation(own, actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length)
+    const trace = own.adaptiveLambda ? new TraceLength(own.lambda, this.network, this.#policy, batchRows) : null
+    this.#adaptation = new Adaptation(own, actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length, trace)
     this.#policyRate = own.adaptiveKl === null && own.criticWarmupSteps === 0 ? null : new PolicyRate(this.network, this.parameters)
+    const popArt = environment.values && new PopArt(environment.values, this.network, this.parameters)
+    this.#advantages = new Advantages(own, this.#adaptation, this.episodes, popArt, count)
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own
     this.#coefficients = { clipRange, valueClipRange, valueCoefficient, entropyCoefficient }
     const updates = own.epochs * batches
@@ -136,26 +143,21 @@ export class PPO implements Algorithm {
   }
 
   *#iterate(steps: number, rateFactor: number, share: Share | null): Together<Iteration> {
-    const { clipRange, finalClipRange, learningRate, entropyCoefficient, targetKl, normaliseAdvantages } = this.#settings
+    const { clipRange, finalClipRange, learningRate, entropyCoefficient, targetKl } = this.#settings
     const adaptation = this.#adaptation
     this.#warmth = adaptation.warmth(steps)
     this.#resize(share)
-    const { rollout, samples, minibatches } = this.#at
-    const { advantages, returns, absent } = samples
+    const { rollout, minibatches } = this.#at
     const iteration = this.update.begin(steps, rateFactor)
     this.#coefficients.clipRange = linearSchedule(clipRange, finalClipRange, this.#horizonSteps, this.update.scheduleSteps)
     this.#coefficients.entropyCoefficient = entropyCoefficient + adaptation.entropyBonus
 
-    rollout.gamma = adaptation.gamma
+    this.#advantages.prepare(rollout)
     const complete = rollout.collect(this.parameters, steps)
     iteration.othersSteps = rollout.othersSteps
     if (!complete) return iteration
-    rollout.estimate(adaptation.lambda, advantages, returns)
-    const { returnMean, haveOneReturn } = this.episodes
-    const flags = [rollout.terminates, returnMean !== null, haveOneReturn].map(Number)
-    const own = [rollout.rows, returnMean ?? 0, ...flags, ...powerSums(advantages, absent)]
-    const [rows = 0, gain = 0, terminated = 0, ended = 0, unrewarded = 0, ...spread] = share === null ? own : yield* summed(own)
-    if (normaliseAdvantages === 'running') standardiseBy(advantages, spread, (variance) => adaptation.atLeastRecent(variance))
+    const rateShare = this.update.learningRate / learningRate
+    const collected = yield* this.#advantages.estimate(this.#at, rateShare, share !== null)
     if (rollout.logProbs === null) this.#recordLogProbs()
     if (targetKl !== null) this.#mostKl = KL_TOLERANCE * targetKl + (this.sharing === null ? 0 : this.#klOfActors())
     // Peers that learn from the same rollout make the same updates of it.
@@ -163,16 +165,7 @@ export class PPO implements Algorithm {
     yield* this.#learn(share !== null)
 
     const { approximateKl, klSamples, firstKl, entropy, updates } = this.#sums
-    const observed = {
-      kl: approximateKl / klSamples - (firstKl ?? 0),
-      rateShare: this.update.learningRate / learningRate,
-      entropy: entropy / updates,
-      steps: rows,
-      terminated: terminated > 0,
-      isUnrewarded: ended > 0 && unrewarded === ended,
-      gains: gain > 0,
-    }
-    adaptation.observe(observed, steps)
+    adaptation.observe({ ...collected, kl: approximateKl / klSamples - (firstKl ?? 0), rateShare, entropy: entropy / updates }, steps)
     return iteration
   }
 
@@ -199,6 +192,7 @@ export class PPO implements Algorithm {
       statistics['train/gae_lambda'] = lambda
       statistics['train/entropy_bonus'] = entropyBonus
     }
+    if (this.#settings.noveltyBonus > 0) statistics['train/novelty_bonus'] = this.#adaptation.noveltyWeight
     this.#policy.describe(statistics)
     this.sharing?.describe(statistics)
     return statistics
@@ -228,6 +222,7 @@ export class PPO implements Algorithm {
       )
     }
     this.#adaptation.state(fields)
+    this.#advantages.state(fields)
     this.#at.minibatches.state(fields.under('minibatches'))
     if (this.#at.rollout.state(fields)) this.episodes.runningState(fields)
   }
@@ -295,6 +290,7 @@ export class PPO implements Algorithm {
     if (rows === 0 || absent?.includes(0) === false) return null
     network.forward(parameters, observations, rows, memory)
     forbidChoices(network, masks)
+    if (this.#sums.epochs === 1) this.#adaptation.trace?.measure(batch)
     const terms = this.#loss.evaluate(batch, this.#coefficients)
     network.backward(parameters, observations, rows, this.#gradient)
     return terms

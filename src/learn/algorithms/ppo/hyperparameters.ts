@@ -88,6 +88,15 @@ export const HYPERPARAMETERS = {
     added: true,
     about: 'steps over which a floor under the entropy falls away; those in which all episodes have the same return do not count',
   },
+  noveltyBonus: {
+    kind: 'number',
+    initial: 0,
+    min: 0,
+    max: 100,
+    added: true,
+    about:
+      'added to the standardised advantage for the first visit of an observation in an episode, while most episodes have the lowest return',
+  },
   criticWarmupSteps: {
     kind: 'integer',
     initial: 0,
@@ -96,13 +105,20 @@ export const HYPERPARAMETERS = {
     added: true,
     about: "steps in which only the critic learns; the policy's learning rate then rises over as many. Set by demonstrations",
   },
+  adaptiveLambda: {
+    kind: 'boolean',
+    initial: false,
+    added: true,
+    about:
+      'lambda is only the first value; it moves between 0.8 and 0.99, and rises while actions have later effects that the critic does not foresee',
+  },
   endlessGamma: {
     kind: 'optional',
     initial: null,
     min: 0,
     max: 1,
     added: true,
-    about: 'replaces gamma while episodes have ended only by their time limit; null: never',
+    about: 'replaces gamma while episodes have ended only by their time limit or at a fixed last step; null: never',
   },
   endlessLambda: {
     kind: 'optional',

@@ -26,7 +26,7 @@ export interface Spread extends Dealing {
 export function samplesOf<Source extends RolloutSource>(
   rollout: Source,
   batchSize: number,
-  normalise: Hyperparameters['normaliseAdvantages'],
+  { normaliseAdvantages: normalise, adaptiveLambda }: Pick<Hyperparameters, 'normaliseAdvantages' | 'adaptiveLambda'>,
   random: SeededRandom,
   inputs: Float32Array,
   spread?: Spread,
@@ -37,6 +37,7 @@ export function samplesOf<Source extends RolloutSource>(
     logProbs: logProbs ?? new Float32Array(rows),
     advantages: new Float32Array(rows),
     returns: new Float32Array(rows),
+    tails: adaptiveLambda ? new Float32Array(rows) : null,
   }
   const starts = Array.from({ length: Math.ceil(rows / batchSize) }, (_, i) => i * batchSize)
   return {

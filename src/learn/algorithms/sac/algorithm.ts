@@ -47,6 +47,7 @@ export class SAC implements Algorithm {
   /** The memory holds observations as they are; null: so they are learned from. */
   readonly #scaling: Scaling | null
   readonly #scaleRewards: WrappedVector['scaleRewards']
+  readonly #values: WrappedVector['values']
   readonly #critics: Critics
   readonly #criticStatistics: CriticStatistics
   readonly #nextQ1: Float32Array
@@ -132,6 +133,7 @@ export class SAC implements Algorithm {
     this.#acted = new Float32Array(rows * width)
     this.#logProbs = new Float32Array(rows)
     this.#scaleRewards = environment.scaleRewards
+    this.#values = environment.values
     this.#nextQ1 = new Float32Array(rows)
     this.#nextQ2 = new Float32Array(rows)
     this.#targets = new Float32Array(rows)
@@ -211,6 +213,7 @@ export class SAC implements Algorithm {
     this.#intake.rediscount(this.#batch.discounts)
     this.#scaling?.apply(this.#bothObservations)
     this.#scaleRewards?.(this.#batch.rewards)
+    this.#values?.scale(this.#batch.rewards, this.#batch.discounts)
     this.#criticsGradient(criticsOnly)
     const withActor = !criticsOnly && update.optimiser.count % actorPeriod === 0
     if (withActor) this.#actorGradient()

@@ -1,0 +1,16 @@
+/** Warns of the absurd rewards and observations that the wrapper screenOutliers replaced. */
+import { peerLabel } from '../observe/format.ts'
+import type { Learner } from '../ports/learner.ts'
+import type { Running } from './running.ts'
+
+/** Warns of the first value, and again whenever their number is ten times as large. The returned function ends the watch. */
+export function watchAbsurdValues(learner: Pick<Learner, 'onProgress'>, { status, warn }: Pick<Running, 'status' | 'warn'>): () => void {
+  let nextCount = 1
+  return learner.onProgress(({ absurd }) => {
+    if (absurd === undefined || absurd.count < nextCount) return
+    nextCount = 10 * absurd.count
+    const { peer: id, peerName: name } = status()
+    const count = absurd.count > 1 ? ` Such values so far: ${absurd.count}.` : ''
+    warn('absurd_value', `An environment of peer ${peerLabel({ id, ...(name && { name }) })} ${absurd.last}${count}`)
+  })
+}

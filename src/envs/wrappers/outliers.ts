@@ -1,0 +1,134 @@
+/**
+ * The wrapper screenOutliers: in training, a reward or an element of an observation that lies far outside all values so far is replaced before any
+ * statistic, replay buffer or network sees it. Values that keep coming are real, as a jackpot or a crash penalty is, and then pass unchanged.
+ * Distances are measured in ranges: the largest minus the smallest value that has passed. Images are not screened.
+ */
+import type { StateArray } from '../memory.ts'
+import { refuseOptions } from '../options.ts'
+import type { BoxSpace, VectorEnvironment } from '../types.ts'
+import { changingObservations, type Layer, overlay, type WrapContext } from './layer.ts'
+import { spansOf } from './spans.ts'
+
+/** Ranges beyond which a value is an outlier, and to which it is cut. A goal's first reward can be an outlier, so a reward stays a strong signal. */
+const OUTLIER = { reward: { ranges: 1_000, kept: 1_000 }, observation: { ranges: 100, kept: 10 } }
+
+/** Ranges, of at least 1, beyond which a value is absurd: the nearest usual value replaces it, and the user is warned. */
+const ABSURD_RANGES = 10_000
+
+/** The range of rewards that have all been equal. They tell nothing about the scale, so the first other one is rarely doubted. */
+const UNKNOWN_REWARD_RANGE = 10_000
+
+/** Outliers are real from this occasion on. Those within so many steps of an occasion belong to it, as the steps of one diverged episode do. */
+const OCCASION = { real: 3, steps: 100 }
+
+/** Steps without an outlier after which its occasions are forgotten. A rare reward can decide the policy, whereas a rare observation is clipped anyway. */
+const REMEMBERED_STEPS = { reward: 100_000, observation: 1_000 }
+
+/** Elements of one part of an observation beyond which it counts as an image. */
+const MAX_SCREENED_VALUES = 1_024
+
+export function screenOutliers(inner: VectorEnvironment, options: Readonly<Record<string, unknown>>, { training }: WrapContext): Layer {
+  refuseOptions('screenOutliers', options)
+  if (training === null) return { environment: inner }
+  const width = inner.observationSpace.low.length
+  const elements = screenedElements(inner.observationSpace)
+  const steps = new Float64Array(1)
+  const rewards = new Ranges('reward', Int32Array.of(0), steps, training.warn)
+  const observations = new Ranges('observation', elements, steps, training.warn)
+  const rawRewards = new Float32Array(inner.count)
+  const changes = changingObservations(inner, (values, row) => observations.screen(values, row * width))
+  const environment = overlay(
+    inner,
+    {
+      ...changes,
+      step(actions, out) {
+        steps[0]!++
+        changes.step!(actions, out)
+        for (let row = 0; row < rawRewards.length; row++) {
+          const reward = out.rewards[row]!
+          rawRewards[row] = rewards.screen(out.rewards, row) ? out.rewards[row]! : reward
+        }
+      },
+    },
+    [steps, ...rewards.memory, ...observations.memory],
+  )
+  return { environment, rawRewards }
+}
+
+function screenedElements(space: BoxSpace): Int32Array {
+  const vectors = spansOf(space).filter(({ kind, size }) => kind === 'vector' && size <= MAX_SCREENED_VALUES)
+  return Int32Array.from(vectors.flatMap(({ from, size }) => Array.from({ length: size }, (_, i) => from + i)))
+}
+
+/** The values that have passed, for each screened element of a row. */
+class Ranges {
+  readonly memory: readonly StateArray[]
+  readonly #kind: 'reward' | 'observation'
+  readonly #elements: Int32Array
+  readonly #steps: Float64Array
+  readonly #warn: (message: string) => void
+  readonly #low: Float32Array
+  readonly #high: Float32Array
+  readonly #occasions: Uint8Array
+  /** The step at which the last occasion began. */
+  readonly #since: Float64Array
+
+  /** `elements`: indices into a row. `steps`: the wrapper's count, in its only element. */
+  constructor(kind: 'reward' | 'observation', elements: Int32Array, steps: Float64Array, warn: (message: string) => void) {
+    this.#kind = kind
+    this.#elements = elements
+    this.#steps = steps
+    this.#warn = warn
+    this.#low = new Float32Array(elements.length).fill(Number.POSITIVE_INFINITY)
+    this.#high = new Float32Array(elements.length).fill(Number.NEGATIVE_INFINITY)
+    this.#occasions = new Uint8Array(elements.length)
+    this.#since = new Float64Array(elements.length).fill(Number.NEGATIVE_INFINITY)
+    this.memory = [this.#low, this.#high, this.#occasions, this.#since]
+  }
+
+  /** Replaces the outliers of the row that begins at `values[from]`. Returns whether one of them was absurd. */
+  screen(values: Float32Array, from: number): boolean {
+    const [elements, low, high] = [this.#elements, this.#low, this.#high]
+    let isAbsurd = false
+    for (let i = 0; i < elements.length; i++) {
+      const at = from + elements[i]!
+      if (values[at]! < low[i]! || values[at]! > high[i]!) isAbsurd = this.#judge(values, at, i) || isAbsurd
+    }
+    return isAbsurd
+  }
+
+  /** For a value of element `i` that lies outside its range. */
+  #judge(values: Float32Array, at: number, i: number): boolean {
+    const [value, low, high] = [values[at]!, this.#low[i]!, this.#high[i]!]
+    const nearest = Math.min(high, Math.max(low, value))
+    const distance = Math.abs(value - nearest)
+    // An element that has hardly moved yet, such as a velocity at rest, says little about its scale.
+    const range = this.#kind === 'observation' ? Math.max(1, high - low) : high - low || UNKNOWN_REWARD_RANGE
+    const { ranges, kept } = OUTLIER[this.#kind]
+    if (low > high || distance <= ranges * range || this.#isReal(i)) {
+      this.#low[i] = Math.min(low, value)
+      this.#high[i] = Math.max(high, value)
+      return false
+    }
+    const isAbsurd = distance > ABSURD_RANGES * Math.max(1, range)
+    values[at] = isAbsurd ? nearest : nearest + Math.sign(value - nearest) * kept * range
+    if (isAbsurd && this.#since[i] === this.#steps[0]) this.#warn(this.#text(value, i))
+    return isAbsurd
+  }
+
+  /** Counts an outlier of element `i`. */
+  #isReal(i: number): boolean {
+    const passed = this.#steps[0]! - this.#since[i]!
+    if (passed < OCCASION.steps) return false
+    this.#since[i] = this.#steps[0]!
+    this.#occasions[i] = passed > REMEMBERED_STEPS[this.#kind] ? 1 : (this.#occasions[i]! % OCCASION.real) + 1
+    return this.#occasions[i] === OCCASION.real
+  }
+
+  #text(value: number, i: number): string {
+    const short = (number: number) => Number(number.toPrecision(4)).toLocaleString('en-US', { maximumSignificantDigits: 4 })
+    const what =
+      this.#kind === 'reward' ? `the reward ${short(value)}` : `${short(value)} as element ${this.#elements[i]} of an observation`
+    return `gave ${what}, although all earlier values lay between ${short(this.#low[i]!)} and ${short(this.#high[i]!)}. Training used the nearer of these instead, and takes such values as real if they keep coming. If the value is a fault, correct the environment.`
+  }
+}

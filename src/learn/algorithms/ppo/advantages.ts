@@ -1,0 +1,84 @@
+/**
+ * Turns a collected rollout into the advantages and value targets that PPO learns from. What depends on the whole rollout is added up over the
+ * members of a group in one all-reduce, so all members normalise and adapt alike.
+ */
+import type { Episodes } from '../../collect/episodes.ts'
+import type { RolloutSource } from '../../collect/rollout.ts'
+import type { StateFields } from '../../state.ts'
+import { powerSums, standardiseBy, summed, type Together } from '../together.ts'
+import type { Adaptation, Observed } from './adaptation.ts'
+import type { Hyperparameters } from './hyperparameters.ts'
+import { Novelty, rarityOfRewards } from './novelty.ts'
+import type { PopArt } from './pop-art.ts'
+import type { PpoSamples } from './samples.ts'
+
+export class Advantages {
+  readonly #settings: Hyperparameters
+  readonly #adaptation: Adaptation
+  readonly #episodes: Episodes
+  readonly #popArt: PopArt | null
+  readonly #novelty: Novelty | null
+
+  /** `popArt` null: value targets are learned as they are. `rows`: of the vector environment. */
+  constructor(settings: Hyperparameters, adaptation: Adaptation, episodes: Episodes, popArt: PopArt | null, rows: number) {
+    this.#settings = settings
+    this.#adaptation = adaptation
+    this.#episodes = episodes
+    this.#popArt = popArt
+    this.#novelty = settings.noveltyBonus > 0 ? new Novelty(rows) : null
+  }
+
+  /** Before `rollout` is collected. */
+  prepare(rollout: RolloutSource): void {
+    rollout.gamma = this.#adaptation.gamma
+    this.#popArt?.remember()
+  }
+
+  /** Fills the samples' advantages and targets, and returns what the rollouts of all members showed. `rateShare`: as in `Observed`. */
+  *estimate(
+    { rollout, samples }: PpoSamples<RolloutSource>,
+    rateShare: number,
+    inGroup: boolean,
+  ): Together<Pick<Observed, 'steps' | 'terminated' | 'isUnrewarded' | 'gains'>> {
+    const [adaptation, popArt, novelty] = [this.#adaptation, this.#popArt, this.#novelty]
+    const { trace } = adaptation
+    const { advantages, returns, tails, absent = null } = samples
+    if (trace && tails) rollout.estimate(trace.testedLambda, tails, returns, popArt?.units)
+    rollout.estimate(adaptation.lambda, advantages, returns, popArt?.units)
+    if (tails) for (let i = 0; i < tails.length; i++) tails[i]! -= advantages[i]!
+    popArt?.count(returns, absent)
+
+    const { returnMean, haveOneReturn } = this.#episodes
+    const flags = [rollout.terminates, returnMean !== null, haveOneReturn].map(Number)
+    // Version 0.3.0 adds up the first eight numbers, so a run that it can join has no others.
+    const added = [...(novelty ? [rollout.rows * rarityOfRewards(this.#episodes)] : []), ...(trace?.pending ?? [])]
+    const own = [rollout.rows, returnMean ?? 0, ...flags, ...powerSums(advantages, absent), ...added]
+    const [steps = 0, gain = 0, terminated = 0, ended = 0, unrewarded = 0, ...rest] = inGroup ? yield* summed(own) : own
+    const spread = rest.splice(0, 3)
+    const rarity = novelty ? rest.shift()! / steps : 0
+    adaptation.weighNovelty(rarity, rateShare)
+    trace?.observe(rest)
+
+    const unit = popArt?.normalise(samples, steps, rarity > 0) || 1
+    // A rollout without a reward has only the critic's noise for advantages, which must not drown the novelty bonus.
+    const least = rarity * rarity * unit * unit
+    if (this.#settings.normaliseAdvantages === 'running')
+      standardiseBy(advantages, spread, (variance) => Math.max(least, adaptation.atLeastRecent(variance)), unit)
+    else if (unit !== 1) for (let i = 0; i < advantages.length; i++) advantages[i]! /= unit
+    if (novelty && rollout.trajectory && adaptation.noveltyWeight > 0)
+      novelty.add(rollout.trajectory, samples.observations, adaptation.noveltyWeight, advantages)
+    const lengthsVary = popArt?.lengthsVary
+    return {
+      steps,
+      terminated: lengthsVary ?? terminated > 0,
+      isUnrewarded: ended > 0 && (unrewarded === ended || rarity > 0),
+      gains: gain > 0 && lengthsVary !== false,
+    }
+  }
+
+  state(fields: StateFields): void {
+    if (this.#novelty === null) return
+    this.#novelty.state(fields)
+    this.#episodes.lowestState(fields)
+  }
+}

@@ -1,0 +1,84 @@
+/**
+ * An exploration bonus for the first visit of an observation within an episode. It is added to standardised advantages and never to rewards, so it
+ * has no unit, and neither the critic nor a reported return contains it. [Episodic novelty: Wang et al. 2023, "Revisiting Intrinsic Reward for
+ * Exploration in Procedurally Generated Environments"]
+ */
+import type { Episodes } from '../../collect/episodes.ts'
+import type { Trajectory } from '../../maths/returns.ts'
+import type { StateFields } from '../../state.ts'
+
+/** Bits of the set of visited observations of one environment. Collisions hide a few first visits in episodes of over 1,000 different observations. */
+const VISITED_BITS = 8_192
+/** Words of one environment: its set, and then the number of steps since its last first visit. */
+const WORDS = VISITED_BITS / 32 + 1
+
+/** Steps without a first visit after which the set is emptied, so that an episode that never ends keeps its bonus. */
+const MOST_STALE_STEPS = 100
+
+/** Discount by which an action gets credit for the first visits that follow it. */
+const CREDIT_DECAY = 0.8
+
+/** Rewards are rare while at least this share of the episodes has the lowest return, and the other episodes are at least so many steps apart. */
+const RARE = { failedShare: 0.5, stepsApart: 1_000 }
+
+/** From 1, while no episode has had more than the lowest return, down to 0, where rewards are no longer rare. */
+export function rarityOfRewards({ shareOfLowest, lengthMean }: Pick<Episodes, 'shareOfLowest' | 'lengthMean'>): number {
+  if (lengthMean === null) return 1
+  const succeeded = 1 - shareOfLowest
+  return Math.max(0, 1 - succeeded * Math.max(1 / (1 - RARE.failedShare), RARE.stepsApart / lengthMean))
+}
+
+export class Novelty {
+  /** [environments, WORDS] */
+  #visited: Int32Array
+
+  constructor(environments: number) {
+    this.#visited = new Int32Array(environments * WORDS)
+  }
+
+  /** Adds `weight` times the bonus of each action to `advantages`. `observations` [T * B, d] are those in which the trajectory's steps acted. */
+  add(trajectory: Trajectory, observations: Float32Array, weight: number, advantages: Float32Array): void {
+    const { environments, discounts, truncated } = trajectory
+    const isFirst = this.#firstVisits(trajectory, observations)
+    const share = isFirst.reduce((sum, flag) => sum + flag, 0) / isFirst.length
+    const ahead = new Float64Array(environments)
+    for (let i = isFirst.length - environments - 1; i >= 0; i--) {
+      const column = i % environments
+      // Without its mean, the bonus gives no reason to make an episode longer.
+      ahead[column] = discounts[i] === 0 || truncated[i] === 1 ? 0 : isFirst[i + environments]! - share + CREDIT_DECAY * ahead[column]!
+      advantages[i]! += weight * ahead[column]!
+    }
+  }
+
+  state(fields: StateFields): void {
+    if (!fields.restoring || fields.has('visited', this.#visited.length)) fields.array('visited', this.#visited)
+  }
+
+  #firstVisits({ steps, environments, discounts, truncated }: Trajectory, observations: Float32Array): Uint8Array {
+    if (this.#visited.length !== environments * WORDS) this.#visited = new Int32Array(environments * WORDS)
+    const visited = this.#visited
+    const isFirst = new Uint8Array(steps * environments)
+    const words = new Int32Array(observations.buffer, observations.byteOffset, observations.length)
+    const width = words.length / isFirst.length
+    for (let i = 0; i < isFirst.length; i++) {
+      const own = (i % environments) * WORDS
+      const bit = hashOf(words, i * width, width) % VISITED_BITS
+      isFirst[i] = 1 - ((visited[own + (bit >> 5)]! >>> (bit & 31)) & 1)
+      visited[own + (bit >> 5)]! |= 1 << (bit & 31)
+      const stale = isFirst[i] === 1 ? 0 : visited[own + WORDS - 1]! + 1
+      visited[own + WORDS - 1] = stale
+      if (discounts[i] === 0 || truncated[i] === 1 || stale > MOST_STALE_STEPS) visited.fill(0, own, own + WORDS)
+    }
+    return isFirst
+  }
+}
+
+/** Multiplicative hashing. Floats that are small whole numbers differ only in their high bits, so these are folded down in every round. */
+function hashOf(words: Int32Array, from: number, count: number): number {
+  let hash = 0
+  for (let i = from; i < from + count; i++) {
+    hash = Math.imul(hash ^ words[i]! ^ 1, 0x9e3779b1)
+    hash ^= hash >>> 15
+  }
+  return hash >>> 8
+}

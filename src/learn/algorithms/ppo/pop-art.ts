@@ -1,0 +1,87 @@
+/**
+ * Normalises PPO's value targets by their recent mean and deviation, and rescales the critic's last layer whenever these change, so that its
+ * values stay what they were. [PopArt: van Hasselt et al. 2016, arXiv 1602.07714]
+ *
+ *   const units = popArt.begin()   // estimate advantages and targets in these units
+ *   popArt.count(targets, absent)  // a group pools its normalisers here
+ *   popArt.normalise(samples, steps, false)
+ *
+ * Without the wrapper's option `popArt`, as for a custom model whose last layer is unknown, the wrapper's own statistics are used and no layer changes.
+ */
+import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
+import { RETURN, type ValueUnits } from '../../../envs/wrappers/value-units.ts'
+import type { ValueNormaliser } from '../../../envs/wrappers/values.ts'
+import { GrapevineError } from '../../../util/errors.ts'
+import { ofPresent } from '../../maths/absent.ts'
+import type { Samples } from '../minibatches.ts'
+
+/**
+ * Rollouts that the statistics remember beside the newest. Old rewards would leave a growing constant in every value. Between rare rewards, however,
+ * a short memory would scale the critic's own noise up to the size of a reward.
+ */
+const REMEMBERED_ROLLOUTS = { usual: 3, rareRewards: 300 }
+
+export class PopArt {
+  readonly #values: ValueNormaliser
+  readonly #network: EngineNetwork
+  readonly #parameters: Arena
+  /** Canonical parameters; empty where no layer changes. */
+  readonly #room: Float32Array
+  #units: ValueUnits
+
+  /** Throws `wrapper` where the network has no last layer to rescale. */
+  constructor(values: ValueNormaliser, network: EngineNetwork, parameters: Arena) {
+    const { popArt } = values.options
+    if (popArt && network.spec.own !== undefined) {
+      const message =
+        'The option popArt of normaliseValues rescales the last layer of a built-in network, and this model is custom; leave it out.'
+      throw new GrapevineError('wrapper', 'local', message)
+    }
+    this.#values = values
+    this.#network = network
+    this.#parameters = parameters
+    this.#room = new Float32Array(popArt ? network.parameterCount : 0)
+    this.#units = values.units()
+  }
+
+  /** Before a rollout is collected, while all members of a group have the same statistics. */
+  remember(): void {
+    this.#units = this.#values.units()
+  }
+
+  /** The units of the critic's outputs in the rollout that was collected. */
+  get units(): ValueUnits {
+    const now = this.#values.units()
+    return this.#values.options.popArt ? { ...this.#units, centre: now.centre } : now
+  }
+
+  get lengthsVary(): boolean {
+    return this.#values.lengthsVary
+  }
+
+  count(targets: Float32Array, absent: Uint8Array | null): void {
+    if (!this.#values.options.popArt) return
+    const present = ofPresent(targets, absent)
+    const samples = new Float32Array(present.length * RETURN.size)
+    for (let i = 0; i < present.length; i++) samples[i * RETURN.size + RETURN.value] = present[i]!
+    if (present.every(Number.isFinite)) this.#values.moments[1].add(samples, present.length)
+  }
+
+  /** Brings the critic, and the values and targets of a rollout of so many `steps` of all members, into the units of now. Returns their deviation. */
+  normalise({ values, returns }: Samples, steps: number, areRewardsRare: boolean): number {
+    const { mean, deviation } = this.#values.units()
+    const factor = deviation > 0 ? 1 / deviation : 0
+    for (let i = 0; i < returns.length; i++) returns[i] = factor * (returns[i]! - mean)
+    if (!this.#values.options.popArt) return deviation
+    const [scale, shift] = [factor * this.#units.deviation, factor * (this.#units.mean - mean)]
+    for (let i = 0; i < values.length; i++) values[i] = scale * values[i]! + shift
+    this.#network.read(this.#parameters, this.#room)
+    for (const { name, offset, length } of this.#network.slices) {
+      if (name === 'value/kernel') for (let i = offset; i < offset + length; i++) this.#room[i]! *= scale
+      if (name === 'value/bias') this.#room[offset] = scale * this.#room[offset]! + shift
+    }
+    this.#network.write(this.#parameters, this.#room)
+    for (const moments of this.#values.moments.slice(0, 2)) moments.fade(REMEMBERED_ROLLOUTS[areRewardsRare ? 'rareRewards' : 'usual'] * steps)
+    return deviation
+  }
+}
