@@ -1,8 +1,8 @@
 /** Action distributions and values from the outputs of a policy's network; python/grapevine/_inside.py does the same. */
 import type { ForwardPass } from '../learn/networks/forward.ts'
-import type { ActionStage, PolicyFacts } from '../ports/policy.ts'
+import type { ActionStage, PolicyFacts, ValueOffset } from '../ports/policy.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { exp, tanh } from '../util/maths.ts'
+import { exp, pow, tanh } from '../util/maths.ts'
 import { requireLength } from '../util/shapes.ts'
 import { choicesIn } from './observing.ts'
 
@@ -11,6 +11,8 @@ export interface Seen {
   readonly facts: PolicyFacts
   /** 1 for each discrete action that is allowed. */
   readonly mask: Uint8Array
+  /** As the environment gave it, flattened. */
+  readonly observation: ArrayLike<number>
   /** What the network read. */
   readonly input: Float32Array
   /** Of SAC, where its file holds them. */
@@ -91,13 +93,13 @@ export function gaussianIn({ facts: { action }, output }: Seen): MeanAndStd {
 /** In the units of the environment's rewards. Throws `usage` where the file does not hold it. */
 export function valueIn(seen: Seen): number {
   const q = learnedQ(seen)
-  return inRewardUnits(seen.facts, q === null ? (seen.output('value')?.[0] ?? softValue(seen)) : largest(q))
+  return inRewardUnits(seen, q === null ? (seen.output('value')?.[0] ?? softValue(seen)) : largest(q))
 }
 
 /** In the units of the environment's rewards. Throws `usage` unless the policy is a DQN. */
 export function qValuesIn(seen: Seen): Float32Array {
   const q = learnedQ(seen)
-  if (q !== null) return Float32Array.from(q, (value) => inRewardUnits(seen.facts, value))
+  if (q !== null) return Float32Array.from(q, (value) => inRewardUnits(seen, value))
   const message = `A policy of ${seen.facts.algorithm} has no Q value for each action, as DQN (apex) has; call value for its expected return.`
   throw new GrapevineError('usage', 'local', message)
 }
@@ -122,14 +124,24 @@ function softValue({ input, critics, output }: Seen): number {
 }
 
 /** The one place where the output of a critic becomes a return in the environment's units. */
-function inRewardUnits({ rewardScale, wrappers }: PolicyFacts, learned: number): number {
+function inRewardUnits({ facts: { rewardScale, valueOffset, wrappers }, observation }: Seen, learned: number): number {
   if (rewardScale === undefined && wrappers.some(({ id }) => id === 'normaliseRewards'))
     throw new GrapevineError(
       'usage',
       'local',
       "This policy's file is of an earlier version, without the scale of its values; export it again.",
     )
-  return learned * (rewardScale ?? 1)
+  // A forbidden action keeps its infinite Q value, although the scale is 0 while returns have not varied.
+  if (!Number.isFinite(learned)) return learned
+  return learned * (rewardScale ?? 1) + (valueOffset ? offsetAt(valueOffset, observation) : 0)
+}
+
+function offsetAt({ mean, centre, gamma, length, clock }: ValueOffset, observation: ArrayLike<number>): number {
+  if (centre === 0) return mean
+  // Without a clock the critic cannot tell the steps of an episode apart, so half of them count as left.
+  const left = length === null ? null : clock === null ? (length + 1) / 2 : length - (observation[clock.index]! - clock.start) / clock.tick
+  if (gamma === 1) return mean + centre * (left ?? 0)
+  return mean + (centre * (1 - (left === null ? 0 : pow(gamma, left)))) / (1 - gamma)
 }
 
 function masked(scores: Float32Array, mask: Uint8Array): number[] {

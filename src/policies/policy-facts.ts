@@ -12,6 +12,8 @@ import { MOST_MEAN_RETURN } from '../envs/wrappers/normalise.ts'
 import { brightnesses } from '../envs/wrappers/pictures.ts'
 import { normalisedSpans, spansOf } from '../envs/wrappers/spans.ts'
 import { stackedRuns } from '../envs/wrappers/time.ts'
+import { valueFacts } from '../envs/wrappers/value-units.ts'
+import { readValueOptions } from '../envs/wrappers/values.ts'
 import { normalisersByWrapper, type WrapperUse } from '../envs/wrappers/wrap.ts'
 import { LOG_STD_BOUNDS } from '../learn/maths/squashed.ts'
 import type { NetworkSpec } from '../ports/model.ts'
@@ -43,7 +45,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
   const observe: ObservationStage[] = []
   const act: ActionStage[] = []
   const kept = normalisersByWrapper(wrappers, normalisers)
-  let rewardScale: number | undefined
+  let units: Pick<PolicyFacts, 'rewardScale' | 'valueOffset'> = {}
   for (const [i, wrapper] of wrappers.entries()) {
     const inner = spaces[i]!
     if (wrapper.id === 'normaliseObservations') observe.push(normalisation(wrapper, inner.observationSpace, kept[i]![0]))
@@ -51,7 +53,8 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     const planes = wrapper.id === 'grid' ? gridOf(inner.observationSpace, wrapper.options).planes : null
     if (planes !== null) observe.push({ kind: 'transpose', ...planes })
     if (wrapper.id === 'frameStack') observe.push(stacking(wrapper, inner.observationSpace))
-    if (wrapper.id === 'normaliseRewards') rewardScale = deviation(wrapper, kept[i]![0])
+    if (wrapper.id === 'normaliseRewards') units = { rewardScale: deviation(wrapper, kept[i]![0]) }
+    if (wrapper.id === 'normaliseValues') units = valueFacts(kept[i]!, readValueOptions(wrapper.options))
     if (wrapper.id === 'clipAction') act.unshift(clipping(inner.actionSpace))
     if (wrapper.id === 'rescaleAction') act.unshift(rescaling(wrapper, inner.actionSpace))
   }
@@ -69,7 +72,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     ...(hasTrials(options) ? { trialEpisodes: Number(options[TRIAL_EPISODES]) } : {}),
     observe,
     action: actionFacts(actionSpace, act, replica.network.critics !== undefined),
-    ...(rewardScale && { rewardScale }),
+    ...units,
     ...(whole.masked ? { masked: true } : {}),
     ...(inner.observationSpace.roles && { roles: inner.observationSpace.roles }),
     ...(storedSpaces && { spaces: storedSpaces }),

@@ -183,7 +183,7 @@ class NetworkPolicy implements TrainedPolicy {
     probe.#episodes = this.#episodes
     probe.#mask.fill(1)
     const input = probe.#see(observation, options)
-    return { facts, input, critics: this.#critics, mask: probe.#mask, output: (name) => probe.#forward.output(name) }
+    return { facts, observation, input, critics: this.#critics, mask: probe.#mask, output: (name) => probe.#forward.output(name) }
   }
 
   /** Runs the network on the next observation, and returns the network's input. */

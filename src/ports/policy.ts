@@ -2,6 +2,25 @@
 import type { StatedEnvironment } from './files.ts'
 import type { Activation, NetworkSpec, Slice } from './model.ts'
 
+/** A value lacks `mean`, and `centre` for each step that is left, discounted by `gamma`. */
+export interface ValueOffset {
+  readonly mean: number
+  /** The constant that was taken from every reward in training. */
+  readonly centre: number
+  readonly gamma: number
+  /** The number of steps after which every episode terminates, or null if none does. */
+  readonly length: number | null
+  /** The element of an observation that counts the steps of an episode, or null if there is none. */
+  readonly clock: EpisodeClock | null
+}
+
+/** Element `index` of a flattened observation is `start` + t * `tick` after t steps of an episode. */
+export interface EpisodeClock {
+  readonly index: number
+  readonly start: number
+  readonly tick: number
+}
+
 /** One preprocessing step for observations. A policy applies its stages in order, before the network. */
 export type ObservationStage =
   /**
@@ -154,6 +173,8 @@ export interface PolicyFacts {
     | { readonly kind: 'composite'; readonly choices: readonly number[]; readonly size: number; readonly stages: readonly ActionStage[] }
   /** The factor by which rewards were divided in training. Absent if they were not scaled, or the file is from a version before 0.3. */
   readonly rewardScale?: number
+  /** What is added to a value after `rewardScale` is applied. Absent if value targets were not normalised. */
+  readonly valueOffset?: ValueOffset
   /** Whether the environment provides action masks. If absent, it does not. */
   readonly masked?: boolean
   /** Set if the agents have different spaces. `observationShape` and `action` then describe the padded spaces that they share. */

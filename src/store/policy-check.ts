@@ -9,6 +9,7 @@ export function malformedField(facts: unknown): string | null {
   const { network, observationShape, observe, action } = facts
   for (const name of ['instances', 'trialEpisodes']) if (facts[name] !== undefined && !isSize(facts[name])) return name
   if (!isNumber(facts.rewardScale ?? 1)) return 'rewardScale'
+  if (facts.valueOffset !== undefined && !isValueOffset(facts.valueOffset)) return 'valueOffset'
   if (!isObject(network)) return 'network'
   if (facts.environment !== undefined && !isEnvironment(facts.environment)) return 'environment'
   if (!isListOf(observationShape, isSize) || observationShape.reduce((total, size) => total * size, 1) > MAX_VALUES)
@@ -59,6 +60,12 @@ function isActionStage(stage: unknown, size: number): stage is object {
   const isBound = kind === 'clip' ? (value: unknown) => value === null || isNumber(value) : isNumber
   if (![low, high].every((bounds) => isListOf(bounds, isBound) && bounds.length === size)) return false
   return kind === 'clip' || (kind === 'rescale' && isListOf(from, isNumber) && from.length === 2 && from[0] !== from[1])
+}
+
+function isValueOffset(offset: unknown): boolean {
+  const { mean, centre, gamma, length, clock } = Object(offset)
+  const hasClock = clock === null || (isObject(clock) && [clock.index, clock.start, clock.tick].every(isNumber))
+  return hasClock && [mean, centre, gamma, length ?? 0].every(isNumber)
 }
 
 function isObject(value: unknown): value is Readonly<Record<string, unknown>> {

@@ -155,8 +155,9 @@ const STEPS = 12
 /** For each case its file, and two episodes with what was seen, allowed and done. */
 export async function recorded() {
   const cases = []
+  const valueOffset = { mean: 3, centre: 0.1, gamma: 0.9, length: 10, clock: { index: 0, start: -1, tick: 0.5 } }
   for (const [name, { network, observe = [], masked, critics, ...rest }] of Object.entries(CASES)) {
-    const policy = { facts: { ...facts(network, observe), ...rest, rewardScale: 2 }, parameters: someParameters(network, 3) }
+    const policy = { facts: { ...facts(network, observe), ...rest, rewardScale: 2, valueOffset }, parameters: someParameters(network, 3) }
     const ofSac = critics && { critics: { network: critics, slices: layout(critics).slices, parameters: someParameters(critics, 4) } }
     const bytes = sealTensors(policyTensors({ ...policy, ...ofSac }, layout(network).slices))
     const loaded = await loadPolicy(bytes)

@@ -2,6 +2,7 @@
  * Finds the element of an observation that counts the steps of an episode, such as the day of a season. An environment that shows its clock has a
  * finite horizon: its time limit is a true end, with no value behind it. [Pardo et al. 2018, arXiv 1712.00378]
  */
+import type { EpisodeClock } from '../../ports/policy.ts'
 import type { StateArray } from '../memory.ts'
 
 /** Error that is allowed for each step, as a share of the clock's tick. Float32 keeps it for episodes of 100,000 steps. */
@@ -9,13 +10,6 @@ const TICK_TOLERANCE = 0.01
 
 /** Step of an episode from which two ticks have been seen, so that a clock can be told from an element that changed once. */
 const LEAST_STEPS = 2
-
-/** Element `index` of an observation is `start` + t * `tick` after t steps. */
-export interface Clock {
-  readonly index: number
-  readonly start: number
-  readonly tick: number
-}
 
 export class ClockSearch {
   /** For saved states. */
@@ -37,7 +31,7 @@ export class ClockSearch {
   }
 
   /** Null if no element has behaved like a clock in every episode so far. */
-  get found(): Clock | null {
+  get found(): EpisodeClock | null {
     if (this.#counters[0] === 0 || this.#counters[1]! < LEAST_STEPS) return null
     const index = this.#candidates[0]!
     return { index, start: this.#starts[index]!, tick: this.#ticks[index]! }

@@ -6,15 +6,13 @@
  * A constant may be taken from every reward only while no action changes the length of an episode, so `centre` is 0 once lengths have varied.
  * [Reward centring: Naik et al. 2024, arXiv 2405.09999]
  */
-import type { Clock } from './clock.ts'
+import type { PolicyFacts } from '../../ports/policy.ts'
 import type { Moments } from './moments.ts'
 
 /** The elements of the three normalisers, in their order. `popArt` leaves the square out, and counts its value targets in place of returns. */
 export const STEP = { reward: 0, lengthsVary: 1, terminated: 2, size: 3 } as const
 export const RETURN = { value: 0, square: 1, size: 2 } as const
 export const HORIZON = { length: 0, clockIndex: 1, clockStart: 2, clockTick: 3, size: 4 } as const
-
-export type ValueStatistics = readonly [steps: Moments, returns: Moments, horizon: Moments]
 
 export interface ValueOptions {
   readonly gamma: number
@@ -40,7 +38,7 @@ const MOST_DEVIATIONS = 10
 /** Share of the rewards' size below which a deviation is the rounding error of float32. */
 const ROUNDING = 1e-7
 
-export function valueUnits([steps, returns]: readonly [Moments, Moments, ...Moments[]], { gamma, popArt }: ValueOptions): ValueUnits {
+export function valueUnits(steps: Moments, returns: Moments, { gamma, popArt }: ValueOptions): ValueUnits {
   const lengthsVary = steps.mean[STEP.lengthsVary]! > 0
   const reward = steps.mean[STEP.reward]!
   const centre = lengthsVary ? 0 : reward
@@ -54,22 +52,20 @@ export function valueUnits([steps, returns]: readonly [Moments, Moments, ...Mome
 }
 
 /** The value of the best critic that ignores its observation, where this share of all steps terminates. */
-export function constantValue(reward: number, gamma: number, terminatedShare: number): number {
+function constantValue(reward: number, gamma: number, terminatedShare: number): number {
   const lost = 1 - gamma * (1 - terminatedShare)
   return lost > 0 ? reward / lost : 0
 }
 
-/** What `centre` adds to a value is `centre` times the discounted number of the steps that are left. */
-export interface Horizon {
-  readonly gamma: number
-  /** Steps after which all episodes terminate; null: none terminates. */
-  readonly length: number | null
-  /** Null: the observation does not tell how many steps are left. */
-  readonly clock: Clock | null
-}
-
-export function horizonOf([, , { count, mean }]: ValueStatistics, { gamma }: ValueOptions): Horizon {
-  const index = Math.round(mean[HORIZON.clockIndex]!)
-  const clock = { index, start: mean[HORIZON.clockStart]!, tick: mean[HORIZON.clockTick]! }
-  return { gamma, length: count === 0 ? null : mean[HORIZON.length]!, clock: count === 0 || index < 0 ? null : clock }
+/** What a trained policy needs to turn its critic's outputs into returns. */
+export function valueFacts(statistics: readonly Moments[], options: ValueOptions): Pick<PolicyFacts, 'rewardScale' | 'valueOffset'> {
+  const [steps, returns, horizon] = statistics
+  if (!steps || !returns || !horizon) return {}
+  const { centre, mean, deviation } = valueUnits(steps, returns, options)
+  const [length = 0, index = -1, start = 0, tick = 0] = horizon.mean
+  const terminates = horizon.count > 0
+  // The index is a mean over episodes, so it is a whole number only if they all showed the same clock.
+  const hasClock = terminates && Number.isInteger(index) && index >= 0 && tick !== 0
+  const clock = hasClock ? { index, start, tick } : null
+  return { rewardScale: deviation, valueOffset: { mean, centre, gamma: options.gamma, length: terminates ? length : null, clock } }
 }

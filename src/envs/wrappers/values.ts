@@ -28,7 +28,7 @@ export class ValueNormaliser {
   }
 
   units(): ValueUnits {
-    return valueUnits([this.moments[0].all(), this.moments[1].all()], this.options)
+    return valueUnits(this.moments[0].all(), this.moments[1].all(), this.options)
   }
 
   /** Whether an episode has terminated before another one, on any peer. */

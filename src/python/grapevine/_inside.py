@@ -15,6 +15,8 @@ Outputs = Mapping[str, NDArray[Any]]
 
 #: The key, among the outputs, of the rows that the network read. No output can have this name.
 INPUT = "(input)"
+#: The key of the flattened observations, as the environment gave them.
+OBSERVED = "(observed)"
 
 
 def probabilities_of(facts: Mapping[str, Any], outputs: Outputs, allowed: NDArray[np.bool_] | None) -> NDArray[Any]:
@@ -46,8 +48,8 @@ def values_of(facts: Mapping[str, Any], outputs: Outputs, allowed: NDArray[np.bo
     """[rows], in the units of the environment's rewards."""
     q = _learned_q(outputs, allowed)
     if q is not None:
-        return _in_reward_units(facts, q.max(axis=1))
-    return _in_reward_units(facts, outputs["value"][:, 0] if "value" in outputs else _soft_values(outputs, critics))
+        return _in_reward_units(facts, outputs, q.max(axis=1))
+    return _in_reward_units(facts, outputs, outputs["value"][:, 0] if "value" in outputs else _soft_values(outputs, critics))
 
 
 def q_values_of(facts: Mapping[str, Any], outputs: Outputs, allowed: NDArray[np.bool_] | None) -> NDArray[Any]:
@@ -55,7 +57,7 @@ def q_values_of(facts: Mapping[str, Any], outputs: Outputs, allowed: NDArray[np.
     q = _learned_q(outputs, allowed)
     if q is None:
         raise ValueError(f"A policy of {facts['algorithm']} has no Q value for each action, as DQN (apex) has; call value() for its expected return.")
-    return _in_reward_units(facts, q)
+    return _in_reward_units(facts, outputs, q)
 
 
 def _learned_q(outputs: Outputs, allowed: NDArray[np.bool_] | None) -> NDArray[Any] | None:
@@ -78,11 +80,24 @@ def _soft_values(outputs: Outputs, critics: Network | None) -> NDArray[Any]:
     return smaller
 
 
-def _in_reward_units(facts: Mapping[str, Any], learned: NDArray[Any]) -> NDArray[Any]:
+def _in_reward_units(facts: Mapping[str, Any], outputs: Outputs, learned: NDArray[Any]) -> NDArray[Any]:
     """The one place where the output of a critic becomes a return in the environment's units."""
     if "rewardScale" not in facts and any(wrapper["id"] == "normaliseRewards" for wrapper in facts["wrappers"]):
         raise ValueError("This policy's file is of an earlier version, without the scale of its values; export it again with `grapevine export`.")
-    return np.asarray(learned * facts.get("rewardScale", 1), np.float64)
+    offsets = _offsets(facts["valueOffset"], outputs[OBSERVED]) if "valueOffset" in facts else 0
+    # Rows of Q values are infinite where an action is forbidden, and the scale is 0 while returns have not varied.
+    scaled = np.multiply(learned, facts.get("rewardScale", 1), out=learned.astype(np.float64), where=np.isfinite(learned))
+    return np.asarray((scaled.T + offsets).T, np.float64)
+
+
+def _offsets(offset: Mapping[str, Any], observed: NDArray[Any]) -> Any:
+    """What a value lacks: a mean, and for each step that is left the constant that training took from every reward."""
+    mean, centre, gamma, length, clock = (offset[key] for key in ("mean", "centre", "gamma", "length", "clock"))
+    if length is None:
+        return mean + (0 if gamma == 1 else centre / (1 - gamma))
+    # Without a clock the critic cannot tell the steps of an episode apart, so half of them count as left.
+    left = (length + 1) / 2 if clock is None else length - (observed[:, clock["index"]].astype(np.float64) - clock["start"]) / clock["tick"]
+    return mean + centre * (left if gamma == 1 else (1 - gamma**left) / (1 - gamma))
 
 
 def _masked(scores: NDArray[Any], allowed: NDArray[np.bool_] | None) -> NDArray[Any]:

@@ -20,7 +20,7 @@ from typing import Any, Mapping, Sequence
 import numpy as np
 
 from ._inputs import is_plain, without_tables
-from ._inside import INPUT, gaussian_of, probabilities_of, q_values_of, values_of
+from ._inside import INPUT, OBSERVED, gaussian_of, probabilities_of, q_values_of, values_of
 from ._masks import allowed_flags
 from ._network import BadPolicy, Network
 from ._roles import Role, counts_of, roles_by_agent
@@ -225,6 +225,7 @@ class Policy:
             state, fresh = None, np.ones(len(x), bool)
         elif episode_start is None:
             fresh = np.zeros(len(x), bool)
+        observed = x
         trial = None
         if self._trial_episodes > 0:
             trial = Trial(self.facts, None if state is None else state[-1], fresh, reward)
@@ -241,7 +242,7 @@ class Policy:
         if self._network.memory > 0:
             remembered = np.zeros((len(x), self._network.memory)) if state is None else np.where(fresh[:, None], 0, state[-1])
             frames.append(remembered)
-        outputs = {**self._network(x, remembered), INPUT: x}
+        outputs = {**self._network(x, remembered), INPUT: x, OBSERVED: observed}
         return outputs, allowed, single, role, spaces, trial, frames
 
     def evaluate(

@@ -81,7 +81,8 @@ export class PopArt {
       if (name === 'value/bias') this.#room[offset] = scale * this.#room[offset]! + shift
     }
     this.#network.write(this.#parameters, this.#room)
-    for (const moments of this.#values.moments.slice(0, 2)) moments.fade(REMEMBERED_ROLLOUTS[areRewardsRare ? 'rareRewards' : 'usual'] * steps)
+    for (const moments of this.#values.moments.slice(0, 2))
+      moments.fade(REMEMBERED_ROLLOUTS[areRewardsRare ? 'rareRewards' : 'usual'] * steps)
     return deviation
   }
 }
