@@ -1,4 +1,7 @@
-/** The clock of a tab. Browsers hold nested timers back for 4 ms and more, and a learner waits for nothing thousands of times: such waits go round as messages. */
+/**
+ * The Clock port in a browser tab. Browsers delay nested timers by 4 ms or more, and a learner yields with a 0 ms wait thousands of times,
+ * so such waits use a MessageChannel instead of a timer.
+ */
 
 import type { Clock } from '../../ports/clock.ts'
 import { sleepOn } from '../../util/abort.ts'

@@ -1,4 +1,4 @@
-/** Going on with the run of a tab that was loaded anew, or closed and opened again: as a daemon does with the run of its data folder. */
+/** Resumes the run of a tab that was reloaded or reopened, in the same way that a daemon resumes from its data folder. */
 import { type ResumedRun, resumeRun } from '../../peer/joining/resume.ts'
 import type { PeerPorts } from '../../peer/run/run.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
@@ -8,7 +8,10 @@ import { digitsOf } from '../../store/numbered-files.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import type { Invitation } from '../../wire/invitation.ts'
 
-/** null: this browser keeps nothing of the run, or nothing that is whole, which `warn` is told. Fails otherwise as `resumeRun` does. */
+/**
+ * Returns null if this browser has no checkpoint of the run, or only damaged ones (which is reported through `warn`). Other failures are
+ * those of `resumeRun`.
+ */
 export async function comeBack(
   { run, addresses }: Invitation,
   settings: PeerSettings,

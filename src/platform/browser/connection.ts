@@ -1,19 +1,19 @@
 /**
- * In the place of the dashboard's own `connection.js`: the page asks the peer in this tab's worker where a dashboard asks its daemon. What shows the peer
- * is loaded once it takes part; what keeps it from that is told in one sentence.
+ * Replaces the dashboard's `connection.js` in a tab that is a peer: the page sends its requests to the peer in this tab's worker instead of
+ * to a daemon. The dashboard itself is loaded once the peer has joined. If the peer cannot join, the page shows the reason.
  */
 import { leavePlace, openMarks } from './marks.ts'
 import type { FromPeer, ToPeer } from './messages.ts'
 import { pageLines } from './page-lines.ts'
 import { MARK_MS, takePlace } from './places.ts'
 
-/** In the tab's own memory, which outlives a reload: which of this browser's peers it is. */
+/** The sessionStorage key of this tab's slot number (see places.ts). sessionStorage belongs to one tab and survives a reload. */
 const PLACE = 'grapevine-place'
-/** Kept for all tabs from here: the share of a processor that each may take. */
+/** The localStorage key of the share of one core that each tab of this origin may use. */
 const SHARE = 'grapevine-share'
 const SHARES = { 'a quarter': 0.25, half: 0.5, all: 1 } as const
 
-/** The dashboard's, which imports this module. */
+/** The dashboard's main module, which imports this module. */
 const PAGE = '/main.js'
 
 const worker = new Worker('/peer.js', { type: 'module', name: 'peer' })
@@ -50,7 +50,7 @@ export async function read(path: string): Promise<unknown> {
   return asked((ask) => ({ ask, path }))
 }
 
-/** `path`: one of the dashboard's streams. */
+/** Subscribes to the dashboard stream at `path`. Returns a function that unsubscribes. */
 export function follow(path: string, handlers: Readonly<Record<string, (data: unknown) => void>>): () => void {
   const name = path === '/api/policy' ? 'policy' : 'peer'
   streams.set(name, handlers)
@@ -91,7 +91,7 @@ function end(reason: string): void {
   document.getElementById('state')!.textContent = 'not taking part'
 }
 
-/** It is this tab's until it is closed. */
+/** Acquires a slot number (see places.ts), which this tab holds until it is closed. */
 async function place(): Promise<number> {
   const kept = Number(sessionStorage.getItem(PLACE))
   const name = String(Math.random())
@@ -104,7 +104,7 @@ async function place(): Promise<number> {
   return taken
 }
 
-/** Where the browser keeps no marks: a place that no other tab has. The peer warns that nothing is kept. */
+/** The fallback if slot leases cannot be stored: a random slot number that no other tab has. The peer then warns that nothing is saved. */
 function placeOfItsOwn(): number {
   return Math.ceil(Math.random() * Number.MAX_SAFE_INTEGER)
 }

@@ -1,6 +1,6 @@
 /**
- * The files of the page that makes a tab a peer: those of the dashboard, with a peer in the tab in the place of the daemon that they ask. That peer comes
- * first, and what shows it only once it takes part.
+ * The files of the page that turns a browser tab into a peer. They are the dashboard's files plus the peer that runs in the tab. The page
+ * starts that peer first, and loads the dashboard once the peer has joined.
  */
 
 import { readdir, readFile } from 'node:fs/promises'
@@ -15,12 +15,12 @@ export interface TabFile extends PageFile {
   readonly compressed: Buffer
 }
 
-/** Made by scripts/build-tab.ts. */
+/** The folder that scripts/build-tab.ts writes. */
 const BUILT = './built/'
 const KERNELS = ['kernels-relaxed.wasm', 'kernels-deterministic.wasm']
 const compress = promisify(gzip)
 
-/** By path. Throws GrapevineError `page_missing`. */
+/** Returns the page's files by URL path. Throws GrapevineError `page_missing`. */
 export async function readTabPage(): Promise<ReadonlyMap<string, TabFile>> {
   const { '/': index, ...shown } = Object.fromEntries(await readPage())
   const page = index!.bytes.toString().replace('/main.js', '/connection.js')

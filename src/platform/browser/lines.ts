@@ -1,4 +1,7 @@
-/** Lines to other tabs, for the peer in its worker, which has the page make them (page-lines.ts). */
+/**
+ * WebRTC connections ("lines") to other tabs, as the peer's worker sees them. Workers have no WebRTC, so the page creates the connections
+ * (page-lines.ts).
+ */
 import type { Lines } from '../../swarm/links/meetings.ts'
 import type { FromPeer, LineMade, LineWords } from './messages.ts'
 
@@ -17,7 +20,7 @@ export function tabLines(tell: (message: FromPeer) => void): TabLines {
   const make = async (theirs: string | null) => {
     const line = ++last
     const making = { words: Promise.withResolvers<string>(), line: Promise.withResolvers<LineSocket>() }
-    // Whoever waits for the words hears of it there.
+    // Avoids an unhandled rejection. A caller that still awaits the session description gets the same failure from `words`.
     making.line.promise.catch(() => {})
     all.set(line, making)
     tell({ line, words: theirs })
@@ -48,7 +51,10 @@ export function tabLines(tell: (message: FromPeer) => void): TabLines {
   }
 }
 
-/** A line with the face of a WebSocket, as libp2p takes it. The page says how many bytes have left, and null when the line has ended. */
+/**
+ * Gives a WebRTC connection the WebSocket interface that libp2p expects. The page posts received data, the number of bytes that it has
+ * sent, or null when the connection has closed.
+ */
 class LineSocket extends EventTarget {
   readonly binaryType = 'arraybuffer'
   bufferedAmount = 0
@@ -66,7 +72,7 @@ class LineSocket extends EventTarget {
 
   send(data: Uint8Array): void {
     this.bufferedAmount += data.byteLength
-    // Of a view, all that lies around it would travel as well.
+    // Copy first, because posting a view would send its whole underlying buffer.
     const { buffer } = data.slice()
     this.#port.postMessage(buffer, [buffer])
   }

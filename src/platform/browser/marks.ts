@@ -1,6 +1,6 @@
 /**
- * The marks of places (places.ts) in IndexedDB, whose transactions are atomic across tabs. A write to localStorage reaches tabs in other processes late,
- * and Web Locks need HTTPS. Rejects where the browser keeps nothing.
+ * Stores the leases ("marks") on tab slots (places.ts) in IndexedDB, whose transactions are atomic across tabs. A write to localStorage
+ * reaches tabs in other processes late, and Web Locks need HTTPS. Opening rejects if the browser provides no storage.
  */
 import type { Mark, Marks } from './places.ts'
 
@@ -26,7 +26,10 @@ export async function openMarks(): Promise<Marks> {
   }
 }
 
-/** Lets the next tab have the place at once. In localStorage, since a page that is closing cannot wait for a transaction. */
+/**
+ * Releases the slot, so that the next tab can take it at once. This uses localStorage, because a closing page cannot wait for a
+ * transaction.
+ */
 export function leavePlace(place: number, name: string): void {
   localStorage.setItem(LEFT + place, name)
 }

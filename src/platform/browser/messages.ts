@@ -1,16 +1,17 @@
-/** What the page and the peer in its worker say to each other: the questions and answers of the dashboard, without a daemon between them. */
+/** The messages between the page and the peer in its worker. They replace the requests that a dashboard sends to a daemon. */
 export interface Beginning {
-  /** What the link carries behind its `#`. */
+  /** The invite token, taken from the part of the link after `#`. */
   readonly invitation: string
-  /** Which of this browser's peers this tab is. */
+  /** This tab's slot number, which selects its identity and stored data (see places.ts). */
   readonly place: number
-  /** Of one processor that learning may take: above 0, at most 1. */
+  /** The share of one core that learning may use, in (0, 1]. */
   readonly share: number
 }
 
 /**
- * A line to another tab. Only a page can make one, so the peer asks it: first without words for an offer, or with those of the other side for an answer,
- * which come back; then with the answer to its offer. The line comes as a port, or the reason why there is none.
+ * WebRTC signalling for connection number `line`; `words` is a session description (SDP). Only a page can create a connection, so the
+ * worker asks the page. The worker sends null to get an offer, or the remote offer to get an answer, and the page replies with its own
+ * description. A worker that made an offer then sends the remote answer. The result arrives as a `LineMade`.
  */
 export interface LineWords {
   readonly line: number
@@ -26,17 +27,17 @@ export type ToPeer =
   | { readonly ask: number; readonly path: string }
   | { readonly command: number; readonly name: string; readonly peer: string }
   | { readonly share: number }
-  /** The tab may be gone at any moment: what it learned is to be kept now. */
+  /** Asks for a checkpoint now, because the tab may be closed at any moment. */
   | { readonly keep: true }
-  /** Whether the page follows this stream: how the peer does, or its policy playing. */
+  /** Subscribes to a stream or unsubscribes: the peer's status and events, or frames of its policy playing. */
   | { readonly follow: 'peer' | 'policy'; readonly on: boolean }
 
 export type FromPeer =
   | LineWords
-  /** Takes part from now on. */
+  /** The peer has joined the run. */
   | { readonly joined: true }
-  /** Cannot take part, or does not any more. */
+  /** The peer could not join or has left. The string is the reason. */
   | { readonly ended: string }
   | { readonly answer: number; readonly value?: unknown; readonly error?: string }
-  /** One message of the streams that a dashboard follows. */
+  /** One message of a dashboard stream. */
   | { readonly stream: 'peer' | 'policy'; readonly name: string; readonly data: unknown }

@@ -1,21 +1,24 @@
 /**
- * The page's side of lines to other tabs: WebRTC, which workers do not have. No server of anybody's is asked where this tab can be reached, so two tabs
- * find each other on one machine and within one network.
+ * The page's side of WebRTC connections ("lines") to other tabs; workers have no WebRTC. No STUN or TURN server is used, so two tabs can
+ * connect only on one machine or within one network.
  */
 import type { LineMade, LineWords } from './messages.ts'
 
-/** Milliseconds in which addresses are gathered: those of the machine's network cards come at once, but hidden pages get little time on a busy one. */
+/**
+ * The longest wait for ICE candidates, in milliseconds. Local addresses are known at once, but a hidden page gets little CPU time on a busy
+ * machine.
+ */
 const GATHER_MS = 10_000
 
-/** Milliseconds for a line to stand, from its first word on. */
+/** The time that a connection has to open, in milliseconds from the start of signalling. */
 const OPEN_MS = 60_000
 
-/** Bytes that wait in the line before the peer hears that more have left. */
+/** While more than this many bytes are queued in the data channel, the page does not report sent bytes to the peer (backpressure). */
 const LOW_BYTES = 65_536
 
 type RoundTransport = (message: LineWords | LineMade, given?: Transferable[]) => void
 
-/** Takes what the peer asks for; see LineWords. */
+/** Returns the handler for the worker's signalling messages (see `LineWords`). */
 export function pageLines(post: RoundTransport): (message: LineWords) => void {
   const offers = new Map<number, RTCPeerConnection>()
   return ({ line, words }) => {
@@ -58,7 +61,7 @@ function gathered(connection: RTCPeerConnection): Promise<void> {
   })
 }
 
-/** The other end of a port that is the line. */
+/** Connects the data channel to a new MessageChannel, and returns the port for the worker. */
 function joined(connection: RTCPeerConnection, channel: RTCDataChannel): MessagePort {
   const { port1: own, port2: theirs } = new MessageChannel()
   let waiting = 0

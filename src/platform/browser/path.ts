@@ -1,6 +1,6 @@
-/** Where daemons take the WebSockets of tabs: a path that only those know who were invited to the run. */
+/** The URL path at which daemons accept WebSockets from tabs. It contains part of the run id, so only those invited to the run know it. */
 
-/** Hex digits of the run's id in it: too many to be guessed. */
+/** The number of hex digits of the run id in the path: too many to guess. */
 const DIGITS = 32
 
 export function tabPath(run: string): string {

@@ -1,6 +1,7 @@
 /**
- * Entry of the tab's worker: a whole peer, which goes on when the page is hidden. It comes over WebSockets to the daemons that its invitation names and
- * to those that they name, and learns on this thread. The page asks it what a dashboard asks a daemon.
+ * Entry point of the tab's worker: a complete peer, which keeps running while the page is hidden. It connects over WebSockets to the
+ * daemons in its invite token and to the daemons that it learns of from them, and it trains on this thread. It answers the page's dashboard
+ * requests.
  */
 
 import { consensusLevels } from '../../average/period.ts'
@@ -41,7 +42,7 @@ import { fetchKernels } from './substitutes/kernels.ts'
 import { joinedRun } from './substitutes/swarm/transport.ts'
 import { TimeShare } from './time-share.ts'
 
-/** The folder that the checkpoints of a tab lie in, as in a data folder. */
+/** The folder of a tab's checkpoints, named as in a daemon's data folder. */
 const CHECKPOINTS = 'checkpoints'
 
 function everyTick(tick: () => void): () => void {
@@ -89,7 +90,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   const { signal } = new AbortController()
   const settings = tabSettings(invited)
   const timeShare = new TimeShare(share)
-  // After each update the network has its turn.
+  // Yield to the event loop after each update, so that network messages are handled.
   const pace = { updateMs: 0, sliceUpdates: 1, steps: timeShare }
   const makeCore = async (ofRun: LearnerSettings) => {
     requireTabRun(ofRun)
@@ -126,7 +127,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     knownAddresses: invited.addresses,
     waitForPeers: 0,
     trust: settings.trust,
-    // It forwards the credentials of others.
+    // A tab has no secret of its own. It only forwards other peers' credentials.
     credential: { secret: null, name: null },
     adopted,
     onUsurped: () => leave('While this tab slept, another one replaced it; reload the page to take part as one more peer.'),
@@ -163,7 +164,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     },
     watch: null,
   }
-  /** The policy as `grapevine export` writes it. */
+  /** Returns the policy in the file format of `grapevine export`. */
   const policy = async (): Promise<Uint8Array> => {
     const { parameters, normalisers, version, steps } = await run.learner.snapshot()
     const { environment, wrappers, algorithm, network: shape } = manifest
@@ -216,7 +217,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   const addresses = () => peer.addressBook()
   keeper = new Keeper({ run, ports, settings, incarnation, addresses, runClock: peer.runClock, pathOf: () => 'kept in this browser', emit })
   keeper.start()
-  // The page asks for play only after `joined`, and learning does not wait for it.
+  // Loaded late so that training does not wait for it. The page asks for the policy to play only after `joined`.
   const { playInTab } = await import('./play.ts')
   tell({ joined: true })
 }

@@ -1,15 +1,23 @@
 /**
- * Which of this browser's peers a tab is. Each has a place with a data folder of its own; a tab takes the first that no other tab has, so that one that
- * is closed and opened again goes on as the peer that it was, and a second one beside it is a second peer. Who has a place marks it now and then, so a
- * tab that is too busy to answer keeps it; of several that want one at once, the first to replace its mark has it. The place of before is asked for as
- * well: its mark may be that of a page that crashed, or of the tab that this one is a copy of.
+ * Assigns each tab of a browser a slot ("place"), which has its own identity and stored data. A tab takes the first free slot, so a
+ * reopened tab resumes as the same peer, and a second tab becomes a second peer.
+ *
+ * The holder renews a lease ("mark") on its slot periodically, so a tab that is too busy to answer messages still keeps the slot. If
+ * several tabs want one slot, the first to replace the lease wins. A tab asks for its previous slot even if that is leased, because the
+ * lease may come from a page that crashed. If this tab is a duplicate of a live one, that tab objects.
  */
 
-/** How long others have to object. */
+/** The time that other tabs have to object to a claim, in milliseconds. */
 const WAIT_MS = 300
-/** The same where the place of before is still marked: a page that is just being built on a busy machine takes seconds to answer. */
+/**
+ * The time to object if this tab's previous slot is still leased, in milliseconds. A page that is loading on a busy machine takes seconds
+ * to answer.
+ */
 const PATIENCE_MS = 6_000
-/** Between two marks, and from when on one counts no more: its tab ended without a word, or sleeps. Hidden pages run timers once a minute. */
+/**
+ * A lease is renewed every MARK_MS. It expires after STALE_MS, when its tab must have crashed or gone to sleep. The margin is large because
+ * hidden pages run timers only once a minute.
+ */
 export const MARK_MS = 20_000
 const STALE_MS = 150_000
 
@@ -18,33 +26,33 @@ interface Claim {
   readonly has: boolean
 }
 
-/** What tabs hear each other through. */
+/** The broadcast channel between the tabs of one browser. */
 export type Channel = Pick<BroadcastChannel, 'postMessage' | 'onmessage'>
 
-/** Which tab has a place, and when it last said so. */
+/** A lease on a slot: the name of the tab that holds it, and the time of the last renewal. */
 export interface Mark {
   readonly name: string
   readonly atMs: number
 }
 
-/** What all tabs read and write. */
+/** The store of leases, which all tabs share. */
 export interface Marks {
   read(place: number): Promise<Mark | undefined>
-  /** Atomic compare-and-set: false, and nothing is written, unless the place's mark is still that of the tab `expected`. */
+  /** Atomic compare-and-set. Writes nothing and returns false unless the slot's lease still belongs to the tab named `expected`. */
   replace(place: number, expected: string | undefined, mark: Mark): Promise<boolean>
-  /** Whether that tab has given the place up. This may become known late. */
+  /** Whether the tab `name` has released the slot. A release may become visible with a delay. */
   hasLeft(place: number, name: string): boolean
 }
 
-/** In milliseconds. */
+/** A clock, in milliseconds. */
 export interface Time {
   now(): number
   wait(ms: number): Promise<void>
 }
 
 /**
- * From 1. `before`: the place that this tab had before it was loaded anew. `name`: no other tab has it. The place is kept as long as `channel` is open
- * and its mark is renewed every MARK_MS.
+ * Acquires a slot and returns its number, counted from 1. `before` is the slot that this tab had before a reload, and `name` must be unique
+ * to this tab. The tab holds the slot while `channel` is open and the lease is renewed every MARK_MS.
  */
 export async function takePlace(channel: Channel, marks: Marks, name: string, before: number | null, time: Time): Promise<number> {
   const taken = new Set<number>()

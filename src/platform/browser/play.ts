@@ -1,4 +1,4 @@
-/** The policy plays for the page, on the peer's own thread, between its updates. */
+/** Plays the current policy for the page to display. This runs on the peer's own thread, between updates. */
 
 import { createEngine } from '../../engines/create.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
@@ -11,7 +11,10 @@ import { messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { PLAY_REPLICA_MS, PLAY_STEP_MS } from '../node/limits.ts'
 
-/** `replica`: how the policy stands now. `show` is told of `frame`s, and of `failed` where it cannot play. The returned function ends it. */
+/**
+ * `replica` returns the current parameters. `show` receives each `frame`, or `failed` if the policy cannot play. The returned function
+ * stops playing.
+ */
 export function playInTab(
   settings: LearnerSettings,
   replica: () => Promise<Replica>,

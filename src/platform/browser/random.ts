@@ -1,4 +1,4 @@
-/** Random bits of the browser. */
+/** The Random port over the browser's `crypto.getRandomValues`. */
 import type { Random } from '../../ports/random.ts'
 
 const word = new Uint32Array(1)
@@ -6,7 +6,7 @@ const uint32 = () => crypto.getRandomValues(word)[0]!
 
 export const tabRandom: Random = {
   uint32,
-  /** 27 and 26 bits make the 53 of a double. */
+  /** Combines 27 and 26 random bits into the 53-bit significand of a double. */
   uniform: () => ((uint32() >>> 5) * 2 ** 26 + (uint32() >>> 6)) / 2 ** 53,
   fork: () => tabRandom,
 }

@@ -1,4 +1,4 @@
-/** The settings of a peer in a browser tab: it learns on one thread, listens nowhere, and starts no program. */
+/** The settings of a peer in a browser tab: it trains on one thread, listens on no port, and starts no process. */
 import { BROADCAST_PEERS } from '../../average/limits.ts'
 import { copiedSettings } from '../../settings/flag-table.ts'
 import type { CopiedSettings } from '../../settings/flags.ts'
@@ -6,10 +6,10 @@ import { DEFAULT_MIN_PERIOD_MS } from '../../settings/limits.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import type { Invitation } from '../../wire/invitation.ts'
 
-/** Rounds are as frequent as a daemon's, and rarer above BROADCAST_PEERS peers, because phones share one wireless link. */
+/** A tab averages as often as a daemon, but less often above BROADCAST_PEERS peers, because phones share one wireless link. */
 export const tabPace = { minPeriodMs: DEFAULT_MIN_PERIOD_MS, stretch: BROADCAST_PEERS }
 
-/** Tabs are closed without notice more often than daemons are. */
+/** The checkpoint interval in milliseconds. It is short because tabs are closed without notice more often than daemons. */
 const CHECKPOINT_MS = 20_000
 const MAX_MEMORY_BYTES = 1_073_741_824
 

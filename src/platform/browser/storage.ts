@@ -1,6 +1,6 @@
 /**
- * The Storage port in a browser: the data folders of its tabs lie in one database (IndexedDB), a record for each file under FOLDER/NAME. Throws
- * GrapevineError `storage` where the browser keeps nothing, or has no room left.
+ * The Storage port in a browser. All tabs use one IndexedDB database, with one record per file under the key FOLDER/NAME. Throws
+ * GrapevineError `storage` if the browser provides no storage or has no space left.
  */
 import type { Storage } from '../../ports/storage.ts'
 import { joined } from '../../util/bytes.ts'
@@ -8,7 +8,7 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 
 const DATABASE = 'grapevine'
 const FILES = 'files'
-/** Greater than whatever a name may begin with. */
+/** Sorts after every character of a file name, so it closes a key range over a prefix. */
 const LAST = '\uffff'
 
 export async function openStorage(folder: string): Promise<Storage> {
@@ -17,7 +17,7 @@ export async function openStorage(folder: string): Promise<Storage> {
   const database = await settled(opening)
   const inside = (name: string) => `${folder}/${name}`
   const files = (mode: IDBTransactionMode) => database.transaction(FILES, mode, { durability: 'strict' }).objectStore(FILES)
-  /** Resolves once it is on the disk. */
+  /** Runs `work` in a transaction, and resolves once the change is on disk. */
   const change = async (work: (store: IDBObjectStore) => unknown): Promise<void> => {
     const store = files('readwrite')
     const done = new Promise<void>((resolve, reject) => {

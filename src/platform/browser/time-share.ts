@@ -1,10 +1,13 @@
-/** Holds a learner to a share of one processor: it rests in proportion to what its updates took. Knows no clock: times are the caller's, in milliseconds. */
+/**
+ * Limits a learner to a share of one core by making it rest in proportion to the time that its updates took. The caller measures the times,
+ * in milliseconds.
+ */
 
-/** Shorter rests are put together: browsers make each at least 4 ms long. */
+/** Rests shorter than this many milliseconds are accumulated, because browsers stretch every timer to at least 4 ms. */
 const LEAST_REST_MS = 20
 
 export class TimeShare {
-  /** Above 0, at most 1. */
+  /** The share of one core, in (0, 1]. */
   share: number
   #owedMs = 0
 
@@ -12,7 +15,7 @@ export class TimeShare {
     this.share = share
   }
 
-  /** An update took so long. */
+  /** Records that an update took `ms` milliseconds. */
   worked(ms: number): void {
     this.#owedMs += ms * (1 / this.share - 1)
   }

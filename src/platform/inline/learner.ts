@@ -1,7 +1,8 @@
 /**
- * The Learner port in the caller's own thread, paced by an injected clock: every update takes `updateMs` of its time, whatever it takes the
- * machine. The simulator runs peers this way on virtual time, so a slow peer is one with a larger `updateMs`. In rounds with a common start a
- * shorter rollout takes its share of that time, and in a group the first stage of an iteration does.
+ * The Learner port in the caller's own thread, paced by an injected clock. Every update takes `updateMs` on that clock, however long it
+ * really takes. The simulator runs peers this way on virtual time, so a slow peer is one with a larger `updateMs`. In rounds with a common
+ * start, a shortened rollout takes proportionally less time. In gradient averaging, the first stage of an iteration takes the member's
+ * share of `updateMs`, and the other stages take none.
  */
 
 import {
@@ -25,9 +26,12 @@ import { GrapevineError } from '../../util/errors.ts'
 export interface Pace {
   /** Milliseconds of the clock per update. */
   readonly updateMs: number
-  /** Updates taken at one tick of the clock, after as many times `updateMs`; a slice ends early at an update somebody waits for. */
+  /**
+   * The number of updates made in one timer callback (a slice), after `updateMs` has passed for each. A slice ends early at an update that
+   * a caller of `reach` waits for.
+   */
   readonly sliceUpdates: number
-  /** Holds a slice back until the steps before it may have been made; absent: nothing does. */
+  /** Limits the rate of environment steps by delaying the next slice. If absent, there is no limit. */
   readonly steps?: Pick<StepPace, 'waitMs'>
 }
 
@@ -54,7 +58,7 @@ export class InlineLearner extends CalledByName implements Learner {
     const failure = Promise.withResolvers<never>()
     this.failed = failure.promise
     this.#fail = failure.reject
-    // Whoever does not watch `failed` still sees the learner hold.
+    // Avoids an unhandled rejection. A caller that ignores `failed` still sees that the learner is paused.
     this.failed.catch(() => undefined)
     this.#core = core
     this.#clock = clock
@@ -134,7 +138,7 @@ export class InlineLearner extends CalledByName implements Learner {
   #begin(): void {
     if (this.#running || this.#core.exhausted) return
     this.#running = true
-    // Whoever restored a solved learner knows it.
+    // Do not report `solved` as news if it was already set in a restored state.
     this.#solvedReported = this.#core.solved !== null
     this.#next()
   }
@@ -150,7 +154,10 @@ export class InlineLearner extends CalledByName implements Learner {
     this.#schedule(nowMs + (this.#leash.collectsNext ? (this.#pace.steps?.waitMs(nowMs, this.#core.steps) ?? 0) : 0))
   }
 
-  /** Plans the slice that begins at `startMs`: as long as allowed, but to the first update that somebody waits for, or as many as have had their time. */
+  /**
+   * Schedules the slice that begins at `startMs`. The slice has `sliceUpdates` updates, or ends at the first update that a caller waits
+   * for. That early end never cuts off updates whose time has already passed.
+   */
   #schedule(startMs: number): void {
     if (this.#leash.stands) return
     const { isOn, stage } = this.#leash

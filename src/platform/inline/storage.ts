@@ -1,4 +1,4 @@
-/** The Storage port in memory. `files` is open to tests, and `secrets` has the names written with `secret`. */
+/** The Storage port in memory. Tests can inspect `files`, and `secrets` holds the names that were written with the `secret` option. */
 import type { Storage } from '../../ports/storage.ts'
 import { joined } from '../../util/bytes.ts'
 

@@ -1,4 +1,4 @@
-/** The Workers port without threads: learners inline on virtual time, passes over arrays at once. */
+/** The Workers port without threads: learners run inline on the given clock, and work on arrays runs synchronously. */
 
 import type { PacedCore } from '../../learn/calls.ts'
 import { InlineEvaluator } from '../../learn/evaluate/replica-evaluation.ts'
@@ -13,7 +13,7 @@ import { parameterDigest } from '../../util/sha256.ts'
 import { chunkDigests, freezeReplica } from '../../wire/frozen.ts'
 import { InlineLearner, type Pace } from './learner.ts'
 
-/** `pace`: how much virtual time an update of this peer takes. `makeCore`: what learns. */
+/** `pace` sets how much clock time an update of this peer takes. `makeCore` creates the learner's core. */
 export function inlineWorkers(
   clock: Clock,
   pace: Pace,

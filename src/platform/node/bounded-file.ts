@@ -1,4 +1,4 @@
-/** Reads files that a user names, and pipes, without reading more than a limit: one that is too large is refused by its size, before it is read. */
+/** Reads user-named files and pipes up to a size limit. A regular file that is too large is refused before any of it is read. */
 import { type FileHandle, open } from 'node:fs/promises'
 import type { TensorFile } from '../../ports/tensors.ts'
 import { declaredBytes, decodeMetadata } from '../../store/formats/safetensors.ts'
@@ -6,10 +6,10 @@ import { MAX_CHECKPOINT_BYTES } from '../../store/limits.ts'
 import { byteSize } from '../../util/byte-size.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
-/** What a pipe is asked for at a time, in bytes: a few times what one holds. */
+/** The smallest buffer for reading a pipe, in bytes: a few times a pipe's capacity. */
 const CHUNK_BYTES = 262_144
 
-/** The whole file. Throws an Error whose message follows "Cannot read ...: ". */
+/** Reads the whole file. Throws an Error whose message is meant to follow "Cannot read ...: ". */
 export async function readBounded(path: string, maxBytes: number): Promise<Uint8Array> {
   return withFile(path, async (file, size) => {
     if (size > maxBytes) throw new Error(tooLarge(size, maxBytes))
@@ -20,8 +20,8 @@ export async function readBounded(path: string, maxBytes: number): Promise<Uint8
 }
 
 /**
- * A safetensors file: as much as its header declares and one byte more, which is enough for its decoder to say what is wrong with a file of another
- * kind. Throws `bad_checkpoint` where it is too large.
+ * Reads a safetensors file, but only as much as its header declares plus one byte. That is enough for the decoder to explain what is wrong
+ * with a file of another format. Throws `bad_checkpoint` if the file is too large.
  */
 export async function readTensorFile(path: string): Promise<Uint8Array> {
   const requireFits = (size: number): void => {
@@ -32,7 +32,7 @@ export async function readTensorFile(path: string): Promise<Uint8Array> {
   return withFile(path, async (file, size) => {
     requireFits(size)
     let bytes: Uint8Array = new Uint8Array(0)
-    // The length of the header, the header, and the tensors.
+    // Three passes read the header's length, then the header, then the tensors.
     for (let wanted = declaredBytes(bytes); wanted >= bytes.length; wanted = declaredBytes(bytes)) {
       bytes = await readOn(file, size, bytes, Math.min(wanted, MAX_CHECKPOINT_BYTES) + 1)
       requireFits(bytes.length)
@@ -42,7 +42,7 @@ export async function readTensorFile(path: string): Promise<Uint8Array> {
   })
 }
 
-/** The metadata of a safetensors file, without reading its tensors. Throws `bad_tensors`, also where the file is cut short. */
+/** Reads the metadata of a safetensors file without its tensors. Throws `bad_tensors` if the file is invalid or truncated. */
 export async function readTensorMetadata(path: string): Promise<TensorFile['metadata']> {
   return withFile(path, async (file, size) => {
     const empty = new Uint8Array(0)
@@ -51,13 +51,13 @@ export async function readTensorMetadata(path: string): Promise<TensorFile['meta
   })
 }
 
-/** Follows "Cannot read ...: ". `size` null: of a pipe, which has none. */
+/** The text to follow "Cannot read ...: " for a file over the limit. `size` is null for a pipe. */
 export function tooLarge(size: number | null, maxBytes: number): string {
   const limit = `the limit of ${byteSize(maxBytes)} (${maxBytes} bytes)`
   return size === null ? `it is larger than ${limit}` : `it has ${byteSize(size)} (${size} bytes), over ${limit}`
 }
 
-/** `size` is 0 for a pipe. */
+/** Opens the file for `read`, and closes it afterwards. The size of a pipe is 0. */
 async function withFile<T>(path: string, read: (file: FileHandle, size: number) => Promise<T>): Promise<T> {
   const file = await open(path, 'r')
   try {
@@ -67,7 +67,7 @@ async function withFile<T>(path: string, read: (file: FileHandle, size: number) 
   }
 }
 
-/** `begun` and what follows it in the file, up to `most` bytes in all. */
+/** Continues reading after the bytes in `begun`. Returns them together with the new bytes, at most `most` in all. */
 async function readOn(file: FileHandle, size: number, begun: Uint8Array, most: number): Promise<Uint8Array> {
   let bytes = begun
   let length = begun.length
@@ -77,7 +77,7 @@ async function readOn(file: FileHandle, size: number, begun: Uint8Array, most: n
       larger.set(bytes)
       bytes = larger
     }
-    // A pipe has no positions, and gives what is there.
+    // Read from the current position, because a pipe cannot seek. A read may return fewer bytes than requested.
     const { bytesRead } = await file.read(bytes, length, Math.min(bytes.length - length, MAX_CHECKPOINT_BYTES), null)
     if (bytesRead === 0) break
     length += bytesRead

@@ -1,13 +1,16 @@
-/** The limits of this process's cgroup (v1 or v2) and of every cgroup above it: a scheduler limits the job, and runs its tasks in groups below. */
+/**
+ * The limits of this process's cgroup (v1 or v2) and of its ancestors. Ancestors count because a scheduler limits the job, and runs the
+ * job's tasks in child cgroups.
+ */
 import { readFileSync } from 'node:fs'
 import { posix } from 'node:path'
 
-/** The text of a file; null: there is none. */
+/** Returns the text of a file, or null if it does not exist. */
 export type Read = (path: string) => string | null
 
 const CGROUPS = '/sys/fs/cgroup'
 
-/** In cores; infinite without a quota. `read` is for tests. */
+/** The CPU quota in cores, or Infinity if there is none. `read` is for tests. */
 export function cpuQuota(read: Read = readText): number {
   return lowest('cpu', read, (folder, isV2) => {
     const words = isV2 ? read(`${folder}/cpu.max`)?.split(' ') : ['quota', 'period'].map((of) => read(`${folder}/cpu.cfs_${of}_us`))
@@ -15,7 +18,10 @@ export function cpuQuota(read: Read = readText): number {
   })
 }
 
-/** In bytes; infinite without a limit. Above `memory.high` a process is throttled almost to a stop. */
+/**
+ * The memory limit in bytes, or Infinity if there is none. `memory.high` counts as a limit, because a process above it is throttled almost
+ * to a stop.
+ */
 export function memoryQuota(read: Read = readText): number {
   return lowest('memory', read, (folder, isV2) =>
     (isV2 ? ['max', 'high'] : ['limit_in_bytes']).map((name) => Number(read(`${folder}/memory.${name}`))),

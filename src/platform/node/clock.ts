@@ -11,9 +11,9 @@ export const systemClock: Clock = {
 }
 
 /**
- * Longer waits than one timer can hold are made of several. Node cuts fractions of a millisecond off and counts from a time of its loop that
- * may be older than now, so a timer can fire early: it is then set again for what is left. A wait for a moment that has passed is one of 0 ms,
- * because Node warns of negative ones.
+ * Calls `run` after `ms` milliseconds, and returns a function that cancels the call. A wait longer than MAX_TIMER_MS uses several timers.
+ * Node's timers can fire early, because Node drops fractions of a millisecond and counts from the event loop's cached time; the timer is
+ * then set again for the remainder. A negative wait becomes 0 ms, because Node warns about negative ones.
  */
 function after(ms: number, run: () => void): () => void {
   const end = performance.now() + ms

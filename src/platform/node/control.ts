@@ -1,9 +1,9 @@
 /**
- * How the command line speaks to a running daemon: a socket in its data folder that only the same user can open, one JSON request per line,
- * one JSON answer per line. Where the path would be too long for a socket, or the folder takes none, the socket lies in a private folder under the system's temporary
- * directory and the file `control` names it; on Windows it is a named pipe.
+ * The control socket, through which the command line talks to a running daemon. The socket is in the data folder, and only the same user
+ * can open it. Requests and answers are JSON, one per line. If the path is too long for a socket, or the file system does not support
+ * sockets, the socket is in a private temporary folder and the file `control` holds its path. On Windows it is a named pipe.
  *
- *   -> {"command":"status"}   (what a command takes beside its name stands next to it)
+ *   -> {"command":"status"}   (a command's arguments are further fields of this object)
  *   <- {"ok":true,"result":{...}}   or   {"ok":false,"error":{"code":"...","message":"..."}}
  */
 
@@ -41,20 +41,23 @@ export type ControlCommand =
   | 'policies'
   | 'ports'
 
-/** A whole request: the command and what it takes, not judged yet. */
+/** A request with its command and arguments, not yet validated. */
 export type ControlRequest = Readonly<Record<string, unknown>>
 
-/** What each command does: a JSON value, or a GrapevineError thrown, which the client throws again. `stop` only sets off the stopping: its answer must go out before the server is closed. */
+/**
+ * One handler per command. A handler returns a JSON value or throws a GrapevineError, which the client rethrows. The handler of `stop` must
+ * only start the shutdown, because its answer has to be sent before the server closes.
+ */
 export type ControlHandlers = Readonly<Record<string, (request: ControlRequest, caller: Caller) => unknown>>
 
-/** One connection: the same object for all that it asks. */
+/** A client connection. All requests on one connection get the same object. */
 export interface Caller {
-  /** It may be silent for as long as it likes from now on; `gone` is called once, after its last answer, when it has hung up. */
+  /** Turns off the connection's idle timeout. `gone` is called once, after the client has disconnected and its last request is answered. */
   stay(gone: () => void): void
 }
 
 export interface ControlServer {
-  /** Hangs up on everybody and removes the socket; idempotent. */
+  /** Closes all connections and removes the socket. Idempotent. */
   close(): Promise<void>
 }
 
@@ -62,7 +65,10 @@ type Answer =
   | { readonly ok: true; readonly result: unknown }
   | { readonly ok: false; readonly error: { readonly code: string; readonly message: string } }
 
-/** Serves the folder whose lock the caller holds: whatever socket lies there is of a daemon that is gone. Throws `data_dir` where none can be opened. */
+/**
+ * Opens the control socket of a data folder. The caller must hold the folder's lock, so any existing socket is stale and is replaced.
+ * Throws `data_dir` if no socket can be opened.
+ */
 export async function serveControl(dataDir: string, handlers: ControlHandlers): Promise<ControlServer> {
   try {
     return await serve(dataDir, handlers)
@@ -76,7 +82,7 @@ export async function serveControl(dataDir: string, handlers: ControlHandlers): 
 async function serve(dataDir: string, handlers: ControlHandlers): Promise<ControlServer> {
   let place = await newSocketPath(dataDir, fitsSocket(join(dataDir, 'control.sock')))
   const sockets = new Set<Socket>()
-  // Who writes to the socket with a pipe has said all before the first answer.
+  // Allow half-open connections: a client that pipes its requests in has closed its side before the first answer.
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     sockets.add(socket)
     socket.on('close', () => sockets.delete(socket))
@@ -101,16 +107,17 @@ async function serve(dataDir: string, handlers: ControlHandlers): Promise<Contro
     await listen(server, place.path)
   } catch (error) {
     if (place.privateFolder !== null || process.platform === 'win32') throw error
-    // Some network and shared folders take no sockets.
+    // Some network and shared file systems do not support sockets.
     place = await newSocketPath(dataDir, false)
     await listen(server, place.path)
   }
-  // The folder may be open to others; the socket is not.
+  // Other users may have access to the folder, but must not have access to the socket.
   if (process.platform !== 'win32') await chmod(place.path, 0o600)
   const own = await inode(place.path)
   let closing: Promise<void> | null = null
   const close = async () => {
-    // Closing removes whatever lies at the path by now: the socket of a successor, where this folder was taken over.
+    // Closing the server unlinks its path. If another daemon has taken the folder over, that daemon's socket is there, so move it aside
+    // meanwhile.
     const aside = `${place.path}.new`
     const isOurs = (await inode(place.path)) === own
     if (!isOurs) await rename(place.path, aside).catch(() => undefined)
@@ -126,8 +133,8 @@ async function serve(dataDir: string, handlers: ControlHandlers): Promise<Contro
 }
 
 /**
- * Sends one command to the daemon of a data folder. Fails with `no_daemon` when none runs there, `not_ready` when it is starting or leaving, `timeout` when it does not answer within
- * 5 s, `control` when it answers nonsense, or with the daemon's own code.
+ * Sends one command to the daemon of a data folder. Fails with `no_daemon` if none runs there, `not_ready` if it is starting or stopping,
+ * `timeout` if it does not answer within CONTROL_TIMEOUT_MS, `control` if the answer is malformed, or with the daemon's own error code.
  */
 export async function askDaemon(dataDir: string, command: ControlCommand, takes: ControlRequest = {}): Promise<unknown> {
   const path = await existingSocketPath(dataDir)
@@ -152,8 +159,8 @@ export async function askDaemon(dataDir: string, command: ControlCommand, takes:
 }
 
 /**
- * Asks the daemon to stop and waits until its process is gone or, where it is part of a longer program, its folder is free. `all`: it first stops the
- * peers that it launched, for which it gets `extraMs`.
+ * Asks the daemon to stop, and waits until its process has exited. If the daemon is embedded in a program that keeps running, waits until
+ * the folder is unlocked. With `all`, the daemon first stops the peers that it launched; `extraMs` extends the deadline for that.
  */
 export async function stopDaemon(dataDir: string, { all = false, extraMs = 0 } = {}): Promise<void> {
   const holder = await lockHolder(dataDir)
@@ -175,7 +182,7 @@ export async function stopDaemon(dataDir: string, { all = false, extraMs = 0 } =
     await wait(STOP_POLL_MS)
 }
 
-/** null where there is no file, and on Windows, where pipes are none. */
+/** The inode of `path`. Returns null if there is no such file, as for a named pipe on Windows. */
 function inode(path: string): Promise<number | null> {
   return stat(path).then(
     ({ ino }) => ino,
@@ -223,7 +230,7 @@ function parseAnswer(line: string): Answer | null {
   }
 }
 
-/** Calls `take` with each whole line; hangs up on a line over `maxBytes`. */
+/** Calls `take` with each complete line. Closes the socket if an unfinished line exceeds `maxBytes`. */
 export function readLines(socket: Socket, maxBytes: number, take: (line: string) => void): void {
   let waiting = Buffer.alloc(0)
   socket.on('data', (chunk: Buffer) => {
@@ -248,7 +255,7 @@ function listen(server: Server, path: string): Promise<void> {
   })
 }
 
-/** Where a new daemon listens, `within` the data folder or elsewhere; what an earlier one left there is removed. */
+/** Chooses the path of a new socket, either `within` the data folder or in a temporary folder. Removes what an earlier daemon left. */
 async function newSocketPath(dataDir: string, within: boolean): Promise<{ readonly path: string; readonly privateFolder: string | null }> {
   if (process.platform === 'win32') return { path: pipeName(dataDir), privateFolder: null }
   const path = join(dataDir, 'control.sock')
@@ -283,7 +290,7 @@ async function existingSocketPath(dataDir: string): Promise<string> {
   return path
 }
 
-/** The socket that the file `control` names; null when there is none that could be ours. */
+/** The socket path in the file `control`, or null if that file is missing or does not name a Grapevine socket. */
 async function socketElsewhere(dataDir: string): Promise<string | null> {
   const named = await readFile(join(dataDir, 'control'), 'utf8').catch(() => '')
   return fitsSocket(named) && /[\\/]grapevine-[^\\/]+[\\/]control\.sock$/.test(named) ? named : null

@@ -1,6 +1,6 @@
 /**
- * Where a daemon keeps its things. A folder that was named is used or fails; without a name the first of `~/.grapevine/default`,
- * `default-2`, ... that no live daemon holds is taken.
+ * Opens a daemon's data folder. A folder that the user named is either used or refused. Without a name, the daemon takes the first of
+ * `~/.grapevine/default`, `default-2`, ... that no live daemon holds.
  */
 
 import { readdir, stat } from 'node:fs/promises'
@@ -12,23 +12,23 @@ import { MAX_DEFAULT_FOLDERS } from './limits.ts'
 import { acquireLock, type FolderLock, lockHolder } from './lock.ts'
 
 export interface DataFolder extends FolderLock {
-  /** Absolute. */
+  /** The absolute path. */
   readonly path: string
 }
 
-/** Of the user. Services and scripts may start with an empty HOME, which would name the folder in which they stand. */
+/** The user's home folder. Services and scripts may start with an empty HOME, which would otherwise mean the working directory. */
 export function homeFolder(): string {
   return homedir() || userInfo().homedir
 }
 
-/** A path, or a text with paths in it, with `~` for the user's home folder. */
+/** Replaces the user's home folder with `~` in a path, or in a text that contains paths. */
 export function withTilde(text: string): string {
   const home = homeFolder()
   if (text === home) return '~'
   return text.split(home + sep).reduce((before, after) => `${before}${/(^|[\s'"(=])$/.test(before) ? '~' : home}${sep}${after}`)
 }
 
-/** Is called while the folder is locked, and rejects with `data_dir_in_use` where something else than a daemon uses it. */
+/** A check that runs once the folder is locked. It rejects with `data_dir_in_use` if something other than a daemon uses the folder. */
 type RequireFree = (path: string) => Promise<void>
 
 /** Fails with `data_dir_in_use` or `data_dir`. `home` is the user's home folder. */
@@ -37,7 +37,7 @@ export function openDataFolder(named: string | null, home = homeFolder(), requir
   return openFirstFree((number) => defaultFolder(home, number), `default data folders in ${join(home, '.grapevine')}`, requireFree)
 }
 
-/** null: it is in use. */
+/** Opens and locks the folder, or returns null if it is in use. */
 export async function openIfFree(path: string, requireFree?: RequireFree): Promise<DataFolder | null> {
   try {
     return await open(path, requireFree)
@@ -55,7 +55,7 @@ export async function openFirstFree(numbered: (number: number) => string, what: 
   throw new GrapevineError('data_dir', 'local', `All ${MAX_DEFAULT_FOLDERS} ${what} are in use; choose one with ${flag('data-dir')}.`)
 }
 
-/** Fails with `data_dir` unless the folder, where one is named, is there: what is to be read is not made. */
+/** Fails with `data_dir` if a folder is named and does not exist. For commands that only read, which must not create the folder. */
 export async function requireFolder(named: string | null): Promise<void> {
   if (named === null) return
   const found = await stat(resolve(named)).catch(() => null)
@@ -93,7 +93,7 @@ export async function findDaemon(named: string | null, home = homeFolder()): Pro
   return folder
 }
 
-/** Those that exist. */
+/** The default data folders that exist. */
 export async function defaultFolders(home = homeFolder()): Promise<string[]> {
   const names = await readdir(join(home, '.grapevine')).catch(() => [])
   return names.sort().flatMap((name) => (/^default(-\d+)?$/.test(name) ? [join(home, '.grapevine', name)] : []))

@@ -1,6 +1,6 @@
 /**
- * Data folders of a job that was started again, perhaps because a node failed. That node's lock is waited for until it is stale. One that is renewed
- * meanwhile belongs to a live peer, and is not waited for.
+ * Opens the data folder of a job that was restarted, perhaps because a node failed. If another machine holds the lock, this waits until the
+ * lock is stale. A lock that is renewed meanwhile belongs to a live peer, and the wait ends.
  */
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -20,8 +20,8 @@ export async function inheritFolder(named: string, waiting: Waiting): Promise<Da
 }
 
 /**
- * For peers that were all given the same folder: that one, or where it is in use one of `peers/2`, `peers/3`, ... in it. The folder of a failed node
- * comes before a new one, in which a peer would count its steps from 0.
+ * Opens a data folder for one of several peers that were all given the same path: that folder, or if it is in use, one of its subfolders
+ * `peers/2`, `peers/3`, ... The folder of a failed node is preferred to a new one, in which the peer would count its steps from 0.
  */
 export async function openSharedFolder(named: string, waiting: Waiting): Promise<DataFolder> {
   const numbered = (number: number) => (number === 1 ? resolve(named) : resolve(named, 'peers', `${number}`))
@@ -35,7 +35,7 @@ export async function openSharedFolder(named: string, waiting: Waiting): Promise
   return (await firstStale(quiet, waiting)) ?? openFirstFree((number) => numbered(next - 1 + number), `data folders in ${named}`)
 }
 
-/** null: all are in use. */
+/** Waits until one of the folders can be locked, and opens it. Returns null if all of them have live holders. */
 async function firstStale(paths: readonly string[], { signal, warn }: Waiting): Promise<DataFolder | null> {
   const renewals = new Map<string, number | null>(paths.map((path) => [path, null]))
   let isReported = false

@@ -1,6 +1,6 @@
 /**
- * Commands that leave Ctrl-C to the system would end without closing their environments. Here they close them first, and then end by the same signal.
- * A program that listens to a signal itself is left alone.
+ * Closes environments on Ctrl-C in commands that have no signal handler of their own, and then ends the process with the same signal. If
+ * the program already listens for a signal, that signal is left to the program.
  */
 import { runInThisContext } from 'node:vm'
 import { closeEverything } from '../../envs/python/life/instances.ts'
@@ -12,7 +12,7 @@ function leave(signal: NodeJS.Signals): void {
   process.kill(process.pid, signal)
 }
 
-/** For as long as this thread waits for others that have environments; the returned function ends it. */
+/** Installs the handlers, for use while this thread waits for other threads that hold environments. The returned function removes them. */
 export function closeOnSignals(): () => void {
   const unheard = SIGNALS.filter((signal) => process.listenerCount(signal) === 0)
   for (const signal of unheard) process.on(signal, leave)
@@ -21,10 +21,13 @@ export function closeOnSignals(): () => void {
   }
 }
 
-/** For `work` that steps environments in this thread, where no listener can run before it ends. */
+/**
+ * Makes synchronous `work` interruptible by Ctrl-C. Use it for stepping environments in this thread, where no signal handler could run
+ * until the work ends.
+ */
 export function interruptible<T>(work: () => T): T {
   if (process.listenerCount('SIGINT') > 0) return work()
-  // Only a script can be broken off, and it sees nothing but globals.
+  // Only a `vm` script can be interrupted, and a script sees only globals.
   const key = Symbol.for('grapevine: interruptible')
   Reflect.set(globalThis, key, work)
   try {

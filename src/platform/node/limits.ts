@@ -1,156 +1,231 @@
-/** Limits of the adapters to Node: each with its unit and the reason for its value. */
+/** The limits of the Node platform, each with its unit and the reason for its value. */
 
 import { LARGE_BYTES } from '../../util/memory.ts'
 
 /** Longest single timer, in milliseconds: beyond 2^31 - 1 Node fires at once instead of later. */
 export const MAX_TIMER_MS = 2_147_483_647
 
-/** Default data folders tried (`default`, `default-2`, ...): more daemons than this on one machine want folders of their own. */
+/**
+ * The number of default data folders tried (`default`, `default-2`, ...). Users who run more daemons on one machine should name their
+ * folders.
+ */
 export const MAX_DEFAULT_FOLDERS = 256
 
-/** A lock file that is being written can be read half; it is read again after this many milliseconds before it counts as broken. */
+/** A lock file can be read while it is half written. It is read again after this many milliseconds before it counts as broken. */
 export const LOCK_REREAD_MS = 50
 
-/** Removing a dead lock takes a few milliseconds; what guards it for longer than this, and does not say for whom, was left by a crash. */
+/**
+ * An unreadable takeover guard file that is older than this many milliseconds was left by a crash. Removing a stale lock takes only a few
+ * milliseconds.
+ */
 export const TAKEOVER_MAX_MS = 2_000
 
-/** Milliseconds between two signs of life of a lock's holder: one change of a time stamp, which a network folder hardly notices. */
+/**
+ * The interval between a lock holder's heartbeats, in milliseconds. A heartbeat only updates a timestamp, which is cheap even on a network
+ * file system.
+ */
 export const LOCK_REFRESH_MS = 5_000
 
-/** Milliseconds without a sign after which the holder in another container of this machine is gone, or ended with the machine's last start, or left its id to another process: it missed two. */
+/**
+ * A lock from this machine counts as stale after this many milliseconds without a heartbeat (two missed), if the holder's process id cannot
+ * settle the question. That is so if the holder ran in another container or before a reboot, or if its id may have been reused.
+ */
 export const LOCK_QUIET_MS = 15_000
 
-/** And the holder on another machine, which may sleep or have lost the network for a while. */
+/**
+ * A lock held from another machine counts as stale after this many milliseconds without a heartbeat. It is longer than LOCK_QUIET_MS
+ * because that machine may be asleep or offline.
+ */
 export const LOCK_STALE_MS = 300_000
 
-/** Milliseconds between two looks for that sign. */
+/** The interval between checks for a lock holder's heartbeat, in milliseconds. */
 export const LOCK_WATCH_MS = 250
 
-/** Milliseconds for which others may be quicker to lock a folder, or give no sign of life, before something else is wrong with it. */
+/**
+ * The longest time spent trying to lock a folder, in milliseconds. It allows for losing races to other processes and for waiting out a
+ * silent holder.
+ */
 export const LOCK_MAX_MS = 2 * LOCK_QUIET_MS
 
-/** Longest socket path in bytes: the kernel takes 108 (Linux) or 104 (macOS) and Node cuts longer ones without a word. */
+/** The longest socket path, in bytes. The kernel allows 108 (Linux) or 104 (macOS), and Node silently truncates longer paths. */
 export const MAX_SOCKET_PATH_BYTES = 100
 
-/** One request line to the daemon: what an agent sees, as JSON; a picture of 480 x 640 in colour takes 3.7 million. */
+/**
+ * The longest request line to the daemon, in bytes. An agent sends observations as JSON, and a 480 x 640 colour image takes 3.7 million
+ * bytes.
+ */
 export const MAX_CONTROL_REQUEST_BYTES = 4_194_304
 
-/** One answer: a status with 4096 authors of 200 bytes each fits. */
+/** The longest answer line from the daemon, in bytes. A status that lists 4096 peers at 200 bytes each fits. */
 export const MAX_CONTROL_ANSWER_BYTES = 4_194_304
 
-/** Control connections at once: a person, a few scripts, and a hundred agents. */
+/** The number of simultaneous control connections: enough for a person, a few scripts and a hundred agents. */
 export const MAX_CONTROL_CONNECTIONS = 128
 
-/** A connected client that asks nothing for this long is hung up on; a daemon that answers nothing for this long is reported. */
+/**
+ * The idle timeout of a control connection, in milliseconds. The daemon disconnects a silent client, and a client reports a silent daemon.
+ */
 export const CONTROL_TIMEOUT_MS = 5_000
 
-/** `stop` waits this long for the daemon to be gone: it has 2 s to leave, and a busy machine gets five times that. */
+/**
+ * The time that `stop` waits for the daemon to exit, in milliseconds. The daemon has 2 s to shut down, and this allows five times that for
+ * a busy machine.
+ */
 export const STOP_WAIT_MS = 10_000
 
-/** How often `stop` looks whether the daemon is gone. */
+/** The interval at which `stop` checks whether the daemon has exited, in milliseconds. */
 export const STOP_POLL_MS = 25
 
-/** Milliseconds that a learner thread has to reach its next update boundary and leave, before it is ended; the peer's leaving has 2 s in all. */
+/**
+ * The time that a learner thread has to finish its update and exit before it is terminated, in milliseconds. The peer's whole shutdown has
+ * 2 s.
+ */
 export const LEARNER_STOP_MS = 500
 
-/** Bytes above which a pass over an array leaves the main thread: what is larger lies in shared memory. */
+/**
+ * Work on an array of more than this many bytes moves from the main thread to the helper thread. Such arrays are allocated in shared
+ * memory.
+ */
 export const INLINE_PASS_BYTES = LARGE_BYTES
 
-/** Milliseconds that one stage of a preflight may take (importing a module, making its environment, a reset): a thousand times what small ones need. */
+/**
+ * The time that one preflight stage may take (importing a module, creating its environment, a reset), in milliseconds: a thousand times
+ * what a small environment needs.
+ */
 export const PREFLIGHT_MS = 10_000
 
-/** Milliseconds without a step after which an actor counts as hung: the slowest environments (Python's first import) take a fraction of it. */
+/**
+ * An actor counts as hung after this many milliseconds without a step. Even the slowest operation, Python's first import, takes only a
+ * fraction of that.
+ */
 export const ACTOR_HANG_MS = 30_000
 
-/** Milliseconds without an end of one step after which an environment in the learner's own thread counts as hung: as of actors. */
+/** An environment in the learner thread counts as hung if one step lasts this many milliseconds. It equals the limit for actors. */
 export const LEARNER_HANG_MS = 30_000
 
-/** Milliseconds between two looks at that step. They are counted, not measured: while this process stood still no step could end either. */
+/**
+ * The interval between checks for a hung step, in milliseconds. The watchdog counts checks instead of reading a clock, so time in which the
+ * whole process was suspended does not count.
+ */
 export const LEARNER_WATCH_MS = 1_000
 
 /**
- * Milliseconds between two states that a learner's thread leaves in shared memory, unless it is about to answer a call: a small one takes 0.1 ms. A
- * large one is left less often, so that it is at most so many bytes a millisecond: copying them takes 1 % of the time. Updates that take longer are
- * each left.
+ * The learner thread publishes its state in shared memory at most every LEAVE_EVERY_MS milliseconds, and also before it answers a call. A
+ * small state takes 0.1 ms. A large state is published less often, at most LEFT_BYTES_PER_MS bytes per millisecond, so that copying takes 1
+ * % of the time. If updates take longer than the interval, the state is published after each one.
  */
 export const LEAVE_EVERY_MS = 20
 export const LEFT_BYTES_PER_MS = 20_000
 
-/** Milliseconds that a learner has to answer for itself before the state that it left last answers: an update of most environments takes less. */
+/**
+ * The time that the learner has to answer a request for its state before the last published state is used, in milliseconds. With most
+ * environments an update takes less.
+ */
 export const LEARNER_ANSWER_MS = 100
 
-/** Milliseconds between two reports out of one rollout: half of the time between two `stats` events. */
+/** The interval between progress reports during a rollout, in milliseconds: half the interval between `stats` events. */
 export const ROLLOUT_PROGRESS_MS = 1_000
 
-/** Milliseconds between two looks at the actors: a hundredth of what it takes to be hung is soon enough. */
+/** The interval between checks of the actors, in milliseconds: a hundredth of ACTOR_HANG_MS. */
 export const ACTOR_WATCH_MS = 300
 
-/** First pause before an actor that failed starts again, in milliseconds; doubles in one thread from fault to fault. */
+/** The first pause before a failed actor restarts, in milliseconds. Within one thread, it doubles with each fault. */
 export const ACTOR_PAUSE_MS = 100
 
-/** Longest such pause. */
+/** The longest pause before a failed actor restarts, in milliseconds. */
 export const MAX_ACTOR_PAUSE_MS = 5_000
 
-/** A text file that a user wrote, in bytes: settings, not data; the longest is an allow-list of ten thousand peer ids with comments. */
+/**
+ * The largest text file that a user may supply, in bytes. These files hold settings, not data; the largest is an allow-list of ten thousand
+ * peer ids with comments.
+ */
 export const MAX_TEXT_FILE_BYTES = 1_048_576
 
-/** Milliseconds between two steps of the policy that plays for a watcher: 30 a second, CartPole a little slower than life. */
+/**
+ * The interval between steps of the policy that plays on the dashboard, in milliseconds. At 30 steps a second, CartPole runs a little
+ * slower than real time.
+ */
 export const PLAY_STEP_MS = 33
 
-/** Milliseconds after each of its steps for finding out what it looks at: a quarter of the time between two, so that pictures stay smooth. */
+/**
+ * The time spent on feature importance after each step of the dashboard's player, in milliseconds. It is a quarter of PLAY_STEP_MS, so that
+ * the animation stays smooth.
+ */
 export const EXPLAIN_SLICE_MS = 8
 
-/** Episodes for each part of an observation: enough to rank them. */
+/** The number of episodes played per observation feature to estimate its importance: enough to rank the features. */
 export const EXPLAIN_EPISODES = 20
 
-/** Milliseconds until that is found out again: a policy changes its mind in minutes, not in seconds. */
+/** The time until feature importance is computed again, in milliseconds. It changes over minutes of training, not seconds. */
 export const EXPLAIN_AGAIN_MS = 20_000
 
-/** Parts that the page has room for. */
+/** The number of observation features that the dashboard has room to show. */
 export const EXPLAINED_SHOWN = 5
 
-/** Milliseconds between two replicas for it: progress can be seen, and a copy of the parameters costs the learner little. */
+/**
+ * The interval at which the dashboard's player gets new parameters, in milliseconds. Progress is visible, and the copies cost the learner
+ * little.
+ */
 export const PLAY_REPLICA_MS = 2_000
 
 /**
- * How far behind the main thread learning, acting and evaluating stand for the processor, of 19: half its share where cores are few. Peers wait for
- * the main thread's answers; nobody waits for one update.
+ * The niceness (0 to 19) of learner, actor and evaluator threads, relative to the main thread. When cores are scarce, each gets half the
+ * main thread's CPU share, so that the main thread still answers other peers promptly.
  */
 export const LEARNER_NICENESS = 3
 
-/** And the policy that plays for a watcher: a third of a learner's share, so that it still plays where cores are few. */
+/**
+ * The niceness of the dashboard's player thread, relative to the main thread. It gets a third of a learner's CPU share, so it still plays
+ * when cores are scarce.
+ */
 export const PLAY_NICENESS = 8
 
-/** Milliseconds between two ticks of the patient clock, and the longest that counts between them: a loop that is later than this stood still. */
+/**
+ * The patient clock (patient-clock.ts) ticks every STALL_TICK_MS milliseconds and counts at most STALL_MS between two ticks. Any further
+ * delay is treated as a stall of the process.
+ */
 export const STALL_TICK_MS = 100
 export const STALL_MS = 500
 
 /** Resolution of the measured delay of the event loop, in milliseconds. */
 export const LAG_RESOLUTION_MS = 10
 
-/** Milliseconds between two looks at the memory of the process. */
+/** The interval between checks of the process's memory use, in milliseconds. */
 export const MEMORY_CHECK_MS = 1_000
 
-/** Share of the machine's memory that a peer takes at most when it was not told: beyond, the system would end it without a checkpoint. */
+/**
+ * The default limit on a peer's memory, as a share of the machine's. Above that, the system might kill the peer before it writes a
+ * checkpoint.
+ */
 export const DEFAULT_MEMORY_SHARE = 0.9
 
-/** Shared memory that passes through the helper thread before it collects its garbage, in bytes: a collection of its small heap takes a few milliseconds. */
+/**
+ * The helper thread collects garbage after this many bytes of shared memory have passed through it. A collection of its small heap takes a
+ * few milliseconds.
+ */
 export const HELPER_GARBAGE_BYTES = 67_108_864
 
 /**
- * Shared memory that both threads have made for the main thread before it collects everything, in bytes: an exchange lasts longer than arrays stay young.
- * That takes some tens of milliseconds, and what was compiled is lost; without, a peer was seen to grow by 8 MiB with each exchange of 4 MB.
+ * The main thread runs a full garbage collection after it and the helper thread have allocated this many bytes of shared memory. Minor
+ * collections miss these arrays, because they survive a whole exchange. A full collection takes tens of milliseconds and discards compiled
+ * code, but without it a peer was seen to grow by 8 MiB with each exchange of 4 MB.
  */
 export const PASSED_GARBAGE_BYTES = 268_435_456
 
-/** Updates that are timed before a run is created, of which the quickest counts: the first ones warm up. */
+/** The number of updates that are timed before a run is created. The fastest one counts, because the first ones warm up. */
 export const TIMED_UPDATES = 5
 
-/** Milliseconds for which another program may keep a file from being replaced or removed: a virus scanner reads a checkpoint in less. */
+/**
+ * The time for which renaming or removing a file is retried while another program has it open, in milliseconds. A virus scanner reads a
+ * checkpoint in less.
+ */
 export const BUSY_FILE_MS = 3_000
 
-/** Milliseconds between two attempts meanwhile. */
+/** The interval between attempts to rename or remove a busy file, in milliseconds. */
 export const BUSY_FILE_POLL_MS = 50
 
-/** Milliseconds in which a small program of the system must answer; it takes a hundredth of that, unless a domain's server is away. */
+/**
+ * The timeout for a small system utility, in milliseconds. It normally takes a hundredth of that, unless a Windows domain server is
+ * unreachable.
+ */
 export const SYSTEM_PROGRAM_MS = 5_000

@@ -1,10 +1,10 @@
 /**
- * One daemon per data folder: the file `lock` names the process that holds it, and its machine. A lock whose holder is gone is taken over, so a
- * crash needs no cleaning up; a live one fails with `data_dir_in_use`, naming the process.
+ * Ensures one daemon per data folder. The file `lock` names the holding process and its machine. A lock whose holder is gone is taken over,
+ * so a crash needs no clean-up. A lock with a live holder fails with `data_dir_in_use`, which names the process.
  *
- * The folder may be shared by machines or containers, where process ids of one mean nothing in the other. So the holder renews the time stamp of the
- * file every LOCK_REFRESH_MS, and is gone when it has not for LOCK_QUIET_MS (same machine) or LOCK_STALE_MS (another one). A holder that slept
- * that long, and lives, finds the token of its successor in the file: `verify` tells it before it writes.
+ * Machines or containers may share the folder, and cannot check each other's process ids. So the holder updates the file's timestamp every
+ * LOCK_REFRESH_MS as a heartbeat, and counts as gone after LOCK_QUIET_MS (same machine) or LOCK_STALE_MS (another machine) without one. A
+ * holder that was only suspended for that long finds its successor's token in the file when it calls `verify` before a write.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -23,24 +23,24 @@ import { hasPipe } from './system/windows.ts'
 const LOCK_NAME = 'lock'
 
 interface LockFile extends ProcessName {
-  /** Tells this lock from every other, also from an earlier one of the same process. */
+  /** A random id that distinguishes this lock from all others, including earlier locks of the same process. */
   readonly token: string
-  /** null: written by a version that knew one machine only. */
+  /** The holder's machine and container. Null in locks of older versions, which assumed a single machine. */
   readonly place: Place | null
 }
 
 export interface FolderLock {
-  /** Fails with `data_dir_lost` where another daemon has taken the folder over since. */
+  /** Fails with `data_dir_lost` if another daemon has taken over the folder. */
   verify(): Promise<void>
-  /** Resolves with that error as soon as it is known. */
+  /** Resolves with the `data_dir_lost` error as soon as a takeover is noticed. */
   readonly lost: Promise<GrapevineError>
-  /** Resolves when the file had to be made anew, because somebody removed it, or the whole folder. */
+  /** Resolves when the lock file had to be recreated, because it or the whole folder was removed. */
   readonly remade: Promise<void>
-  /** Gives the folder back; idempotent. */
+  /** Releases the lock. Idempotent. */
   release(): Promise<void>
 }
 
-/** Makes the folder when it is missing. Fails with `data_dir_in_use` or, where the folder cannot be written, `data_dir`. */
+/** Locks the folder, and creates it if necessary. Fails with `data_dir_in_use`, or with `data_dir` if the folder cannot be written. */
 export async function acquireLock(folder: string): Promise<FolderLock> {
   const path = join(folder, LOCK_NAME)
   const mine: LockFile = { ...(await ownName()), token: randomUUID(), place: await ownPlace() }
@@ -74,14 +74,14 @@ export async function lockHolder(folder: string): Promise<ProcessName | null> {
 }
 
 interface HolderElsewhere {
-  /** As "process 7 on node1". */
+  /** A description such as "process 7 on node1". */
   readonly name: string
   readonly renewedUnixMs: number
-  /** Since then; below LOCK_STALE_MS. */
+  /** Milliseconds since the last heartbeat, always below LOCK_STALE_MS. */
   readonly quietMs: number
 }
 
-/** The process of another machine that holds the folder, alive or not yet known to be gone; or null. */
+/** The process on another machine whose lock on the folder is not stale yet, or null. */
 export async function holderElsewhere(folder: string): Promise<HolderElsewhere | null> {
   const path = join(folder, LOCK_NAME)
   const lock = await readLock(path)
@@ -91,7 +91,7 @@ export async function holderElsewhere(folder: string): Promise<HolderElsewhere |
   return quietMs < LOCK_STALE_MS ? { name: nameOf(lock), renewedUnixMs, quietMs } : null
 }
 
-/** Whether a live process holds the folder, also on another machine that shares it. */
+/** Whether a live process holds the folder, on this machine or on another that shares the folder. */
 export async function isHeld(folder: string): Promise<boolean> {
   return (await lockHolder(folder)) !== null || ((await holderElsewhere(folder))?.quietMs ?? Infinity) < LOCK_QUIET_MS
 }
@@ -103,7 +103,7 @@ function hold(folder: string, path: string, mine: LockFile): FolderLock {
   const verify = async () => {
     let now = await readLock(path)
     if (now === 'absent' && !released) {
-      // Where none can be made, what is to be written will fail by itself.
+      // If the lock cannot be recreated, the caller's write will fail with its own error.
       const made = await makeFolder(folder)
         .then(() => create(path, mine))
         .catch(() => null)
@@ -130,13 +130,14 @@ function hold(folder: string, path: string, mine: LockFile): FolderLock {
 }
 
 /**
- * Is the holder of the lock in the file `path` there? Where only a sign of life can tell, `patient` waits for one; without, the last one decides.
+ * Whether the holder of the lock file at `path` is alive. For a holder in another container or an earlier boot of this machine, `patient`
+ * waits for a new heartbeat. Otherwise the age of the last heartbeat decides.
  */
 async function isAlive(path: string, lock: LockFile, patient: boolean): Promise<boolean> {
   const far = lock.place === null ? 'here' : distance(lock.place, await ownPlace())
   if (far === 'here' && !(await isRunning(lock))) return false
   const first = await signOfLife(path)
-  // Windows does not tell when a process began, and its id may be another's by now.
+  // On Windows the start time of a process is unknown and its id may have been reused, so check the heartbeat and the control pipe too.
   if (far === 'here') return lock.began !== null || ageOf(first) < LOCK_QUIET_MS || hasPipe(dirname(path))
   if (far === 'elsewhere') return ageOf(first) < LOCK_STALE_MS
   for (let last = first; ageOf(last) < LOCK_QUIET_MS; last = await signOfLife(path)) {
@@ -146,7 +147,7 @@ async function isAlive(path: string, lock: LockFile, patient: boolean): Promise<
   return false
 }
 
-/** When the holder renewed the file, in Unix milliseconds; 0 where there is none. */
+/** The time of the holder's last heartbeat in Unix milliseconds, or 0 if the file is missing. */
 function signOfLife(path: string): Promise<number> {
   return stat(path).then(
     ({ mtimeMs }) => mtimeMs,
@@ -154,12 +155,15 @@ function signOfLife(path: string): Promise<number> {
   )
 }
 
-/** Clocks of machines differ, and some were set back by a power cut. */
+/**
+ * The absolute difference from now. A timestamp can lie in the future, because clocks differ between machines and a power cut can set one
+ * back.
+ */
 function ageOf(unixMs: number): number {
   return Math.abs(Date.now() - unixMs)
 }
 
-/** With what is missing above it. Node's own recursive mkdir never returns where nothing can be made, as in /proc. */
+/** Creates the folder and its missing parents. Node's recursive mkdir is avoided because it never returns in places such as /proc. */
 async function makeFolder(folder: string): Promise<void> {
   const above = dirname(folder)
   try {
@@ -167,7 +171,7 @@ async function makeFolder(folder: string): Promise<void> {
   } catch (error) {
     if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT') || above === folder) throw error
     if (!(await isFolder(above))) await makeFolder(above)
-    // Whoever starts at the same time may have made what was missing.
+    // Try again even if the parent exists: another process may have just created it.
     await makeOne(folder)
   }
 }
@@ -212,7 +216,7 @@ async function create(path: string, lock: LockFile): Promise<boolean> {
     try {
       await file.writeFile(JSON.stringify(lock))
     } catch (error) {
-      // A full disk: half a lock would keep the next one waiting.
+      // Probably a full disk. A half-written lock would delay the next daemon.
       await remove(path)
       throw error
     } finally {
@@ -225,7 +229,7 @@ async function create(path: string, lock: LockFile): Promise<boolean> {
   }
 }
 
-/** `broken`: a crash while it was written. */
+/** Returns `broken` if the file cannot be parsed, which means that its writer crashed. */
 async function readLock(path: string): Promise<LockFile | 'absent' | 'broken'> {
   for (let reading = 0; reading < 2; reading++) {
     const text = await readFile(path, 'utf8').catch(() => null)
@@ -258,8 +262,8 @@ function textOrNull(value: unknown): string | null {
 }
 
 /**
- * Removes the lock of a process that is gone, unless someone else was quicker. Several may find the same dead lock, and the slower must not
- * remove the quicker one's new one: so whoever removes it holds `lock.takeover` meanwhile and looks again first.
+ * Removes a stale lock, unless another process has already replaced it. Several processes may find the same stale lock, and a slower one
+ * must not remove a faster one's new lock. So each holds the guard file `lock.takeover` and rereads the lock before removing it.
  */
 async function removeDead(path: string, dead: LockFile | 'broken', mine: LockFile): Promise<void> {
   const guard = `${path}.takeover`
@@ -277,7 +281,7 @@ async function removeDead(path: string, dead: LockFile | 'broken', mine: LockFil
   }
 }
 
-/** Its holder may have crashed within the few milliseconds that it is needed. What was moved aside and is no dead one's goes back. */
+/** Removes a takeover guard whose holder has crashed. The guard is first moved aside, and is put back if it turns out to be a newer one. */
 async function removeDeadGuard(guard: string, mine: LockFile): Promise<void> {
   const found = await readLock(guard)
   if (found === 'absent' || !(await isDeadGuard(guard, found))) return
@@ -287,7 +291,7 @@ async function removeDeadGuard(guard: string, mine: LockFile): Promise<void> {
     const moved = await readLock(aside)
     if (typeof moved === 'object' && typeof found === 'object' && moved.token !== found.token) await link(aside, guard)
   } catch {
-    // Somebody was quicker.
+    // Another process removed or replaced the guard first.
   } finally {
     await remove(aside)
   }
@@ -299,7 +303,7 @@ async function isDeadGuard(guard: string, found: LockFile | 'broken'): Promise<b
 }
 
 async function removeOwn(path: string, token: string): Promise<void> {
-  // Another token means that the folder was taken since.
+  // A different token means that another daemon has taken over the folder.
   const now = await readLock(path)
   if (typeof now === 'object' && now.token === token) await remove(path)
 }

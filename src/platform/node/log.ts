@@ -1,6 +1,6 @@
 /**
- * The Log port over pino. A person gets one short line per message; a machine gets pino's JSON with an ISO time.
- * The caller may take the lines from stderr elsewhere, so that a terminal can keep its live line below them.
+ * The Log port over pino. It writes either one short text line per message, or pino's JSON with an ISO timestamp. The caller may redirect
+ * the lines from stderr, so that a terminal can keep its live status line below them.
  */
 import { pino } from 'pino'
 import type { Log } from '../../ports/log.ts'
@@ -10,9 +10,9 @@ export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 export interface LogOptions {
   /** The least important level that is shown. */
   readonly level: LogLevel
-  /** For a machine: pino's JSON; else text for a person. */
+  /** True for pino's JSON, false for human-readable text. */
   readonly json: boolean
-  /** Takes one line at a time, newline included; stderr when absent. */
+  /** Receives each line, including its newline. The default writes to stderr. */
   readonly write?: (line: string) => void
 }
 
@@ -36,7 +36,7 @@ export function systemLog(options: LogOptions): Log {
   }
 }
 
-/** `warning: message (key value, key value)`; the level is named only where it asks for attention. */
+/** Formats a pino record as `warning: message (key value, key value)`. The level `info` gets no label. */
 function textLine(json: string): string {
   const { level, time: _, msg, ...fields } = JSON.parse(json) as { level: string; time: string; msg: string } & Record<string, unknown>
   const label = level === 'warn' ? 'warning: ' : level === 'info' ? '' : `${level}: `

@@ -1,6 +1,7 @@
 /**
- * Looks every second how much memory the process (resident set: threads, buffers of sockets and WASM included) and its workers have, and calls
- * `over` once, when two looks in a row were over the limit: a peak that is gone in a second is no reason to leave.
+ * Checks every second how much memory the process and its Python workers use. The process's figure is its resident set, which includes
+ * threads, socket buffers and WebAssembly. Calls `over` once, after two consecutive checks above the limit, so that a brief peak does not
+ * stop the peer.
  */
 
 import { totalmem } from 'node:os'
@@ -9,7 +10,7 @@ import { memoryQuota } from './cgroups.ts'
 import { DEFAULT_MEMORY_SHARE, MEMORY_CHECK_MS } from './limits.ts'
 import { workersMemory } from './worker-memory.ts'
 
-/** The returned function ends it. `measure`: for tests. */
+/** Returns a function that stops the watchdog. `measure` is for tests. */
 export function watchMemory(limitBytes: number, over: (usedBytes: number) => void, measure = usedMemory): () => void {
   let isEnded = false
   const lookLater = (wasOver: boolean) => setTimeout(() => void look(wasOver), MEMORY_CHECK_MS).unref()
@@ -31,7 +32,7 @@ async function usedMemory(limitBytes: number): Promise<number> {
   return own + (await workersMemory(limitBytes - own))
 }
 
-/** What a process may have that was not told: most of this machine, or of what the system lets this process have. */
+/** The default memory limit in bytes: most of the machine's memory, or of this process's cgroup limit if that is lower. */
 export function defaultMemoryLimit(): number {
   return Math.floor(DEFAULT_MEMORY_SHARE * Math.min(totalmem(), constrainedMemory() || Infinity, memoryQuota()))
 }

@@ -1,6 +1,7 @@
 /**
- * The folder that GRAPEVINE_NOTES names. An environment's processes and threads leave their tracebacks there (in Python: the bridge's caller.py).
- * A launched peer has it in its data folder, and adds its outcome for its host to report. What cannot be read or written is left out.
+ * The notes folder, which GRAPEVINE_NOTES names. An environment's processes and threads write their tracebacks there (in Python, the
+ * bridge's caller.py does). A launched peer keeps the folder in its data folder, and adds its outcome for its host to report. Failures to
+ * read or write notes are ignored.
  */
 import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,23 +11,25 @@ import { GrapevineError } from '../../util/errors.ts'
 
 export const NOTES_VARIABLE = 'GRAPEVINE_NOTES'
 
-/** Kinds of exception that are kept: an environment whose messages all differ has one cause. */
+/** The number of distinct exceptions that are kept. If an environment's messages all differ, they most likely have one cause. */
 export const MAX_EXCEPTIONS = 20
 
-/** Characters of the end of a traceback: some 25 frames, where a recursion has 1,000. */
+/**
+ * The longest traceback that is kept, in characters: about 25 frames, whereas a runaway recursion has 1,000. The innermost frames are kept.
+ */
 const MAX_TRACEBACK_CHARACTERS = 4_096
 
 const OUTCOME = 'outcome.json'
 
 export interface Outcome {
-  /** Of its `stopped` event; null: there was none. */
+  /** The reason in the peer's `stopped` event, or null if there was no such event. */
   readonly reason: string | null
   readonly exceptions: readonly Raised[]
 }
 
 type Frame = readonly [file: string, line: number, name: string]
 
-/** `reason` is a part of the peer's message. */
+/** A recorded exception. `reason` is the text by which the peer's error message is matched to it. */
 type Note = { readonly reason: string } & (
   | { readonly stack: string }
   | { readonly chain: readonly { readonly frames: readonly Frame[]; readonly text: string }[] }
@@ -46,7 +49,10 @@ export function writeOutcome(dataDir: string, outcome: Outcome): void {
 
 const noted = new Set<string>()
 
-/** Notes what a module threw. Beyond the limit each one replaces the one before, since the last ends a run. */
+/**
+ * Records the stack of an error that a module threw. Beyond MAX_EXCEPTIONS, each error overwrites the previous one, because the last error
+ * is the one that ends a run.
+ */
 export function noteStack(error: unknown): void {
   const folder = process.env[NOTES_VARIABLE]
   if (folder === undefined || !(error instanceof Error) || error instanceof GrapevineError || noted.has(error.message)) return
@@ -54,7 +60,7 @@ export function noteStack(error: unknown): void {
   if (noted.size < MAX_EXCEPTIONS) noted.add(error.message)
 }
 
-/** Of the exception that `message` mentions; null: none was noted. */
+/** The traceback of the exception that `message` mentions, or null if none was recorded. */
 export function tracebackFor(folder: string, message: string): string | null {
   const names = (attempt(() => readdirSync(folder)) ?? []).filter((name) => /^(failure|stack)-/.test(name))
   const notes = names.flatMap((name) => read<Note>(join(folder, name)) ?? []).filter(({ reason }) => message.includes(reason))

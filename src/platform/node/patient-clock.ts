@@ -1,7 +1,8 @@
 /**
- * A clock that does not count the time in which this process stood still (stopped, asleep, its event loop blocked): what others said meanwhile
- * waits unread, and deadlines that passed unseen would be held against them. So `now` advances at most STALL_MS between two ticks of the event
- * loop, and timers run when that time is over. Durations of a healthy process are those of the system's clock. [Lifeguard, arXiv 1707.00788]
+ * A clock that leaves out the time in which this process was stalled (suspended, asleep, or with a blocked event loop). Messages from other
+ * peers wait unread during a stall, so deadlines that expired then would be blamed on those peers unfairly. `now` therefore advances by at
+ * most STALL_MS between two ticks of the event loop, and timers follow `now`. In a healthy process, durations equal those of the system
+ * clock. [Lifeguard, arXiv 1707.00788]
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import type { Clock } from '../../ports/clock.ts'
@@ -10,18 +11,18 @@ import { systemClock } from './clock.ts'
 import { LAG_RESOLUTION_MS, STALL_MS, STALL_TICK_MS } from './limits.ts'
 
 export interface PatientClock extends Clock {
-  /** Milliseconds that were not counted so far. */
+  /** The total milliseconds that were left out as stalls. */
   stalledMs(): number
   /** 99th percentile of the event loop's delay in milliseconds. */
   lagMs(): number
   stop(): void
 }
 
-/** `real`: the clock behind it, for tests; `everyTick` calls at about every STALL_TICK_MS while the event loop turns. */
+/** `real` is the underlying clock. `everyTick` must call its argument about every STALL_TICK_MS while the event loop runs. */
 export function patientClock(real: Clock = systemClock, everyTick: (tick: () => void) => () => void = ticking): PatientClock {
   let countedMs = real.now()
   let tickedAtMs = countedMs
-  /** Without ticks all time counts, or a timer that is left would wait for ever. */
+  /** The most that counts between two ticks. `stop` lifts this limit, because without ticks a remaining timer would never fire. */
   let mostMs = STALL_MS
   const counted = (realMs: number) => countedMs + Math.min(realMs - tickedAtMs, mostMs)
   const now = () => counted(real.now())
@@ -36,7 +37,7 @@ export function patientClock(real: Clock = systemClock, everyTick: (tick: () => 
     const arm = (leftMs: number) => {
       cancel = real.after(leftMs, () => {
         const stillMs = endMs - now()
-        // Timers are a little early at times.
+        // Timers sometimes fire slightly early.
         if (stillMs > 1) arm(stillMs)
         else run()
       })
@@ -51,7 +52,8 @@ export function patientClock(real: Clock = systemClock, everyTick: (tick: () => 
     unixSeconds: real.unixSeconds,
     after,
     sleep: sleepOn(after),
-    // Both began at the same value. Of one reading: between two of them time can pass, and what is counted never falls.
+    // Both clocks started at the same value. Read the real clock only once, so that time passing between two readings cannot make the
+    // result go down.
     stalledMs: () => {
       const realMs = real.now()
       return Math.max(0, Math.round(realMs - counted(realMs)))

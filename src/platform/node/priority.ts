@@ -1,6 +1,9 @@
 import { constants, getPriority, setPriority } from 'node:os'
 
-/** Puts the calling thread `niceness` behind the main thread for the processor. Only on Linux: elsewhere a priority is the whole process's. */
+/**
+ * Lowers the calling thread's CPU priority to `niceness` below the main thread's. This works only on Linux; elsewhere a priority applies to
+ * the whole process.
+ */
 export function standBehind(niceness: number): void {
   if (process.platform === 'linux') setPriority(Math.min(getPriority(process.pid) + niceness, constants.priority.PRIORITY_LOW))
 }

@@ -1,6 +1,6 @@
 /**
- * Which process is which: a process id alone is used again after a reboot or a wrap-around, so a process is named by its id and the moment
- * it began, as the system tells it.
+ * Identifies processes. A process id is reused after a reboot or a wrap-around, so a process is identified by its id together with its
+ * start time.
  */
 import { execFile } from 'node:child_process'
 import { readFile, readlink } from 'node:fs/promises'
@@ -9,17 +9,17 @@ import { SYSTEM_PROGRAM_MS } from './limits.ts'
 
 export interface ProcessName {
   readonly pid: number
-  /** The system's own words for when the process began; null where it does not tell. */
+  /** The process's start time in the system's own format, or null if the system does not report it. */
   readonly began: string | null
 }
 
-/** Where process ids mean the same. */
+/** The machine, boot and container within which a process id is valid. */
 export interface Place {
   readonly host: string
-  /** Of the kernel since it started, and of the container in it; null where the system does not tell. */
+  /** The kernel's boot id and the PID namespace. Each is null if the system does not report it. */
   readonly boot: string | null
   readonly container: string | null
-  /** Of a Mac's hardware, because its host name changes with the network; absent elsewhere. */
+  /** A Mac's hardware UUID, used because its host name changes with the network. Absent on other systems. */
   readonly machine?: string
 }
 
@@ -46,8 +46,8 @@ function hardwareId(): Promise<string | undefined> {
 }
 
 /**
- * `here`: process ids of one place name the same processes in the other. `near`: the same kernel, or a machine of that name which may have started
- * anew, so that ids tell nothing. `elsewhere`: another machine.
+ * Compares two places. `here`: they share their process ids. `near`: the same machine, but another container or an earlier boot, so process
+ * ids cannot be compared. `elsewhere`: another machine.
  */
 export function distance(a: Place, b: Place): 'here' | 'near' | 'elsewhere' {
   const isOneHost = a.machine !== undefined && b.machine !== undefined ? a.machine === b.machine : a.host === b.host
@@ -63,7 +63,7 @@ export async function nameOf(pid: number): Promise<ProcessName> {
   return { pid, began: await beganAt(pid) }
 }
 
-/** Is this very process still running? Where the system does not tell when it began, any process with that id counts. */
+/** Whether this same process is still running. If its start time is unknown, any process with its id counts. */
 export async function isRunning(name: ProcessName): Promise<boolean> {
   try {
     process.kill(name.pid, 0)
@@ -76,7 +76,7 @@ export async function isRunning(name: ProcessName): Promise<boolean> {
   return now === null ? process.platform !== 'linux' : now === name.began
 }
 
-/** null also for a Linux process that has ended and only waits to be collected by its parent. */
+/** The start time of a process, or null if it is unknown. A Linux zombie process also gives null. */
 async function beganAt(pid: number): Promise<string | null> {
   if (process.platform === 'linux') {
     try {

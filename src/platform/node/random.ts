@@ -2,7 +2,7 @@
 import { randomFillSync } from 'node:crypto'
 import type { Random } from '../../ports/random.ts'
 
-/** Words per fetch: 1 KiB. */
+/** The number of 32-bit words per fetch: 1 KiB. */
 const BLOCK_WORDS = 256
 
 const block = new Uint32Array(BLOCK_WORDS)
@@ -14,7 +14,7 @@ function uint32(): number {
     used = 0
   }
   const word = block[used]!
-  // No word is left behind for a reader of this memory, and none is handed out twice.
+  // Erase the used word, so that it cannot be recovered from this memory.
   block[used++] = 0
   return word
 }

@@ -1,7 +1,7 @@
 /**
- * The Storage port over a folder. A write replaces the file whole: temporary file beside it, fsync, rename, fsync of the folder; writes to
- * one name happen one after the other. Names are relative with forward slashes and cannot leave the folder (`storage_name`).
- * What the system refuses (a full disk, missing rights) fails with `storage` naming the file and the reason.
+ * The Storage port over a folder. A write replaces the file atomically: temporary file, fsync, rename, fsync of the folder. Writes to one
+ * name run in order. Names are relative, use forward slashes, and cannot leave the folder (`storage_name`). A system error such as a full
+ * disk or missing permissions fails with `storage`, which names the file and the reason.
  */
 import { appendFile, mkdir, open, readdir, readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -10,10 +10,10 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { mayBeOpen, move, remove } from './system/busy-files.ts'
 import { sync, writeNewFile } from './system/new-file.ts'
 
-/** One fixed temporary name per file: what a crash left behind is overwritten by the next write. */
+/** Each file has one fixed temporary name, so the next write replaces whatever a crash left behind. */
 const TEMPORARY_SUFFIX = '.new'
 
-/** `called`: what the folder is to a person who reads that something in it failed. `verify` is asked before each change and rejects where none may be made. */
+/** `called` names the folder in error messages. `verify` runs before each change, and rejects to forbid it. */
 export function folderStorage(folder: string, called = 'the data folder', verify = async (): Promise<void> => undefined): Storage {
   const queues = new Map<string, Promise<void>>()
 
@@ -76,7 +76,7 @@ async function replaceFile(path: string, bytes: Uint8Array, secret: boolean): Pr
     await writeNewFile(temporary, bytes, secret)
     await move(temporary, path)
   } catch (error) {
-    // On a full disk every byte counts.
+    // Free the space, because the disk may be full.
     await remove(temporary).catch(() => undefined)
     throw error
   }
@@ -120,7 +120,7 @@ async function attempt<T>(called: string, verb: string, name: string, work: () =
   }
 }
 
-/** Also where only this user's share of it is. */
+/** Whether the error means that the disk is full or the user's quota is exhausted. */
 export function isDiskFull(error: unknown): boolean {
   return ['ENOSPC', 'EDQUOT'].includes(String(codeOf(error)))
 }

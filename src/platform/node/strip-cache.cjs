@@ -1,8 +1,8 @@
 /**
- * Only for the source tree, whose TypeScript Node strips of types anew in every process and thread, which takes a third of its start: loads
- * modules of this tree without types, as they were stripped when they were loaded first. What was stripped lies in node_modules/.cache/grapevine
- * under the SHA-256 of the source and of Node's version, and beside it what V8 has compiled, and where each import of a package leads, which
- * Node looks for in hundreds of folders; where that cannot be written, nothing is kept. Plain JavaScript, because it comes first.
+ * Speeds up starting from the source tree; the published package does not use it. Node strips types again in every process and thread,
+ * which takes a third of the start-up time. This caches the stripped modules in node_modules/.cache/grapevine, keyed by the SHA-256 of
+ * Node's version and the source. The same folder holds V8's compile cache and the resolved paths of package imports, for which Node would
+ * search hundreds of folders. If the folder cannot be written, nothing is cached. This file is plain JavaScript because it loads first.
  */
 'use strict'
 
@@ -17,14 +17,17 @@ const root = join(__dirname, '../../..')
 const rootUrl = pathToFileURL(root).href
 const ours = ['src', 'scripts', 'test'].map((folder) => `${rootUrl}/${folder}/`)
 const packagesUrl = `${rootUrl}/node_modules/`
-/** What examples import by the name that the package has elsewhere. */
+/** Maps the published package's names, which the examples import, to the sources. */
 const entries = { 'grapevine-rl': `${rootUrl}/src/index.ts`, 'grapevine-rl/policy': `${rootUrl}/src/policy.ts` }
 const cache = join(root, 'node_modules', '.cache', 'grapevine')
-/** Of a line that is whole. */
+/** The last field of each line in the cache of resolved imports. It shows that the line is complete. */
 const END = '.'
 enableCompileCache(join(cache, 'compiled'))
 
-/** Stripping leaves every line and column where it was, so that what is kept is as long as its source. */
+/**
+ * Returns the source without types, from the cache if possible. Stripping preserves every position, so a cached file of another length is
+ * damaged.
+ */
 function withoutTypes(source) {
   const key = createHash('sha256').update(`${process.version}\n${source}`).digest('hex')
   const path = join(cache, `${key}.js`)
@@ -32,7 +35,7 @@ function withoutTypes(source) {
     const kept = readFileSync(path, 'utf8')
     if (kept.length === source.length) return kept
   } catch {
-    // Nobody has loaded it yet.
+    // Not cached yet.
   }
   const stripped = quietly(() => stripTypeScriptTypes(source))
   try {
@@ -41,12 +44,12 @@ function withoutTypes(source) {
     writeFileSync(made, stripped)
     renameSync(made, path)
   } catch {
-    // A full disk, or a tree of somebody else: the next process strips again.
+    // The disk is full or the tree is read-only. The next process will strip the file again.
   }
   return stripped
 }
 
-/** Node warns that stripping by call is experimental. */
+/** Runs `work` without Node's warning that `stripTypeScriptTypes` is experimental. */
 function quietly(work) {
   const { emitWarning } = process
   process.emitWarning = () => {}
@@ -58,8 +61,9 @@ function quietly(work) {
 }
 
 /**
- * Where imports of packages led, a line each: what was asked, the URL found without that of this tree, its format. Holds until npm installs again;
- * undefined where npm did not install, or into another tree that this one links to, whose packages have URLs of that tree.
+ * The cache file of resolved package imports. Each line holds the request, the URL relative to this tree, and the module format. The file
+ * is valid until the next npm install. The path is undefined if npm has not installed here, or if node_modules is a link to another tree,
+ * whose packages have different URLs.
  */
 const resolvedPath = (() => {
   try {
@@ -79,20 +83,20 @@ if (resolvedPath !== undefined) {
       if (end === END) resolved.set(asked, { url: rootUrl + url, format, shortCircuit: true })
     }
   } catch {
-    // Nobody has kept any yet.
+    // There is no cache file yet.
   }
   process.once('exit', () => {
     if (newlyResolved.length === 0) return
     try {
-      // In one piece, because other processes append to it as well.
+      // Append in a single write, because other processes append to the same file.
       appendFileSync(resolvedPath, newlyResolved.join(''))
     } catch {
-      // A full disk, or a tree of somebody else: the next process looks again.
+      // The disk is full or the tree is read-only. The next process will resolve the imports again.
     }
   })
 }
 
-/** Where an import between packages, or from this tree into one, leads. */
+/** Resolves an import of a package, from this tree or from another package, using the cache. */
 function resolvePackage(specifier, context, nextResolve) {
   const { parentURL, conditions } = context
   if (specifier.startsWith('node:') || parentURL === undefined || !parentURL.startsWith(`${rootUrl}/`))
@@ -108,19 +112,19 @@ function resolvePackage(specifier, context, nextResolve) {
 
 const isOurs = (url) => url.endsWith('.ts') && ours.some((folder) => url.startsWith(folder))
 
-/** Strips every file that is not kept yet. Before many processes start, this spares each of them loading Node's stripper. */
+/** Fills the cache for the given files. Doing so before many processes start saves each of them from loading Node's type stripper. */
 exports.keepStripped = (paths) => {
   for (const path of paths) {
     try {
       withoutTypes(readFileSync(path, 'utf8'))
     } catch {
-      // Who loads the file is told what is wrong with it.
+      // The error is reported when the file is really loaded.
     }
   }
 }
 
 registerHooks({
-  /** A relative path names its file outright: no disk need be asked where it leads. */
+  /** Our relative imports include the extension, so they resolve without touching the disk. */
   resolve(specifier, context, nextResolve) {
     if (specifier in entries) return { url: entries[specifier], format: 'module', shortCircuit: true }
     if (specifier.startsWith('.') && context.parentURL !== undefined && isOurs(context.parentURL)) {
@@ -130,7 +134,7 @@ registerHooks({
     return resolvePackage(specifier, context, nextResolve)
   },
   load(url, context, nextLoad) {
-    // Of a package only the format is to be found out, and that is known.
+    // Node's loader would only add finding the format of this package file, which is already known.
     if (context.format === 'module' && url.startsWith(packagesUrl)) {
       return { format: 'module', source: readFileSync(fileURLToPath(url), 'utf8'), shortCircuit: true }
     }

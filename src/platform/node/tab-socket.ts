@@ -1,4 +1,7 @@
-/** The inside of a WebSocket as a socket: what libp2p's TCP connections read, write, count and end. What is written in one turn leaves as one message. */
+/**
+ * Wraps a browser tab's WebSocket as the socket that libp2p's TCP connections expect. Writes that queue up together are sent as one
+ * message.
+ */
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'

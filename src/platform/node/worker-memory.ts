@@ -1,13 +1,16 @@
 /**
- * The memory of this process's Python workers and of what they started, from Linux's /proc; 0 elsewhere. Other children, such as launched peers, have
- * limits of their own. Mapped files are left out, because the system takes them back before it ends a process.
+ * The memory used by this process's Python workers and their descendants, read from Linux's /proc; 0 on other systems. Other children, such
+ * as launched peers, have their own limits. Mapped files are left out, because the kernel reclaims them before it kills a process.
  */
 import { readFileSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 
 const KIB = 1_024
 
-/** In bytes. Exact above `roomBytes`; below, pages that forks share may count for each of them, which is far cheaper to read. Never rejects. */
+/**
+ * Returns bytes, and never rejects. A result above `roomBytes` is exact. A smaller result may count pages that forks share once per
+ * process, because that figure is much cheaper to read.
+ */
 export async function workersMemory(roomBytes: number): Promise<number> {
   if (process.platform !== 'linux') return 0
   const workers = new Set<string>()
@@ -28,7 +31,7 @@ async function sum(pids: Iterable<string>, file: string, sizes: RegExp): Promise
 
 async function childrenOf(pid: string): Promise<string[]> {
   const threads = await readdir(`/proc/${pid}/task`).catch(() => [])
-  // These files never block, and there is one for each thread: through the thread pool each would cost four wake-ups.
+  // Read synchronously. These files never block and there is one per thread, and each asynchronous read would cost four wake-ups.
   const lists = threads.map((thread) => {
     try {
       return readFileSync(`/proc/${pid}/task/${thread}/children`, 'utf8')
@@ -40,7 +43,7 @@ async function childrenOf(pid: string): Promise<string[]> {
   return lists.join(' ').match(/\d+/g) ?? []
 }
 
-/** Empty for a process that has ended meanwhile. */
+/** Reads a file of /proc/PID. Returns an empty string if the process has exited. */
 function read(pid: string, file: string): Promise<string> {
   return readFile(`/proc/${pid}/${file}`, 'utf8').catch(() => '')
 }

@@ -1,7 +1,9 @@
 /**
- * The Workers port over threads: learners each in their own, large passes in one helper. `stop` ends them all, those that are being built, too.
- * An environment or algorithm that this program registered exists in this thread only: its learner runs here, one update at a time between
- * what else the thread has to do. Learners' code is loaded here only then: most daemons start without it.
+ * The Workers port over threads: one thread per learner, and one helper thread for work on large arrays. `stop` ends them all, including
+ * learners that are still being built.
+ *
+ * An environment or algorithm that the user's program registered exists only in this thread. Its learner therefore runs here, and yields to
+ * the event loop between updates. Only in that case is the learner's code loaded in this thread.
  */
 import { findEnvironment } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
@@ -22,7 +24,10 @@ import { registerOwn } from './modules/own-network.ts'
 import { ThreadCompute } from './threads/compute.ts'
 import { ThreadEvaluator } from './threads/evaluator-thread.ts'
 
-/** `early`: a thread for the first learner begins to load now, before its settings are known. `program`: makes a learner of the user's program. */
+/**
+ * With `early`, the first learner's thread starts loading now, before its settings are known. `program` creates the learner for a user's
+ * training loop.
+ */
 export function threadWorkers({
   early = false,
   program,
@@ -67,7 +72,7 @@ export function threadWorkers({
     },
     async stop() {
       stopping.abort(new GrapevineError('stopped', 'local', 'This peer was stopped.'))
-      // Who asked for a learner that could not be built was told so.
+      // A failure to build a learner was already reported to the caller of `learner`.
       const stopped = learners.map((learner) => learner.then((built) => built.stop()).catch(() => undefined))
       await Promise.all([raised?.worker.terminate(), ...stopped, ...evaluators.map((evaluator) => evaluator.stop()), compute.stop()])
     },

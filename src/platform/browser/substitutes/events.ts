@@ -1,2 +1,2 @@
-/** Abort signals of browsers have no limit of listeners. */
+/** Browser substitute for `node:events`. Abort signals in browsers have no listener limit, so this does nothing. */
 export function setMaxListeners(): void {}

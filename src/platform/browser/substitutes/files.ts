@@ -1,4 +1,4 @@
-/** A page reads no files of its machine; what asks for one says which task needs it. */
+/** Browser substitute for Node's file and path functions. A tab cannot read local files, so an attempt throws `no_files` with the path. */
 import { GrapevineError } from '../../../util/errors.ts'
 
 function none(path: unknown): never {

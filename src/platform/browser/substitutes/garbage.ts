@@ -1,4 +1,4 @@
-/** A page cannot ask for its garbage to be collected. */
+/** Browser substitute that does nothing, because a page cannot trigger garbage collection. */
 export class Garbage {
   add(_bytes: number): void {}
 }

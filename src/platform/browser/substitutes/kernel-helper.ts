@@ -1,4 +1,6 @@
-/** A tab learns on one thread; nobody asks for more. */
+/**
+ * Browser substitute for the kernels' helper threads. A tab trains on one thread, so the constructor is never expected to run, and throws.
+ */
 import { GrapevineError } from '../../../util/errors.ts'
 
 export class Helpers {

@@ -1,13 +1,15 @@
-/** The compiled kernels, fetched from the daemon that served the page, before anything learns. */
+/**
+ * Browser substitute for the kernel loader. The compiled kernels are fetched before training starts, from the daemon that served the page.
+ */
 
 import type { KernelBuild, KernelExports, Kernels } from '../../../engines/wasm/kernels/load.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 
-/** The wide build is made by flags of V8 that pages cannot set. */
+/** The wide build is left out because it needs V8 flags that a page cannot set. */
 const BUILDS = ['relaxed', 'deterministic'] as const
 const modules = new Map<KernelBuild, WebAssembly.Module>()
 
-/** Throws `no_simd` where the browser runs none of them. */
+/** Fetches and compiles the builds that this browser supports. Throws `no_simd` if it supports none. */
 export async function fetchKernels(): Promise<void> {
   const load = async (build: KernelBuild) => {
     const bytes = await (await fetch(`/kernels-${build}.wasm`)).arrayBuffer()

@@ -1,4 +1,4 @@
-/** The files of an environment: a tab runs built-in ones only, which have none. */
+/** Browser substitute for listing an environment's files. A tab runs only built-in environments, which have no files. */
 
 export function listFiles(): null {
   return null

@@ -1,13 +1,13 @@
-/** Arrays of one thread: a tab has no helper threads to share them with. */
+/** Browser substitute for array allocation. The arrays are not shared, because a tab has no helper threads. */
 
-/** No pass over an array leaves the thread. */
+/** No array counts as large, so no work on arrays is moved to another thread. */
 export const LARGE_BYTES = Number.POSITIVE_INFINITY
 
 export function allocateFloats(count: number): Float32Array {
   return new Float32Array(count)
 }
 
-/** Pages that came over plain http have no shared memory. */
+/** Returns an ordinary buffer, because pages served over plain HTTP have no SharedArrayBuffer. */
 export function allocateShared(bytes: number): ArrayBufferLike {
   return new ArrayBuffer(bytes)
 }

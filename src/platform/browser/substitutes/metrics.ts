@@ -1,4 +1,4 @@
-/** Nobody scrapes the metrics of a tab. */
+/** Browser substitute that does nothing, because a tab serves no Prometheus metrics. */
 import type { Metrics } from '../../../observe/metrics/metrics.ts'
 
 export function createMetrics(): Metrics {

@@ -1,4 +1,4 @@
-/** Environments in Python, for which a tab has no interpreter. */
+/** Browser substitute for Python environments. A tab has no interpreter, so this throws `needs_python`. */
 import type { EnvironmentSpec } from '../../../envs/types.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 

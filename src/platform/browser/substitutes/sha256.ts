@@ -1,4 +1,7 @@
-/** SHA-256 where there is no `node:crypto`: `crypto.subtle` answers later, and is missing on pages that came over plain http. */
+/**
+ * Browser substitute for SHA-256 without `node:crypto`. `crypto.subtle` is not used because it is asynchronous, and missing on pages served
+ * over plain HTTP.
+ */
 import { sha256 as digestOf } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 
@@ -12,7 +15,7 @@ export function sha256Hex(bytes: Uint8Array): string {
   return bytesToHex(digestOf(bytes))
 }
 
-/** Browsers run on little-endian machines alone. */
+/** Hashes the vectors' bytes as they are in memory, which assumes a little-endian machine, as browsers do. */
 export function parameterDigest(...vectors: readonly Float32Array[]): Uint8Array {
   const hash = digestOf.create()
   for (const { buffer, byteOffset, byteLength } of vectors) hash.update(new Uint8Array(buffer, byteOffset, byteLength))

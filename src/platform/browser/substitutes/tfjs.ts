@@ -1,4 +1,4 @@
-/** TensorFlow.js, which runs models of one's own, does not come with the page. */
+/** Browser substitute that throws, because the page does not include TensorFlow.js, which custom networks need. */
 import { GrapevineError } from '../../../util/errors.ts'
 
 export function createTfjsEngine(): never {

@@ -1,6 +1,7 @@
 /**
- * An agent of a loop that runs by itself: it acts at once, by the newest policy that its learner told, and tells the learner what it saw, did and earned.
- * Before there is a policy it acts at random; what it does then, and while it is too far ahead of the learner, is not learned from.
+ * An agent that the user's own loop drives. It answers each observation at once, using the newest policy that the learner has published,
+ * and sends observations, actions and rewards to the learner. Until there is a policy, it acts at random. Those random steps are not
+ * learned from, nor are steps taken while the agent is too far ahead of the learner.
  */
 
 import type { ToldPolicy } from '../../../envs/agents/channel.ts'
@@ -14,19 +15,19 @@ import type { Episode, Episodes } from './episodes.ts'
 import type { AgentTask } from './task.ts'
 
 export interface Moment {
-  /** What the last action earned, beside what `reward` was told. */
+  /** The reward for the previous action. It is added to any amounts passed to `reward()`. */
   readonly reward?: unknown
-  /** A flag for each choice, true where it is allowed; absent: all are. */
+  /** The action mask: one flag per discrete action, true if the action is allowed. If absent, all actions are allowed. */
   readonly mask?: unknown
 }
 
 /** How an episode ends. */
 export interface Ending {
-  /** Not because of the task, but because time was up. */
+  /** True if the episode was cut off by a time limit instead of reaching a terminal state. */
   readonly truncated?: boolean
-  /** What is seen at the end (that of the last `act`). */
+  /** The final observation. The default is the observation of the last `act`. */
   readonly observation?: unknown
-  /** As the last `info` of an environment: its numbers and booleans become metrics, `is_success` the success rate. */
+  /** Like an environment's final `info`: its numbers and booleans become metrics, and `is_success` gives the success rate. */
   readonly info?: unknown
 }
 
@@ -46,7 +47,7 @@ export class TellingAgent {
     this.#random = seededRandom(this.#number, 'agent')
   }
 
-  /** Throws `observation`, `action_mask` and `reward` for what does not fit, and goes on as if it had not been asked. */
+  /** Returns the action for an observation. Throws `observation`, `action_mask` or `reward` for invalid input, and then records nothing. */
   act(observed: unknown, { reward = 0, mask: allowed }: Moment = {}): unknown {
     const { acted, masked } = this.#task
     const observation = this.#see(observed)
@@ -68,18 +69,18 @@ export class TellingAgent {
     const explores = this.#random.uniform() < this.#told!.epsilon
     const done = explores ? this.#anything(mask) : policy.act(observation, options)
     if (this.#episode === null || this.#episode.over) this.#episode = this.#episodes.begin()
-    // Algorithms that explore so have one choice to make.
+    // Algorithms with epsilon-greedy exploration have a single discrete action.
     this.#episodes.tell(this.#episode, { observation, mask, over: null, action: explores ? [done as number] : policy.sampled })
     return acted.native(done)
   }
 
-  /** Adds to what the last action earned. */
+  /** Adds `amount` to the reward for the previous action. */
   reward(amount: unknown): void {
     if (!Number.isFinite(amount)) throw new GrapevineError('reward', 'local', `A reward is a finite number, not ${String(amount)}.`)
     if (this.#episode !== null) this.#episode.reward += amount as number
   }
 
-  /** Throws as `act` does. */
+  /** Ends the episode. Throws for invalid input, as `act` does. */
   end({ truncated = false, observation, info, reward = 0 }: Ending & Pick<Moment, 'reward'> = {}): void {
     const last = observation === undefined ? {} : { observation: this.#see(observation), mask: null }
     this.reward(reward)
@@ -90,7 +91,7 @@ export class TellingAgent {
     this.#episodes.tell(episode, { ...episode.last!, ...last, over: truncated ? 'truncated' : 'terminated', info: readInfo(info) })
   }
 
-  /** A row of its own. */
+  /** Converts an observation to a flat row that does not alias the caller's array. */
   #see(observed: unknown): Float32Array {
     const row = this.#task.seen.row(observed)
     return row === observed ? row.slice() : row

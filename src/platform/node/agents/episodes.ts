@@ -1,15 +1,15 @@
 /**
- * What agents tell their learner, one episode after another: the oldest one as it happens, those of other agents once it is over. Where many steps
- * wait, or an episode cannot go on, it is cut off at what was seen last.
+ * Sends the steps of several agents to their learner, one episode after another. The oldest open episode is streamed as it happens, and
+ * later episodes are buffered until it ends. If too many steps are buffered, the oldest episode is truncated at its last observation.
  */
 import { Channel, type Line, policiesOf, RESTING, stepsOf, TAKEN, TOLD, type Told, type ToldPolicy } from '../../../envs/agents/channel.ts'
 import { AHEAD_POLL_MS, AHEAD_STEPS, AHEAD_WAIT_MS, WAITING_STEPS } from './limits.ts'
 import { QuickPass } from './quick-pass.ts'
 
 export class Episode {
-  /** Told, and not passed on yet. */
+  /** Steps that are recorded but not yet sent to the learner. */
   readonly waiting: Told[] = []
-  /** Of the last action, so far. */
+  /** The reward collected so far for the last action. */
   reward = 0
   last: Told | null = null
   over = false
@@ -20,12 +20,12 @@ export class Episodes {
   readonly #words: Int32Array
   readonly #steps: Channel<readonly Told[]>
   readonly #policies: Channel<ToldPolicy>
-  /** In the order in which they began. */
+  /** The episodes that are not completely sent yet, oldest first. */
   #episodes: readonly Episode[] = []
   #policy: ToldPolicy | null = null
-  /** For all agents. */
+  /** The fast forward pass, which all agents share. */
   readonly quickPass = new QuickPass(() => {
-    // Another object, so that agents take it up anew.
+    // A new object makes the agents rebuild their policy, now with the fast pass.
     if (this.#policy !== null) this.#policy = { ...this.#policy }
   })
   #agents = 0
@@ -39,18 +39,18 @@ export class Episodes {
     })
   }
 
-  /** The newest one; null before the learner has one. */
+  /** The newest policy, or null until the learner has published one. */
   get policy(): ToldPolicy | null {
     this.#policies.look()
     return this.#policy
   }
 
-  /** Whether agents are so far ahead that what they do now is not learned from. */
+  /** Whether the agents are so far ahead of the learner that their steps are not recorded. */
   get isAhead(): boolean {
     return ((Atomics.load(this.#words, TOLD) - Atomics.load(this.#words, TAKEN)) | 0) >= AHEAD_STEPS
   }
 
-  /** The number of one more agent. */
+  /** Registers one more agent and returns its number. */
   join(): number {
     return this.#agents++
   }
@@ -61,7 +61,7 @@ export class Episodes {
     return episode
   }
 
-  /** What came of the last action of `episode`, and the next one. */
+  /** Records a step of `episode`: the outcome of its previous action, and its next action. */
   tell(episode: Episode, told: Omit<Told, 'reward'>): void {
     const last = { ...told, reward: episode.reward }
     episode.waiting.push(last)
@@ -80,14 +80,14 @@ export class Episodes {
     this.#pass()
   }
 
-  /** Lets a learner that is behind take another step. */
+  /** Blocks for at most AHEAD_WAIT_MS while the agents are too far ahead of a running learner. */
   wait(): void {
     const untilMs = performance.now() + AHEAD_WAIT_MS
     while (this.#isWorthWaiting && performance.now() < untilMs)
       Atomics.wait(this.#words, TAKEN, Atomics.load(this.#words, TAKEN), AHEAD_POLL_MS)
   }
 
-  /** The same where others have work for this thread. */
+  /** Like `wait`, but does not block the thread's event loop. */
   async waitInTurns(): Promise<void> {
     const untilMs = performance.now() + AHEAD_WAIT_MS
     while (this.#isWorthWaiting && performance.now() < untilMs) await new Promise((resolve) => setTimeout(resolve, AHEAD_POLL_MS))

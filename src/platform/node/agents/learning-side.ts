@@ -1,4 +1,4 @@
-/** What a learner's thread does for agents: it tells them the policy as it stands, in the form in which it acts alone, and whether it learns. */
+/** The learner thread's side of agents: it publishes the current policy in its standalone form, and whether the learner is paused. */
 
 import { actingPart, layout } from '../../../engines/layout/layout.ts'
 import { findOwnModel } from '../../../engines/own-models.ts'
@@ -13,13 +13,13 @@ import { TELLING_SHARE } from './limits.ts'
 import { lineOf } from './task.ts'
 
 export interface LearningSide {
-  /** Before each update; tells the policy as often as that takes little time. */
+  /** Called before each update. Publishes the policy, unless that would take more than TELLING_SHARE of the learner's time. */
   tell(): void
-  /** While the learner rests, nobody waits for it. */
+  /** Marks the learner as paused or running. Agents do not wait for a paused learner. */
   rest(resting: boolean): void
 }
 
-/** Null where the task is no agent's. Throws `network_layer` for a model of one's own that cannot act alone. */
+/** Returns null if the environment is not driven by agents. Throws `network_layer` for a custom network that cannot run standalone. */
 export async function learningSide(settings: LearnerSettings, core: LearnerCore): Promise<LearningSide | null> {
   const { modules, environment, wrappers, algorithm, network, actorSeed } = settings
   const module = modules.find(({ file }) => namedSource(file)?.kind === 'program')
@@ -46,7 +46,7 @@ export async function learningSide(settings: LearnerSettings, core: LearnerCore)
   return { tell, rest: (resting) => void Atomics.store(line.words, RESTING, resting ? 1 : 0) }
 }
 
-/** Loaded where it is needed: it brings TensorFlow.js. */
+/** Imported on demand, because the module loads TensorFlow.js. */
 async function describing() {
   return (await import('../../../policies/exports/own-graph.ts')).describeOwnModel
 }

@@ -1,19 +1,25 @@
-/** Limits of agents: programs that step themselves while the learner learns from what they tell. */
+/** Limits for agents: user programs that run their own environment loop and send their steps to the learner. */
 
-/** Steps that an agent may be ahead of the learner: two seconds of a loop of 60 a second, and few of a rollout, so that hardly any was made by an older policy. */
+/**
+ * The number of steps that agents may be ahead of the learner. This is two seconds at 60 steps a second, and a small part of a rollout, so
+ * few steps come from an outdated policy.
+ */
 export const AHEAD_STEPS = 128
 
-/** Milliseconds that each step of a loop which is faster than the learner waits for it at most; then it goes unheard. An update of PPO takes some 50. */
+/**
+ * The longest that a step waits for a slower learner, in milliseconds. After that, the step is not learned from. A PPO update takes about
+ * 50 ms.
+ */
 export const AHEAD_WAIT_MS = 100
 
-/** Milliseconds between two looks whether the learner has caught up, where nothing may block. */
+/** The interval between checks whether the learner has caught up, in milliseconds. */
 export const AHEAD_POLL_MS = 2
 
-/** Steps of other agents that wait for the end of an episode before it is cut off: a quarter of a rollout. */
+/** The number of other agents' steps that may be buffered before the episode that holds them up is truncated: a quarter of a rollout. */
 export const WAITING_STEPS = 256
 
-/** Parameters from which on a forward pass in plain TypeScript takes more than a millisecond. */
+/** The parameter count above which a forward pass in plain TypeScript takes more than a millisecond. */
 export const LARGE_NETWORK_PARAMETERS = 50_000
 
-/** Share of a learner's time that telling its policy may take, where it updates after each step. */
+/** The share of the learner's time that publishing the policy may take. This matters for algorithms that update after every step. */
 export const TELLING_SHARE = 0.1

@@ -1,6 +1,6 @@
 /**
- * Forward passes of large networks in a program's own thread, on the kernels that learners use: a camera's picture takes plain TypeScript too long. Small
- * networks, and models of one's own, need no engine.
+ * Runs the forward pass of a large network on the WebAssembly kernels, in the user program's own thread. Plain TypeScript is too slow for
+ * image observations. Small networks and custom networks do not use this.
  */
 import { createEngine } from '../../../engines/create.ts'
 import type { Pass } from '../../../policies/trained-policy.ts'
@@ -12,12 +12,15 @@ export class QuickPass {
   #asked = false
   #passOf: ((parameters: Float32Array) => Pass) | null = null
 
-  /** `ready`: called when there is one where there was none. */
+  /** `ready` is called when the fast pass has become available. */
   constructor(ready: () => void) {
     this.#ready = ready
   }
 
-  /** Undefined while there is none, which is for good where none is needed. All policies of one run share it: the newest has it. */
+  /**
+   * Returns the fast pass, or undefined while it is loading or if the network does not need it. All policies of a run share one parameter
+   * buffer, which holds the parameters of the latest call.
+   */
   of({ facts: { network }, parameters }: PolicyFile): Pass | undefined {
     if (this.#passOf !== null) return this.#passOf(parameters)
     if (this.#asked || network.own !== undefined || parameters.length < LARGE_NETWORK_PARAMETERS) return undefined
@@ -38,7 +41,7 @@ export class QuickPass {
         }
         this.#ready()
       },
-      // Plain TypeScript goes on.
+      // If the engine cannot be loaded, the policy stays on plain TypeScript.
       () => undefined,
     )
     return undefined

@@ -1,6 +1,6 @@
 /**
- * The task of an agent: what a program that steps itself sees and does. The program's thread declares it, and threads that are started from then on know
- * it by the name of its module.
+ * Declares the task of an agent: the observation and action spaces of a program that runs its own environment loop. The program's thread
+ * declares the task, and threads started afterwards look it up by its module name.
  */
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
@@ -18,38 +18,40 @@ import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { sha256Hex } from '../../../util/sha256.ts'
 import { Episodes } from './episodes.ts'
 
-/** What an agent sees and does. */
+/** An agent's observation and action spaces. */
 export interface AgentSpaces<Observed extends DeclaredSpace = DeclaredSpace, Acted extends DeclaredSpace = DeclaredSpace> {
   readonly observationSpace: Observed
   readonly actionSpace: Acted
-  /** What the task is called in the run: agent-v0. Peers learn together where name and spaces are the same. */
+  /** The environment name in the run (default: agent-v0). Peers can train together if the name and the spaces are the same. */
   readonly name?: string
-  /** Whether `act` may be told which choices are allowed (false). */
+  /** Whether `act` accepts an action mask (default: false). */
   readonly masked?: boolean
 }
 
 export interface AgentTask {
   readonly id: string
   readonly module: OwnModule
-  /** Of all agents that act in it here. */
+  /** The episodes of all agents of this task in this thread. */
   readonly episodes: Episodes
   readonly masked: boolean
   readonly seen: ObservationForm
   readonly acted: ActionForm
 }
 
-/** What other threads are told. */
+/** The part of a task that is passed to other threads. */
 interface Declared {
   readonly id: string
   readonly spaces: Pick<AgentSpaces, 'observationSpace' | 'actionSpace'>
   readonly line: Line
 }
 
-/** Of this thread, by their modules' names. */
+/** The tasks that this thread has declared, by module name. */
 const declared = new Map<string, AgentTask>()
 let count = 0
 
-/** `file`: where the spaces were written; a program's own need none. Throws `space` and `environment_module`. */
+/**
+ * `file` is the file that the spaces were read from; a program that passes them directly omits it. Throws `space` or `environment_module`.
+ */
 export function declareAgent(agent: AgentSpaces, file = `agent-${count++}.json`): AgentTask {
   const { observationSpace, actionSpace, masked = false } = agent
   const spaces = { observationSpace, actionSpace }
@@ -64,29 +66,29 @@ export function declareAgent(agent: AgentSpaces, file = `agent-${count++}.json`)
   return task
 }
 
-/** What peers that learn together have in common. */
+/** The environment id and version, on which peers must agree to train together. */
 function identify({ observationSpace, actionSpace, name = 'agent-v0', masked = false }: AgentSpaces) {
   const told = JSON.stringify({ observationSpace, actionSpace, ...(masked ? { masked } : {}) }, plain)
   return { id: programId(String(name)), version: moduleVersion(sha256Hex(new TextEncoder().encode(told)), []) }
 }
 
-/** Whether an agent of these spaces can act in the task. */
+/** Whether `agent` has the same name, spaces and mask setting as the task. */
 export function isTaskOf({ id, module }: AgentTask, agent: AgentSpaces): boolean {
   const own = identify(agent)
   return own.id === id && own.version === module.version
 }
 
-/** What this thread declared under the module's name. */
+/** The task that this thread declared under the module name `file`, if any. */
 export function declaredAgent(file: string): AgentTask | undefined {
   return declared.get(file)
 }
 
-/** In any thread, by the name of the task's module. */
+/** The channel between agents and learner for the task with the module name `file`. Works in any thread that has inherited the task. */
 export function lineOf(file: string): Line {
   return (getEnvironmentData(file) as unknown as Declared).line
 }
 
-/** Makes a declared task known in this thread. It can be learned in by threads that did not declare it. */
+/** Registers a declared task as an environment in this thread. Only a thread other than the declaring one can train on it. */
 export function registerAgent({ file, version, masked = false }: OwnModule): string {
   const { id, spaces, line } = getEnvironmentData(file) as unknown as Declared
   const source = declared.has(file) ? null : line
@@ -99,12 +101,12 @@ export function registerAgent({ file, version, masked = false }: OwnModule): str
   return registerModule(file, { id, make, makeVector }, version, masked)
 }
 
-/** Reads what a person wrote for `--env`: AgentSpaces as JSON. Throws `environment_module`. */
+/** Reads a JSON file of AgentSpaces that was given with `--env`, and declares its task. Throws `environment_module`. */
 export async function readAgentFile(path: string): Promise<AgentTask> {
   const file = resolve(path)
   try {
     const text = new TextDecoder().decode(await readFile(file))
-    // Python writes bounds that are none so, which is no JSON.
+    // Python writes an infinite bound as `Infinity`, which is not valid JSON.
     const agent: unknown = JSON.parse(text.replace(/(?<=[:,[]\s*-?)Infinity\b/g, '1e999'))
     return declareAgent(Object(agent) as AgentSpaces, file)
   } catch (error) {
@@ -115,7 +117,7 @@ export async function readAgentFile(path: string): Promise<AgentTask> {
 
 const EXAMPLE = '{"observationSpace": {"kind": "box", "shape": [2], "low": -1, "high": 1}, "actionSpace": {"kind": "discrete", "n": 3}}'
 
-/** Bounds may be typed arrays, and infinite. */
+/** A JSON replacer for bounds, which may be typed arrays and may be infinite. */
 function plain(_: string, value: unknown): unknown {
   if (ArrayBuffer.isView(value)) return Array.from(value as unknown as ArrayLike<number>, String)
   return typeof value === 'number' ? String(value) : value

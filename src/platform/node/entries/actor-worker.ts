@@ -1,6 +1,6 @@
 /**
- * Entry of an actor's thread: does its job until told to stop. Environments that throw are reported and made anew after a pause that doubles from
- * fault to fault, so that a broken one does not eat the machine.
+ * Entry point of an actor thread, which runs its job until it is told to stop. If the environments throw, the error is reported and they
+ * are recreated after a pause. The pause doubles with each fault, so that a broken environment does not waste CPU time.
  */
 import { parentPort, workerData } from 'node:worker_threads'
 import { createWasmEngine } from '../../../engines/wasm/wasm.ts'

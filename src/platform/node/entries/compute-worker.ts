@@ -1,4 +1,4 @@
-/** Entry of the helper thread: digests, files and passes over large arrays. */
+/** Entry point of the helper thread, which hashes, encodes and processes large arrays for the main thread. */
 import { runPass } from '../../../average/threaded-passes.ts'
 import { sealTensors } from '../../../store/formats/sealed-tensors.ts'
 import { arrayBytes, Garbage } from '../../../util/garbage.ts'
@@ -10,7 +10,10 @@ import { serveCalls } from '../threads/serve-calls.ts'
 
 const garbage = new Garbage(HELPER_GARBAGE_BYTES)
 
-/** `work`, whose arguments and result are garbage afterwards. `madeBytes`: the shared memory that it allocated. */
+/**
+ * Wraps `work` so that the sizes of its arguments and result count towards the next garbage collection. The wrapper also returns
+ * `madeBytes`, the shared memory that the call allocated.
+ */
 function counted<Args extends unknown[], Result>(work: (...args: Args) => Result) {
   return (...args: Args) => {
     const result = work(...args)

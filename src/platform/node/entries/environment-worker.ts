@@ -1,4 +1,7 @@
-/** Entry of one worker of a vector over threads (modules/threaded): it creates its instances of a module, and sleeps between requests. */
+/**
+ * Entry point of an environment thread (see modules/threaded). It creates its share of a custom module's instances, and sleeps between
+ * requests.
+ */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { receiveMessageOnPort, workerData } from 'node:worker_threads'
 import { readInfo } from '../../../envs/infos/read.ts'
@@ -78,7 +81,9 @@ function serve(request: Request | undefined): unknown {
   }
 }
 
-/** Of the rows whose flag is 1, and the `goalInfo` of every row; undefined, which needs no message, where there are none. */
+/**
+ * The final infos of the rows whose flag is 1, and the `goalInfo` of every row. Returns undefined if there are none, which saves a message.
+ */
 function finalInfos(flagOf: (row: number) => number): FinalInfos | undefined {
   const found: FinalInfos[number][] = []
   for (let row = 0; row < vector.count; row += team?.agents ?? 1) {
@@ -104,7 +109,7 @@ const players = movers === undefined ? 1 : 2
 say({ kind: 'answer', value: { observationSpace, actionSpace, agents: team?.agents ?? 1, players, saves, draws } satisfies Created })
 for (let answered = 1, turnedAtMs = 0; ; answered = (answered + 1) | 0) {
   publish(ANSWERED, answered)
-  // A module's timers and callbacks get as many turns as in the learner's thread.
+  // Yield to the event loop as often as the learner thread does, so that the module's timers and callbacks run.
   if (performance.now() - turnedAtMs >= PROGRESS_INTERVAL_MS) {
     await nextTurn()
     turnedAtMs = performance.now()

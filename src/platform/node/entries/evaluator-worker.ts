@@ -1,4 +1,7 @@
-/** Entry of the evaluator's thread. It counts its steps in a shared word, as a sign of life; its environments are closed when it exits. */
+/**
+ * Entry point of the evaluator thread. It increments a shared counter at each step, so that a hang can be detected. Its environments are
+ * closed when it exits.
+ */
 import { workerData } from 'node:worker_threads'
 import { beforeCall, watchCalls } from '../../../envs/python/life/instances.ts'
 import { evaluatorFor, playBoth } from '../../../learn/evaluate/replica-evaluation.ts'
@@ -13,7 +16,7 @@ import { serveCalls } from '../threads/serve-calls.ts'
 
 export interface EvaluatorData {
   readonly settings: LearnerSettings
-  /** One shared word. */
+  /** The progress counter: one Int32 in shared memory. */
   readonly beats: Int32Array
 }
 
@@ -29,7 +32,7 @@ async function prepare({ settings, beats }: EvaluatorData) {
     evaluate(replica: Pick<Replica, 'parameters' | 'normalisers'>, seed: number): EvaluationReturns {
       const playing = playBoth(evaluator, replica, seed)
       for (;;) {
-        // Also for built-in environments: counts a beat, and exits if the thread was asked to.
+        // Called here so that built-in environments also increment the counter, and exit if the thread was asked to.
         beforeCall()
         const { done, value } = playing.next()
         if (done === true) return value

@@ -25,7 +25,7 @@ const random = seededRandom(0, 'files')
 Math.random = () => random.uint32() / 2 ** 32
 
 const opened = watchOpened()
-// Said to have no masks, so that no episode is played to find out.
+// Register the module as having no action masks, so that no episode is played to detect them.
 const id = registerModule(file, (await asProgram(file, () => importOwn(file))).exported, '1', false)
 for (let attempt = 0; attempt < TRACKING_ATTEMPTS; attempt++) if (begins(attempt)) break
 const named = realpathSync(file)
@@ -44,7 +44,7 @@ function begins(seed: number): boolean {
     }
     return true
   } catch {
-    // The instances that train report the error. The files seen so far may name its cause.
+    // The training instances will report this error. The files seen so far are still useful, because they may show its cause.
     return false
   }
 }

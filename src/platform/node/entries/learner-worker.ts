@@ -1,11 +1,11 @@
 /**
- * Entry of the learner thread: owns the replica, collects and updates, and between two updates does what the main thread asked for.
- * While it holds, and between two rounds with a common start, it sleeps on the mailbox; else it never waits for the main thread.
- * Progress goes out at most every 100 ms, and at once when
- * `solved` is first set, a hold begins, or the learner fails.
+ * Entry point of the learner thread, which owns the replica, collects rollouts and makes updates. It handles the main thread's calls
+ * between updates. It sleeps on the mailbox while it is paused, and while it waits for the next order in rounds with a common start or in
+ * gradient averaging. Otherwise it never waits for the main thread. After updates it reports progress at most every PROGRESS_INTERVAL_MS,
+ * and at once when `solved` is first set or a pause begins.
  *
- * An update may take minutes. So the thread leaves its state in shared memory between updates: before it answers a call, so that whatever the main
- * thread was told is in what it finds there, and else every LEAVE_EVERY_MS, or as often as its size allows.
+ * An update may take minutes, so the thread publishes its state in shared memory between updates. It does so before it answers a call, so
+ * that the published state is never older than an answer. Otherwise it publishes every LEAVE_EVERY_MS, or less often if the state is large.
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
@@ -45,16 +45,16 @@ import { plainError } from '../threads/thread-errors.ts'
 
 const { port, mailbox } = workerData as LearnerThreadData
 
-/** A call of `reach`. */
+/** A pending call of `reach`. */
 interface Waiter {
   readonly updates: number
   readonly id: number
 }
 
-/** Calls after which the learner's state is another one. */
+/** Calls that change the learner's state. */
 const CHANGING: readonly ThreadCallName[] = ['mix', 'mergeNormalisers', 'takeStart', 'adopt', 'restoreState']
 
-/** Calls whose answer is the learner's state, so that it need not be left beside it. */
+/** Calls that return the learner's state, so the state need not also be published in shared memory. */
 const TELLING: readonly ThreadCallName[] = ['snapshot', 'saveState']
 
 class LearnerThread {
@@ -73,14 +73,14 @@ class LearnerThread {
   #reportedAtMs = 0
   #reportedUpdates = 0
   #solvedReported = false
-  /** Whether the state is another one than was left last. */
+  /** Whether the state has changed since it was last published in shared memory. */
   #changed = true
   #leaveAtMs = 0
   #waiters: readonly Waiter[] = []
-  /** The smallest number of updates that somebody waits for. */
+  /** The smallest update count that a pending `reach` waits for. */
   #nextReach = Number.POSITIVE_INFINITY
 
-  /** `agents`: null where nobody else acts. */
+  /** `agents` is null unless agents drive the environment. */
   constructor(core: LearnerCore, pace: StepPace, watch: RolloutWatch, agents: LearningSide | null) {
     this.#core = core
     this.#agents = agents
@@ -120,7 +120,10 @@ class LearnerThread {
     }
   }
 
-  /** A call that made no update collected; of one that did, what its environments took. */
+  /**
+   * Runs `update` and splits its time into collecting and learning. If the call made no update, all of its time counts as collecting;
+   * otherwise only the time spent in environment steps does.
+   */
   #timedUpdate(): void {
     const [startedAtMs, updates, steppedMs] = [performance.now(), this.#core.updates, this.#watch.steppingMs]
     this.#core.update()
@@ -137,13 +140,13 @@ class LearnerThread {
     this.#agents?.rest(false)
   }
 
-  /** Whether the next update would come too soon; if so, it has waited until then, or until somebody asks for something. */
+  /** Enforces the step rate limit. If the next update is not due yet, sleeps until it is or until a message arrives, and returns true. */
   #early(): boolean {
     const nowMs = performance.now()
     const waitMs = this.#pace.waitMs(nowMs, this.#core.steps)
     if (waitMs === 0) return false
     Atomics.wait(mailbox, MESSAGES, this.#handled, waitMs)
-    // Steps that are held back are slow steps.
+    // Time spent waiting for the rate limit counts as collecting, as if the steps were slow.
     this.#times.collected(performance.now() - nowMs)
     return true
   }
@@ -155,11 +158,12 @@ class LearnerThread {
     if (nowMs >= this.#leaveAtMs) this.#leave()
     this.#watch.begun(nowMs)
     const solvedNow = core.solved !== null && !this.#solvedReported
-    // A shared rollout is learned from just after its last part was reported, and the next part may wait for its program for ever.
+    // With agents and shared rollouts, report each update at once. Collecting the next part waits for the user's program, which may never
+    // step again.
     const isLastNews = this.#agents !== null && this.#together && core.updates > this.#reportedUpdates
     if (!solvedNow && !isLastNews && nowMs - this.#reportedAtMs < PROGRESS_INTERVAL_MS) return
     this.#report()
-    // Native finalisers and the inspector live on the event loop: it gets a turn as often as there is progress.
+    // Yield to the event loop after each progress report, so that native finalisers and the inspector can run.
     await nextTurn()
   }
 
@@ -193,7 +197,7 @@ class LearnerThread {
       const value = answer(this.#answers, name, args)
       if (CHANGING.includes(name) || (name === 'search' && value === 'better')) this.#changed = true
       if (!TELLING.includes(name)) this.#leave()
-      // What was saved is handed over, not copied again.
+      // Transfer the buffers of a saved state instead of copying them again.
       const handedOver = name === 'saveState' ? Object.values(value as LearnerState).map(({ buffer }) => buffer as ArrayBuffer) : []
       post({ kind: 'answer', id, value, progress: this.#progress() }, handedOver)
     } catch (error) {
@@ -217,7 +221,7 @@ class LearnerThread {
 
   #run(): void {
     this.#holding = this.#core.exhausted
-    // Whoever restored a solved learner knows it.
+    // Do not report `solved` as news if it was already set in a restored state.
     this.#solvedReported = this.#core.solved !== null
     this.#watch.begun(performance.now())
   }
@@ -231,7 +235,7 @@ class LearnerThread {
     this.#report()
   }
 
-  /** Leaves the state to the main thread, unless it is there already. What cannot be saved is left out. */
+  /** Publishes the state in shared memory for the main thread, if it has changed. If saving fails, the previous state stays there. */
   #leave(): void {
     if (!this.#changed) return
     this.#changed = false
@@ -239,11 +243,11 @@ class LearnerThread {
       const bytes = this.#left.write((room) => this.#core.saveState({ replay: false }, room))
       this.#leaveAtMs = performance.now() + Math.max(LEAVE_EVERY_MS, bytes / LEFT_BYTES_PER_MS)
     } catch {
-      // An environment of one's own may fail to save itself; a checkpoint tells of it.
+      // A custom environment may fail to save its state. The next checkpoint reports that error.
     }
   }
 
-  /** Answers everybody who waits for at most `updates`. */
+  /** Answers every pending `reach` whose target is at most `updates`. */
   #settleWaiters(updates: number): void {
     if (this.#waiters.some((waiter) => waiter.updates <= updates)) this.#leave()
     const left: Waiter[] = []
@@ -259,9 +263,9 @@ class LearnerThread {
     this.#nextReach = left.reduce((least, waiter) => Math.min(least, waiter.updates), Number.POSITIVE_INFINITY)
   }
 
-  /** `within`: steps made in the update under way; null: none is. */
+  /** Reports progress. `within` is the number of steps collected so far for the current update, or null between updates. */
   #report(within: number | null = null): void {
-    // What an update brought is told at once where its rollout was told of.
+    // After a report from within a rollout, the result of that update is reported without delay.
     this.#reportedAtMs = within === null ? performance.now() : Number.NEGATIVE_INFINITY
     this.#solvedReported = this.#core.solved !== null
     this.#reportedUpdates = this.#core.updates
@@ -286,13 +290,13 @@ function sharedVector(length: number): Float32Array {
 try {
   inheritKernelRanking()
   Atomics.wait(mailbox, MAY_COMPILE, 0)
-  // Nearly every run uses the kernels, so they are measured while the settings are not known yet.
+  // Nearly every run uses the kernels, so benchmark them while waiting for the settings.
   if (Atomics.load(mailbox, MESSAGES) === 0) rankKernels()
   Atomics.wait(mailbox, MESSAGES, 0)
   const { settings, before, descriptions } = receiveMessageOnPort(port)!.message as Extract<LearnerMessage, { kind: 'build' }>
   inheritDescriptions(descriptions)
   await registerOwn(settings)
-  // Only environments of one's own can hang without anybody noticing.
+  // Only custom environments are watched for hangs here.
   const watch = new RolloutWatch(settings.modules.length === 0 ? null : mailbox)
   watchCalls(() => watch.called())
   const core = await createLearner(settings, undefined, actorThreads(settings.actors), watch, before)

@@ -1,4 +1,7 @@
-/** Entry of a preflight's thread for a model of one's own: builds it and runs both passes once; a shared word says how far it has come. */
+/**
+ * Entry point of the preflight thread for a custom network. It builds the model and runs one forward and one backward pass. A shared Int32
+ * holds the current stage.
+ */
 import { workerData } from 'node:worker_threads'
 import { tryOut } from '../../../engines/own-preflight.ts'
 import { loadBackend } from '../../../engines/tfjs/backend.ts'

@@ -1,4 +1,7 @@
-/** Entry of the player's thread: plays the newest replica that it was given, one step for each call, at a low CPU priority. */
+/**
+ * Entry point of the thread that plays the policy for the dashboard. It uses the newest replica that it was given, makes one step per call,
+ * and runs at a low CPU priority.
+ */
 import { workerData } from 'node:worker_threads'
 import { createEngine } from '../../../engines/create.ts'
 import { findEnvironment, makeVectorEnv } from '../../../envs/registry.ts'

@@ -1,4 +1,7 @@
-/** Entry of a preflight's thread: imports what the user named with --env and tries its environment; a shared word says how far it has come. */
+/**
+ * Entry point of the preflight thread for an environment. It imports what the user named with --env and tries it out. A shared Int32 holds
+ * the current stage.
+ */
 import { workerData } from 'node:worker_threads'
 import { surveyEnvironment } from '../../../envs/module/survey.ts'
 import { closeInstances, watchCalls } from '../../../envs/python/life/instances.ts'
@@ -14,7 +17,7 @@ type Options = Readonly<Record<string, unknown>>
 const stage: Int32Array = workerData
 const enterStage = (name: Stage) => enter(stage, name)
 
-/** `path`: as --env has it: a module, an environment in Python, or an id. */
+/** Loads the environment and calls `use` with its id. `path` is the value of --env: a module, a Python environment, or an id. */
 async function withEnvironment<T>(path: string, options: Options, use: (id: string) => T): Promise<T> {
   try {
     enterStage('import')
@@ -26,9 +29,9 @@ async function withEnvironment<T>(path: string, options: Options, use: (id: stri
 }
 
 const calls = {
-  /** Whether it can be trained in. */
+  /** The quick check before a run: whether the environment can be trained on. */
   try: (path: string, options: Options) => withEnvironment(path, options, (id) => tryOut(id, { path, options, enter: enterStage })),
-  /** Everything that is wrong, in so many `instances` at most. */
+  /** The full check, which lists every problem. It creates at most `instances` instances at once. */
   examine: (path: string, options: Options, instances?: number) =>
     withEnvironment(path, options, (id) => examine(id, { path, options: newRunOptions(id, options), enter: enterStage }, instances)),
   survey: (path: string, options: Options, how: SurveyJob) =>

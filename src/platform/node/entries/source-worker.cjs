@@ -1,4 +1,7 @@
-/** Entry of every thread in the source tree: loads the module that its first argument names, a URL, through the cache of stripped sources. */
+/**
+ * Entry point of every thread when running from the source tree. It installs the cache of type-stripped sources, then imports the module
+ * whose URL is its first argument.
+ */
 'use strict'
 
 require('../strip-cache.cjs')

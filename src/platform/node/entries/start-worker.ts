@@ -1,4 +1,7 @@
-/** Threads. Their entry files lie beside this one and have its extension: `.js` in the published package, and `.ts` in the source tree. */
+/**
+ * Starts a worker thread. The entry files are in this folder and have this file's extension: `.js` in the published package, and `.ts` in
+ * the source tree.
+ */
 
 import type { Worker, WorkerOptions } from 'node:worker_threads'
 import { closeAtExit } from '../../../envs/python/life/instances.ts'

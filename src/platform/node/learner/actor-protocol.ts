@@ -1,4 +1,7 @@
-/** What a learner's thread and its actors' threads share. Words of one actor: beats so far, whether it rests; one word for all: stop. */
+/**
+ * The data shared between the learner thread and its actor threads. The shared Int32 array holds one stop flag for all actors, then two
+ * entries per actor: a progress counter ("beats"), and whether the actor is deliberately idle.
+ */
 import type { ActorJob } from '../../../learn/collect/actors.ts'
 import type { PlainError } from '../threads/thread-errors.ts'
 
@@ -17,5 +20,8 @@ export interface ActorThreadData {
   readonly life: Int32Array
 }
 
-/** From an actor: one of its environments was made anew, in words; or all threw this, and it starts again with new ones. */
+/**
+ * A message from an actor. `told` says that one of its environments was recreated. `error` says that the actor's loop threw, and restarts
+ * with new environments.
+ */
 export type ActorFault = { readonly told: string } | { readonly error: PlainError }

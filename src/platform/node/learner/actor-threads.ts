@@ -1,7 +1,7 @@
 /**
- * Threads for a learner's actors, watched over from the learner's own thread: one that crashes, or whose environments do not move for
- * ACTOR_HANG_MS, is named, counted and started again. Its scratch in the shared memory is not used again, so restarts of whole threads cost some
- * memory; environments that merely throw are made anew in their thread, which costs none.
+ * A learner's actor threads, supervised from the learner thread. An actor that crashes, or whose environments make no progress for
+ * ACTOR_HANG_MS, is reported, counted and restarted. Its scratch space in the shared memory is not reused, so each thread restart leaks
+ * some memory. Environments that only throw are recreated in the same thread, which leaks none.
  */
 
 import type { Worker } from 'node:worker_threads'
@@ -15,7 +15,7 @@ import { shareKernelRanking } from '../threads/kernel-ranking.ts'
 import { restoredError } from '../threads/thread-errors.ts'
 import { type ActorFault, type ActorThreadData, beatsWord, lifeWords, restsWord, STOP } from './actor-protocol.ts'
 
-/** `hangMs`: shorter for tests. */
+/** Tests pass a shorter `hangMs`. */
 export function actorThreads(count: number, hangMs = ACTOR_HANG_MS): ActorThreads {
   return { count, start: (job) => new Pool(job, count, hangMs) }
 }
@@ -23,10 +23,10 @@ export function actorThreads(count: number, hangMs = ACTOR_HANG_MS): ActorThread
 interface ThreadSlot {
   worker: Worker | null
   restarts: number
-  /** Of the beats seen last. */
+  /** The actor's progress counter at the last check. */
   beats: number
   movedAtMs: number
-  /** When an actor that left is started again. */
+  /** The time at which a lost actor is restarted. */
   startAtMs: number
 }
 
@@ -38,7 +38,7 @@ class Pool implements RunningActors {
   readonly #life: Int32Array
   readonly #places: readonly ThreadSlot[]
   #watchedAtMs = performance.now()
-  /** Of environments that do nothing but fail. */
+  /** Set when an actor's environments keep failing. `supervise` then throws it. */
   #failure: Error | null = null
 
   constructor(job: ActorJob, count: number, hangMs: number) {
@@ -90,7 +90,7 @@ class Pool implements RunningActors {
     worker.on('exit', (code) => this.#leave(index, worker, `it exited with code ${code}`))
   }
 
-  /** The actor is lost, unless it was told to stop or is gone already. */
+  /** Terminates a lost actor and schedules its restart. Does nothing if that thread was already stopped or replaced. */
   #leave(index: number, worker: Worker, reason: string): void {
     const place = this.#places[index]!
     if (place.worker !== worker) return

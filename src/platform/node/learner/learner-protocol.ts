@@ -1,6 +1,7 @@
 /**
- * What the main thread and the learner thread say to each other. Messages travel over a message port; a shared Int32 mailbox counts them, so that
- * the learner sees with one atomic load per update whether there is any, and sleeps on it while it holds. Snapshots lie in shared memory.
+ * The messages between the main thread and the learner thread. They travel over a message port. A shared Int32 array, the mailbox, counts
+ * them, so the learner can check for messages with one atomic load per update, and can sleep on the counter while paused. Snapshots are
+ * passed in shared memory.
  */
 
 import type { MessagePort } from 'node:worker_threads'
@@ -11,12 +12,15 @@ import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { PlainError } from '../threads/thread-errors.ts'
 import type { SharedState } from './shared-state.ts'
 
-/** Words of the mailbox: messages posted so far, modulo 2^32; beginnings and ends of environment steps so far, so odd while one is being made. */
+/**
+ * Indices into the mailbox. MESSAGES counts the messages posted, modulo 2^32. STEPPING counts the starts and ends of environment steps, so
+ * it is odd during a step.
+ */
 export const MESSAGES = 0
 export const STEPPING = 1
 /**
- * 1 once the thread may compile kernels, which must wait until libp2p is loaded. V8's flags are shared by all threads, and Node 26 aborts if
- * Noise's WebAssembly is compiled with those of the wide kernels.
+ * The mailbox entry that becomes 1 once the thread may compile kernels, which must wait until libp2p is loaded. V8's flags are shared by
+ * all threads, and Node 26 aborts if Noise's WebAssembly is compiled with the flags of the wide kernels.
  */
 export const MAY_COMPILE = 2
 export const MAILBOX_WORDS = 3
@@ -26,7 +30,10 @@ export interface LearnerThreadData {
   readonly mailbox: Int32Array
 }
 
-/** What the thread is called for: whatever the port has answered between updates, and the waits for a number of updates and for a round's work. */
+/**
+ * The calls that the thread accepts: those answered between updates, and those that wait for an update count (`reach`), a round's
+ * iterations (`iterate`) or a stage of gradient averaging (`inGroup`).
+ */
 export interface ThreadCalls extends LearnerCalls, Required<Pick<Learner, 'iterate' | 'inGroup'>> {
   reach(updates: number): Promise<Progress>
 }
@@ -38,7 +45,10 @@ export type AnswerOf<Name extends ThreadCallName> = Awaited<ReturnType<ThreadCal
 export type ThreadCall = { readonly [Name in ThreadCallName]: { readonly name: Name; readonly args: ArgumentsOf<Name> } }[ThreadCallName]
 
 export type LearnerMessage =
-  /** The first one. Answered by `ready` or `failed`. `before`: what happened to the environments in threads that this one replaces. */
+  /**
+   * The first message, answered by `ready` or `failed`. `before` holds the restart count and last fault of the threads that this one
+   * replaces.
+   */
   | {
       readonly kind: 'build'
       readonly settings: LearnerSettings
@@ -50,18 +60,18 @@ export type LearnerMessage =
   | { readonly kind: 'stop' }
 
 export type LearnerReply =
-  /** First message: the learner is built and holds. */
+  /** The first reply: the learner is built and paused. */
   | {
       readonly kind: 'ready'
       readonly description: LearnerDescription
-      /** Builds by speed; null where no kernels are used. */
+      /** The kernel builds, fastest first, or null if no kernels are used. */
       readonly kernels: readonly KernelBuild[] | null
       readonly progress: Progress
     }
-  /** Where the learner leaves its state at update boundaries from now on. */
+  /** The shared memory in which the learner publishes its state from now on. */
   | { readonly kind: 'shared'; readonly shared: SharedState }
   | { readonly kind: 'answer'; readonly id: number; readonly value: unknown; readonly progress: Progress | null }
   | { readonly kind: 'refused'; readonly id: number; readonly error: PlainError }
   | { readonly kind: 'progress'; readonly progress: Progress }
-  /** The last message: the learner failed for good. */
+  /** The last reply: the learner has failed permanently. */
   | { readonly kind: 'failed'; readonly error: PlainError }

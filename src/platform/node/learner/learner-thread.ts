@@ -1,12 +1,11 @@
 /**
- * The Learner port over a thread. Calls are answered between two updates, in the order in which they were made. Where that takes long, because an
- * environment takes long for a step, snapshots and saved states are made of what the learner left in shared memory at its last update boundary.
- * A thread that crashes rejects `failed` and whatever was waiting. `stop` gives the thread LEARNER_STOP_MS to leave and ends it then, unless it is closing environments.
+ * The Learner port over a worker thread. Calls are answered in order, between updates. If an update takes long because the environment is
+ * slow, snapshots and saved states come from the state that the learner last published in shared memory. A crash of the thread rejects
+ * `failed` and all pending calls. `stop` terminates the thread after LEARNER_STOP_MS, unless it is still closing environments.
  *
- * An environment of one's own that hangs in the learner's thread takes that thread with it. It is replaced by another one, which goes on from the
- * state that the first one left last, with new episodes and other draws, and with the calls that were not answered yet. An environment that hangs
- * again and again without ENVIRONMENT_RECOVERED_STEPS steps in between is given up. After an environment was given up, `saveState` still answers,
- * with the state that was left last and new episodes.
+ * A custom environment that hangs blocks the whole thread. A new thread then resumes from the last published state, with new episodes and
+ * different random numbers, and receives the unanswered calls. The learner gives up on an environment that hangs repeatedly with fewer than
+ * ENVIRONMENT_RECOVERED_STEPS steps in between. Even then, `saveState` returns the last published state, with new episodes.
  */
 
 import { ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../../../envs/limits.ts'
@@ -28,7 +27,10 @@ import { type RaisedThread, raiseLearnerThread, type ThreadOwner, WatchedThread 
 
 type Ready = Extract<LearnerReply, { kind: 'ready' }>
 
-/** Starts a learner in a thread of its own; resolves when it is built and holds, rejects with what its construction threw or with the reason of `signal`. `hangMs`: shorter for tests. */
+/**
+ * Starts a learner in its own thread. Resolves when the learner is built and paused. Rejects with the error that building threw, or with
+ * the reason of `signal`. Tests pass a shorter `hangMs`.
+ */
 export async function startLearnerThread(
   settings: LearnerSettings,
   signal = new AbortController().signal,
@@ -53,7 +55,7 @@ export async function startLearnerThread(
 
 class ThreadLearner extends CalledByName implements Learner {
   readonly failed: Promise<never>
-  /** Settles when there is a thread that is ready, or none will be. */
+  /** Resolves when the first thread is ready, and rejects if the learner fails before that. */
   readonly built: Promise<void>
   readonly #built = Promise.withResolvers<void>()
   readonly #fail: (error: unknown) => void
@@ -71,9 +73,9 @@ class ThreadLearner extends CalledByName implements Learner {
   #shrink: CallArguments<'setShrink'> | null = null
   #restarts = 0
   #hangsInARow = 0
-  /** Steps at the last hang. */
+  /** The step count at the last hang. */
   #hungAtSteps = 0
-  /** Why no call is taken any more; null while alive. */
+  /** The reason why the learner accepts no more calls, or null while it is alive. */
   #over: GrapevineError | null = null
   #stopping: Promise<void> | null = null
 
@@ -82,7 +84,7 @@ class ThreadLearner extends CalledByName implements Learner {
     const failure = Promise.withResolvers<never>()
     this.failed = failure.promise
     this.#fail = failure.reject
-    // Whoever does not watch `failed` still sees every call rejected.
+    // Avoids an unhandled rejection. A caller that ignores `failed` still sees every call rejected.
     this.failed.catch(() => undefined)
     this.#built.promise.catch(() => undefined)
     this.#settings = settings
@@ -125,7 +127,7 @@ class ThreadLearner extends CalledByName implements Learner {
     return this.#stopping
   }
 
-  /** Ends what was never handed out. */
+  /** Ends a learner whose start failed or was aborted. */
   async discard(): Promise<void> {
     this.#end(new GrapevineError('stopped', 'local', 'The learner was stopped before it was built.'))
     await this.#thread.leave(0)
@@ -137,7 +139,7 @@ class ThreadLearner extends CalledByName implements Learner {
     return answer as CallAnswer<Name>
   }
 
-  /** What a thread that replaces this one has to know as well. */
+  /** Remembers the calls that must be repeated to a replacement thread. */
   #remember({ name, args }: ThreadCall): void {
     if (name === 'run' || name === 'hold') this.#running = name === 'run'
     if (name === 'setRateFactor') this.#rateFactor = args
@@ -152,7 +154,7 @@ class ThreadLearner extends CalledByName implements Learner {
   }
 
   #begin(raised: RaisedThread, lastFault: string | null): WatchedThread {
-    // Events of a thread that was replaced meanwhile are not heard: it has left.
+    // A replaced thread never calls these, because `leave` has silenced it.
     const owner: ThreadOwner = {
       receive: (reply) => this.#receive(reply),
       lost: (error) => this.#crash(error),
@@ -168,7 +170,7 @@ class ThreadLearner extends CalledByName implements Learner {
     return thread
   }
 
-  /** The thread's environment hangs: another thread goes on. */
+  /** Replaces a thread whose environment hangs, or gives up after too many hangs in a row. */
   #replace(): void {
     const hangMs = this.#hangMs
     const { id } = this.#settings.environment
@@ -187,7 +189,7 @@ class ThreadLearner extends CalledByName implements Learner {
     )
   }
 
-  /** Brings a new thread to where the old one was, and posts again what that one did not answer. */
+  /** Restores the previous thread's state in a new thread, and resends the calls that are still unanswered. */
   #takeOver(ready: Ready): void {
     this.#ready = ready
     this.#progress ??= ready.progress
@@ -217,10 +219,10 @@ class ThreadLearner extends CalledByName implements Learner {
     else for (const listener of [...this.#listeners]) listener(reply.progress)
   }
 
-  /** The learner is lost, unless it was told to stop. */
+  /** Fails the learner permanently. Does nothing if it was already stopped. */
   #crash(error: GrapevineError): void {
     if (this.#over !== null) return
-    // First, so that whoever loses a call to it can know why.
+    // Reject `failed` first, so that the cause is known by the time a pending call is rejected.
     this.#fail(error)
     this.#end(error)
     this.#progress = { ...this.#progress, holding: true }

@@ -1,6 +1,6 @@
 /**
- * Calls to the thread of a learner that it has not answered yet. They are posted in the order in which they were made. While no thread is ready
- * they wait; a thread that replaces another gets what that one did not answer.
+ * The calls that the learner thread has not answered yet. They are posted in order, and are queued while no thread is ready. A replacement
+ * thread receives the calls that its predecessor did not answer.
  */
 import type { GrapevineError } from '../../../util/errors.ts'
 import type { AnswerOf, ArgumentsOf, LearnerMessage, ThreadCall, ThreadCallName } from './learner-protocol.ts'
@@ -13,13 +13,13 @@ interface OpenCall {
 
 export class OpenCalls {
   readonly #open = new Map<number, OpenCall>()
-  /** To the thread that is ready; null where there is none. */
+  /** Posts to the current thread. Null while no thread is ready. */
   #post: ((message: LearnerMessage) => void) | null = null
   #nextId = 0
-  /** Why no call is taken any more; null while they are. */
+  /** The reason why no more calls are accepted, or null while they are. */
   #over: GrapevineError | null = null
 
-  /** Rejects with what the thread refused it for, with what ended all, or with the reason of `signal`. */
+  /** Makes a call. Rejects with the thread's error for this call, with the error passed to `end`, or with the reason of `signal`. */
   make<Name extends ThreadCallName>(name: Name, args: ArgumentsOf<Name>, signal?: AbortSignal): Promise<AnswerOf<Name>> {
     if (this.#over !== null) return Promise.reject(this.#over)
     if (signal?.aborted) return Promise.reject(signal.reason)
@@ -44,19 +44,22 @@ export class OpenCalls {
     this.#open.delete(id)
   }
 
-  /** The thread is gone: what it did not answer waits for another one. */
+  /** Stops posting because the thread is gone. Unanswered calls wait for the next thread. */
   hold(): void {
     this.#post = null
   }
 
-  /** A thread is ready: `first`, whose answers nobody waits for, brings it to where the one before was. */
+  /**
+   * Resumes posting to a new thread. The calls in `first` restore the previous thread's state; they go out first and their answers are
+   * ignored.
+   */
   goOn(post: (message: LearnerMessage) => void, first: readonly ThreadCall[]): void {
     this.#post = post
     for (const call of first) post({ kind: 'call', id: this.#nextId++, call })
     for (const [id, { call }] of this.#open) post({ kind: 'call', id, call })
   }
 
-  /** Rejects what waits and every later call; the first error counts for the latter. */
+  /** Rejects all pending and future calls. Future calls get the error of the first `end`. */
   end(error: GrapevineError): void {
     this.#over ??= error
     for (const { reject } of this.#open.values()) reject(error)

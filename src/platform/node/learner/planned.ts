@@ -1,7 +1,8 @@
 /**
- * Starts a learner as this machine suits it: measures what the plan (learn/machine/plan.ts) needs, and puts the plan into the learner's settings.
- * Environments in Python were timed when they were described, and modules when they were tried, so that measuring creates no instance of its own.
- * Where the environment cannot be created as planned, it is created with the manifest's number of instances, and then in a single worker.
+ * Starts a learner with the number of workers and threads that suits this machine. It measures what the plan (learn/machine/plan.ts) needs,
+ * and writes the plan into the learner's settings. The step times come from earlier checks of the environment where possible, so measuring
+ * usually creates no instance. If the environment cannot be created as planned, the fallbacks are the manifest's number of instances, and
+ * then a single worker.
  */
 
 import { SEPARATE_RANDOM } from '../../../envs/python/tasks/options.ts'
@@ -23,10 +24,10 @@ import { pythonStepCost, updateMsPerStep, updatesOf } from '../threads/task-time
 /** Share of a peer's memory that its workers may take; the rest is for the learner, its replay buffer and evaluations. */
 const WORKERS_MEMORY_SHARE = 0.5
 
-/** Python processes of each actor thread: one steps while the policy acts in the other. */
+/** The number of Python processes per actor thread: one steps while the policy computes actions for the other. */
 const ACTOR_PROCESSES = 2
 
-/** Rejects with what `start` rejects with for the most modest plan. */
+/** Tries the plans from the largest to the smallest. If all fail, rejects with the error that `start` gave for the smallest. */
 export async function startPlanned(settings: LearnerSettings, start: (planned: LearnerSettings) => Promise<Learner>): Promise<Learner> {
   const { cores } = settings
   if (cores === undefined || sourceOf(settings.environment.id).kind === 'program')
@@ -34,7 +35,8 @@ export async function startPlanned(settings: LearnerSettings, start: (planned: L
   const workload = await workloadOf(settings, cores)
   const narrow = planMachine({ ...workload, widenings: [1] })
   const wide = planMachine(workload)
-  // What a module's instances share, they share by thread, so the curve would depend on their number.
+  // Instances of a module share state only within a thread. If they do share state, results would depend on the number of threads, so a
+  // deterministic run uses one.
   if (settings.deterministic && narrow.workers > 1 && !sourceOf(settings.environment.id).inPython && !(await bearsCompany(settings)))
     return start(withPlan(settings, { ...narrow, workers: 1, reason: 'shared_state' }))
   const mayWiden = wide.widening > 1 && (workload.environments > 1 || (await bearsCompany(settings)))
@@ -63,7 +65,7 @@ async function workloadOf(settings: LearnerSettings, cores: number): Promise<Wor
     step,
     updateMs: paysForWorkers(step) ? await updateMsPerStep(settings) : 0,
     environments: Number(algorithm.hyperparameters.environments),
-    // A checkpoint that holds the instances fits only their number.
+    // A checkpoint that contains the instances' states can only be loaded with the same number of instances.
     widenings: saves || actorsOf(settings) > 0 ? [1] : wideningsOf(settings),
     batch: updatesOf(algorithm.hyperparameters).batch,
     kernelCores: threads,
@@ -76,7 +78,10 @@ async function measured({ environment: { id, options }, modules: [module] }: Lea
   return module !== undefined && stepsInThreads(id, options) ? measuredModule(module.file, options) : {}
 }
 
-/** Of one vector: `env.processes` in Python, `--actors` for a module. */
+/**
+ * The number of workers per vector environment, if it is not the plan's to choose: `env.processes` for Python, `--actors` for a module, or
+ * a fixed number with actor threads.
+ */
 function givenWorkers(settings: LearnerSettings): number | undefined {
   const { environment, actors, chosen } = settings
   const { id, options } = environment
@@ -90,12 +95,15 @@ function actorsOf({ algorithm, actors }: LearnerSettings): number {
   return algorithmNamed(algorithm.id).loadActor === undefined ? 0 : actors
 }
 
-/** Each actor thread has a vector, and without them each of an algorithm's `workers`. */
+/** The number of vector environments: one per actor thread, or without actor threads, one for each of the algorithm's `workers`. */
 function vectorsOf(settings: LearnerSettings): number {
   return actorsOf(settings) || Number(settings.algorithm.hyperparameters.workers ?? 1)
 }
 
-/** A custom environment of which the run has one instance may have one port or one world: a second must leave the first one's steps as they were. */
+/**
+ * Whether a second instance of a custom environment leaves the first instance's steps unchanged. That can fail if the instances share a
+ * port or a simulated world.
+ */
 async function bearsCompany({ environment: { id, options }, modules: [module] }: LearnerSettings): Promise<boolean> {
   if (module === undefined) return true
   const apart = sourceOf(id).inPython ? { ...options, processes: 2 } : options

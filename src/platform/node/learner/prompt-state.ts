@@ -1,6 +1,6 @@
 /**
- * Snapshots and saved states of a learner for callers that cannot wait until a long update ends. The learner itself is asked first, and answers
- * between two updates; after LEARNER_ANSWER_MS the state that it left in shared memory at its last update boundary answers in its place.
+ * Provides snapshots and saved states to callers that cannot wait for a long update to end. The learner is asked first. If it has not
+ * answered after LEARNER_ANSWER_MS, the state that it last published in shared memory is used instead.
  */
 import { isOfSnapshot, savedSnapshot } from '../../../learn/state.ts'
 import type { LearnerDescription } from '../../../ports/learner.ts'
@@ -12,12 +12,12 @@ import { readSharedState, type SharedState } from './shared-state.ts'
 export class PromptState {
   readonly #calls: OpenCalls
   readonly #catchUp: () => void
-  /** What the learner was asked and has not answered: it is not asked the same again. */
+  /** Requests that the learner has not answered yet. An identical request shares the pending promise. */
   readonly #asked = new Map<string, Promise<unknown>>()
-  /** Where the learner leaves its state; null before it has. */
+  /** The shared memory in which the learner publishes its state, or null until it first does. */
   #shared: SharedState | null = null
 
-  /** `catchUp` takes in the messages of the learner's thread that wait in its port. */
+  /** `catchUp` synchronously handles the messages from the learner thread that are waiting in its port. */
   constructor(calls: OpenCalls, catchUp: () => void) {
     this.#calls = calls
     this.#catchUp = catchUp
@@ -27,7 +27,7 @@ export class PromptState {
     this.#shared = shared
   }
 
-  /** What the learner left last, with the fields that are `wanted`; null: nothing yet. */
+  /** A copy of the last published state, with only the `wanted` fields. Returns null if none was published yet. */
   last(wanted?: (name: string) => boolean): LearnerState | null {
     const told = () => {
       this.#catchUp()
@@ -44,7 +44,7 @@ export class PromptState {
     })
   }
 
-  /** The replay memory is never in what was left, so it is waited for until `hurry` aborts. */
+  /** The published state never contains the replay buffer, so with `replay` this waits for the learner until `hurry` aborts. */
   async saveState({ replay }: SaveOptions, hurry?: AbortSignal): Promise<LearnerState> {
     const asked = this.#once(`state ${replay}`, () => this.#calls.make('saveState', [{ replay }]))
     if (replay && hurry?.aborted !== true) await orAborted(asked, hurry)
@@ -62,7 +62,7 @@ export class PromptState {
   }
 }
 
-/** `asked`, or `left` where that takes longer than LEARNER_ANSWER_MS and there is any. */
+/** Resolves with `asked`. If that takes longer than LEARNER_ANSWER_MS and `left()` is not null, resolves with `left()` instead. */
 async function orLater<T>(asked: Promise<T>, left: () => T | null): Promise<T> {
   const late = Promise.withResolvers<null>()
   const timer = setTimeout(() => late.resolve(null), LEARNER_ANSWER_MS)
@@ -73,7 +73,7 @@ async function orLater<T>(asked: Promise<T>, left: () => T | null): Promise<T> {
   }
 }
 
-/** Resolves with `asked`, or once `signal` aborts. */
+/** Waits until `asked` settles or `signal` aborts. */
 async function orAborted(asked: Promise<unknown>, signal?: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>()
   const abort = () => resolve()

@@ -1,34 +1,34 @@
 /**
- * How far a learner's thread is in the update that it is at. The thread cannot be asked in the middle of a rollout, which takes minutes where an
- * environment takes a second for a step; so it tells by itself. Environments of one's own also move a shared word, which stands still when they hang.
+ * Tracks the learner thread's progress within a rollout. The thread answers no calls during a rollout, which takes minutes if a step takes
+ * a second, so it reports progress unasked. For custom environments it also increments a shared counter, which stops changing if they hang.
  */
 import type { StepWatch } from '../../../learn/collect/environments.ts'
 import { ROLLOUT_PROGRESS_MS } from '../limits.ts'
 import { STEPPING } from './learner-protocol.ts'
 
 export class RolloutWatch implements StepWatch {
-  /** Called every ROLLOUT_PROGRESS_MS at most, with the steps made since `begun`. */
+  /** Called at most every ROLLOUT_PROGRESS_MS, with the number of steps since `begun`. */
   onProgress: (steps: number) => void = () => undefined
-  /** Milliseconds in which environments were at work, in all. */
+  /** The total time spent in environment steps, in milliseconds. */
   steppingMs = 0
   readonly #mailbox: Int32Array | null
   readonly #now: () => number
   #steps = 0
-  /** Steps before the one that the environments are at. */
+  /** The steps counted before the current vector step. */
   #before = 0
-  /** Whether the last step of all environments took so long that each of them is worth telling. */
+  /** Whether the last vector step was so slow that progress is worth reporting after each instance. */
   #slow = false
   #beganAtMs = 0
   #endedAtMs = 0
   #toldAtMs = 0
 
-  /** `mailbox` null: nobody watches whether environments hang. */
+  /** `mailbox` is null if hangs are not watched for. */
   constructor(mailbox: Int32Array | null, now = () => performance.now()) {
     this.#mailbox = mailbox
     this.#now = now
   }
 
-  /** Another update begins, or something else was told. */
+  /** Resets the step count and the report timer. Called before the next update begins. */
   begun(nowMs: number): void {
     this.#steps = 0
     this.#before = 0
@@ -41,13 +41,13 @@ export class RolloutWatch implements StepWatch {
     this.#move(1)
   }
 
-  /** A call of one instance begins, which has the whole time before it counts as hung. */
+  /** Signals that a call of one instance begins. This restarts the hang timeout, so each call gets the full time. */
   called(): void {
     this.#move(2)
   }
 
   stepped(): void {
-    // The word stays odd: a step is being made.
+    // Adding 2 keeps the counter odd, which means that a step is in progress.
     this.#move(2)
     this.#steps++
     if (this.#slow) this.#tell(this.#now())

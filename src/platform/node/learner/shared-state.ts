@@ -1,10 +1,12 @@
 /**
- * A learner's saved state in shared memory: its thread writes it at update boundaries, and the main thread reads it at any time, also while the
- * learner is in the middle of a rollout that takes minutes. Two places are written in turns, so that one is always whole. Two words count the
- * states begun and the states done: state n lies in place n modulo 2, and a reader that sees state n + 2 begun reads again.
+ * A learner's saved state in shared memory. The learner thread writes it between updates, and the main thread can read it at any time, even
+ * during a rollout that takes minutes.
  *
- * Each field has memory of its own, made once. A field that has outgrown its memory gets more. The reader is told of new memory by a message, sent
- * before the state counts as done: it looks for messages after it has read how many are.
+ * Two buffers ("places") are written alternately, so one is always complete. Two counters hold the number of states begun and completed.
+ * State n is in buffer n modulo 2, and a reader retries if it finds that state n + 2 has been begun.
+ *
+ * Each field has its own memory, which is reallocated only if the field outgrows it. The writer announces new memory in a message before it
+ * counts the state as complete, and the reader checks for messages after it has read that counter.
  */
 import type { Room } from '../../../learn/state.ts'
 import type { LearnerState, StateArray } from '../../../ports/replica.ts'
@@ -15,15 +17,15 @@ const WORDS = 2
 
 interface Field {
   readonly name: string
-  /** Of at least the field's length. */
+  /** The field's memory, which may be longer than its content. */
   array: StateArray
-  /** One word: the field's length in the last state; ABSENT where it has none. */
+  /** One Int32: the field's length in this buffer's state, or ABSENT if that state lacks the field. */
   readonly length: Int32Array
 }
 
 const ABSENT = -1
 
-/** What the reader is told. */
+/** The message that tells the reader where the shared memory is. */
 export interface SharedState {
   readonly words: Int32Array
   readonly places: readonly [readonly Field[], readonly Field[]]
@@ -33,14 +35,14 @@ export class SharedStateWriter {
   readonly #words = words(WORDS)
   readonly #places = [new Map<string, Field>(), new Map<string, Field>()] as const
   readonly #tell: (state: SharedState) => void
-  /** Whether there is memory that the reader does not know. */
+  /** Whether memory was allocated that the reader has not been told about. */
   #changed = false
 
   constructor(tell: (state: SharedState) => void) {
     this.#tell = tell
   }
 
-  /** `save` puts each field where it is told. Returns the bytes of the state. */
+  /** Publishes a state. `save` writes each field into the array that `room` returns for it. Returns the state's size in bytes. */
   write(save: (room: Room) => void): number {
     const number = (Atomics.load(this.#words, DONE) + 1) | 0
     Atomics.store(this.#words, BEGUN, number)
@@ -52,7 +54,7 @@ export class SharedStateWriter {
       let field = place.get(name)
       if (field === undefined || field.array.length < length) {
         this.#changed = true
-        // A field that has grown will grow again.
+        // A field that has grown once is likely to grow again, so allocate twice its length.
         const array = sharedArray(like, field === undefined ? length : 2 * length)
         field = { name, array, length: words(1) }
         place.set(name, field)
@@ -68,8 +70,8 @@ export class SharedStateWriter {
 }
 
 /**
- * A copy of the last whole state, with the fields that are `wanted`; null before the first. `told`: what the last message said, which is looked for
- * at each call.
+ * Returns a copy of the last complete state with the `wanted` fields, or null if there is none yet. `told` must check for new messages from
+ * the writer on each call, and return the latest one.
  */
 export function readSharedState(told: () => SharedState | null, wanted: (name: string) => boolean = () => true): LearnerState | null {
   const words = told()?.words

@@ -1,7 +1,6 @@
 /**
- * One thread of a learner, as ThreadLearner starts and replaces it: the worker, its port and mailbox, and a watch over its environments. It is
- * lost when it crashes, ends by itself, or hangs: one step of its environments that does not end for `hangMs`. Its owner is told of a loss once,
- * and never after `leave`.
+ * One learner thread, as ThreadLearner starts and replaces it: the worker, its port and mailbox, and a hang watchdog. The thread is lost if
+ * it crashes or exits by itself, and is hung if one environment step lasts `hangMs`. The owner is notified once, and never after `leave`.
  */
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
@@ -28,39 +27,48 @@ import {
 type Ready = Extract<LearnerReply, { kind: 'ready' }>
 type Failed = Extract<LearnerReply, { kind: 'failed' }>
 
-/** Called from the event loop. */
+/** The owner's callbacks for the thread's replies, its loss, and a hang. */
 export interface ThreadOwner {
   receive(reply: Exclude<LearnerReply, Ready | Failed>): void
   lost(error: GrapevineError): void
   hung(): void
 }
 
-/** A thread that loads what learners need, and then waits for the settings of its own. */
+/** A started thread that loads the learner's code and then waits for its settings. */
 export interface RaisedThread {
   readonly worker: Worker
   readonly port: MessagePort
-  /** MAILBOX_WORDS words. */
+  /** A shared array of MAILBOX_WORDS entries (see learner-protocol.ts). */
   readonly mailbox: Int32Array
-  /** Resolves with what crashed it, or null, when it is gone. */
+  /** Resolves when the thread has exited, with the error that crashed it, or null. */
   readonly exited: Promise<Error | null>
 }
 
 let ahead: RaisedThread | null = null
 
-/** Lets the thread of the next `raiseLearnerThread` load now. Until then it keeps no process alive. */
+/**
+ * Starts the thread for the next `raiseLearnerThread` now, so that it can load early. Until that call, the thread does not keep the process
+ * alive.
+ */
 export function raiseAhead(): void {
   ahead ??= startThread()
   ahead.worker.unref()
 }
 
-/** Lets a thread rank its kernels, by default the one that was raised ahead. Not before libp2p is loaded: see MAY_COMPILE. */
+/**
+ * Allows a thread to compile and benchmark its kernels; the default is the thread of `raiseAhead`. Call this only after libp2p is loaded
+ * (see MAY_COMPILE).
+ */
 export function allowKernels(thread: RaisedThread | null = ahead): void {
   if (thread === null) return
   Atomics.store(thread.mailbox, MAY_COMPILE, 1)
   Atomics.notify(thread.mailbox, MAY_COMPILE)
 }
 
-/** May come long before the settings are known: a third of a learner's start is done meanwhile. Who gives it up terminates its worker. */
+/**
+ * Starts a learner thread, or takes the one from `raiseAhead`. Calling this before the settings are known hides a third of the learner's
+ * start-up time. A caller that does not use the thread must terminate its worker.
+ */
 export function raiseLearnerThread(): RaisedThread {
   const thread = ahead ?? startThread()
   ahead = null
@@ -84,7 +92,10 @@ function startThread(): RaisedThread {
 }
 
 export class WatchedThread {
-  /** Resolves when the learner is built and holds; rejects where it is lost before. A hang rejects nothing: its owner ends it. */
+  /**
+   * Resolves when the learner is built and paused, and rejects if the thread is lost before that. A hang does not reject it; the owner
+   * handles hangs.
+   */
   readonly ready: Promise<Ready>
   readonly #thread: RaisedThread
   readonly #owner: ThreadOwner
@@ -103,7 +114,7 @@ export class WatchedThread {
     this.#owner = owner
     const ready = Promise.withResolvers<Ready>()
     this.ready = ready.promise
-    // Whoever does not wait for it hears of a loss all the same.
+    // Avoids an unhandled rejection. The owner learns of a loss through `lost` anyway.
     this.ready.catch(() => undefined)
     const lose = (error: GrapevineError) => {
       ready.reject(error)
@@ -117,7 +128,7 @@ export class WatchedThread {
     }
     thread.port.on('message', this.#take)
     thread.exited.then((crash) => {
-      // Its last words may still lie in the port: the end of a thread is told by another way than its messages, and sometimes sooner.
+      // The exit event can arrive before the thread's last messages, so read those from the port first.
       this.catchUp()
       lose(crashed(crash?.message ?? 'it ended by itself'))
     })
@@ -132,19 +143,22 @@ export class WatchedThread {
     Atomics.notify(mailbox, MESSAGES)
   }
 
-  /** Takes in at once what the thread has said by now. */
+  /** Synchronously handles all messages that the thread has sent so far. */
   catchUp(): void {
     const { port } = this.#thread
     for (let packet = receiveMessageOnPort(port); packet !== undefined; packet = receiveMessageOnPort(port)) this.#take(packet.message)
   }
 
-  /** Ends a thread that hangs, and so cannot close anything. */
+  /** Terminates a hung thread at once, because it cannot close its environments anyway. */
   abandon(): void {
     void this.#thread.worker.terminate()
     void this.leave(0)
   }
 
-  /** From now on nobody is told anything; the thread is ended after `graceMs`, if it has not left by then and has no environments to close. */
+  /**
+   * Stops notifying the owner, and waits for the thread to exit. The thread is terminated after `graceMs` unless it has environments to
+   * close.
+   */
   async leave(graceMs: number): Promise<void> {
     this.#over = true
     clearInterval(this.#watch)

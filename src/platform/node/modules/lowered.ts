@@ -1,7 +1,10 @@
 /**
- * Node 26 strips types and no longer transforms them. This writes the two constructs that environments commonly have, enums and parameter properties,
- * as TypeScript that needs stripping only. Lines stay where they were. What it does not recognise stays, for Node to refuse.
- * No library fits: amaro would nearly double the package, and sucrase silently drops namespaces and gives some string enums extra members.
+ * Node 26 strips types but no longer transforms TypeScript. This module rewrites the two constructs that environments commonly use, enums
+ * and parameter properties, into TypeScript that only needs stripping. Line numbers are preserved. Anything that it does not recognise is
+ * left for Node to refuse.
+ *
+ * No library fits: amaro would nearly double the package's size, and sucrase silently drops namespaces and gives some string enums extra
+ * members.
  */
 
 interface Edit {
@@ -29,7 +32,7 @@ export function lowered(source: string): string {
     .reduce((text, edit) => text.slice(0, edit.from) + edit.text + linesOf(text.slice(edit.from, edit.to)) + text.slice(edit.to), source)
 }
 
-/** Of the same length, with blanks for comments and underscores inside strings. */
+/** Returns a text of the same length, in which comments are replaced by spaces and the contents of strings by underscores. */
 function masked(source: string): string {
   return source.replace(COMMENT_OR_STRING, (text) =>
     text.startsWith('/') ? ' '.repeat(text.length) : text[0] + '_'.repeat(text.length - 2) + text[0],
@@ -40,7 +43,10 @@ function linesOf(text: string): string {
   return text.replace(/[^\n]/g, '')
 }
 
-/** A member's value stays in its place, between what is written before and after it. Members that others name become constants. */
+/**
+ * The edits that turn an enum into an object. Each member's initialiser stays in place, and code is inserted around it. Members that other
+ * members refer to also become constants.
+ */
 function enumEdits(source: string, code: string, found: RegExpExecArray): Edit[] {
   const name = found[2]!
   const { items, end } = listAt(code, found.index + found[0].length)
@@ -67,7 +73,10 @@ function enumEdits(source: string, code: string, found: RegExpExecArray): Edit[]
   ]
 }
 
-/** `from`: where a constructor's parameters begin. They are assigned first in its body, or after `super(...)`. */
+/**
+ * The edits for the constructor whose parameter list begins at `from`. Parameter properties are assigned at the start of the body, or after
+ * `super(...)`.
+ */
 function propertyEdits(code: string, from: number): Edit[] {
   const { items, end } = listAt(code, from)
   const properties = items.flatMap(([start, to]) => {
@@ -82,7 +91,7 @@ function propertyEdits(code: string, from: number): Edit[] {
   return [...properties, { from: at, to: at, text: `;${properties.map(({ name }) => `this.${name} = ${name};`).join(' ')}` }]
 }
 
-/** What commas separate from `from` on, up to the bracket at `end` that closes the list. */
+/** Splits the list that begins at `from` at its top-level commas. `end` is the position of its closing bracket. */
 function listAt(code: string, from: number): { readonly items: readonly Span[]; readonly end: number } {
   const items: Span[] = []
   let [start, end, depth] = [from, from, 0]

@@ -1,10 +1,12 @@
-/** Notes which files this thread reads and imports. It replaces functions of `node:fs` for good, so it is for a thread that does nothing else. */
+/**
+ * Records which files this thread reads and imports. It patches functions of `node:fs` permanently, so use it only in a dedicated thread.
+ */
 import fs from 'node:fs'
 import nodeModule from 'node:module'
 import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** What a call opens, and whether to write it. */
+/** Given the arguments of an `fs` call, returns the file that it opens and whether it writes to that file. */
 type Use = (...args: unknown[]) => readonly [file: unknown, writes: boolean]
 
 const reads: Use = (file) => [file, false]
@@ -18,7 +20,7 @@ const opens: Use = (file, flags) => {
   ]
 }
 
-/** Each in all of its forms: with a callback, synchronous, and as a promise. */
+/** The functions to patch. Each is patched in its callback, synchronous and promise forms. */
 const USES: Readonly<Record<string, Use>> = {
   open: opens,
   readFile: reads,
@@ -31,7 +33,9 @@ const USES: Readonly<Record<string, Use>> = {
   copyFile: writesSecond,
 }
 
-/** The returned function gives the files that were read since, and neither written nor changed. */
+/**
+ * Starts recording. The returned function lists the files that have been read since, except those that were also written or have changed.
+ */
 export function watchOpened(): () => string[] {
   const read = new Map<string, string | null>()
   const written = new Set<string>()
@@ -67,13 +71,13 @@ export function watchOpened(): () => string[] {
   return () => [...read].filter(([path, state]) => state !== null && !written.has(path) && state === stateOf(path)).map(([path]) => path)
 }
 
-/** null for a descriptor or a handle. */
+/** The absolute path of a file argument, or null for a descriptor or a handle. */
 function pathOf(file: unknown): string | null {
   if (file instanceof URL) return file.protocol === 'file:' ? fileURLToPath(file) : null
   return typeof file === 'string' || Buffer.isBuffer(file) ? resolve(String(file)) : null
 }
 
-/** What changes when a file is written; null where there is no file. */
+/** The file's size and modification time, or null if `path` is not a file. */
 function stateOf(path: string): string | null {
   try {
     const found = fs.statSync(path)

@@ -1,6 +1,6 @@
 /**
- * Environments of one's own: a module file, or a task in Python, that the user named on their own command line, never one that a peer named. Its
- * version is a digest of its files, so that only peers with the very same ones learn together.
+ * Loads custom environments: a module file or a Python environment that the local user named, never one that a peer named. An environment's
+ * version is a digest of its files, so only peers with identical files train together.
  */
 
 import { realpathSync } from 'node:fs'
@@ -24,8 +24,9 @@ import { threadedVector } from './threaded/transport.ts'
 import { usedFilesOf } from './used-files.ts'
 
 /**
- * Reads, imports and registers the module; returns the id of its environment. Throws `environment_module` with the reason. `options`: for a task in
- * Python, which may not be made without them; it throws what `chooseTask` throws. `tried`: what a preflight found.
+ * Reads, imports and registers the module, and returns its environment's id. Throws `environment_module` with the reason, or for a Python
+ * environment whatever `chooseTask` throws. `options` are needed because a Python environment may not be creatable without them. `tried`
+ * holds the results of a preflight.
  */
 export async function loadOwnModule(
   path: string,
@@ -48,7 +49,7 @@ export async function loadOwnModule(
   return { id: registerModule(file, exported, version, tried.masked, { files: sources, ...knownOf(module) }), module }
 }
 
-/** Imports and registers a module that was read before, in this thread. */
+/** Imports and registers, in this thread, a module that `loadOwnModule` has already read. */
 export async function registerOwnModule(module: OwnModule): Promise<string> {
   const { file, version, masked } = module
   if (namedSource(file)?.inPython) return nameTask({ file, version })
@@ -79,7 +80,10 @@ function digestOf(path: string, file: string): string {
   }
 }
 
-/** As releases computed them: of bytes as they were, and of names with the slashes of the creator's system. */
+/**
+ * The versions that earlier releases may have computed for the same files. Those releases hashed the bytes without normalising them, and
+ * used the path separator of the creator's system.
+ */
 function earlierVersions(file: string, others: readonly string[]): readonly string[] {
   const own = earlierDigests(file)
   const imported = others.map((other) => ({ name: relative(dirname(file), other), digests: earlierDigests(other) }))

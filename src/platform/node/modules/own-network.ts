@@ -1,10 +1,10 @@
 /**
- * Models of one's own: a module file that the user named on their own command line, never one that a peer named. Its default export is a function
- * (NetworkContext in learn/engines/own-models.ts) that returns a tf.LayersModel. The manifest carries the SHA-256 of the file, so that only peers
- * with the same file learn together, whatever its line endings.
+ * Loads custom networks: a module file that the local user named, never one that a peer named. Its default export is a function that takes
+ * a NetworkContext and returns a tf.LayersModel. The manifest holds the file's SHA-256, which ignores line endings, so only peers with the
+ * same file train together.
  *
- * Initial weights follow from the run's seed: the model is built on the plain backend, whose bits are the same on every machine, while the
- * chance that unseeded initialisers ask for (Math.random) is a seeded stream.
+ * The initial weights depend only on the run's seed. The model is built on the plain CPU backend, which gives the same bits on every
+ * machine, and Math.random is replaced by a seeded generator for initialisers that have no seed.
  */
 
 import { basename, resolve } from 'node:path'
@@ -24,7 +24,7 @@ import { seededRandom } from '../../../util/random.ts'
 import { searchBeside } from '../../../util/tensorflow-installation.ts'
 import { registerOwnModule } from './own-module.ts'
 
-/** Reads the file at once: its digest is part of the settings. Throws `network_module`. */
+/** Reads the file synchronously, because its digest is part of the settings. Throws `network_module`. */
 export function readNetworkModule(path: string): OwnModule {
   const file = resolve(path)
   try {
@@ -34,12 +34,16 @@ export function readNetworkModule(path: string): OwnModule {
   }
 }
 
-/** What of the user's own a thread needs before it builds anything. Throws `environment_module`, `network_module` and `cannot_join`. */
+/**
+ * Registers the custom environments and the custom network in this thread. A thread must call this before it builds anything. Throws
+ * `environment_module`, `network_module` or `cannot_join`.
+ */
 export async function registerOwn(settings: Pick<LearnerSettings, 'modules' | 'networkModule' | 'network' | 'weightsSeed'>): Promise<void> {
   for (const module of settings.modules) await registerOwnModule(module)
   const { network, networkModule, weightsSeed } = settings
   if (network.own === undefined || networkModule === undefined || networkModule === null) return
-  // A release may have written another digest of the same file, and engines ask for the model by that.
+  // Register the model under the manifest's digest, by which engines look it up. An earlier release may have computed a different digest
+  // for the same file.
   const here = await buildOwnNetwork({ ...networkModule, version: network.own.digest }, network, weightsSeed)
   const difference = describeDifference(layout(here).slices, layout(network).slices)
   if (difference === null) return
@@ -48,8 +52,8 @@ export async function registerOwn(settings: Pick<LearnerSettings, 'modules' | 'n
 }
 
 /**
- * What a saved policy's network needs here, given the module of --network: the engine that runs it. Throws `network_module` where the module is
- * missing or another one.
+ * Prepares the network of a saved policy, and returns the engine that runs it. `path` is the value of --network. Throws `network_module` if
+ * that module is missing, not needed, or not the one used in training.
  */
 export async function registerSavedNetwork(network: NetworkSpec, path: string | null): Promise<EngineName> {
   const { own } = network
@@ -69,7 +73,7 @@ export async function registerSavedNetwork(network: NetworkSpec, path: string | 
 
 type BuildModel = (context: unknown) => unknown
 
-/** Throws `network_module` where importing it throws or it exports no function. */
+/** Returns the module's default export. Throws `network_module` if the import fails or that export is not a function. */
 export async function importNetworkModule({ file }: OwnModule): Promise<BuildModel> {
   const exported: Readonly<Record<string, unknown>> = await import(pathToFileURL(file).href).catch((error: unknown) => {
     throw networkModuleError(file, `importing it threw "${messageOf(error)}".`)
@@ -81,8 +85,8 @@ export async function importNetworkModule({ file }: OwnModule): Promise<BuildMod
 }
 
 /**
- * Builds the model for the inputs and outputs of `like`, makes it known to the engines of this thread, and returns its network. `onStage` is told
- * before the module's own code runs.
+ * Builds the model with the inputs and outputs of `like`, registers it with this thread's engines, and returns its spec. `onStage` is
+ * called before each stage that runs the user's code.
  */
 export async function buildOwnNetwork(
   module: OwnModule,
@@ -119,7 +123,7 @@ async function withSeededChance<T>(seed: number, work: () => Promise<T>): Promis
   }
 }
 
-/** "./networks/my-model.ts" is my-model. */
+/** The model's id: "./networks/my-model.ts" gives "my-model". */
 function idOf(file: string): string {
   return (
     basename(file)

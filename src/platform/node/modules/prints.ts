@@ -1,4 +1,4 @@
-/** What modules of the user's own print in this process. */
+/** Keeps what custom modules print separate from Grapevine's own output. */
 import { Console } from 'node:console'
 import { Writable } from 'node:stream'
 import { isMainThread } from 'node:worker_threads'
@@ -6,7 +6,7 @@ import { showPrinted } from '../../../util/prints.ts'
 
 let apart = false
 
-/** From now on for this thread. */
+/** Redirects this thread's console to `showPrinted`, permanently. */
 export function keepPrintsApart(): void {
   if (apart) return
   apart = true
@@ -18,7 +18,7 @@ export function keepPrintsApart(): void {
     },
   })
   Object.assign(console, new Console({ stdout: stream, stderr: stream }))
-  // The output of this program is its own; a thread of the module's has no other use for it.
+  // The main thread's stdout carries Grapevine's own output. In other threads only the module writes to stdout, so it is redirected too.
   if (isMainThread) return
   process.stdout.write = (chunk: unknown) => {
     showPrinted(String(chunk))

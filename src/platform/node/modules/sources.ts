@@ -1,7 +1,8 @@
 /**
- * Modules of the user's own are loaded as people write them: TypeScript with enums and parameter properties, types imported without `type`, paths
- * without their extension, folders whose package.json says CommonJS. What Node makes of them by itself stays as it is. Also tells which files a module
- * is made of. Hooks of Node that look at nothing but these modules and what they import by a relative path.
+ * Loads custom modules the way people write them: TypeScript with enums and parameter properties, types imported without `type`, paths
+ * without an extension, and ES modules in a folder whose package.json says CommonJS. Modules that Node can load unaided behave as usual.
+ * This file also reports which files a module consists of. Its Node hooks affect only custom modules and the files that they import by
+ * path.
  */
 
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
@@ -10,16 +11,16 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { ownFile } from '../../../util/own-files.ts'
 import { lowered } from './lowered.ts'
 
-/** What each file of the user's own that was loaded in this thread imports: files by relative paths, as URLs, and packages. */
+/** For each custom file loaded in this thread, the files (as URLs) and the packages that it imports. */
 const imports = new Map<string, { readonly files: Set<string>; readonly packages: Set<string> }>()
 
-/** Grapevine's own files are no part of anybody's module, also where one in this tree imports them. */
+/** The URL prefix of Grapevine's own files, which never count as part of a custom module, even if it imports them by path. */
 const grapevine = ownFile('./').href
 
 const LATER_IMPORT = /\b(?:import|require)\(\s*['"](\.\.?\/[\w./-]+)['"]/g
 const ANY_IMPORT = /\b(?:import\(?|require\(|from)\s*['"](\.\.?\/[\w./-]+)['"]/g
 
-/** Imports the file; `files`: it and what it imports by relative paths, directly or not, as paths, itself first. */
+/** Imports the file. `files` lists its path first, then the paths of all files that it imports by path, directly or indirectly. */
 export async function importOwn(
   file: string,
 ): Promise<{ readonly exported: Readonly<Record<string, unknown>>; readonly files: readonly string[] }> {
@@ -30,21 +31,21 @@ export async function importOwn(
   return { exported, files: [...reachedFrom(url)].map((reached) => fileURLToPath(reached)) }
 }
 
-/** Where the source is wrong that an import stumbled over, as " (task.ts, line 3)"; nothing where the error does not tell. */
+/** The location of a syntax error from an import, such as " (task.ts, line 3)". Returns an empty string if the error has none. */
 export function placeOf(error: unknown): string {
   const [, file, line] = (error instanceof SyntaxError && /^file:.*\/(.+):(\d+)\n/.exec(error.stack ?? '')) || []
   return file === undefined ? '' : ` (${decodeURIComponent(file)}, line ${line})`
 }
 
-/** Packages that the file and what it imports by relative paths import; none of what was never imported. */
+/** The packages that the file and its local imports use. The list is empty if the file was never imported in this thread. */
 export function packagesOf(file: string): readonly string[] {
   const names = [...reachedFrom(urlOf(file))].flatMap((url) => [...(imports.get(url)?.packages ?? [])])
   return [...new Set(names)]
 }
 
 /**
- * The file and the modules that it imports by relative paths, as paths: those that were loaded so far, and those that its sources name for later, as a
- * `require` in `step` does.
+ * The paths of the file and of the modules that it imports by relative paths. This includes modules that are not loaded yet but are named
+ * in the source, such as a `require` inside `step`.
  */
 export function modulesOf(file: string): readonly string[] {
   const modules = new Set(reachedFrom(urlOf(file)))
@@ -63,7 +64,7 @@ export function isGrapevines(path: string): boolean {
   return pathToFileURL(path).href.startsWith(grapevine)
 }
 
-/** As Node names it, which follows links. */
+/** The file's URL as Node names it, with symbolic links resolved. */
 function urlOf(file: string): string {
   return pathToFileURL(existsSync(file) ? realpathSync(file) : file).href
 }
@@ -72,7 +73,7 @@ function watch(url: string): void {
   if (!imports.has(url)) imports.set(url, { files: new Set(), packages: new Set() })
 }
 
-/** `url`, and whatever files it leads to. */
+/** `url` and all files that it imports, directly or indirectly. */
 function reachedFrom(url: string): ReadonlySet<string> {
   const reached = new Set([url])
   for (const file of reached) for (const imported of imports.get(file)?.files ?? []) reached.add(imported)
@@ -81,7 +82,7 @@ function reachedFrom(url: string): ReadonlySet<string> {
 
 let watching = false
 
-/** A Node without these hooks loads what it can by itself. */
+/** Installs the module hooks once. On a Node version without `registerHooks`, modules load without this help. */
 function watchImports(): void {
   if (watching || typeof nodeModule.registerHooks !== 'function') return
   watching = true
@@ -103,13 +104,13 @@ function watchImports(): void {
       if (!imports.has(url) || !/\.(js|m?ts)$/.test(url)) return nextLoad(url, context)
       const source = readFileSync(fileURLToPath(url), 'utf8').replace(/^\ufeff/, '')
       const code = url.endsWith('ts') ? withoutTypes(source, url) : source
-      // Node would take the word of the nearest package.json, which `npm init` wrote.
+      // Force the ES module format. Node would follow the nearest package.json, and `npm init` writes "commonjs" there.
       return isModule(code) ? { format: 'module', source: code, shortCircuit: true } : nextLoad(url, context)
     },
   })
 }
 
-/** `specifier` with the extension that it lacks, or the one that the file really has. */
+/** Completes `specifier` with a missing extension, or replaces its extension with the one that the file really has. */
 function written(specifier: string, importer: string): string {
   const path = fileURLToPath(new URL(specifier, importer))
   if (existsSync(path) && statSync(path).isFile()) return specifier
@@ -119,15 +120,18 @@ function written(specifier: string, importer: string): string {
   return ending === undefined ? specifier : bare + ending
 }
 
-/** Node only strips types by itself; what has to become code, such as an enum, it transforms where it is asked to, until Node 26. */
+/**
+ * Converts TypeScript to JavaScript. By default Node only strips types. Constructs that generate code, such as enums, need Node's transform
+ * mode, or `lowered` from Node 26 on.
+ */
 function withoutTypes(source: string, url: string): string {
   const { emitWarning } = process
-  // That stripping by call is experimental is nothing to tell people who train.
+  // Suppress Node's warning that this API is experimental, which is of no use to our users.
   process.emitWarning = () => undefined
   try {
     return withoutUnused(stripped(source))
   } catch (error) {
-    // It says the line alone, as ":3".
+    // Node's stack begins with only the line number, such as ":3", so add the file.
     if (error instanceof SyntaxError && error.stack?.startsWith(':')) error.stack = url + error.stack
     throw error
   } finally {
@@ -155,7 +159,7 @@ function stripped(source: string): string {
   }
 }
 
-/** Without the names that are imported and never used, as TypeScript has it: they were types. Lines stay where they were. */
+/** Removes imported names that are never used, as TypeScript does, because they were types. Line numbers are preserved. */
 function withoutUnused(code: string): string {
   return code.replace(/^[ \t]*import\s*\{([^}]*)\}\s*from\s*(['"])(.*?)\2;?/gm, (whole, names: string, _, from: string) => {
     const others = code.replace(whole, '')

@@ -8,12 +8,12 @@ import type { VectorEnvironment } from '../../../envs/types.ts'
 import { overlay } from '../../../envs/wrappers/layer.ts'
 import { threadCpuMs, threadQueuedMs } from '../threads/thread-cpu.ts'
 
-/** Steps after which V8 has compiled what surrounds a module's step; they take about 20 ms. */
+/** The number of steps after which V8 has optimised the code around a module's step. They take about 20 ms. */
 const WARM_UP_STEPS = 1_000
 
 const IDLE = 'grapevine/Idle-v0'
 
-/** A step that ends the first instance's episode also resets, and counts as a reset. */
+/** Wraps `vector` to time its calls. A step that ends the first instance's episode includes a reset, and is counted as a reset. */
 export function timedVector(vector: VectorEnvironment): { readonly vector: VectorEnvironment; times(): CallTimes } {
   const steps: CallTime[] = []
   const resets: CallTime[] = []
@@ -26,15 +26,16 @@ export function timedVector(vector: VectorEnvironment): { readonly vector: Vecto
       else steps.push(time)
     },
   })
-  // Where every step ends an episode, nothing tells the two apart.
+  // If every step ends an episode, steps and resets cannot be told apart, so all of them count as steps.
   const times = () =>
     steps.length === 0 ? { steps: resets.slice(1), resets: [], episodes: 0 } : { steps, resets, episodes: resets.length - 1 }
   return { vector: timed, times: () => ({ ...times(), workerBytes: null }) }
 }
 
 /**
- * Steps a module that does nothing, in a preflight's thread. Cold, the code around a module takes up to 0.1 ms a step, which would send the cheapest
- * modules to worker threads. More steps of the user's module would do too, but a rare hang in them would refuse a run that survives it.
+ * Warms up the JIT in a preflight thread by stepping an environment that does nothing. Unoptimised, the code around a module takes up to
+ * 0.1 ms a step, which would make even the cheapest modules look slow enough for worker threads. The user's module is not used for this,
+ * because a rare hang in it would fail the preflight of a run that could survive the hang.
  */
 export function warmUp(): void {
   registerEnv(IDLE, { make: idle, maxEpisodeSteps: 10, masked: false })

@@ -1,4 +1,4 @@
-/** What is tried of an environment in a thread of its own: before a run, whether it can be learned in at all; for `envs --check`, everything. */
+/** The checks of an environment that run in a preflight thread: a quick one before a run, and a full one for `envs --check`. */
 
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
@@ -23,7 +23,7 @@ import { packagesOf } from './sources.ts'
 import { timedVector, warmUp } from './timed.ts'
 
 export interface Trying {
-  /** What --env was. */
+  /** The value of --env. */
   readonly path: string
   readonly options: Readonly<Record<string, unknown>>
   enter(stage: Stage): void
@@ -33,17 +33,19 @@ const SEED = 7
 
 const nowMs = () => performance.now()
 
-/** As many as most algorithms step at once, which is what makes steps in other processes cheap. */
+/**
+ * The number of instances in the full check. Most algorithms step this many at once, which spreads the cost of a call to another process.
+ */
 const CHECK_ROWS = 8
 
-/** As a run would begin: a fault that a run survives is none here. */
+/** The quick check, which steps the environment as a run would. A fault that a run would recover from is not a problem here. */
 export function tryOut(id: string, trying: Trying): Preflight {
   try {
     trying.enter('make')
     const isGame = takesTurns(id, trying.options)
     const goals = goalsOf(id, trying.options)
     if (sourceOf(id).kind === 'module') warmUp()
-    // The first moves of a game are slow enough to send it to worker threads, and those of most games then take microseconds.
+    // Time a game for longer. Its first moves are slow enough to suggest worker threads, although most games then take microseconds a move.
     const { masked, stepMs, times, saves } = stepped(id, trying, 1, isGame ? CHECK_STEPS : PREFLIGHT_STEPS)
     const { maxEpisodeSteps } = findEnvironment(id, trying.options)
     return {
@@ -61,7 +63,7 @@ export function tryOut(id: string, trying: Trying): Preflight {
   }
 }
 
-/** Everything that is wrong, and where nothing is, what else deserves a word. `instances`: how many the run will have. */
+/** The full check, which lists all problems and gives advice. `instances` is the number of instances that the run will have. */
 export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Preflight {
   const { path, options, enter } = trying
   let seen: ReturnType<typeof stepped>
@@ -73,7 +75,8 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Pre
     survey = surveyEnvironment(id, options, { instances, depth: 'repeat', nowMs })
   } catch (error) {
     enter('check')
-    // What its author's own function threw says nothing else, nor does what was made anew behind the calls, as in Python.
+    // The contract check would add nothing if the user's own function threw, or if failed instances are recreated out of its sight, as in
+    // Python.
     const found =
       error instanceof GrapevineError && !sourceOf(id).inPython && error.data.besideOthers !== true && error.code !== 'game'
         ? problemsOf(id, options, PREFLIGHT_STEPS, 1)
@@ -81,10 +84,10 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Pre
     return { id, problems: found.length > 0 ? found : [problemOf(error, path)], masked: false }
   }
   const { stepMs, masked, actionSpace, observationSpace, outside } = seen
-  // Whatever else was seen may come of that.
+  // Shared state may be the cause of any other finding, so report it first, with at most one fault.
   if (survey.differs === 'state') return { id, problems: [sharedStateText(id), ...faults.slice(0, 1)], masked }
   const steps = Math.min(CHECK_STEPS, Math.ceil(PREFLIGHT_STEPS_MS / stepMs))
-  // One in Python is made anew behind the calls that the contract is about: its faults would look like chance.
+  // A Python instance that fails is recreated out of the contract check's sight, so its faults would look like nondeterminism.
   const found = sourceOf(id).inPython && faults.length > 0 ? [] : problemsOf(id, options, steps, instances)
   const [fault] = faults
   const isMove = sourceOf(id).inPython && fault?.includes(' raised ') && !masked && choicesOf(actionSpace) > 0
@@ -107,7 +110,7 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Pre
   ]
   return {
     id,
-    // Statistics that carry over from episode to episode look like chance without a seed.
+    // Mention unsaved state first: statistics that carry over between episodes look like unseeded randomness.
     problems: problems.length === 0 ? problems : [...unsaved, ...problems],
     masked,
     ...(sample.handovers === undefined ? {} : { players: 2 }),
@@ -116,7 +119,7 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Pre
   }
 }
 
-/** Some random steps in the form that training uses. */
+/** Takes some random steps in a vector environment, as training would create it. */
 function stepped(id: string, { options, enter }: Trying, rows: number, steps: number, tell: (fault: string) => void = () => undefined) {
   enter('make')
   const vector = makeVectorEnv(id, rows, options, { first: 0, tell })
@@ -154,7 +157,7 @@ function stepped(id: string, { options, enter }: Trying, rows: number, steps: nu
   }
 }
 
-/** One instance, played for much longer, until its first episode ends. */
+/** Plays one instance until its first episode ends, with much higher limits on steps and time. */
 function untilAnEnd(id: string, options: Trying['options']): Sample {
   const vector = makeVectorEnv(id, 1, options, { first: 0, tell: () => undefined })
   try {
@@ -174,7 +177,7 @@ function problemsOf(id: string, options: Readonly<Record<string, unknown>>, step
   const { maxEpisodeSteps: _, ...rest } = options
   const spec = findEnvironment(id, options)
   const problems = checkEnvironment(() => spec.make(rest), steps, sourceOf(id).inPython ? seedingHint(id) : undefined)
-  // The two forms are played side by side.
+  // Comparing `make` with `makeVector` needs two instances at once.
   if (problems.length > 0 || spec.makeVector === undefined || sourceOf(id).bundled || instances < 2) return problems
   const [vector, single] = [makeVectorEnv(id, 1, options), makeEnv(id, options)]
   const why = whyFormsDiffer(vector, single, SEED, seededRandom(SEED, 'forms'))
@@ -190,7 +193,7 @@ function problemOf(error: unknown, path: string): string {
   return thrown === true ? `it throws "${reason}" again and again.` : `${reason}.`
 }
 
-/** A file that was looked for where the command was typed, and lies beside the module. */
+/** A hint for a missing file that was looked up in the working directory but exists beside the module. Empty for any other error. */
 function placeHint(error: unknown, path: string): string {
   const { code, path: missing } = error as NodeJS.ErrnoException
   if (code !== 'ENOENT' || missing === undefined || isAbsolute(missing)) return ''
@@ -199,7 +202,7 @@ function placeHint(error: unknown, path: string): string {
   return `, for a relative path begins where the command is typed; read new URL('${missing}', import.meta.url), which lies beside the module, or start from ${folder}`
 }
 
-/** What a task imports that is not among the files whose digest peers compare. */
+/** Advice about the packages that an environment imports, which the digest that peers compare does not cover. */
 function uncovered(path: string): string[] {
   const names = packagesOf(path)
   if (names.length === 0) return []

@@ -1,6 +1,6 @@
 /**
- * The files of a module's environment. They are found in a new thread, where no module is loaded and nothing is cached yet, while the caller waits:
- * a joiner learns the options from the manifest, and different options may open different files.
+ * Finds the files that a module's environment uses. The search runs in a new thread, where nothing is loaded or cached yet, while the
+ * caller blocks. It runs on demand because a joiner learns the options from the manifest, and different options may open different files.
  */
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import { TRACKING_MS } from '../../../envs/files/limits.ts'
@@ -11,13 +11,16 @@ import { startWorker } from '../entries/start-worker.ts'
 export interface FilesJob {
   readonly file: string
   readonly options: Readonly<Record<string, unknown>>
-  /** Takes one UsedFiles. */
+  /** The thread posts one UsedFiles here. */
   readonly port: MessagePort
-  /** One word, which becomes 1 when the thread ends. */
+  /** One shared Int32, which becomes 1 when the thread exits. */
   readonly ended: Int32Array
 }
 
-/** `used` of the module `file`; it throws `environment_module` where the thread gives no answer. */
+/**
+ * Returns a cached lookup of the files that the module uses with given options. The lookup throws `environment_module` if the thread does
+ * not answer.
+ */
 export function usedFilesOf(file: string): FileSource['used'] {
   const known = new Map<string, UsedFiles>()
   return (options) => {
@@ -31,7 +34,7 @@ export function usedFilesOf(file: string): FileSource['used'] {
 function track(file: string, options: FilesJob['options']): UsedFiles {
   const { port1, port2 } = new MessageChannel()
   const job: FilesJob = { file, options, port: port2, ended: new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)) }
-  // What this instance prints is dropped: the user sees it from the others.
+  // Discard this instance's output, because the training instances print the same.
   const worker = startWorker('files-worker', { workerData: job, transferList: [port2], name: 'files', stdout: true, stderr: true })
   // A crash shows as a missing answer.
   worker.on('error', () => undefined)

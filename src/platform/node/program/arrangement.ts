@@ -8,7 +8,7 @@ import { counterparts } from '../../../learn/networks/program-tensors.ts'
 import type { Slice } from '../../../ports/model.ts'
 import type { ProgramOffer, ProgramSpec } from '../../../ports/program.ts'
 
-/** `length` numbers that begin at `inProgram` in one vector and at `inRun` in the other. */
+/** A run of `length` values that starts at `inProgram` in the program's vector and at `inRun` in the run's vector. */
 export interface Stretch {
   readonly inProgram: number
   readonly inRun: number
@@ -16,7 +16,7 @@ export interface Stretch {
 }
 
 export interface Arrangement {
-  /** In the order of the run; together they cover its vector. */
+  /** The stretches in the run's order. Together they cover the run's whole vector. */
   readonly stretches: readonly Stretch[]
   /** Names of the program's buffers that the run does not have. */
   readonly unshared: readonly string[]
@@ -24,7 +24,7 @@ export interface Arrangement {
   readonly variances: readonly Slice[]
 }
 
-/** `run` fits the offer (`checkProgram`). */
+/** `run` must already have passed `checkProgram` for this offer. */
 export function arrange(offer: ProgramOffer, run: ProgramSpec): Arrangement {
   const own = programSlices(offer.spec)
   const { matched, extra } = counterparts(own, programSlices(run))

@@ -1,4 +1,6 @@
-/** The parameters that a program of the user's has learned, as a safetensors file: a tensor for each, with its name and shape, in float32. */
+/**
+ * Exports the parameters of a user's training loop as a safetensors file, with one float32 tensor per parameter under its name and shape.
+ */
 
 import { stat } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
@@ -19,7 +21,10 @@ export interface ExportedParameters {
   readonly returnMean: number | null
 }
 
-/** `path`: a data folder or a checkpoint of a run that such programs train; `digits`: of the run's id, in a folder. Fails with `storage` where `out` cannot be written. */
+/**
+ * `path` is a data folder or a checkpoint of a training loop's run. `digits` is a prefix of the run id, which selects a run in a folder.
+ * Fails with `storage` if `out` cannot be written.
+ */
 export async function exportParameters(path: string, of: WhichReplica, out: string, digits = ''): Promise<ExportedParameters> {
   const { checkpoint, from } = await saved(path, of, digits)
   const { facts, manifestBytes, state } = checkpoint

@@ -1,7 +1,8 @@
 /**
- * The Learner port for a program of the user's. At its update boundaries the program leaves its parameters in the shared memory and is answered at once:
- * from then on its replica is what it left plus what it was handed. In between, the replica is that of the last boundary plus the mixes since, so that
- * neither side waits for the other, except in rounds with a common start (rounds.ts).
+ * The Learner port for a user's training loop (the "program"). After an update, at a "boundary", the program writes its parameters to the
+ * shared memory and gets an immediate answer with the pending averaging steps ("mixes"), which it adds to its parameters. Between
+ * boundaries, the daemon's replica is the program's last parameters plus the mixes since. So neither side waits for the other, except in
+ * rounds with a common start (rounds.ts).
  */
 import * as z from 'zod'
 import { programSlices } from '../../../engines/layout/slices.ts'
@@ -21,7 +22,7 @@ import type { ProgramLine, ToldMoments } from './link.ts'
 import { faultOfValues, refused } from './offer.ts'
 import { ProgramRounds } from './rounds.ts'
 
-/** Of a line that is not understood. */
+/** The number of characters of a malformed line that the error message quotes. */
 const SHOWN_CHARACTERS = 100
 
 const count = z.int().nonnegative()
@@ -47,11 +48,11 @@ export class ProgramLearner implements Learner {
   readonly #offer: ProgramOffer
   readonly #slices: readonly Slice[]
   readonly #variances: readonly Slice[]
-  /** As of the last boundary, and mixes since. */
+  /** The program's parameters at the last boundary, plus the mixes since. */
   readonly #replica: Float32Array
-  /** Mixes that were not handed over yet. */
+  /** The sum of the mixes that the program has not received yet. */
   readonly #pending: Float32Array
-  /** What the last snapshot lent. */
+  /** The buffer that snapshots return. Each snapshot overwrites it. */
   readonly #lent: Float32Array
   readonly #normalisers: readonly RunningMoments[]
   readonly #episodes: Episodes
@@ -64,15 +65,18 @@ export class ProgramLearner implements Learner {
   #updates = 0
   #adopted = { version: 0, steps: 0 }
   #isNewsOfOthers = false
-  /** A round has replaced what the program's own normalisers know. */
+  /** Whether a round has replaced the statistics of the program's own normalisers, and the program has not been told yet. */
   #isNewsOfOwn = false
-  /** The program's parameters are not those of the replica. */
+  /** Whether the replica was adopted or restored, so the program must replace its parameters with it at the start. */
   #isTaken = false
   #isRestored = false
   #begun = false
   #holding = true
 
-  /** `threshold`: mean return that counts as solved; null: none does. `run`: what its run agrees on, which fits the offer. */
+  /**
+   * `threshold` is the mean return that counts as solved, or null for none. `run` is the spec in the run's manifest, which must be
+   * compatible with the offer.
+   */
   constructor(link: ProgramLine, offer: ProgramOffer, threshold: number | null, run: ProgramSpec = offer.spec) {
     const failure = Promise.withResolvers<never>()
     this.failed = failure.promise
@@ -279,7 +283,7 @@ export class ProgramLearner implements Learner {
 
   #state(fields: StateFields): void {
     fields.array('parameters', this.#replica)
-    // As those of learners of ours, of which a report reads some.
+    // The same layout as the built-in learners' counters, because reports read some of them.
     fields.numbers(
       'counters',
       () => [this.#updates, 0, 0, this.#adopted.version, this.#adopted.steps],
@@ -293,7 +297,7 @@ export class ProgramLearner implements Learner {
       for (const [part, array] of memory.entries()) fields.array(`normaliser/${i}/${part}`, array)
   }
 
-  /** What cannot be true ends this learner, and with it its daemon: the program hears why. */
+  /** Handles a line from the program. An invalid line fails this learner and thereby stops the daemon, which tells the program why. */
   #take(line: string): void {
     try {
       this.#boundary(line)

@@ -1,7 +1,10 @@
-/** Limits of the line to a user's program: each with its unit and the reason for its value. */
+/** The limits of the connection to a user's training loop, each with its unit and the reason for its value. */
 
-/** Events that wait for a program to read them, in bytes: an hour of `stats`. */
+/** The most bytes of events that may wait for the program to read them: an hour of `stats` events. */
 export const MAX_UNREAD_BYTES = 1_048_576
 
-/** What a program says at an update boundary, in bytes: the moments of eight pictures of Atari with 25 characters for each number are 11 MB. */
+/**
+ * The longest message from the program at an update boundary, in bytes. Normaliser statistics for eight Atari frames, at 25 characters a
+ * number, take 11 MB.
+ */
 export const MAX_BOUNDARY_BYTES = 16_777_216

@@ -1,22 +1,23 @@
 /**
- * The line between a program of the user's and its daemon: a local socket with one JSON message a line, and the memory that they share. The program
- * listens and the daemon connects, so that the daemon's end is the program's news, and the program's end is the daemon's.
+ * The connection between a user's training loop (the "program") and its daemon: a local socket with one JSON message per line, and shared
+ * memory. The program listens and the daemon connects. Each side notices the other's exit when the socket closes.
  *
- * The daemon says
- *   {"unshared": [...]}        names of the program's buffers that its run does not have, once
- *   {"ready": {...}}            where it and its run are found (ProgramRun), once
- *   {"begin": {...}}            the program may learn (Begin); its parameters may be in the memory
- *   {"launched": true}          each host of --hosts runs the program, or has failed
- *   {"answer": {...}}           to each boundary (Answer); what is to be added is in the memory
- *   {"saved": true}             after the answer to a boundary with "save": the checkpoint is written, or a warning said why not
- *   {"hold": true}, false       the program waits, or goes on
- *   {"event": {...}}            what --json prints
- *   {"stopped": "why"}          this daemon leaves; a program that hears nothing of it starts another one
- * and the program at its update boundaries, never twice without an answer in between,
- *   {"updates": 3, "steps": 2048, "returns": [21.5], "normalisers": [...]}      all since the last one; its parameters are in the memory
- * "infos" may hold the last info of each of the last of those episodes.
- * With "save": true the program asks for a checkpoint of them. With "iteration": true it has just learned from a whole rollout, and can take
- * part in rounds with a common start.
+ * The daemon sends:
+ *   {"unshared": [...]}     once: the names of the program's buffers that the run does not have
+ *   {"ready": {...}}        once: the run's id and the daemon's addresses (ProgramRun)
+ *   {"begin": {...}}        the program may start training (Begin); the shared memory may hold its initial parameters
+ *   {"launched": true}      each host of --hosts has started the program or failed
+ *   {"answer": {...}}       the reply to each boundary (Answer); the shared memory holds the difference to add
+ *   {"saved": true}         after the answer to a boundary with "save": the checkpoint is written, or a warning has said why not
+ *   {"hold": true}, false   pause, or resume
+ *   {"event": {...}}        an event, as --json prints it
+ *   {"stopped": "why"}      the daemon is exiting; if it exits without this message, the program starts a new daemon
+ *
+ * The program sends a message after an update (a "boundary"), and never a second one before the first is answered:
+ *   {"updates": 3, "steps": 2048, "returns": [21.5], "normalisers": [...]}
+ * The counts and returns are those since the previous boundary, and the parameters are in the shared memory. "infos" may hold the final
+ * infos of the most recent of those episodes. "save": true asks for a checkpoint. "iteration": true says that the program has just learned
+ * from a whole rollout, so it can take part in rounds with a common start.
  */
 import { once } from 'node:events'
 import { rmdir } from 'node:fs/promises'
@@ -40,39 +41,41 @@ export interface ProgramRun {
   /** The run's id. */
   readonly run: string
   readonly addresses: readonly string[]
-  /** With which others join it, as trusted peers. */
+  /** The invite token with which others can join as trusted peers. */
   readonly invitation: string | null
   readonly dashboard: string | null
   readonly dataDir: string
 }
 
 interface Others {
-  /** What other peers' normalisers have seen together; absent: no news. */
+  /** The combined statistics of the other peers' normalisers. Absent if they have not changed. */
   readonly others?: readonly ToldMoments[]
 }
 
 export interface Begin extends Others {
-  /** Environment steps and updates of this peer before. */
+  /** This peer's environment steps and updates so far. */
   readonly steps: number
   readonly updates: number
-  /** The program takes over the parameters in the memory. */
+  /** Whether the program must replace its parameters with those in the shared memory. */
   readonly taken: boolean
-  /** What its normalisers had seen before; absent: they begin as they are. */
+  /** The saved statistics of the program's own normalisers. If absent, they stay as they are. */
   readonly own?: readonly ToldMoments[]
 }
 
 export interface Answer extends Others {
-  /** How often others were mixed since the last answer; above 0 the program adds what is in the memory. */
+  /**
+   * The number of averaging steps since the last answer. If it is above 0, the program adds the shared memory's values to its parameters.
+   */
   readonly mixes: number
   /** Factor for the learning rate. */
   readonly rate: number
-  /** How many times shorter its rollouts may be; in rounds with a common start it need not be whole. */
+  /** The factor by which the program may shorten its rollouts. In rounds with a common start it need not be an integer. */
   readonly shrink: number
-  /** In such rounds: the next boundary comes with the next iteration, and waits for its answer. */
+  /** Set in rounds with a common start: the program must send its next boundary after its next iteration, and wait for the answer. */
   readonly waits?: true
-  /** The program takes over what is in the memory instead of adding it. */
+  /** The program must replace its parameters with the shared memory's values instead of adding them. */
   readonly taken?: true
-  /** Replaces what its normalisers have seen. */
+  /** Replaces the statistics of the program's own normalisers. */
   readonly own?: readonly ToldMoments[]
 }
 
@@ -86,18 +89,18 @@ export type Said =
   | { hold: boolean }
   | { stopped: string }
 
-/** What the learner needs of the line. */
+/** The part of the connection that the learner uses. */
 export interface ProgramLine {
   readonly memory: ProgramMemory
-  /** Each line that the program says. */
+  /** Calls `listener` with each line that the program sends. */
   onLine(listener: (line: string) => void): void
   say(said: Said): void
-  /** Writes a checkpoint; never rejects. Absent: none can be written. */
+  /** Writes a checkpoint, and never rejects. Absent if no checkpoint can be written. */
   readonly save?: (() => Promise<void>) | undefined
 }
 
 export class ProgramLink implements ProgramLine {
-  /** Resolves when the program has ended, or hung up. */
+  /** Resolves when the program has exited or closed the connection. */
   readonly ended: Promise<void>
   readonly memory: ProgramMemory
   save: (() => Promise<void>) | undefined
@@ -110,7 +113,10 @@ export class ProgramLink implements ProgramLine {
     this.ended = new Promise((resolve) => socket.once('close', () => resolve()))
   }
 
-  /** The program may remove its folder as soon as it is connected. Throws `program`, and removes the folder itself, where nobody listens there. */
+  /**
+   * Connects to the program, which may remove its temporary folder from then on. If the program is not listening, removes that folder and
+   * throws `program`.
+   */
   static async connect(offer: ProgramOffer): Promise<ProgramLink> {
     const { folder, tcp } = offer
     const memory = openMemory(offer)
@@ -136,12 +142,12 @@ export class ProgramLink implements ProgramLine {
     this.#write(said)
   }
 
-  /** What --json prints. A program that reads seldom misses some. */
+  /** Sends an event, as --json prints it. Events are dropped while the program is too far behind in reading. */
   tell(event: object): void {
     if (this.#socket.writableLength < MAX_UNREAD_BYTES) this.#write({ event })
   }
 
-  /** `reason`: why this daemon leaves; null: it never had a run. */
+  /** `reason` says why the daemon is exiting. It is null if the daemon never had a run. */
   close(reason: string | null): void {
     if (reason !== null) this.#write({ stopped: reason })
     this.#socket.end()

@@ -7,16 +7,16 @@ import { GrapevineError } from '../../../util/errors.ts'
 import type { Stretch } from './arrangement.ts'
 
 export interface ProgramMemory {
-  /** The program's parameters; the array is overwritten by the next call. */
+  /** Reads the program's parameters. The next call overwrites the returned array. */
   read(): Float32Array
-  /** Writes what the program is to take: [n]. */
+  /** Writes a vector [n] for the program to read. */
   hand(values: Float32Array): void
-  /** From now on `read` and `hand` deal in the vector of the run, which these make up. */
+  /** Makes `read` and `hand` use the run's layout from now on. `stretches` maps that layout to the program's. */
   arrange(stretches: readonly Stretch[]): void
   close(): void
 }
 
-/** Throws `program` where it has another size. */
+/** Throws `program` if the file's size does not match the spec. */
 export function openMemory({ folder, memory, spec }: Pick<ProgramOffer, 'folder' | 'memory' | 'spec'>): ProgramMemory {
   const count = lengthOf(programSlices(spec))
   let values = new Float32Array(count)

@@ -1,6 +1,6 @@
 /**
- * What a program of the user's says of itself: `program.json` in the folder that --program names. Throws `program` with a sentence for the program's
- * user where its parameters cannot be averaged.
+ * Reads a training loop's description of itself: `program.json` in the folder that --program names. Throws `program`, with a message for
+ * the user, if the description is invalid or the parameters cannot be averaged.
  */
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -34,7 +34,7 @@ const offerSchema: z.ZodType<Omit<ProgramOffer, 'folder'>> = z.strictObject({
   tcp: z.strictObject({ port: z.int().positive(), secret: z.string().min(1) }).exactOptional(),
 })
 
-/** What is needed of it to name a parameter that cannot be averaged. */
+/** Just enough of the offer to name a parameter whose type cannot be averaged. */
 const typesSchema = z.object({ spec: z.object({ parameters: z.array(z.object({ name: z.string(), type: z.string() })) }) })
 
 export function readProgramOffer(folder: string): ProgramOffer {
@@ -49,16 +49,16 @@ export function readProgramOffer(folder: string): ProgramOffer {
   }
   const offer = { ...read.data, folder: resolve(folder) }
   const memory = openMemory(offer)
-  // Before anything is written: what is no number would be everybody's.
+  // Check before anything is saved or sent, because averaging would spread a non-finite value to every peer.
   const fault = faultOfValues(memory.read(), programSlices(offer.spec))
   memory.close()
   if (fault !== null) throw refused(fault)
   return offer
 }
 
-/** The first parameter that holds something else than finite numbers, in words; null where none does. */
+/** A message that names the first parameter with a non-finite value, or null if all values are finite. */
 export function faultOfValues(values: Float32Array, slices: readonly Slice[]): string | null {
-  // Several times as fast as `findIndex`, and the daemon answers nobody meanwhile.
+  // A plain loop is several times faster than `findIndex`, and this scan blocks the daemon's event loop.
   let at = 0
   while (at < values.length && Number.isFinite(values[at])) at++
   if (at === values.length) return null
@@ -74,7 +74,7 @@ function readJson(path: string): unknown {
   }
 }
 
-/** `message` without its full stop. */
+/** Creates a `program` error. The full stop is appended to `message`. */
 export function refused(message: string): GrapevineError {
   return new GrapevineError('program', 'local', `${message}.`)
 }

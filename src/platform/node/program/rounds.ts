@@ -1,11 +1,15 @@
 /**
- * A training loop in rounds with a common start. Only a loop whose boundaries each end an iteration takes part. The answer to the boundary that ends
- * a round is kept back until the next one begins; the answer before it has told the loop to wait for that.
+ * Lets a user's training loop take part in rounds with a common start. This works only if each boundary that the loop reports ends an
+ * iteration. The answer to the boundary that ends a round is withheld until the next round begins; the previous answer has told the loop to
+ * wait for it.
  */
 import { Leash, type LeashedCore } from '../../../learn/leash.ts'
 import type { RoundWork } from '../../../ports/learner.ts'
 
-/** `waits`: the loop is to wait for the next answer. `waited`: it has for this one, so its parameters can be replaced. */
+/**
+ * Sends an answer to the loop. `waits` tells the loop to block for the next answer. `waited` says that the loop is blocked on this answer,
+ * so its parameters can be replaced.
+ */
 type Answer = (waits: boolean, waited: boolean) => void
 
 export class ProgramRounds {
@@ -27,7 +31,7 @@ export class ProgramRounds {
     return work
   }
 
-  /** Answers it, now or when the round is over. */
+  /** Handles a boundary. It is answered at once, unless it ends a round; then the answer waits for the next round. */
   boundary(endsIteration: boolean): void {
     this.#marksIterations = endsIteration
     if (endsIteration) this.#leash.iterated()

@@ -1,7 +1,7 @@
 /**
- * Keeps the machine from idle sleep by the system's own means: a CPU under load does not count as activity. A child process holds the request, prints
- * HOLDING once it does, and ends when its input does, so also after this process was killed. A program that is missing or refuses costs nothing
- * else, and is not tried again.
+ * Keeps the machine from idle sleep, using the operating system's own tools; CPU load alone does not count as activity. A child process
+ * holds the request and prints HOLDING once it is granted. The child exits when its stdin closes, so it also exits if this process is
+ * killed. A tool that is missing or fails is harmless, and is not tried again.
  */
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import type { Readable, Writable } from 'node:stream'
@@ -9,15 +9,15 @@ import { systemProgram } from './windows.ts'
 
 interface Means {
   readonly words: readonly [string, ...string[]]
-  /** For a person. */
+  /** The name shown to the user. */
   readonly name: string
 }
 
 const HOLDING = 'grapevine-holds'
 
 /**
- * Runs a program that holds the request for as long as its own command runs. The shell leads a process group, which it ends when the program or the
- * input ends, because the program may hang before it starts its command.
+ * A shell script that runs a tool which holds the request while its own command runs. The shell leads a process group, and kills that group
+ * when the tool exits or stdin closes, because the tool may hang before it starts its command.
  */
 const AROUND = `exec 3<&0
 { "$@" /bin/sh -c 'echo ${HOLDING}; read -r _' <&3; kill -TERM -$$; } &
@@ -30,7 +30,7 @@ const EXECUTION_STATE = [
   `if ([Grapevine.Power]::SetThreadExecutionState(0x80000001) -ne 0) { [Console]::Out.WriteLine('${HOLDING}'); [void][Console]::In.ReadLine() }`,
 ].join('; ')
 
-/** The best first. */
+/** The ways to prevent sleep on `platform`, best first. */
 function meansOf(platform: NodeJS.Platform): Means[] {
   if (platform === 'win32') {
     const powerShell = systemProgram('WindowsPowerShell/v1.0/powershell.exe')
@@ -42,7 +42,7 @@ function meansOf(platform: NodeJS.Platform): Means[] {
   const inhibit = (what: string) => around('systemd-inhibit', `--what=${what}`, '--who=Grapevine', '--why=A peer is training')
   return [
     { words: inhibit('idle:sleep'), name: 'systemd-inhibit' },
-    // All that polkit grants a service or a login over ssh.
+    // The fallback, because polkit grants no more than this to a service or an ssh login.
     { words: inhibit('idle'), name: "systemd-inhibit; a desktop's own power settings may still suspend it" },
   ]
 }
@@ -58,13 +58,13 @@ export class Awake {
     this.#tell = tell
   }
 
-  /** Never waits, and never throws. */
+  /** Requests or releases the sleep inhibitor. Never waits and never throws. */
   keep(isWanted: boolean): void {
     if (!isWanted) this.#release()
     else if (this.#holder === null) this.#hold()
   }
 
-  /** For good; resolves when its processes have ended. */
+  /** Releases the inhibitor permanently. Resolves when the child processes have exited. */
   async close(): Promise<void> {
     this.#means.length = 0
     this.#release()
@@ -96,13 +96,16 @@ export class Awake {
 
   #release(): void {
     this.#holder?.stdin.destroy()
-    // PowerShell takes a second to come to its input.
+    // PowerShell takes a second to start reading stdin, so kill it instead of waiting.
     if (process.platform === 'win32') this.#holder?.kill()
     this.#holder = null
   }
 }
 
-/** Out of the terminal's reach: Ctrl-C is the peer's, and nobody is asked for a password. null: no process can be started at present. */
+/**
+ * Starts the child detached from the terminal, so that it gets no Ctrl-C and cannot prompt for a password. Returns null if no process can
+ * be started now.
+ */
 function start({ words: [program, ...words] }: Means): ChildProcessByStdio<Writable, Readable, null> | null {
   try {
     const child = spawn(program, words, { stdio: ['pipe', 'pipe', 'ignore'], detached: process.platform !== 'win32', windowsHide: true })

@@ -1,6 +1,7 @@
 /**
- * Renaming and removing files that another program may have open. Windows refuses both meanwhile, also for its shares and for drives that WSL mounts,
- * and virus scanners and the indexer open every new file for a moment. Both functions try for BUSY_FILE_MS, and then throw what the system did.
+ * Renames and removes files that another program may have open. Windows refuses both while a file is open, including on its network shares
+ * and on drives mounted in WSL. Virus scanners and the indexer briefly open every new file. Both functions retry for BUSY_FILE_MS, and then
+ * throw the system's error.
  */
 import { rename, rm } from 'node:fs/promises'
 import { systemClock } from '../clock.ts'
@@ -12,7 +13,7 @@ export function move(from: string, to: string): Promise<void> {
   return patiently(() => rename(from, to))
 }
 
-/** What is missing counts as removed. */
+/** Removes a file or folder. A missing path is not an error. */
 export function remove(path: string, { recursive = false } = {}): Promise<void> {
   return patiently(() => rm(path, { force: true, recursive }))
 }

@@ -1,6 +1,6 @@
 /**
- * Writes a file that does not exist yet, through to the disk. A secret is readable by its user only: by mode 0600, and on Windows, which ignores modes,
- * by its place in the user's profile or else by an access list of its own. Throws what the system does, EEXIST included.
+ * Creates a new file and syncs it to disk. A secret is readable only by its owner, through mode 0600. Windows ignores modes, so there a
+ * secret must be inside the user's profile or gets its own access control list. System errors, including EEXIST, are thrown as they are.
  */
 import { execFile } from 'node:child_process'
 import { type FileHandle, open } from 'node:fs/promises'
@@ -10,14 +10,17 @@ import { promisify } from 'node:util'
 import { SYSTEM_PROGRAM_MS } from '../limits.ts'
 import { systemProgram } from './windows.ts'
 
-/** Of folders in which nothing can be synced (some network and shared ones): what was written there is as safe as it gets. */
+/**
+ * The error codes of file systems that do not support fsync (some network and shared ones). They are ignored, because nothing more can be
+ * done.
+ */
 const NO_SYNC = ['EINVAL', 'ENOTSUP', 'ENOSYS']
 
-/** `isPrivate` is false for a secret where the drive has no access lists, or they could not be set. */
+/** For a secret, `isPrivate` is false if the drive has no access control lists or they could not be set. */
 export async function writeNewFile(path: string, content: Uint8Array | string, secret: boolean): Promise<{ readonly isPrivate: boolean }> {
   const file = await open(path, 'wx', secret ? 0o600 : 0o644)
   try {
-    // While it is still empty.
+    // Restrict access while the file is still empty.
     const isPrivate = secret && (process.platform !== 'win32' || isInProfile(path) || (await restrict(path)))
     await file.writeFile(content)
     await sync(file)
@@ -39,7 +42,10 @@ function isInProfile(path: string): boolean {
   return resolve(path).toLowerCase().startsWith(join(homedir(), sep).toLowerCase())
 }
 
-/** The user is named by security id: a name may also be the machine's or a domain's. */
+/**
+ * Gives only the current user access to the file, on Windows. The user is named by security id, because a user name may also be the name of
+ * the machine or a domain.
+ */
 async function restrict(path: string): Promise<boolean> {
   const run = (name: string, words: readonly string[]) =>
     promisify(execFile)(systemProgram(name), words, { windowsHide: true, timeout: SYSTEM_PROGRAM_MS })

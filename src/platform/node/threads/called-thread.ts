@@ -13,12 +13,15 @@ import { startWorker } from '../entries/start-worker.ts'
 import type { CallMessage, Calls, ReplyMessage, ResultOf } from './serve-calls.ts'
 import { restoredError } from './thread-errors.ts'
 
-/** `threw`: an error without a code, in the call or beside it. `exited`: by itself. `stalled`: see `Deadline`. `ended`: by its owner. */
+/**
+ * Why a call failed. `threw`: an error without a code, inside or outside the call. `exited`: the thread exited by itself. `stalled`: see
+ * `Deadline`. `ended`: the owner ended the thread.
+ */
 export type ThreadFailure = { readonly kind: 'threw'; readonly message: string } | { readonly kind: 'exited' | 'stalled' | 'ended' }
 
 /** A call fails once `progress`, read from shared memory every `pollMs`, has stayed the same for `limitMs`. Its thread runs on until it is ended. */
 interface Deadline {
-  /** null: the deadline does not apply now. */
+  /** Returns null while the deadline should not apply. */
   readonly progress: () => number | string | null
   readonly limitMs: number
   readonly pollMs: number
@@ -46,7 +49,7 @@ export class CalledThread<Api extends Calls> {
     this.#worker.unref()
   }
 
-  /** Whether it takes no more calls. */
+  /** Whether the thread accepts no more calls. */
   get isOver(): boolean {
     return this.#over !== null
   }
@@ -77,7 +80,7 @@ export class CalledThread<Api extends Calls> {
     await endThread(this.#worker, graceMs)
   }
 
-  /** The same without waiting for instances, for a thread that has closed them or never will. */
+  /** Like `end`, but does not wait for environment instances to close. For a thread that has closed them already or never will. */
   async terminate(): Promise<void> {
     this.#fail({ kind: 'ended' })
     await this.#worker.terminate()

@@ -1,6 +1,7 @@
 /**
- * Passes over large arrays off the main thread: inline up to INLINE_PASS_BYTES, in one helper thread above. The helper starts with the
- * first large array and does not keep the process alive; should it crash, what it was asked rejects and the next call starts another.
+ * The Compute port: hashing, encoding and other passes over arrays. Arrays up to INLINE_PASS_BYTES are processed inline, and larger ones in
+ * one helper thread. The helper starts with the first large array and does not keep the process alive. If it crashes, its pending calls
+ * reject and the next call starts a new helper.
  */
 import type { Replica } from '../../../ports/replica.ts'
 import type { TensorFile } from '../../../ports/tensors.ts'
@@ -64,7 +65,8 @@ export class ThreadCompute implements Compute {
     options?: CallOptions,
   ): Promise<ResultOf<ComputeCalls, Name>['result']> {
     const { result } = await this.#thread().call(name, args, options)
-    // A peer without partners makes no passes, and still copies its parameters for beacons, joiners and checkpoints.
+    // Count garbage here too: a peer without partners never calls `pass`, but still copies its parameters for heartbeats, joiners and
+    // checkpoints.
     this.#garbage.add(arrayBytes(result) + takeMadeBytes())
     return result
   }
@@ -84,7 +86,7 @@ function lost(failure: ThreadFailure): GrapevineError<'helper_lost'> {
   return new GrapevineError('helper_lost', 'local', `The helper thread did not finish its work because ${reason}.`, { reason })
 }
 
-/** The same elements in shared memory, which a message hands over without a copy; copied only where they are not there yet. */
+/** Returns the array in shared memory, so that a message can pass it without a copy. It is copied only if it is not shared yet. */
 function shared<T extends Float32Array | Uint8Array>(array: T): T {
   if (array.buffer instanceof SharedArrayBuffer) return array
   const bytes = new Uint8Array(new SharedArrayBuffer(array.byteLength))

@@ -1,6 +1,6 @@
 /**
- * The evaluator port over a thread, which starts with the first evaluation. One that crashes, or whose environments do not move for
- * ACTOR_HANG_MS, rejects that evaluation; the next one starts another.
+ * The evaluator port over a worker thread, which starts with the first evaluation. If the thread crashes, or its environments make no
+ * progress for ACTOR_HANG_MS, that evaluation rejects and the next one starts a new thread.
  */
 import { stepPatienceMs } from '../../../envs/source.ts'
 import type { EvaluationReturns, ReplicaEvaluator } from '../../../ports/evaluator.ts'
@@ -17,7 +17,7 @@ export class ThreadEvaluator implements ReplicaEvaluator {
   #thread: CalledThread<EvaluatorCalls> | null = null
   #stopped = false
 
-  /** `hangMs`: shorter for tests. */
+  /** Tests pass a shorter `hangMs`. */
   constructor(settings: LearnerSettings, hangMs = ACTOR_HANG_MS) {
     this.#data = { settings, beats: new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)) }
     this.#hangMs = stepPatienceMs(settings.environment.id, hangMs)

@@ -1,7 +1,7 @@
 /**
- * Finds out what the policy that plays looks at, in the moments between two of its steps, and again once that is known for some time. Where a step
- * of the environment is dear, or it lies in Python, it does not begin: an evaluation for each part would take hours, and `eval --explain` does it when
- * somebody wants it.
+ * Estimates which observation features the dashboard's policy depends on. The work is done in slices between the player's steps, and
+ * repeated after EXPLAIN_AGAIN_MS. It is skipped for slow environments and Python environments, where one evaluation per feature would take
+ * hours; `eval --explain` does it on request.
  */
 
 import type { Engine } from '../../../engines/engine.ts'
@@ -14,16 +14,19 @@ import type { PlayFrame } from '../../../ports/play.ts'
 import { EXPLAIN_AGAIN_MS, EXPLAIN_EPISODES, EXPLAIN_SLICE_MS, EXPLAINED_SHOWN } from '../limits.ts'
 
 export class FeatureImportance {
-  /** What plays. */
+  /** The replica that the player currently uses. */
   replica: ActingReplica | null = null
   found: Pick<PlayFrame, 'looksAt'> = {}
   readonly #settings: LearnerSettings
   readonly #engine: Engine
-  /** Instances beside the one that plays. */
+  /** The number of environment instances used here, in addition to the player's. */
   readonly #rows: number
   #explainer: Explainer | null = null
   #explaining: ReturnType<Explainer['explain']> | null = null
-  /** Never for environments in Python, which would start another one, and not again after a fault: the policy plays on. */
+  /**
+   * When the next estimate may start. It is Infinity for Python environments, which would need another process, and after an error. The
+   * policy keeps playing either way.
+   */
   #againAtMs: number
 
   constructor(settings: LearnerSettings, engine: Engine) {
@@ -34,12 +37,12 @@ export class FeatureImportance {
     this.#againAtMs = sourceOf(id).inPython || this.#rows === 0 ? Number.POSITIVE_INFINITY : 0
   }
 
-  /** Goes on for EXPLAIN_SLICE_MS. `stepMs`: what a step of the player took. */
+  /** Works for up to EXPLAIN_SLICE_MS. `stepMs` is the time that the player's last step took. */
   think(stepMs: number): void {
     try {
       this.#goOn(stepMs)
     } catch {
-      // An environment may fail once in a while. That is the learner's to tell; `eval --explain` says what it was.
+      // An environment may fail occasionally. The learner reports such faults, and `eval --explain` shows this error.
       this.#explaining = null
       this.#againAtMs = Number.POSITIVE_INFINITY
     }

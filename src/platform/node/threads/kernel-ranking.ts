@@ -1,6 +1,7 @@
 /**
- * Which build of the kernels is the fastest is measured once in a process, not in each of its threads: it takes a quarter of a thread's start.
- * Who has measured shares it with the threads that are started from then on; the learner's thread also tells the main thread.
+ * Shares the ranking of kernel builds by speed, so that it is measured once per process. Measuring takes a quarter of a thread's start-up
+ * time. The thread that measured passes the ranking to threads that it starts later, and the learner thread also sends it to the main
+ * thread.
  */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import type { KernelBuild } from '../../../engines/wasm/kernels/load.ts'
@@ -8,13 +9,16 @@ import { kernelRanking, setKernelRanking } from '../../../engines/wasm/kernels/r
 
 const NAME = 'grapevine kernels'
 
-/** In a thread, before its first engine. */
+/** Adopts the parent thread's ranking, if there is one. Call this before creating the thread's first engine. */
 export function inheritKernelRanking(): void {
   const measured = getEnvironmentData(NAME) as readonly KernelBuild[] | undefined
   if (measured !== undefined) setKernelRanking(measured)
 }
 
-/** With the threads that this one starts from now on; by default what this thread itself has measured, if it has. Returns what was shared. */
+/**
+ * Passes a ranking to the threads that this thread starts from now on, and returns it. The default is this thread's own ranking, if it has
+ * one.
+ */
 export function shareKernelRanking(measured: readonly KernelBuild[] | null = kernelRanking()): readonly KernelBuild[] | null {
   if (measured !== null) setEnvironmentData(NAME, [...measured])
   return measured

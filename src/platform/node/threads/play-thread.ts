@@ -1,6 +1,6 @@
 /**
- * Lets the current policy play in a thread of its own while somebody watches: a replica at most PLAY_REPLICA_MS old, one step every PLAY_STEP_MS.
- * The returned function ends it, and resolves when the thread is gone. What goes wrong is told once, and training goes on.
+ * Plays the current policy in its own thread while someone watches. It makes one step every PLAY_STEP_MS, and reloads the parameters every
+ * PLAY_REPLICA_MS. An error is reported once and ends the playing, but does not affect training.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
@@ -16,7 +16,7 @@ export interface Audience {
   failed(message: string): void
 }
 
-/** `replica`: how the policy stands now. */
+/** `replica` returns the current parameters. The returned function stops playing, and resolves when the thread has exited. */
 export function playPolicy(settings: LearnerSettings, replica: () => Promise<Replica>, audience: Audience): () => Promise<void> {
   const thread = new CalledThread<PlayCalls>(
     'play-worker',

@@ -1,14 +1,14 @@
-/** Pictures whose pixels lie ready, on their way to a page: as PNGs, which are a tenth of the size and which every browser draws by itself. */
+/** Encodes rendered pixels as PNG for the dashboard. A PNG is a tenth of the size, and every browser can draw it. */
 import { deflateSync } from 'node:zlib'
 import type { Picture } from '../../../envs/picture.ts'
 
 const SIGNATURE = Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a)
-/** Eight bits for each of red, green and blue; no interlacing. */
+/** The end of the PNG header: 8 bits per channel, RGB, default compression and filtering, no interlacing. */
 const KIND = [8, 2, 0, 0, 0]
-/** Most of what compresses well at all does so at once, and a picture is made many times a second. */
+/** The fastest level. It already achieves most of the possible compression, and many frames are encoded each second. */
 const COMPRESSION_LEVEL = 1
 
-/** `picture` with its pixels as text; what is no picture of Grapevine's is returned as it is. */
+/** Replaces the raw pixels in `picture` with base64 PNGs. A value that is not a Picture is returned unchanged. */
 export function forPage(picture: unknown): unknown {
   if (picture === null || typeof picture !== 'object' || !('shapes' in picture)) return picture
   const { shapes, ...rest } = picture as Picture
@@ -22,13 +22,13 @@ export function forPage(picture: unknown): unknown {
   }
 }
 
-/** `rgb`: [height, width, 3]. */
+/** `rgb` has the shape [height, width, 3]. */
 export function encodePng(width: number, height: number, rgb: Uint8Array): Uint8Array {
   const header = Buffer.alloc(13)
   header.writeUInt32BE(width, 0)
   header.writeUInt32BE(height, 4)
   header.set(KIND, 8)
-  // Each line begins with the number of its filter: 0 is none.
+  // Each scanline begins with a filter byte, where 0 means no filter.
   const stride = 3 * width
   const lines = new Uint8Array(height * (stride + 1))
   for (let y = 0; y < height; y++) lines.set(rgb.subarray(y * stride, (y + 1) * stride), y * (stride + 1) + 1)
@@ -36,7 +36,7 @@ export function encodePng(width: number, height: number, rgb: Uint8Array): Uint8
   return Buffer.concat([SIGNATURE, chunk('IHDR', header), chunk('IDAT', data), chunk('IEND', new Uint8Array(0))])
 }
 
-/** What a byte does to the checksum of a chunk: CRC-32 with the reversed polynomial. */
+/** The lookup table of CRC-32 (reversed polynomial), the checksum of PNG chunks. */
 const STEPS = Int32Array.from({ length: 256 }, (_, byte) => {
   let rest = byte
   for (let bit = 0; bit < 8; bit++) rest = (rest & 1) === 1 ? 0xedb88320 ^ (rest >>> 1) : rest >>> 1

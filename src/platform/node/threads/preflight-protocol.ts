@@ -1,20 +1,20 @@
-/** What a preflight finds, and the shared words that say how far its thread has come. */
+/** The result of a preflight (a trial of the user's environment or network before a run), and the shared memory that shows its progress. */
 
 import type { Surveying } from '../../../envs/module/survey.ts'
 import type { Goals } from '../../../ports/goals.ts'
 import type { StepCost } from '../../../ports/machine.ts'
 
-/** How far a preflight has come, as a shared word counts: `load` is ours, the rest the module's. */
+/** The stages of a preflight. `load` runs Grapevine's own code, and the others run the user's module. */
 export const STAGES = ['load', 'import', 'make', 'reset', 'step', 'check', 'build', 'pass'] as const
 
 export type Stage = (typeof STAGES)[number]
 
-/** The shared words: the index in STAGES, and a count of the environment's calls. */
+/** Indices into the shared Int32 array. STAGE holds an index into STAGES, and CALLS counts the calls of the environment. */
 export const STAGE = 0
 export const CALLS = 1
 export const PREFLIGHT_WORDS = 2
 
-/** The preflight's thread is in this stage from now on. */
+/** Records that the preflight thread has entered the stage `name`. */
 export function enter(stage: Int32Array, name: Stage): void {
   Atomics.store(stage, STAGE, STAGES.indexOf(name))
 }
@@ -23,26 +23,29 @@ export type SurveyJob = Omit<Surveying, 'nowMs'>
 
 export interface Preflight {
   readonly id: string
-  /** Sentences; empty: none was found. */
+  /** One sentence per problem found. */
   readonly problems: readonly string[]
-  /** Whether it gives action masks. */
+  /** Whether the environment provides action masks. */
   readonly masked: boolean
-  /** Of a game in turns in which nothing is wrong. */
+  /** Set for a turn-based two-player game that passed the check. */
   readonly players?: 2
   readonly goals?: Goals
-  /** Milliseconds of one step, of a preflight that made some and is not full. */
+  /** The time of one step in milliseconds. Only the quick check sets this. */
   readonly stepMs?: number
-  /** Of the same preflight. */
+  /** The measured cost of a step, for planning workers. Only the quick check sets this. */
   readonly cost?: StepCost | null
-  /** Whether its instances can save their state; of the same preflight. */
+  /** Whether the instances can save their state. Only the quick check sets this. */
   readonly saves?: boolean
-  /** What random actions led to; of a full preflight that could step. Means are null where no episode ended; in a game the return is player 0's. */
+  /**
+   * The results of random actions, from a full check that was able to step. The means are null if no episode ended. In a game, the return
+   * is player 0's.
+   */
   readonly seen?: {
     readonly stepMs: number
     readonly episodes: number
     readonly returnMean: number | null
     readonly lengthMean: number | null
   }
-  /** What deserves a word though nothing is wrong. */
+  /** Hints about things that are not errors. */
   readonly advice?: readonly string[]
 }

@@ -1,6 +1,6 @@
 /**
- * An environment or a model of the user's own is tried in a thread before anything else touches it, so that one that never returns is told in a
- * sentence and holds nothing up.
+ * Preflights: a custom environment or network is tried in its own thread before anything else uses it. If it hangs, the user gets a clear
+ * error and nothing else is blocked.
  */
 
 import { resolve as absolute } from 'node:path'
@@ -33,8 +33,9 @@ const WHAT = {
 } as const satisfies Record<Stage, string>
 
 /**
- * What --env names, made with `options`, and what is wrong with it: what keeps it from being learned in, or with `full` everything. Throws
- * `environment_module` where it is no environment at all, or where one call takes `limitMs`. `instances`: how many `full` may create at once.
+ * Tries the environment that --env names, created with `options`. Reports the problems that prevent training, or with `full` all problems.
+ * Throws `environment_module` if it is not an environment at all, or if one call takes `limitMs`. `instances` limits how many instances the
+ * full check creates at once.
  */
 export async function tryModule(
   path: string,
@@ -48,7 +49,7 @@ export async function tryModule(
   )
 }
 
-/** The survey of what --env names. Throws what `tryModule` and the environment throw. */
+/** Runs `surveyEnvironment` in a preflight thread on what --env names. Throws what `tryModule` and the environment throw. */
 export function surveyModule(path: string, options: Readonly<Record<string, unknown>>, how: SurveyJob): Promise<Survey> {
   return triedEnvironment(path, options, PREFLIGHT_MS, (thread, watched) => thread.call('survey', [path, options, how], watched))
 }
@@ -72,16 +73,22 @@ async function triedEnvironment<T extends Preflight | Survey>(
 
 type Measured = Pick<Preflight, 'cost' | 'saves'>
 
-/** The last preflights that came to an end: a start tries a module before it asks how long its steps take. */
+/** The cached measurements of the last completed preflight. Start-up checks a module first and asks for its step time later. */
 let last: ({ readonly what: string; readonly stepMs: number | undefined } & Measured) | null = null
 
-/** Milliseconds of one step of what --env names, which is tried unless it just was; null where it fails, whatever the reason. */
+/**
+ * The time of one step of the environment in milliseconds, from the cache or from a new preflight. Returns null if the preflight fails for
+ * any reason.
+ */
 export async function stepMsOf(path: string, options: Readonly<Record<string, unknown>>): Promise<number | null> {
   const preflight = last?.what === nameOf(path, options) ? last : await tryModule(path, false, undefined, options).catch(() => null)
   return preflight?.stepMs ?? null
 }
 
-/** What the plan of workers needs to know of a module, likewise; nothing where it fails. */
+/**
+ * The measurements of a module that planning workers needs, from the cache or from a new preflight. The result is empty if the preflight
+ * fails.
+ */
 export async function measuredModule(path: string, options: Readonly<Record<string, unknown>>): Promise<Measured> {
   if (last?.what === nameOf(path, options) && last.cost !== undefined) return last
   return tryModule(path, false, undefined, options).catch(() => ({}))
@@ -92,8 +99,8 @@ function nameOf(path: string, options: Readonly<Record<string, unknown>>): strin
 }
 
 /**
- * A model of one's own: the network that it makes, or null where `job` is null and its module is only loaded. Throws `network_module` with what
- * is wrong with it. `like`: a network with the inputs and outputs that are needed; `seed`: of the weights.
+ * Tries a custom network and returns its spec. If `job` is null, only imports the module and returns null. Throws `network_module` with the
+ * problem. `like` is a network with the required inputs and outputs, and `seed` seeds the weights.
  */
 export function tryNetwork(
   module: OwnModule,

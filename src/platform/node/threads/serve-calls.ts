@@ -7,7 +7,7 @@ export type Calls = Readonly<Record<string, (...args: never[]) => unknown>>
 
 export type ResultOf<Api extends Calls, Name extends keyof Api> = Awaited<ReturnType<Api[Name]>>
 
-/** null: close the environments and exit. */
+/** A call, or null to make the thread close its environments and exit. */
 export type CallMessage = { readonly id: number; readonly name: string; readonly args: readonly unknown[] } | null
 
 export type ReplyMessage = { readonly id: number } & ({ readonly result: unknown } | { readonly error: PlainError })

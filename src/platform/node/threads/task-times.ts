@@ -1,4 +1,4 @@
-/** How long the steps of a task take on this machine, and the updates of its learner: tried for a moment before a learner starts. */
+/** Briefly measures, before a learner starts, how long environment steps and updates take on this machine. */
 
 import { createEngine } from '../../../engines/create.ts'
 import { timeDescribedTasks } from '../../../envs/python/tasks/description.ts'
@@ -14,13 +14,16 @@ import { TIMED_UPDATES } from '../limits.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
 import { stepMsOf } from './preflight.ts'
 
-/** Beside its observation, a step has an action, its log-probability, a reward, and how it ended. */
+/** The bytes of a step besides its observation: the action, its log-probability, the reward, and the end-of-episode flags. */
 const STEP_BYTES = 16
 
-/** A part is at most so many times as large as its steps: it also has the observations that follow, masks, and what normalisers know. */
+/**
+ * A part of a shared rollout is at most this many times the size of its steps, because it also holds next observations, action masks and
+ * normaliser statistics.
+ */
 const PART_ROOM = 3
 
-/** Samples of a batch that are timed for the plan of workers: a large network then holds up the main thread only briefly. */
+/** The batch size that is timed for planning workers. It is small so that a large network blocks the main thread only briefly. */
 const TIMED_ROWS = 32
 
 type Sizes = {
@@ -32,7 +35,10 @@ type Sizes = {
   readonly byteObservations?: boolean
 }
 
-/** For an algorithm whose peers can collect rollouts together. null: the task failed while it was tried. Throws where it does not fit into memory. */
+/**
+ * Measures what is needed to decide whether peers should share experience. Returns null if the environment failed during the trial. Throws
+ * if the task does not fit into memory.
+ */
 export async function timeTask(
   task: Task,
   settings: Holder & { readonly modules: readonly OwnModule[] },
@@ -50,7 +56,7 @@ export async function timeTask(
   const updatesMs = updates * (await timeUpdate(network, batch))
   const rolloutMs = rows * stepMs
   const stepBytes = (own.byteObservations ? 1 : Float32Array.BYTES_PER_ELEMENT) * sizeOf(network.input) + STEP_BYTES
-  // A transition can travel alone, and carries its next observation too.
+  // A replay transition can be sent on its own, and includes its next observation.
   const [partSteps, copies] =
     own.updatesPerStep === undefined ? [stepsOfPart(own.rolloutLength, own.environments) * own.environments, 1] : [1, 2]
   return {
@@ -61,13 +67,13 @@ export async function timeTask(
   }
 }
 
-/** As Python timed it, without the way there and back. */
+/** The cost of a step as measured inside Python, without the round trip to Node. */
 export function pythonStepCost(id: string, options: Task['environmentOptions']): StepCost | null {
   timeDescribedTasks()
   return findEnvironment(id, options).stepCost ?? null
 }
 
-/** Milliseconds of updates for each environment step, in one thread; 0 where another engine than wasm makes them. */
+/** The single-threaded update time per environment step, in milliseconds. Returns 0 for engines other than wasm. */
 export async function updateMsPerStep({ algorithm, network, engine }: LearnerSettings): Promise<number> {
   if (engine !== 'wasm') return 0
   const own = algorithm.hyperparameters as Sizes
@@ -77,12 +83,12 @@ export async function updateMsPerStep({ algorithm, network, engine }: LearnerSet
   return (updates * updateMs) / (own.environments * own.rolloutLength)
 }
 
-/** The optimiser steps of one rollout, and the samples of each. */
+/** The number of optimiser steps per rollout, and their batch size. */
 export function updatesOf(hyperparameters: object): { readonly batch: number; readonly updates: number } {
   const own = hyperparameters as Sizes
   const rows = own.environments * own.rolloutLength
   const { batchSize = rows, epochs = 1, updatesPerStep } = own
-  // A replay buffer has batches of any size.
+  // With a replay buffer, the batch size is not limited by the rollout's size.
   if (updatesPerStep !== undefined) return { batch: batchSize, updates: rows * updatesPerStep }
   const batch = Math.min(batchSize, rows)
   return { batch, updates: epochs * Math.ceil(rows / batch) }

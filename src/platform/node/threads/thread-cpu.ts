@@ -1,12 +1,12 @@
 /** CPU time of the calling thread. */
 import { readFileSync } from 'node:fs'
 
-/** Newer versions of Node have it, their types do not say so yet. */
+/** Newer versions of Node have this function, but their type declarations lack it. */
 const { threadCpuUsage } = process as { threadCpuUsage?: () => { readonly user: number; readonly system: number } }
 
-/** User and system milliseconds that the calling thread has used; null where neither Node nor the kernel tells. */
+/** The user and system CPU time of the calling thread in milliseconds, or null if neither Node nor the kernel reports it. */
 export function threadCpuMs(): number | null {
-  // Linux adds to a thread's time only at ticks of up to 4 ms, and when the process's time is asked for.
+  // Force an update: Linux updates a thread's time only at ticks of up to 4 ms, and when the process's time is requested.
   process.cpuUsage()
   if (threadCpuUsage !== undefined) {
     const { user, system } = threadCpuUsage()
@@ -15,12 +15,15 @@ export function threadCpuMs(): number | null {
   return scheduledMs(0)
 }
 
-/** Milliseconds in which the calling thread was ready to run and had no core; 0 where the kernel does not tell. */
+/** The milliseconds that the calling thread has spent runnable but waiting for a core, or 0 if the kernel does not report them. */
 export function threadQueuedMs(): number {
   return scheduledMs(1) ?? 0
 }
 
-/** Field 0 is the time on a core and field 1 that in its queue, in nanoseconds; `thread-self` is whoever reads. */
+/**
+ * Reads a field of the calling thread's schedstat, in milliseconds. Field 0 is the time on a core and field 1 the time in the run queue;
+ * the file has nanoseconds.
+ */
 function scheduledMs(field: 0 | 1): number | null {
   try {
     return Number(readFileSync('/proc/thread-self/schedstat', 'latin1').split(' ')[field]) / 1e6

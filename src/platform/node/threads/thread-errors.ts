@@ -1,4 +1,4 @@
-/** Errors between threads: structured cloning would lose their class and code. */
+/** Passes errors between threads as plain objects, because structured cloning would lose their class and code. */
 
 import { type Fault, GrapevineError, messageOf } from '../../../util/errors.ts'
 import { overAddressLimit } from '../../../util/threads/address-space.ts'
@@ -15,7 +15,7 @@ export function plainError(error: unknown): PlainError {
   return { code: null, fault: 'local', message: messageOf(error), data: {} }
 }
 
-/** The error again; one without a code becomes `learner_crashed`. */
+/** Rebuilds the GrapevineError. An error without a code becomes `learner_crashed`. */
 export function restoredError(error: PlainError): GrapevineError {
   if (error.code === null) return crashed(error.message)
   return new GrapevineError(error.code, error.fault, error.message, error.data)

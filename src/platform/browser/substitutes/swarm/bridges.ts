@@ -1,4 +1,4 @@
-/** A page does not know the interfaces of its machine. */
+/** Browser substitute that returns no addresses, because a page cannot list its machine's network interfaces. */
 export function bridgeHosts(): ReadonlySet<string> {
   return new Set()
 }

@@ -1,4 +1,7 @@
-/** A tab hears no multicast: it knows the peers that its invitation and others name. */
+/**
+ * Browser substitute that does nothing, because a tab cannot receive multicast. It learns of peers from its invite token and from other
+ * peers.
+ */
 export class Discovery {
   attach(): void {}
   async begin(): Promise<void> {}

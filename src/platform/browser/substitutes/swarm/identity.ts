@@ -1,4 +1,4 @@
-/** The libp2p identity that a 32-byte seed gives, without `node:crypto`. */
+/** Browser substitute: derives the libp2p identity from a 32-byte seed without `node:crypto`. */
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import type { Ed25519PrivateKey } from '@libp2p/interface'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'

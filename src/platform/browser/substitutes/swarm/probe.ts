@@ -1,4 +1,4 @@
-/** A page cannot look at what answers at an address. */
+/** Browser substitute: a page cannot open a raw socket to probe which protocol an address speaks. */
 export const NONCE_BYTES = 24
 
 export async function languageAt(): Promise<'silent'> {

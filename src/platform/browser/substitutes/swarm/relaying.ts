@@ -1,3 +1,3 @@
-/** A tab dials daemons, and has no address at which others could reach it. */
+/** Browser substitute without circuit relays. A tab only dials, and has no address at which other peers could reach it. */
 export const relayTransports = () => []
 export const relayServices = async () => ({})

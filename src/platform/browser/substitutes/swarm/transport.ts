@@ -1,6 +1,6 @@
 /**
- * WebSockets for libp2p, to the port at which daemons take each other's TCP connections, and lines to other tabs (lines.ts), which both sides dial. A tab is
- * never dialled.
+ * The libp2p transport of a tab. It opens WebSockets to daemons, on the same port that daemons use for TCP. It also carries WebRTC
+ * connections to other tabs (lines.ts), which both sides treat as outgoing. A tab never listens.
  */
 import type { Connection, Transport } from '@libp2p/interface'
 import { webSockets } from '@libp2p/websockets'
@@ -21,7 +21,7 @@ export class TransportDialError extends Error {
 
 let path = '/'
 
-/** Daemons take WebSockets of those who know their run. */
+/** Sets the run whose URL path is used for dialling. Daemons accept WebSockets only from those who know the run id. */
 export function joinedRun(run: string): void {
   path = tabPath(run)
 }
@@ -29,10 +29,10 @@ export function joinedRun(run: string): void {
 type Dial = Transport['dial']
 type Upgrade = Parameters<Dial>[1]['upgrader']['upgradeOutbound']
 
-/** An address of a daemon: /ip4/192.0.2.1/tcp/4001, perhaps with its identity. */
+/** Matches a daemon's address, such as /ip4/192.0.2.1/tcp/4001, optionally followed by a peer id. */
 const DIALLED = /^\/(ip4|ip6|dns|dns4|dns6)\/([^/]+)\/tcp\/(\d+)(\/p2p\/[^/]+)?$/
 
-/** What a line is dialled by. */
+/** Matches the address of a WebRTC connection to another tab. */
 const LINE = /^\/webrtc\//
 
 export class CountedTcp {
@@ -61,9 +61,9 @@ export class CountedTcp {
       let counts: Counts | null = null
       upgrader.upgradeOutbound = (...[connection, more]: Parameters<Upgrade>) => {
         counts = (webSocketOf(connection) as Counted).counts
-        // Under the name that TCP connections have it, for whoever watches for silence.
+        // Expose the byte counts as `socket`, as TCP connections do, so that silent connections can be detected.
         Object.assign(connection, { socket: counts })
-        // Of two that dialled, the multiplexer must know which one answers, as the handshake does.
+        // Both tabs dialled, but the multiplexer, like the handshake, needs one of them to be the inbound side.
         if (more?.initiator === false) makeInbound(connection)
         return options.upgrader.upgradeOutbound(connection, more)
       }
@@ -82,7 +82,7 @@ export class CountedTcp {
       counts.bytesRead += data.byteLength
       this.#in += data.byteLength
     })
-    // Codes that stand for an end that nobody announced cannot be sent.
+    // Drop the close code, because browsers refuse to send the codes that mean an abnormal closure.
     const close = socket.close.bind(socket)
     socket.close = () => close()
     const send = socket.send.bind(socket)

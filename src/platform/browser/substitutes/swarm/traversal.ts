@@ -1,4 +1,4 @@
-/** A tab is dialled by nobody, and cannot dial back. */
+/** Browser substitute for NAT traversal that does nothing. A tab cannot be dialled, and cannot dial back to test another peer's address. */
 export const DIAL_BACK_PROTOCOL = '/grapevine/dial-back/1'
 export const MAX_DIAL_BACK_BYTES = 8
 

@@ -1,6 +1,6 @@
 /**
- * What the transport shares with each environment thread: control words, the arrays of a step, and a port for rare messages. Requests come one at a
- * time. A request without a message on the port is a step.
+ * The data that the transport shares with each environment thread: an Int32 control array, the arrays of a step, and a port for infrequent
+ * messages. Only one request is open at a time. A request without a message on the port is a step.
  */
 import type { MessagePort } from 'node:worker_threads'
 import { choicesOf, sizeOf } from '../../../../envs/spaces.ts'
@@ -9,15 +9,15 @@ import type { EpisodeInfo } from '../../../../ports/info.ts'
 import type { OwnModule } from '../../../../ports/learner-settings.ts'
 import type { PlainError } from '../../threads/thread-errors.ts'
 
-/** Requests so far, modulo 2^32; the first is to create the instances. */
+/** Control entry: the number of requests so far, modulo 2^32. The first request is to create the instances. */
 export const ASKED = 0
-/** The number of the last request that is done. */
+/** Control entry: the number of the last completed request. */
 export const ANSWERED = 1
-/** Changes with each call of an instance. */
+/** Control entry: incremented at each call of an instance, so that a hang can be detected. */
 export const CALLS = 2
-/** Steps of single instances so far, modulo 2^32. */
+/** Control entry: the number of steps of single instances so far, modulo 2^32. */
 export const STEPS = 3
-/** One of the three below. */
+/** Control entry: the thread's state, which is STARTING, RUNNING or ENDED. */
 export const LIFE = 4
 export const WORDS = 5
 
@@ -28,20 +28,20 @@ export const sharedWords = (count: number) => new Int32Array(new SharedArrayBuff
 export interface WorkerJob {
   readonly module: OwnModule
   readonly masked: boolean
-  /** Of each instance, with its `{index}` filled in. */
+  /** The options of each instance, with `{index}` filled in. */
   readonly options: readonly Readonly<Record<string, unknown>>[]
-  /** The number by which faults name its first instance; null: an instance that throws is not recreated. */
+  /** The number that fault messages use for this worker's first instance. If null, an instance that throws is not recreated. */
   readonly first: number | null
 }
 
 export interface WorkerData extends WorkerJob {
   readonly words: Int32Array
-  /** One word for all workers of a vector, which changes whenever one of them answers or ends. */
+  /** One counter shared by all workers of a vector. It changes whenever one of them answers or exits. */
   readonly pulse: Int32Array
   readonly port: MessagePort
 }
 
-/** The answer to the first request. */
+/** The answer to the first request, which creates the instances. */
 export interface Created {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
@@ -51,7 +51,7 @@ export interface Created {
   readonly draws: boolean
 }
 
-/** The answer to a step or a restart that ended episodes with infos, by the worker's rows. */
+/** The infos that a step or restart returns. Rows are counted within the worker. */
 export type FinalInfos = readonly (readonly [row: number, info: EpisodeInfo | undefined, goalInfo: string | undefined])[]
 
 export type Request =

@@ -20,7 +20,7 @@ import { EnvironmentWorker } from './worker.ts'
 /** Milliseconds in one call after which a worker may be hanging: longer than most simulators take to reset, and a third of the hang limit. */
 const OVERDUE_MS = 10_000
 
-/** A worker, which steps the instances `from` up to but excluding `to`. */
+/** A worker and the instances that it steps: from `from` up to but excluding `to`. */
 interface Share {
   readonly worker: EnvironmentWorker
   readonly from: number
@@ -28,7 +28,7 @@ interface Share {
 }
 
 interface Lane extends Share {
-  /** Its first row in the vector, and the one after its last. */
+  /** The worker's rows in the vector run from `first` up to but excluding `end`. */
   readonly first: number
   readonly end: number
   readonly rows: SharedRows
@@ -44,7 +44,7 @@ export function threadedVector(module: OwnModule, { id, count, options, masked, 
     for (const index of indices) releaseIndex(index)
   })
   try {
-    // Claimed here, so that an instance's index does not depend on which thread comes first.
+    // Claim the indices here, so that an instance's index does not depend on which thread starts first.
     while (hasIndex(options) && indices.length < count) indices.push(claimIndex())
     for (let i = 0; i < workers; i++) {
       const [from, to] = [Math.floor((i * count) / workers), Math.floor(((i + 1) * count) / workers)]
@@ -130,7 +130,7 @@ class Threads implements Transport {
     return this.#lanes[lane]!.worker.isDone
   }
 
-  /** The watchdog sees a hang only while the caller waits for that worker alone. */
+  /** Whether the worker may be hanging. The hang watchdog can detect that only while the caller waits for this worker alone. */
   isOverdue(lane: number): boolean {
     return this.#lanes[lane]!.worker.look() >= OVERDUE_MS
   }

@@ -1,6 +1,7 @@
 /**
- * The owner's handle on one environment thread. While the owner waits, it forwards the instances' faults and output, and reports their calls to the
- * hang watchdog. A worker that hangs therefore looks like an instance that hangs in the owner's thread, and one that exits like an instance that threw.
+ * The owning thread's handle on one environment thread. While the owner waits, this forwards the instances' faults and printed output, and
+ * reports their calls to the hang watchdog. So a hung worker looks like a hung instance in the owner's thread, and a worker that exits
+ * looks like an instance that threw.
  */
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
@@ -29,7 +30,7 @@ import {
   type WorkerJob,
 } from './protocol.ts'
 
-/** Milliseconds until a worker runs: a fifth of a second, and far more where dozens start at once on busy cores. */
+/** The time that a worker has to start, in milliseconds. It normally takes 0.2 s, but far longer if dozens start at once on busy cores. */
 const START_TIMEOUT_MS = 120_000
 
 export type Outcome = { readonly value: unknown } | { readonly error: Error }
@@ -42,11 +43,11 @@ export class EnvironmentWorker {
   readonly #port: MessagePort
   #calls = 0
   #steps = 0
-  /** When it was asked, or last seen to begin a call. */
+  /** The time of the last request, or when the worker was last seen to begin a call. */
   #movedAtMs = 0
   #outcome: Outcome | null = null
 
-  /** Begins to create the instances, which is the first request. */
+  /** Starts the thread, which creates the instances as its first request. */
   constructor(job: WorkerJob, pulse: Int32Array, faults?: FaultTeller) {
     const { port1, port2 } = new MessageChannel()
     const data: WorkerData = { ...job, words: this.#words, pulse, port: port2 }
@@ -57,12 +58,12 @@ export class EnvironmentWorker {
     this.#thread = startWorker('environment-worker', { workerData: data, transferList: [port2], name: 'environments' })
     // An exit is read from shared memory, because the owner's event loop seldom runs. Without a listener, an error would end the owner.
     this.#thread.on('error', () => undefined)
-    // Neither keeps a process alive that forgot to close its environments.
+    // The thread and the port must not keep a process alive that forgot to close its environments.
     this.#thread.unref()
     port1.unref()
   }
 
-  /** Asks all of them to close their instances, blocks while they do, and ends their threads. */
+  /** Asks all workers to close their instances, blocks until they have, and terminates their threads. */
   static closeAll(workers: readonly EnvironmentWorker[]): void {
     for (const worker of workers) worker.ask({ kind: 'close' })
     const listen = () => {
@@ -74,7 +75,7 @@ export class EnvironmentWorker {
     for (const thread of threads) void thread.terminate()
   }
 
-  /** Returns at once; without `request` it is a step. */
+  /** Sends a request without waiting for the answer. Without an argument, the request is a step. */
   ask(request?: Request): void {
     if (request !== undefined) this.#port.postMessage(request)
     this.#movedAtMs = performance.now()
@@ -87,7 +88,10 @@ export class EnvironmentWorker {
     return Atomics.load(this.#words, ANSWERED) === Atomics.load(this.#words, ASKED) || Atomics.load(this.#words, LIFE) === ENDED
   }
 
-  /** Forwards what the worker did since the last look; returns the milliseconds that it has spent in its current call. */
+  /**
+   * Forwards the worker's messages and progress since the last call. Returns the milliseconds that the worker has spent in its current
+   * environment call.
+   */
   look(): number {
     this.#listen()
     const calls = Atomics.load(this.#words, CALLS)
@@ -99,7 +103,7 @@ export class EnvironmentWorker {
     return performance.now() - this.#movedAtMs
   }
 
-  /** Sleeps until the last request is done. */
+  /** Blocks until the last request is done, and returns its result or error. */
   outcome(): Outcome {
     const words = this.#words
     for (let waitedMs = 0; ; waitedMs += LEAVE_WATCH_MS) {
