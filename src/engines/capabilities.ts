@@ -1,6 +1,6 @@
 /**
- * What each engine can do beyond the contract of engine.ts. Settings are checked against this before any engine is loaded, and code outside this
- * folder asks here instead of comparing names.
+ * The optional features of each engine, beyond the contract in engine.ts. Settings are checked against this table before any engine is
+ * loaded. Code outside this folder asks here instead of comparing engine names.
  */
 import type { BackendName, EngineName } from '../ports/learner-settings.ts'
 import { MEMORY_MAXIMUM_PAGES } from './wasm/kernels/limits.ts'
@@ -11,7 +11,7 @@ interface Features {
   readonly recurrent: boolean
   /** Networks that take an observation and an action (`EngineNetwork.critics`). */
   readonly critics: boolean
-  /** Models of a user's module (`--network`). */
+  /** Custom networks from a user's module (`--network`). */
   readonly customModels: boolean
   /** Splits large batches over `EngineOptions.threads`. */
   readonly threads: boolean
@@ -20,11 +20,11 @@ interface Features {
 }
 
 export interface EngineCapabilities extends Features {
-  /** The most that it can allocate. */
+  /** The most memory that the engine can allocate, in bytes. */
   readonly addressableBytes: number
 }
 
-/** In order of preference. */
+/** The engines, in order of preference. */
 export const ENGINES: Readonly<Record<EngineName, EngineCapabilities>> = {
   wasm: {
     recurrent: true,
@@ -46,12 +46,12 @@ export const ENGINES: Readonly<Record<EngineName, EngineCapabilities>> = {
 
 export const ENGINE_NAMES = Object.keys(ENGINES) as readonly EngineName[]
 
-/** In order of preference. */
+/** The backends of TensorFlow.js, in order of preference. */
 export const BACKEND_NAMES: readonly BackendName[] = ['tensorflow', 'wasm', 'cpu']
 
 export const DEFAULT_ENGINE: EngineName = 'wasm'
 
-/** The most threads that an engine with `threads` can keep at work on batches of `rows`. */
+/** The largest number of threads that an engine with the `threads` feature can use on a batch of `rows` rows. */
 export function usefulThreads(rows: number): number {
   return partsOf(rows)
 }

@@ -1,18 +1,23 @@
 /**
- * The engine contract: networks on flat arenas. outputs = forward(parameters, observations); gradient = backward(d outputs); optimiser steps.
- * Two implementations: `wasm` (fused SIMD kernels, the default) and `tfjs` (the reference). Engines pack and pad inside their arenas as they
- * like; `read`, `write` and `add` translate from and to the canonical order of `slices` (see ports/learner.ts).
+ * The contract of an engine, which runs forward passes, backward passes and optimiser steps. There are two implementations: `wasm` (fused
+ * SIMD kernels, the default) and `tfjs` (the reference).
  *
- * One EngineNetwork belongs to one thread; nothing is allocated per call; every length is checked and a wrong one throws GrapevineError `shape`.
+ * Parameters, gradients and moments live in arenas: flat vectors that an engine may pack and pad as it likes. `read`, `write` and `add`
+ * convert between an arena and the canonical order given by `slices` (see ports/learner.ts).
+ *
+ * An EngineNetwork belongs to one thread and reuses its buffers between calls. A wrong array length throws GrapevineError `shape`.
  */
 import type { BackendName } from '../ports/learner-settings.ts'
 import type { NetworkSpec, Slice } from '../ports/model.ts'
 
 /** Float32 storage of one parameter-like vector (parameters, gradient, moment) in the engine's own packing. */
 export interface Arena {
-  /** Ask for it again after each call of the network: an engine that keeps the values in tensors copies them here on demand. */
+  /**
+   * The values. Read this property again after each call of the network, because an engine that keeps the values in tensors copies them
+   * here on demand.
+   */
   readonly data: Float32Array
-  /** Such an engine's way to copy without that. */
+  /** Copies another arena into this one without going through `data`. Only engines that keep the values in tensors have this. */
   assign?(from: Arena): void
 }
 
@@ -30,61 +35,71 @@ export type OptimiserSpec =
 
 export interface OptimiserState {
   readonly spec: OptimiserSpec
-  /** sgd: [velocity]; rmsprop: [mean square]; adam and adamw: [first, second moment]. */
+  /** The moment vectors. sgd: [velocity]; rmsprop: [mean square]; adam and adamw: [first moment, second moment]. */
   readonly moments: readonly Arena[]
-  /** Steps taken (Adam's bias correction). */
+  /** The number of steps taken, for Adam's bias correction. */
   count: number
 }
 
-/** One output of the network: a head [batch, size], or a free vector [size]. */
+/** One output of the network: a head [batch, size], or a free vector [size] that does not depend on the input, such as `logStd`. */
 export interface NetworkOutput {
   readonly name: string
   readonly size: number
   readonly kind: 'head' | 'vector'
 }
 
-/** What a network with memory goes on from. Rows of a batch are steps of S sequences side by side: row t * S + s. */
+/** The hidden states of a recurrent network for one pass. A batch interleaves S sequences: step t of sequence s is row t * S + s. */
 export interface Memory {
-  /** Before the first step [S, units]. */
+  /** The hidden states before the first step [S, units]. */
   readonly states: Float32Array
-  /** [batch] 1: an episode begins with this row, which remembers nothing; absent: none does. */
+  /** Episode starts [batch]: 1 resets the hidden state before that row. If absent, no episode starts. */
   readonly begins?: Uint8Array
-  /** Where the states after the last step go [S, units]; may be `states`. */
+  /** Receives the hidden states after the last step [S, units]. May be the same array as `states`. */
   readonly after?: Float32Array
-  /** Where the states after each row go [batch, units]. */
+  /** Receives the hidden state after each row [batch, units]. */
   readonly every?: Float32Array
 }
 
 /** Forward and backward passes. */
 interface Passes {
-  /** [maxBatch, input] Observations that lie here are read without being copied; those that lie elsewhere overwrite it. */
+  /** The input buffer [maxBatch, input]. Observations that are passed in this buffer are not copied; any others are copied into it. */
   readonly inputs: Float32Array
-  /** Computes all outputs for `batch` rows of `observations` [batch, input]; 1 <= batch <= maxBatch. `memory`: where the network has one, and only there. */
+  /**
+   * Computes all outputs for `observations` [batch, input], with 1 <= batch <= maxBatch. Pass `memory` if and only if the network is
+   * recurrent.
+   */
   forward(parameters: Arena, observations: Float32Array, batch: number, memory?: Memory | null): void
-  /** Output of the last forward: [batch, size] for a head, [size] for a vector. A view that the next forward overwrites, and the caller may before. */
+  /**
+   * An output of the last forward pass: [batch, size] for a head, [size] for a vector. It is a view that the next forward pass overwrites,
+   * and the caller may modify it.
+   */
   output(name: string): Float32Array
-  /** Where the caller writes every element of dL/d(output) before `backward`; the same shape as `output(name)` of the last forward. A view. */
+  /** A view into which the caller writes all of dL/d(output) before `backward`. It has the shape of `output(name)`. */
   outputGradient(name: string): Float32Array
-  /** Gradient of the last forward's batch into `gradient` (overwritten). `observations` and `parameters` are those of that forward. */
+  /** Overwrites `gradient` with the gradient for the last forward pass. `observations` and `parameters` must be those of that pass. */
   backward(parameters: Arena, observations: Float32Array, batch: number, gradient: Arena): void
 }
 
 /**
- * What judges actions (`critics` of the spec): a row of input is an observation, then an action from `actions`. Its parameters lie in the arenas of its network, whose
- * own passes know nothing of them: each backward pass overwrites its own part of a gradient.
+ * The Q-networks of the spec's `critics`. Their input is an observation followed by an action from `actions`. Their parameters share arenas
+ * with the actor's, and the actor's and the critics' backward passes each overwrite only their own part of a gradient.
  */
 export interface Critics extends Passes {
-  /** [maxBatch, a] Where the caller writes the actions before a forward pass. */
+  /** The buffer [maxBatch, action size] into which the caller writes the actions before a forward pass. */
   readonly actions: Float32Array
-  /** Whether layers normalise over the batch of a `forward`, so that a row's output depends on the other rows. */
+  /** Whether any layer uses batch normalisation, so that a row's output depends on the other rows. */
   readonly normalisesBatches: boolean
-  /** Views of what the last `forward` measured: for each such layer, the means [units] and then 1 / standard deviation [units]. */
+  /**
+   * Views of the last `forward`'s batch statistics: for each batch normalisation, the means [units] and then 1 / standard deviation
+   * [units].
+   */
   readonly batchStatistics: readonly Float32Array[]
-  /** As `forward`, but those layers keep the statistics of the last one. */
+  /** Like `forward`, but batch normalisation reuses the statistics of the last `forward`. */
   forwardHeld(parameters: Arena, observations: Float32Array, batch: number): void
   /**
-   * dL/d(actions) [batch, a] for the last forward's batch with its statistics as constants, of `outputGradient`; a view that the next call overwrites.
-   * Rows cost nothing in a critic whose output has no gradient there. It uses up that forward: outputs and `backward` need another.
+   * Backpropagates `outputGradient` to dL/d(actions) [batch, action size] for the last forward pass, treating batch statistics as
+   * constants. Returns a view that the next call overwrites. A critic skips the rows in which its output gradient is zero. This call
+   * destroys the forward pass's activations, so `output` and `backward` need a new forward pass.
    */
   actionGradient(parameters: Arena, batch: number): Float32Array
 }
@@ -96,24 +111,28 @@ export interface EngineNetwork extends Passes {
   readonly slices: readonly Slice[]
   readonly parameterCount: number
   readonly outputs: readonly NetworkOutput[]
-  /** Canonical parameters that a model of one's own begins with; absent: they are drawn (initialise.ts). */
+  /** A custom network's initial parameters, in canonical order. If absent, they are drawn at random (initialise.ts). */
   readonly initial?: Float32Array
-  /** Null: the spec has none. */
+  /** Null if the spec has no critics. */
   readonly critics: Critics | null
-  /** [slices] What `step` multiplies each slice's learning rate by, for the caller to write. Absent: the engine has one rate for all. */
+  /**
+   * One factor per slice, which the caller may set and by which `step` multiplies that slice's learning rate. Absent if the engine supports
+   * only one rate.
+   */
   readonly rateFactors?: Float64Array
-  /** A zeroed arena. Arenas of one network may be shared with the same network built in another thread on the same memory. */
+  /** Allocates a zeroed arena. Another thread can share it if that thread has built the same network on the same memory. */
   allocate(): Arena
   read(arena: Arena, canonical: Float32Array): void
   write(arena: Arena, canonical: Float32Array): void
   /** arena += canonical */
   add(arena: Arena, canonical: Float32Array): void
-  /** target += share (parameters - target) */
+  /** The Polyak update of a target network: target += share * (parameters - target). */
   follow(target: Arena, parameters: Arena, share: number): void
   createOptimiser(spec: OptimiserSpec): OptimiserState
   /**
-   * Clips `gradient` to `maxNorm` (global L2; null: no clipping), takes one step, returns the norm before clipping. A non-finite norm changes nothing and
-   * is returned. `actorPeriod`, where there are critics: what acts takes part only where the optimiser's count before the step is a multiple of it.
+   * Clips `gradient` to the global L2 norm `maxNorm` (null: no clipping), takes one optimiser step, and returns the norm before clipping.
+   * If the norm is not finite, nothing is changed. With critics, `actorPeriod` delays the actor: it is updated only if the optimiser's
+   * count before the step is a multiple of `actorPeriod`.
    */
   step(
     optimiser: OptimiserState,
@@ -127,22 +146,22 @@ export interface EngineNetwork extends Passes {
 }
 
 export interface EngineOptions {
-  /** Kernels without relaxed or platform-dependent instructions. */
+  /** Whether to use only kernels without relaxed or platform-dependent instructions. */
   readonly deterministic: boolean
-  /** `tfjs` only. Absent: the first that works here. */
+  /** `tfjs` only. The default is the first backend that works on this machine. */
   readonly backend?: BackendName | undefined
-  /** Memory to build in, shared with other threads (`wasm` only); the engine makes its own when absent. */
+  /** `wasm` only: a memory to build in, shared with other threads. If absent, the engine creates its own. */
   readonly memory?: WebAssembly.Memory
-  /** Threads that share batches of 1024 rows or more (`wasm` only). The bits are the same for any number. Default 1. */
+  /** `wasm` only: the number of threads that share batches of 1024 rows or more (default 1). Results are bit-identical for any number. */
   readonly threads?: number
 }
 
 export interface Engine {
-  /** 'wasm', 'wasm deterministic', 'tfjs tensorflow', 'tfjs tensorflow gpu', 'tfjs wasm', 'tfjs cpu' */
+  /** One of 'wasm', 'wasm deterministic', 'tfjs tensorflow', 'tfjs tensorflow gpu', 'tfjs wasm' and 'tfjs cpu'. */
   readonly name: string
-  /** Which build of Grapevine's kernels computes the networks; absent: another library does. */
+  /** The build of Grapevine's kernels that the engine uses. Absent if the engine uses another library. */
   readonly kernels?: string
-  /** A warning for the user, where something that is installed could not be used. */
+  /** A warning for the user, set if an installed backend could not be used. */
   readonly fallback?: string
   build(spec: NetworkSpec, maxBatch: number): EngineNetwork
 }

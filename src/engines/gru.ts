@@ -1,24 +1,22 @@
 /**
- * One step of a gated recurrent unit [Cho et al. 2014, arXiv 1406.1078] in PyTorch's form, and the way back through it:
- *
+ * One step of a gated recurrent unit with N units [Cho et al. 2014, arXiv 1406.1078] in PyTorch's form, and its backward pass:
  *   r = sigmoid(x_r + s_r), z = sigmoid(x_z + s_z), n = tanh(x_n + r s_n), h_t = (1 - z) n + z h_tm1
- *
- * x = W_x input + b_x and s = W_h h_tm1 + b_h are the caller's, each [rows, 3 N] in the order r, z, n; states are [rows, N].
+ * The caller computes x = W_x input + b_x and s = W_h h_tm1 + b_h, each [rows, 3 N] in the order r, z, n. States are [rows, N].
  */
-/** Floats that the way back needs of each unit: r, z, n and s_n. */
+/** The number of floats per unit that are saved for the backward pass: r, z, n and s_n. */
 export const GATES = 4
 
 type Floats = Float32Array | Float64Array
 
-/** Room for 2 N floats a row, and what takes the hyperbolic tangent of the first `count` of them in place. */
+/** A scratch buffer of 2 N floats per row, and a function that applies tanh in place to its first `count` values. */
 export interface Tanh {
   readonly values: Floats
   of(count: number): void
 }
 
 /**
- * Fills `after` [rows, N], which may be `before`, and `gates` [rows, 4 N] from row `first` of `x` and `gates` on; `s` has only these rows. The gates are
- * sigmoid(v) = (1 + tanh(v / 2)) / 2, so that all functions of a step are computed at once.
+ * Computes the new states into `after` [rows, N], which may be `before`, and saves `gates` [rows, 4 N]. `x` and `gates` are indexed from
+ * row `first`, and `s` from row 0. Sigmoids are computed as (1 + tanh(v / 2)) / 2, so that one vectorised tanh serves the whole step.
  */
 export function gruStep(
   units: number,
@@ -48,7 +46,7 @@ export function gruStep(
       gates[at + i] = r
       gates[at + units + i] = (1 + values[(row * 2 + 1) * units + i]!) / 2
       gates[at + 3 * units + i] = recalled
-      // Where all that was there has been read.
+      // This position of the scratch buffer has already been read, so it can be reused.
       values[row * units + i] = x[fromX + i]! + r * recalled
     }
   }
@@ -65,8 +63,8 @@ export function gruStep(
 }
 
 /**
- * From `d` = dL/d(after) [rows, N] to dL/dx and dL/ds, both from row `first` on, as are `gates`; `d` becomes the part of dL/d(before) that does not pass
- * through s.
+ * The backward pass of one step. From `d` = dL/d(after) [rows, N], it writes dL/dx and dL/ds. These two and `gates` are indexed from row
+ * `first`. `d` is replaced by the part of dL/d(before) that does not pass through s.
  */
 export function gruGradient(units: number, first: number, gates: Floats, before: Floats, d: Floats, dx: Floats, ds: Floats): void {
   const rows = d.length / units

@@ -18,12 +18,12 @@ export function adamSpec({ optimiserMomentum = 0.9, optimiserDecay, optimiserEps
   return { kind: 'adam', beta1: optimiserMomentum, beta2: optimiserDecay, epsilon: optimiserEpsilon }
 }
 
-/** In the TensorFlow form. */
+/** RMSProp in TensorFlow's form, with epsilon inside the square root. */
 export function rmspropSpec({ optimiserDecay, optimiserEpsilon }: OptimiserSettings): OptimiserSpec {
   return { kind: 'rmsprop', decay: optimiserDecay, epsilon: optimiserEpsilon, epsilonInside: true }
 }
 
-/** For algorithms that leave the choice to the hyperparameter `optimiser`. */
+/** The optimiser that the hyperparameter `optimiser` selects, for algorithms that have it. */
 export function optimiserSpec(settings: OptimiserSettings & { readonly optimiser: 'adam' | 'rmsprop' }): OptimiserSpec {
   return settings.optimiser === 'adam' ? adamSpec(settings) : rmspropSpec(settings)
 }
@@ -35,8 +35,8 @@ export function momentKinds({ kind }: Pick<OptimiserSpec, 'kind'>): readonly Mom
 }
 
 /**
- * Scales `gradient` in place so that its Euclidean norm is at most `maxNorm` (null: leaves it) and returns the norm it had.
- * A non-finite norm leaves `gradient` as it was.
+ * Scales `gradient` in place so that its Euclidean norm is at most `maxNorm` (null: no clipping), and returns its previous norm. If that
+ * norm is not finite, `gradient` is unchanged.
  */
 export function clipGlobalNorm(gradient: Float32Array, maxNorm: number | null): number {
   let squares = 0
@@ -49,7 +49,7 @@ export function clipGlobalNorm(gradient: Float32Array, maxNorm: number | null): 
   return norm
 }
 
-/** Step number `count` (from 1) of `spec` on `parameters`; `moments` as OptimiserState lists them. */
+/** Applies optimiser step number `count` (from 1) to `parameters`. `moments` are in the order of OptimiserState. */
 export function optimiserStep(
   spec: OptimiserSpec,
   moments: readonly Float32Array[],

@@ -1,9 +1,9 @@
 /**
- * Models of the user's own, in the thread that built them: what a module made is judged (is it a model that can be trained for this?), gets
- * canonical names for its weights, and lies here for the engine to find by its spec.
+ * Custom TensorFlow.js models, in the thread that built them. A model from a user's module is validated, gets canonical names for its
+ * weights, and is registered here so that the engine can find it by its spec.
  *
- * Everything amiss throws GrapevineError `network_module`, which says what it is and what to do. The model is always called as in use, not as
- * in training: dropout does nothing.
+ * Every problem throws GrapevineError `network_module`, which says what is wrong and what to do. The model is always called in inference
+ * mode, so dropout has no effect.
  */
 
 import type { LayersModel, Tensor } from '@tensorflow/tfjs'
@@ -13,23 +13,23 @@ import { GrapevineError } from '../util/errors.ts'
 import { layout } from './layout/layout.ts'
 import type { Tfjs } from './tfjs/backend.ts'
 
-/** What the user's function is told; it returns a tf.LayersModel, or a promise of one. */
+/** The argument of the user's function, which returns a tf.LayersModel or a promise of one. */
 export interface NetworkContext {
   /** TensorFlow.js, the instance that will train the model. */
   readonly tf: Tfjs
-  /** Of one observation as the wrapped environment gives it: [n] or [height, width, channels]. */
+  /** The shape of one observation after the environment's wrappers: [n] or [height, width, channels]. */
   readonly observationShape: readonly number[]
   /**
-   * The outputs that the algorithm needs, with the length of each: `logits` and `value`, or `mean` and `value`, or `q`. An output's name is that of
-   * the layer that makes it. `logStd` is added to `mean` as a trained vector, unless the model has an output of that name, which must be
-   * the same for every observation. In the place of `q` there may be `value` [1] and `advantage` (dueling heads).
+   * The outputs that the algorithm needs, and their lengths: `logits` and `value`, or `mean` and `value`, or `q`. An output has the name of
+   * the layer that produces it. With `mean`, a trainable vector `logStd` is added unless the model has an output of that name, which must
+   * be the same for every observation. Instead of `q`, the model may have `value` [1] and `advantage` (dueling heads).
    */
   readonly outputs: Readonly<Record<string, number>>
-  /** Of the run. Initialisers without a seed of their own follow it already. */
+  /** The run's seed. Initialisers that have no seed of their own already use it. */
   readonly seed: number
 }
 
-/** A model that was judged; `initial`: canonical parameters [parameterCount]. */
+/** A validated model. `initial` holds its initial parameters in canonical order [parameterCount]. */
 export interface OwnModel {
   readonly spec: NetworkSpec
   readonly model: LayersModel
@@ -38,12 +38,12 @@ export interface OwnModel {
 
 const models = new Map<string, OwnModel>()
 
-/** Makes it known to the engines of this thread. */
+/** Makes the model available to this thread's engines. */
 export function registerOwnModel(model: OwnModel): void {
   models.set(keyOf(model.spec), model)
 }
 
-/** Throws `bad_network` where the module that builds it was not given here. */
+/** Throws `bad_network` if the model for this spec is not registered in this thread. */
 export function findOwnModel(spec: NetworkSpec): OwnModel {
   const found = models.get(keyOf(spec))
   if (found !== undefined) return found
@@ -55,7 +55,7 @@ function keyOf(spec: NetworkSpec): string {
   return JSON.stringify([spec.own, spec.input, spec.heads.map(({ name, size }) => [name, size]), spec.vectors])
 }
 
-/** From a network for the same spaces, or from one that was made of it by `judge`: what the user's function is told of outputs. */
+/** The `outputs` of NetworkContext, derived from a built-in network for the same spaces or from a spec that `judge` returned. */
 export function outputsNeeded({ heads }: NetworkSpec): Readonly<Record<string, number>> {
   const advantage = heads.find(({ name }) => name === 'advantage')
   if (advantage !== undefined) return { q: advantage.size }
@@ -63,7 +63,8 @@ export function outputsNeeded({ heads }: NetworkSpec): Readonly<Record<string, n
 }
 
 /**
- * The model as a network for the same inputs and outputs as `like` has. `module`: its file, for messages.
+ * Validates what the user's function `returned`, and turns it into a network with the inputs and outputs of `like`. `module.file` is used
+ * in error messages.
  */
 export function judge(
   tf: Tfjs,
@@ -112,14 +113,17 @@ export function networkModuleError(file: string, what: string): GrapevineError<'
   })
 }
 
-/** A sequential model keeps the model proper, with its outputs by name, to itself; one without an inputShape has none. */
+/**
+ * Returns the inner model of a tf.Sequential, which has the named outputs. A Sequential without an inputShape has no inner model, and is
+ * returned as it is.
+ */
 function unwrapped(tf: Tfjs, returned: unknown): unknown {
   if (!(returned instanceof tf.Sequential) || returned.inputs === undefined || returned.inputs.length === 0) return returned
   returned.build()
   return (returned as unknown as { readonly model: unknown }).model
 }
 
-/** By what it can do: the module may have a copy of the library of its own. */
+/** Checks by shape instead of `instanceof`, because the module may use its own copy of TensorFlow.js. */
 function isLayersModel(made: unknown): made is LayersModel {
   if (made === null || typeof made !== 'object') return false
   const { inputs, outputs, outputNames, layers, apply } = made as Partial<LayersModel>
@@ -141,7 +145,7 @@ function headsOf(made: LayersModel, like: NetworkSpec, amiss: (what: string) => 
     there.size === Object.keys(wanted).length && Object.entries(wanted).every(([name, size]) => String(there.get(name)) === String([size]))
   if (!fits) throw amiss(`its model has the outputs ${told}, and ${asked} are needed; the name of an output is that of its layer.`)
   const heads = Object.entries(wanted).map(([name, size]) => ({ name, layers: [], size, gain: 1 }))
-  // Ape-X reads q as a value and advantages, which is what the engine makes of it.
+  // Ape-X expects a value and advantages, so the engine derives both from q.
   return heads.flatMap((head) =>
     head.name === 'q'
       ? [
@@ -152,7 +156,7 @@ function headsOf(made: LayersModel, like: NetworkSpec, amiss: (what: string) => 
   )
 }
 
-/** Names by layer, in the model's order: `dense1/kernel`, `conv2d2/bias`. */
+/** The canonical names of the model's weights, in the model's order, such as `dense1/kernel` and `conv2d2/bias`. */
 function namesOf(made: LayersModel): readonly string[] {
   const layers = layerNames(made)
   const taken = new Set<string>()
@@ -167,8 +171,8 @@ function namesOf(made: LayersModel): readonly string[] {
 }
 
 /**
- * What layers are called here that the user did not name, by what the library calls them: those names carry a number that depends on what else the
- * thread built; here it is counted anew by kind.
+ * Maps the names that TensorFlow.js generated for unnamed layers to stable ones. The generated names have a number that depends on what
+ * else the thread has built, so the layers are renumbered by kind.
  */
 export function layerNames(made: LayersModel): ReadonlyMap<string, string> {
   const counts = new Map<string, number>()
@@ -182,7 +186,7 @@ export function layerNames(made: LayersModel): ReadonlyMap<string, string> {
   return layers
 }
 
-/** One output by name, of what a call of the model gave. */
+/** Selects the output `name` from the result of calling the model. */
 export function outputTensor({ outputNames }: LayersModel, result: Tensor | Tensor[], name: string): Tensor {
   return Array.isArray(result) ? result[outputNames.indexOf(name)]! : result
 }

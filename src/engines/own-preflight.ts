@@ -1,6 +1,6 @@
 /**
- * Tries a model of the user's own on a backend before a run depends on it: can it compute and be trained here? Throws `network_module` with
- * what is wrong.
+ * Checks, before a run starts, that a custom model can run a forward and a backward pass on a backend. Throws `network_module` with the
+ * problem.
  */
 import type { NetworkSpec } from '../ports/model.ts'
 import { flag } from '../util/advice.ts'

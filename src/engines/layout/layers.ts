@@ -1,4 +1,4 @@
-/** Single layers of a network: their shapes, and the slices of their weights. What makes none throws GrapevineError `bad_network`. */
+/** The layers of a network: their shapes and the slices of their weights. An invalid layer throws GrapevineError `bad_network`. */
 import type { Activation, LayerSpec, Slice } from '../../ports/model.ts'
 import { bad, bearable, positive, product, type SliceList } from './slices.ts'
 
@@ -29,7 +29,10 @@ export interface ConvLayer {
   readonly bias: Slice
 }
 
-/** Each of the `groups` runs of `width` floats in a row (the last axis: units, or the channels of one place) is normalised, then scaled by gain [width] and shifted by bias [width]. */
+/**
+ * Layer normalisation over the last axis. A row has `groups` groups of `width` floats (the units, or the channels of one pixel). Each group
+ * is normalised, scaled by gain [width] and shifted by bias [width].
+ */
 export interface NormLayer {
   readonly kind: 'layerNorm'
   readonly name: string
@@ -41,7 +44,10 @@ export interface NormLayer {
 
 export type Layer = DenseLayer | ConvLayer | NormLayer
 
-/** A gated recurrent unit: what its gates get of the torso's output, and of its state; both [.., 3 units] in the order r, z, n (maths/gru.ts). */
+/**
+ * A gated recurrent unit. `input` maps the torso's output to the gates, and `state` maps the hidden state to them. Both produce 3 * units
+ * values in the order r, z, n (see ../gru.ts).
+ */
 export interface MemoryCell {
   readonly units: number
   readonly input: DenseLayer
@@ -60,7 +66,7 @@ export function outputSize(layer: Layer): number {
   return layer.kind === 'conv' ? product(layer.output) : layer.groups * layer.width
 }
 
-/** From specs to layers with their slices, and the shape that comes out. */
+/** Turns layer specs into layers and adds their slices. Also returns the shape of the last layer's output. */
 export function resolve(specs: readonly LayerSpec[], input: readonly number[], prefix: string, slices: SliceList) {
   const layers: Layer[] = []
   const counts = { dense: 0, conv: 0, norm: 0 }

@@ -1,13 +1,17 @@
 /**
- * What a network spec means, worked out once for every engine: the shape of each layer, the canonical slices, the outputs.
+ * Resolves a network spec, for every engine, into the shape of each layer, the canonical slices of the parameters, and the outputs.
  *
- * Canonical order: layers of the observation's parts, torso layers, the memory (`memory/input`, `memory/state`), then each head's own layers and its linear output, then free vectors; kernel (or
- * gain) before bias. Torso layers are numbered by kind from 1 (`conv1/kernel`, `dense2/bias`, `norm1/gain`), a head's own carry its name
- * (`value/dense1/kernel`), a part's `part/` and its name (`part/camera/conv1/kernel`), a head's output is the name alone (`value/kernel`), a free
- * vector too (`logStd`).
- * Critics come last, with `critics/` before all their names, so that what acts lies at the front.
- * A model of one's own has its weights in their own order, then free vectors; `torso` and `heads` are empty, for its layers are its own business.
- * A spec that makes no network throws GrapevineError `bad_network`; nothing large is allocated before the sizes are known to be bearable.
+ * The canonical order is: the layers of the observation's parts, the torso, the GRU (`memory/input`, `memory/state`), each head's hidden
+ * layers and linear output, and the free vectors. Within a layer the kernel (or a layer norm's gain) precedes the bias. Critics come last,
+ * with the prefix `critics/`, so the actor's parameters are at the front.
+ *
+ * Layers are numbered by kind from 1 (`conv1/kernel`, `dense2/bias`, `norm1/gain`). A head's hidden layers have its name as a prefix
+ * (`value/dense1/kernel`), and a part's layers have `part/` and its name (`part/camera/conv1/kernel`). A head's output layer
+ * (`value/kernel`) and a free vector (`logStd`) have only their name.
+ *
+ * A custom model lists its weights in its own order, followed by the free vectors; its `torso` and `heads` are empty.
+ *
+ * An invalid spec throws GrapevineError `bad_network`. Nothing large is allocated before the sizes have been checked.
  */
 
 import type { NetworkSpec, OwnModelSpec, Slice } from '../../ports/model.ts'
@@ -19,7 +23,7 @@ import { bad, bearable, finite, named, positive, product, SliceList } from './sl
 /** Added to the variance by layer normalisation (PyTorch's default). */
 export const LAYER_NORM_EPSILON = 1e-5
 
-/** `size` floats of an observation from `offset` on, their layers, and how many floats those make of them. */
+/** A part of the observation with its own layers: `size` floats from `offset` on, which the layers turn into `outputSize` floats. */
 export interface Part {
   readonly name: string
   readonly offset: number
@@ -46,12 +50,12 @@ export interface FreeVector {
 export interface NetworkLayout {
   /** Floats of one observation. */
   readonly inputSize: number
-  /** Empty: the observation itself is the torso's input. */
+  /** Empty if the whole observation is the torso's input. */
   readonly parts: readonly Part[]
   /** Floats of the torso's output for one row. */
   readonly torsoSize: number
   readonly torso: readonly Layer[]
-  /** Between torso and heads; null: there is none. */
+  /** The GRU between torso and heads, or null. */
   readonly memory: MemoryCell | null
   readonly heads: readonly Head[]
   readonly vectors: readonly FreeVector[]
@@ -59,7 +63,7 @@ export interface NetworkLayout {
   readonly parameterCount: number
   /** Heads, then vectors, in the order of the spec. */
   readonly outputs: readonly NetworkOutput[]
-  /** Their slices are among `slices`; null: there are none. */
+  /** The critics' layout, or null. Their slices are included in `slices`. */
   readonly critics: NetworkLayout | null
 }
 
@@ -80,7 +84,7 @@ export function layout(spec: NetworkSpec): NetworkLayout {
   return { ...acting, critics, parameterCount: slices.count }
 }
 
-/** Of a network without its critics. */
+/** The spec without its critics. */
 export function actingPart({ critics: _, ...acting }: NetworkSpec): NetworkSpec {
   return acting
 }
@@ -126,7 +130,7 @@ function partsOf({ parts = [], input }: NetworkSpec, slices: SliceList): readonl
     throw bad(`the network reads an observation in ${parts.length} parts, more than ${MAX_NETWORK_PARTS}`)
   let offset = 0
   const resolved = parts.map(({ name, shape, layers }): Part => {
-    // Those of nested spaces have dots.
+    // The parts of nested spaces have dots in their names.
     named(name.replaceAll('.', '_'))
     if (shape.length !== 1 && shape.length !== 3) throw bad(`the part ${name} must be [n] or [height, width, channels], not [${shape}]`)
     for (const size of shape) positive(size, `the part ${name}`)
@@ -143,7 +147,7 @@ function partsOf({ parts = [], input }: NetworkSpec, slices: SliceList): readonl
   return resolved
 }
 
-/** The name of an output of an own model that is the same for every row, as the free vector of a built-in network. */
+/** The output of a custom model that must be the same for every row, and is treated like a built-in network's free vector. */
 const OWN_VECTOR = 'logStd'
 
 function ownLayout(spec: NetworkSpec, { weights }: OwnModelSpec, slices: SliceList): NetworkLayout {
@@ -179,7 +183,7 @@ function ownLayout(spec: NetworkSpec, { weights }: OwnModelSpec, slices: SliceLi
   }
 }
 
-/** `what` works layer by layer and has no use for a model of somebody's own. Throws `bad_network` with what to do instead. */
+/** Throws `bad_network` if the spec is a custom model. `what` names the feature that needs built-in layers, and `instead` is the advice. */
 export function requireLayers({ own }: NetworkSpec, what: string, instead: string): void {
   if (own !== undefined) throw bad(`the network is a custom model (${own.id}), which ${what} cannot run; ${instead}`)
 }

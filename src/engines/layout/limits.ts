@@ -1,10 +1,16 @@
-/** How large a network may be. */
+/** Limits on the size of a network. */
 
-/** Bytes of parameters of one network: wasm32 holds gradients, moments and actors' copies beside them. */
+/**
+ * The largest size of one network's parameters, in bytes. A 32-bit WebAssembly memory must also hold gradients, moments and the actors'
+ * copies.
+ */
 export const MAX_PARAMETER_BYTES = 256 * 1_048_576
 
-/** Floats of one layer's output for one observation: an 84x84 frame through 64 filters has 0.4 million, and batches multiply it. */
+/**
+ * The largest output of one layer for one observation, in floats. An 84x84 frame through 64 filters gives 0.4 million, and the batch size
+ * multiplies that.
+ */
 export const MAX_LAYER_FLOATS = 4 * 1_048_576
 
-/** Parts of an observation that have layers of their own: a machine with a dozen cameras, and what it measures between them. */
+/** The largest number of observation parts with their own layers: enough for a dozen cameras with other sensor values between them. */
 export const MAX_NETWORK_PARTS = 32

@@ -1,15 +1,15 @@
-/** Slices as a layout finds them, and what it refuses: sizes, names and numbers that make no network throw GrapevineError `bad_network`. */
+/** Collects the slices of a layout and validates sizes, names and numbers. Invalid ones throw GrapevineError `bad_network`. */
 import type { Slice } from '../../ports/model.ts'
 import type { ProgramSpec } from '../../ports/program.ts'
 import { byteSize } from '../../util/byte-size.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { MAX_LAYER_FLOATS, MAX_PARAMETER_BYTES } from './limits.ts'
 
-/** Names and places of the slices so far; refuses a second one of the same name and more than the allowed bytes. */
+/** The slices added so far. Refuses a duplicate name, and a total above MAX_PARAMETER_BYTES. */
 export class SliceList {
   readonly all: Slice[] = []
   count = 0
-  /** Before the names of the slices to come. */
+  /** The prefix for the names of slices added from now on. */
   prefix = ''
   readonly #names = new Set<string>()
 
@@ -31,7 +31,7 @@ export class SliceList {
   }
 }
 
-/** The parameters of a program of the user's. */
+/** The slices of the parameters of a user's training loop. */
 export function programSlices({ parameters }: ProgramSpec): readonly Slice[] {
   const slices = new SliceList()
   for (const { name, shape } of parameters) slices.add(name, shape)

@@ -1,6 +1,6 @@
 /**
- * An arena that keeps its values where they were last changed: in a canonical array, in a tensor for each slice, or in native TensorFlow's variables.
- * Another form is made when somebody asks for it, and kept until the next change. The arena owns its tensors, which no `tidy` frees.
+ * An arena that keeps its values in the form in which they were last changed: a canonical array, one tensor per slice, or native TensorFlow
+ * variables. Other forms are created on demand and cached until the next change. The arena owns its tensors, so `tidy` does not free them.
  */
 import type { Tensor } from '@tensorflow/tfjs'
 import type { Slice } from '../../ports/model.ts'
@@ -25,26 +25,26 @@ export class TensorArena implements Arena {
     return this.#array.length
   }
 
-  /** Whether `values` would copy nothing. */
+  /** Whether the array is up to date, so that `values` copies nothing. */
   get isInArray(): boolean {
     return this.#isInArray
   }
 
-  /** The caller may write to it, so the tensors are dropped. */
+  /** The values as a writable array. The tensors are dropped, because the caller may change the array. */
   get data(): Float32Array {
     this.values()
     this.dropTensors()
     return this.#array
   }
 
-  /** For reading only. */
+  /** The values as an array, which the caller must not change. */
   values(): Float32Array {
     if (!this.#isInArray) for (const [i, tensor] of this.tensors().entries()) this.#array.set(tensor.dataSync(), this.#slices[i]!.offset)
     this.#isInArray = true
     return this.#array
   }
 
-  /** Valid until the next change. */
+  /** The values as one tensor per slice, valid until the next change. */
   tensors(): readonly Tensor[] {
     const { tf, native, use } = this.#backend
     use()
@@ -54,7 +54,7 @@ export class TensorArena implements Arena {
     return this.#tensors
   }
 
-  /** For the caller to update. Native TensorFlow only. */
+  /** The values as variables for the caller to update. Native TensorFlow only. */
   variables(): readonly Tensor[] {
     const { tf, native } = this.#backend
     this.#variables ??= this.tensors().map((tensor) => tf.keep(native!.variable(tensor)))
@@ -78,12 +78,12 @@ export class TensorArena implements Arena {
 
   assign(from: Arena): void {
     const source = from as TensorArena
-    // Tensors that were made from an array may share its memory, so they are not handed on.
+    // Tensors that were created from an array may share its memory, so copy the array instead of cloning them.
     if (source.isInArray) this.setValues(source.values())
     else this.setTensors(source.tensors().map((tensor) => tensor.clone()))
   }
 
-  /** Values that were only in tensors are lost. */
+  /** Frees the tensors and variables. Values that were not copied to the array are lost. */
   dropTensors(): void {
     this.#backend.tf.dispose([this.#tensors ?? [], this.#variables ?? []])
     this.#tensors = null

@@ -1,6 +1,6 @@
 /**
- * Finds TensorFlow.js and a backend for it: `tensorflow` (native, from an optional package), else `wasm`, else `cpu`.
- * TensorFlow.js is one per thread and has one current backend; `use` makes ours current before each pass.
+ * Loads TensorFlow.js with the best available backend: `tensorflow` (native, from an optional package), else `wasm`, else `cpu`. Each
+ * thread has one TensorFlow.js with one current backend, so `use` must make ours current before each pass.
  */
 
 import { createRequire } from 'node:module'
@@ -22,19 +22,22 @@ export interface TfjsBackend {
   readonly tf: Tfjs
   readonly name: BackendName
   readonly usesGpu: boolean
-  /** Null on other backends, and in deterministic runs, whose rounding must not change between releases. */
+  /** The native fused operations. Null on other backends, and in deterministic runs, whose rounding must not change between releases. */
   readonly native: NativeOperations | null
   /** Why installed backends that would have been preferred do not work. */
   readonly failures: readonly string[]
   use(): void
 }
 
-/** In a clone, npm leaves out an optional peer dependency unless it is asked for as another kind. */
+/**
+ * The command that installs the native backend. In a clone, npm skips an optional peer dependency unless it is requested as another kind of
+ * dependency.
+ */
 export const INSTALL_NATIVE = `npm install ${IS_SOURCE ? '--no-save --save-dev ' : ''}@tensorflow/tfjs-node`
 
 let loaded: LoadedNative = { operations: null, failures: [] }
 
-/** Loads `wanted`, or else the first backend that works here. Throws `engine_unavailable` when it cannot be had. */
+/** Loads the backend `wanted`, or by default the first one that works. Throws `engine_unavailable` if that fails. */
 export async function loadBackend(wanted?: BackendName, deterministic = false): Promise<TfjsBackend> {
   const { default: tf } = await import('@tensorflow/tfjs')
   // Drops the cpu backend's banner, and the warnings about a second copy of the library.
@@ -80,13 +83,13 @@ async function registerWasm(tf: Tfjs): Promise<void> {
   completeWasmBackend(tf)
 }
 
-/** The folder of the backend's compiled files: the build puts them beside this module. */
+/** The folder of the backend's .wasm files. In the published package they are beside this module. */
 function binaries(): string {
   if (!IS_SOURCE) return fileURLToPath(ownFile('engines/tfjs/'))
   return dirname(createRequire(import.meta.url).resolve('@tensorflow/tfjs-backend-wasm'))
 }
 
-/** A backend that has started before becomes current before `setBackend` returns; its promise says nothing more. */
+/** An initialised backend becomes current synchronously, so the promise of `setBackend` can be ignored. */
 function use(tf: Tfjs, name: BackendName): void {
   if (tf.getBackend() !== name) void tf.setBackend(name)
 }

@@ -1,6 +1,6 @@
 /**
- * What the networks of TensorFlow.js share: arenas of tensors, buffers for outputs and their gradients that are views of the last
- * forward's batch, and optimiser steps. Passes are the subclass's.
+ * The base class of TensorFlow.js networks: arenas of tensors, buffers for outputs and their gradients, and optimiser steps. Subclasses
+ * implement the forward and backward passes.
  */
 
 import type { Tensor, TensorContainer } from '@tensorflow/tfjs'
@@ -15,10 +15,13 @@ import { part, TensorArena } from './arena.ts'
 import type { TfjsBackend } from './backend.ts'
 import { clipTensors, hasNativeStep, stepVariables } from './native-step.ts'
 
-/** Weights, or their gradients. */
+/** A tensor per slice: weights, or their gradients. */
 export type BySlice = Map<Slice, Tensor>
 
-/** One output: values and where its gradient is written, whole and as views of the last forward's batch. */
+/**
+ * The buffers of one output. `values` and `gradients` have room for the largest batch; `value` and `gradient` are views for the last
+ * forward pass's batch.
+ */
 interface OutputBuffers {
   readonly output: NetworkOutput
   readonly values: Float32Array
@@ -39,7 +42,7 @@ export abstract class CanonicalNetwork implements EngineNetwork {
   protected readonly backend: TfjsBackend
   protected readonly layout: NetworkLayout
   readonly #arenas: TensorArena[] = []
-  /** TensorFlow's RMSProp needs a place for its momentum, even of 0. */
+  /** TensorFlow's RMSProp needs a momentum variable even if the momentum is 0. */
   #momentum: TensorArena | null = null
   readonly #buffers: ReadonlyMap<string, OutputBuffers>
 
@@ -84,7 +87,7 @@ export abstract class CanonicalNetwork implements EngineNetwork {
   abstract forward(parameters: Arena, observations: Float32Array, batch: number): void
   abstract backward(parameters: Arena, observations: Float32Array, batch: number, gradient: Arena): void
 
-  /** Its arenas keep their values, as arrays. */
+  /** Frees the tensors. The arenas keep their values as arrays. */
   dispose(): void {
     for (const arena of this.#arenas) {
       arena.values()
@@ -130,8 +133,8 @@ export abstract class CanonicalNetwork implements EngineNetwork {
   }
 
   /**
-   * A gradient that native TensorFlow holds is applied there. Any other step runs in plain TypeScript, whose bits are the same on every machine and
-   * backend. Peers that average gradients rely on that: they `write` the mean before each step.
+   * A gradient that is in native TensorFlow's tensors is applied by native operations. Any other step runs in plain TypeScript, which gives
+   * the same bits on every machine and backend. Gradient averaging relies on that: peers `write` the mean gradient before each step.
    */
   step(optimiser: OptimiserState, parameters: Arena, gradient: Arena, learningRate: number, maxNorm: number | null): number {
     const { spec } = optimiser
@@ -162,7 +165,7 @@ export abstract class CanonicalNetwork implements EngineNetwork {
     return this.backend.tf.tidy(work)
   }
 
-  /** The parameters of a pass, after a look at its shapes. */
+  /** Validates the shapes of a pass's arguments, and returns the parameters as tensors. */
   protected checked(parameters: Arena, observations: Float32Array, batch: number): BySlice {
     if (!Number.isSafeInteger(batch) || batch < 1 || batch > this.maxBatch) {
       throw shapeError(`A batch of ${batch} rows was given to a network built for 1 to ${this.maxBatch}.`)
@@ -172,7 +175,7 @@ export abstract class CanonicalNetwork implements EngineNetwork {
     return new Map(this.slices.map((slice, i) => [slice, tensors[i]!]))
   }
 
-  /** Sets the views of an output to `batch` rows and its values to the first of `values`. */
+  /** Resizes the views of output `name` to `batch` rows, and copies the start of `values` into it. */
   protected fill(name: string, batch: number, values: Float32Array): void {
     const buffers = this.#buffer(name)
     const { kind, size } = buffers.output
@@ -182,12 +185,12 @@ export abstract class CanonicalNetwork implements EngineNetwork {
     buffers.value.set(values.length === length ? values : values.subarray(0, length))
   }
 
-  /** A free vector is its own output. */
+  /** Copies each free vector's parameters to its output. */
   protected fillVectors(weights: BySlice, batch: number): void {
     for (const { name, slice } of this.layout.vectors) this.fill(name, batch, weights.get(slice)!.dataSync() as Float32Array)
   }
 
-  /** Replaces `gradient` by what `differentiate` finds for all slices but the free vectors. */
+  /** Overwrites `gradient`. `differentiate` must provide the gradient of every slice except the free vectors. */
   protected setGradient(gradient: Arena, differentiate: (into: BySlice) => void): void {
     const arena = this.#arena(gradient, 'gradient')
     arena.dropTensors()
@@ -215,12 +218,15 @@ export abstract class CanonicalNetwork implements EngineNetwork {
   }
 }
 
-/** The old view when it fits, so that calls with the same batch allocate nothing. */
+/** Returns a view of `length` floats. It reuses `view` if that fits, so repeated calls with one batch size allocate nothing. */
 function sized(view: Float32Array, whole: Float32Array, length: number): Float32Array {
   return view.length === length ? view : whole.subarray(0, length)
 }
 
-/** Of a backward pass that does not follow a forward pass of as many rows; `last`: rows of the one before it, null: there was none. */
+/**
+ * The error for a backward pass without a preceding forward pass of the same batch size. `last` is the size of the last forward pass, or
+ * null.
+ */
 export function unpairedError(batch: number, last: number | null): GrapevineError<'shape'> {
   return shapeError(`A backward pass of ${batch} rows needs a forward pass of as many before it; the last had ${last ?? 'none'}.`)
 }

@@ -1,12 +1,13 @@
 /**
- * Kernels that a backend lacks or runs slowly, composed of others. The WASM backend has no filter gradient of a convolution, and takes 15 to 20 times
- * as long for a matrix product that transposes on the way, as every gradient of a dense layer does.
+ * Replacements for kernels that a TensorFlow.js backend lacks or runs slowly, built from other operations. The WASM backend has no filter
+ * gradient for convolutions. It also takes 15 to 20 times as long for a matrix product with a transposed operand, which every dense layer's
+ * gradient needs.
  */
 import type { KernelFunc, NamedAttrMap, NamedTensorInfoMap, Tensor, Tensor4D } from '@tensorflow/tfjs'
 
 type Tfjs = typeof import('@tensorflow/tfjs')
 
-/** Once per thread, after the backend `wasm` was loaded. */
+/** Registers the replacement kernels, once per thread. Call this after the backend `wasm` is loaded. */
 export function completeWasmBackend(tf: Tfjs): void {
   if (tf.getKernel('Conv2DBackpropFilter', 'wasm') != null) return
   const filterKernel = (({ inputs, attrs }: { inputs: NamedTensorInfoMap; attrs?: NamedAttrMap }) => {
@@ -26,7 +27,10 @@ export function completeWasmBackend(tf: Tfjs): void {
   tf.registerKernel({ ...product, kernelFunc })
 }
 
-/** tfjs-node fills an array in JavaScript for each gradient of a ReLU. Once per thread, after it was loaded. */
+/**
+ * Replaces tfjs-node's Step kernel, which fills an array in JavaScript for each ReLU gradient. Call this once per thread, after tfjs-node
+ * is loaded.
+ */
 export function completeNativeBackend(tf: Tfjs): void {
   const step = tf.getKernel('Step', 'tensorflow')
   tf.unregisterKernel('Step', 'tensorflow')
@@ -41,8 +45,8 @@ function swapped(matrices: Tensor): Tensor {
 }
 
 /**
- * dL/d(filter)[h, w, c, f]: the convolution of x, with channels as its batch and batch as its channels, by dy as a kernel dilated by the strides;
- * rows that the forward pass left over at the edge give places beyond the filter, which are cut off.
+ * Computes dL/d(filter)[h, w, c, f] as a convolution of x, with its batch and channel axes swapped, by dy dilated by the strides. Edge
+ * pixels that the forward pass did not reach produce positions outside the filter, which are cut off.
  */
 export function filterGradient(tf: Tfjs, x: Tensor4D, dy: Tensor4D, attributes: Readonly<Record<string, unknown>>): Tensor {
   const { strides, pad, dataFormat, dimRoundingMode, filterShape } = attributes as {

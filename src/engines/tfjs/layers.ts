@@ -1,7 +1,7 @@
 /**
- * Forward and backward passes of one layer on TensorFlow.js tensors, written out instead of taped, with native TensorFlow's fused operations where
- * the backend has them.
- * Callers run these inside `tidy`; tensors come and go in any shape whose first axis is the batch.
+ * The forward and backward pass of one layer on TensorFlow.js tensors. The gradients are written out instead of using a gradient tape, and
+ * native TensorFlow's fused operations are used if available. Call these inside `tidy`. Tensors may have any shape whose first axis is the
+ * batch.
  */
 import type { Tensor, Tensor4D } from '@tensorflow/tfjs'
 import type { Activation } from '../../ports/model.ts'
@@ -10,7 +10,9 @@ import { LAYER_NORM_EPSILON } from '../layout/layout.ts'
 import type { Tfjs, TfjsBackend } from './backend.ts'
 import { filterGradient } from './kernels.ts'
 
-/** What a backward pass needs of its forward pass. `inner`: the value before the activation, or normalised input and 1 / deviation. */
+/**
+ * What a forward pass saves for the backward pass. `inner` is SiLU's input, or a layer norm's normalised input and 1 / standard deviation.
+ */
 export interface Trace {
   readonly input: Tensor
   readonly inner: readonly Tensor[]
@@ -24,7 +26,7 @@ export interface LayerGradients {
   readonly input: Tensor | null
 }
 
-/** On native TensorFlow, a reshape costs as much as a small layer, even one that changes nothing. */
+/** Reshapes only if necessary. On native TensorFlow, even a reshape that changes nothing costs as much as a small layer. */
 export function shaped(x: Tensor, shape: number[]): Tensor {
   return x.rank === shape.length && x.shape.every((length, i) => length === shape[i]) ? x : x.reshape(shape)
 }
@@ -41,7 +43,7 @@ export function forwardLayer({ tf, native }: TfjsBackend, layer: Layer, weight: 
   return { input, inner: layer.activation === 'silu' ? [z] : [], output: activate(tf, layer.activation, z) }
 }
 
-/** `weight`: the kernel or gain. */
+/** `weight` is the layer's kernel or gain. `inputToo` also requests the gradient with respect to the input. */
 export function backwardLayer(
   backend: TfjsBackend,
   layer: Layer,
@@ -101,7 +103,7 @@ function activate(tf: Tfjs, activation: Activation, z: Tensor): Tensor {
   return activation === 'silu' ? z.mul(tf.sigmoid(z)) : z
 }
 
-/** dL/dz, from the output where that suffices. */
+/** Returns dL/dz, the gradient before the activation. It is computed from the saved output if possible. */
 function backwardActivation({ tf, native }: TfjsBackend, activation: Activation, { output, inner }: Trace, dy: Tensor): Tensor {
   if (activation === 'tanh') return native?.run('TanhGrad', output, dy) ?? dy.mul(tf.sub(1, output.square()))
   if (activation === 'relu') return native?.run('ReluGrad', dy, output) ?? dy.mul(tf.step(output))

@@ -1,4 +1,4 @@
-/** The steps of ../optimisers.ts that the algorithms use, as native TensorFlow's fused operations, in float32. Callers run these inside `tidy`. */
+/** Adam and RMSProp of ../optimisers.ts as native TensorFlow's fused operations, in float32. Call these inside `tidy`. */
 import { pow } from '../../util/maths.ts'
 import type { OptimiserSpec } from '../engine.ts'
 import type { TensorArena } from './arena.ts'
@@ -10,7 +10,7 @@ export function hasNativeStep(spec: OptimiserSpec): spec is NativeSpec {
   return spec.kind === 'adam' || (spec.kind === 'rmsprop' && spec.epsilonInside)
 }
 
-/** As `clipGlobalNorm`. */
+/** Like `clipGlobalNorm`, for a gradient in native tensors. */
 export function clipTensors({ tf, native }: TfjsBackend, gradient: TensorArena, maxNorm: number | null): number {
   const tensors = gradient.tensors()
   const norm = Math.sqrt(2 * tensors.reduce((sum, tensor) => sum + native!.run('L2Loss', tensor).dataSync()[0]!, 0))
@@ -21,7 +21,10 @@ export function clipTensors({ tf, native }: TfjsBackend, gradient: TensorArena, 
   return norm
 }
 
-/** As `optimiserStep`, with a learning rate for each slice. `state`: the parameters and two moments; RMSProp only overwrites the second. */
+/**
+ * Like `optimiserStep`, with one learning rate per slice. `state` holds the parameters and two moments. RMSProp uses the second moment only
+ * as scratch.
+ */
 export function stepVariables(
   { tf, native }: TfjsBackend,
   spec: NativeSpec,
@@ -33,7 +36,8 @@ export function stepVariables(
   const variables = state.map((arena) => arena.variables())
   const scalars = (...values: number[]) => values.map((value) => tf.scalar(value))
   const isAdam = spec.kind === 'adam'
-  // TensorFlow's Adam adds epsilon before the bias correction. So that correction is made here, and it gets 0 as the powers of both betas.
+  // TensorFlow's Adam adds epsilon before the bias correction, unlike ours. So the correction is folded into the rate and epsilon here, and
+  // TensorFlow's own is disabled by passing 0 for both beta powers.
   const [first, second] = isAdam ? [1 - pow(spec.beta1, count), Math.sqrt(1 - pow(spec.beta2, count))] : [1, 1]
   const powers = isAdam ? scalars(0, 0) : []
   const settings = isAdam ? scalars(spec.beta1, spec.beta2, spec.epsilon * second) : scalars(spec.decay, 0, spec.epsilon)

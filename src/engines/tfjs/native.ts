@@ -13,7 +13,7 @@ interface Attribute {
   readonly value: unknown
 }
 
-/** What is used of tfjs-node's backend. */
+/** The part of tfjs-node's backend that we use. */
 interface NodeBackend {
   readonly isUsingGpuDevice: boolean
   readonly binding: Readonly<Record<'TF_FLOAT' | `TF_ATTR_${'TYPE' | 'SHAPE' | 'STRING' | 'BOOL'}`, number>>
@@ -46,7 +46,10 @@ export class NativeOperations {
     return this.#backend.executeMultipleOutputs('MatMul', [this.#ofFloats, ...flags], [a, b], 1)[0]!
   }
 
-  /** The handle of a new variable. It shares memory with `value` and with what `read` returns; `update` copies it first while those live. */
+  /**
+   * Creates a variable and returns its handle. The variable shares memory with `value` and with the results of `read`; `update` copies on
+   * write while those tensors exist.
+   */
   variable(value: Tensor): Tensor {
     const { TF_ATTR_SHAPE, TF_ATTR_STRING } = this.#backend.binding
     const shape = { name: 'shape', type: TF_ATTR_SHAPE, value: value.shape }
@@ -60,20 +63,23 @@ export class NativeOperations {
     return this.#backend.executeMultipleOutputs('ReadVariableOp', [this.#holdsFloats], [variable], 1)[0]!
   }
 
-  /** An operation that changes the variables among its inputs. */
+  /** Runs an operation that modifies the variables among its inputs. */
   update(operation: string, ...inputs: readonly Tensor[]): void {
     this.#backend.executeMultipleOutputs(operation, [this.#ofFloats], inputs, 0)
   }
 }
 
 export interface LoadedNative {
-  /** Null: no package works. */
+  /** Null if no package could be loaded. */
   readonly operations: NativeOperations | null
   /** Each package that failed, with its cause. */
   readonly failures: readonly string[]
 }
 
-/** Loads the first of the packages in `folders` that works. It may bring its own copy of TensorFlow.js; all copies share one registry of backends. */
+/**
+ * Loads the first working package in `folders`. The package may bring its own copy of TensorFlow.js; all copies share one registry of
+ * backends.
+ */
 export function loadNative(tf: Tfjs, folders: readonly string[]): LoadedNative {
   const failures: string[] = []
   for (const folder of folders) {

@@ -1,9 +1,9 @@
 /**
- * A custom model as a network. Before each pass its variables are pointed at the arena's tensors, which copies nothing. Gradients come from the
- * library's differentiation of the sum of outputs times their gradients, for which the forward pass runs once more.
+ * Runs a custom model as a network. Before each pass, the model's variables are pointed at the arena's tensors, without a copy. The
+ * backward pass repeats the forward pass and uses automatic differentiation on the sum of the outputs times their gradients.
  *
- * A model with the output `q` shows `value` = mean(q) and `advantage` = q, of which Ape-X makes q again (value + advantage - mean advantage);
- * its gradient is d advantage + d value / actions, by the chain rule.
+ * A model's output `q` is exposed as `value` = mean(q) and `advantage` = q, from which Ape-X recovers q as value + advantage -
+ * mean(advantage). By the chain rule, dq = d advantage + d value / number of actions.
  */
 import type { LayersModel, Tensor, Tensor1D, Variable } from '@tensorflow/tfjs'
 import type { NetworkSpec, OwnModelSpec } from '../../ports/model.ts'
@@ -16,9 +16,9 @@ export class TfjsOwnNetwork extends CanonicalNetwork {
   readonly initial: Float32Array
   readonly #model: LayersModel
   readonly #variables: readonly Variable[]
-  /** Rows of the last forward pass; null before it. */
+  /** The batch size of the last forward pass, or null before the first. */
   #rows: number | null = null
-  /** Names of weights that the last backward pass found no way to from an output. */
+  /** The names of the weights that, in the last backward pass, did not affect any output. */
   idle: readonly string[] = []
 
   constructor(backend: TfjsBackend, spec: NetworkSpec, own: OwnModelSpec, maxBatch: number) {
@@ -59,7 +59,7 @@ export class TfjsOwnNetwork extends CanonicalNetwork {
     })
   }
 
-  /** Whether the output logStd of the model, where it has one, is that of the first row in every row. */
+  /** Whether the model's output `logStd` is the same in every row. True if there is no such output. */
   sameForAllRows(parameters: Arena, observations: Float32Array, batch: number): boolean {
     if (!this.#model.outputNames.includes('logStd')) return true
     const weights = this.checked(parameters, observations, batch)
@@ -71,7 +71,7 @@ export class TfjsOwnNetwork extends CanonicalNetwork {
     })
   }
 
-  /** The model is the thread's, and other networks may have used it since. */
+  /** Points the model's variables at `weights`. Other networks in this thread share the model, and may have changed them. */
   #load(weights: BySlice): void {
     for (const [i, variable] of this.#variables.entries()) {
       const tensor = weights.get(this.slices[i]!)!
@@ -90,10 +90,10 @@ export class TfjsOwnNetwork extends CanonicalNetwork {
     return (name === 'value' ? q.mean(1).reshape([batch]) : q).dataSync() as Float32Array
   }
 
-  /** dL/d(output of the model) [batch, size]. */
+  /** The gradient dL/d(output) [batch, size] for the model's output `name`. */
   #slope(tf: Tfjs, name: string, batch: number): Tensor {
     if (name === 'logStd') {
-      // The same in every row: one row stands for all.
+      // `logStd` is the same in every row, so the whole gradient goes to the first row.
       const row = tf.tensor1d(this.outputGradient(name).slice()) as Tensor1D
       return tf.pad(row.expandDims(0), [
         [0, batch - 1],

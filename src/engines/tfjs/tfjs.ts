@@ -1,6 +1,6 @@
 /**
- * The engine on TensorFlow.js: the reference that the kernels are checked against, with native speed where tfjs-node is installed.
- * Tensors of a forward pass live until the next one, so their number stays the same from step to step.
+ * The TensorFlow.js engine. It is the reference that the kernels are tested against, and runs at native speed if tfjs-node is installed.
+ * The tensors of a forward pass are freed by the next one, so the number of tensors stays constant.
  */
 import type { Tensor, Tensor2D } from '@tensorflow/tfjs'
 import type { Slice } from '../../ports/model.ts'
@@ -11,7 +11,7 @@ import { type BySlice, CanonicalNetwork, unpairedError } from './canonical-netwo
 import { backwardLayer, forwardLayer, shaped, type Trace } from './layers.ts'
 import { TfjsOwnNetwork } from './own.ts'
 
-/** Throws `engine_unavailable` when the backend cannot be had. */
+/** Throws `engine_unavailable` if the backend cannot be loaded. */
 export async function createTfjsEngine(options: EngineOptions): Promise<Engine> {
   const backend = await loadBackend(options.backend, options.deterministic)
   const { name, usesGpu, failures } = backend
@@ -24,7 +24,7 @@ export async function createTfjsEngine(options: EngineOptions): Promise<Engine> 
   }
 }
 
-/** What the last forward pass left: per layer of each part, of the torso and of each head. */
+/** The traces that the last forward pass saved, for each layer of the observation's parts, the torso and the heads. */
 interface Pass {
   readonly batch: number
   readonly parts: readonly (readonly Trace[])[]
@@ -115,7 +115,7 @@ class TfjsNetwork extends CanonicalNetwork {
     return error
   }
 
-  /** `joined`: dL/d(what the parts made), side by side. */
+  /** Backpropagates through the layers of the observation's parts. `joined` is the gradient of their concatenated outputs. */
   #backParts({ batch, parts }: Pass, joined: Tensor2D, weights: BySlice, into: BySlice): void {
     let column = 0
     for (const [i, { layers, outputSize }] of this.layout.parts.entries()) {

@@ -1,7 +1,8 @@
 /**
- * Which build of the kernels a machine gets. The wide build is compiled by an experimental pass of V8, so it is used only where it gives the
- * same bits as the deterministic build on a network that touches every kernel, and a native build only where it gives nearly the same numbers.
- * Any build must be the fastest on layers as large as those in which training spends its time. On small ones the builds differ by less than a busy machine does from itself.
+ * Chooses the build of the kernels for this machine. The wide build is compiled by an experimental pass of V8, so it is used only if it
+ * matches the deterministic build bit for bit on a probe network that uses every kernel. A native build is used only if it gives nearly the
+ * same numbers. The remaining builds are ranked by their speed on layers as large as those that dominate training. On small layers, the
+ * differences are below the noise of a busy machine.
  */
 
 import type { NetworkSpec } from '../../ports/model.ts'
@@ -13,19 +14,23 @@ import { kernelRanking, setKernelRanking } from './kernels/ranking.ts'
 import { fastestOfEach } from './kernels/timing.ts'
 import { KernelNetwork } from './network.ts'
 
-/** Rows of the probe: full tiles and a rest. */
+/** The probe's batch size, chosen to give full tiles and a remainder. */
 const PROBE_ROWS = 21
 
-/** Of the probe's results: fused multiply-adds move them by a hundredth of this, and a wrong kernel by far more. */
+/**
+ * The relative tolerance for a native build's probe results. Fused multiply-adds change them by a hundredth of this, and a wrong kernel by
+ * far more.
+ */
 const NATIVE_TOLERANCE = 1e-3
 
-/** Rows of the layers that are timed: one pass takes 0.3 ms, so that most runs end before another process gets the core. */
+/** The batch size for timing. One pass takes 0.3 ms, so most passes finish before another process gets the core. */
 const TIMED_ROWS = 48
-/** Passes of each build that are timed, in turn: together they take 15 ms. */
+/** The number of timed passes per build. The builds take turns, and all passes together take 15 ms. */
 const TIMED_RUNS = 10
 /**
- * What a build must gain whose bits are not those of other machines. On x86 with AVX2 the wide build takes 0.75 of the relaxed one's time, without
- * AVX2 1.7; the deterministic one 1.3 with fused multiply-add and 1.0 without. The native builds skip fewer zeros, which the timed layers do not have.
+ * The factor by which a build must be faster to be preferred, if its results differ from those of other machines. For comparison, on x86
+ * the wide build takes 0.75 of the relaxed build's time with AVX2 and 1.7 without. The deterministic build takes 1.3 with fused
+ * multiply-add and 1.0 without. The native builds have a larger handicap because they skip fewer zeros, which the timed layers do not show.
  */
 const HANDICAPS: Readonly<Partial<Record<KernelBuild, number>>> = { relaxed: 1.1, avx2: 1.3, avx512: 1.2 }
 
@@ -65,7 +70,10 @@ const probe: NetworkSpec = {
   vectors: [],
 }
 
-/** `relaxed`: results may differ in the last bit from those of other machines, because that was allowed and the machine has the means. */
+/**
+ * In the result, `relaxed` is true if `options` allows results that differ in the last bit from other machines', and this machine has such
+ * a build.
+ */
 export function chooseKernels(
   memory: WebAssembly.Memory,
   options: { readonly deterministic: boolean; readonly kernels?: KernelBuild },
@@ -80,7 +88,7 @@ export function chooseKernels(
   return { kernels, relaxed: !options.deterministic && ranking.some(fuses) }
 }
 
-/** Measures the builds, unless some thread of this process has. */
+/** The builds that run here, fastest first. They are measured unless this thread already has a ranking. */
 export function rankKernels(): readonly KernelBuild[] {
   return kernelRanking() ?? setKernelRanking(rank())
 }
@@ -92,16 +100,16 @@ function rank(): readonly KernelBuild[] {
   const expected = probed(reference)
   const agrees = (kernels: Kernels | null, tolerance: number) => kernels !== null && areClose(probed(kernels), expected, tolerance)
   const isWideRight = agrees(wide, 0)
-  // What the addon leaves, the native build computes as the wide one does.
+  // The native build falls back to the wide build's code for whatever the addon does not do, so it needs a correct wide build.
   const native = isWideRight ? (load('avx512') ?? load('avx2')) : null
-  // Both fuse multiply and add, the addon on wider vectors.
+  // The native and the relaxed build both fuse multiply and add. Prefer the native one, which has wider vectors.
   const fused = agrees(native, NATIVE_TOLERANCE) ? native : load('relaxed')
   const right = [fused, reference, isWideRight ? wide : null].filter((kernels) => kernels !== null)
   const milliseconds = fastestOfEach(TIMED_RUNS, right.map(largePass))
   return fastestFirst(right.map(({ build }, i) => ({ build, milliseconds: milliseconds[i]! })))
 }
 
-/** Not only by what was measured: see HANDICAPS. */
+/** Sorts the builds by their measured time multiplied by their entry in HANDICAPS. */
 export function fastestFirst(timings: readonly { readonly build: KernelBuild; readonly milliseconds: number }[]): readonly KernelBuild[] {
   return timings
     .map(({ build, milliseconds }) => ({ build, cost: milliseconds * (HANDICAPS[build] ?? 1) }))
@@ -109,12 +117,12 @@ export function fastestFirst(timings: readonly { readonly build: KernelBuild; re
     .map(({ build }) => build)
 }
 
-/** A forward and a backward pass of `timed`. */
+/** Returns a function that runs a forward and a backward pass of the `timed` network. */
 function largePass(kernels: Kernels): () => void {
   const network = new KernelNetwork(timed, TIMED_ROWS, kernels, new Heap(kernels.memory))
   const parameters = network.allocate()
   const gradient = network.allocate()
-  // Any numbers do that are neither 0 nor so small that a processor is slow with them.
+  // Any values will do, except zeros, which are skipped, and denormals, which are slow.
   parameters.data.fill(0.01)
   const observations = new Float32Array(TIMED_ROWS * timed.input[0]!).fill(0.5)
   return () => {
@@ -124,7 +132,7 @@ function largePass(kernels: Kernels): () => void {
   }
 }
 
-/** All that a pass of `probe` in both directions and optimiser steps compute. */
+/** Returns all results of a forward pass, a backward pass and several optimiser steps of the `probe` network. */
 function probed(kernels: Kernels): readonly Float32Array[] {
   const network = new KernelNetwork(probe, PROBE_ROWS, kernels, new Heap(kernels.memory))
   const random = seededRandom('probe')
@@ -132,7 +140,7 @@ function probed(kernels: Kernels): readonly Float32Array[] {
   const parameters = network.allocate()
   const gradient = network.allocate()
   const values = numbers(network.parameterCount)
-  // So many zeros that the products with this layer leave them out, by kernels of their own.
+  // Make half of this layer's ReLU outputs zero, so that the probe covers the sparse kernels.
   const silent = network.slices.find(({ name }) => name === 'a/dense1/bias')!
   values.fill(-100, silent.offset, silent.offset + silent.length / 2)
   network.write(parameters, values)
@@ -151,7 +159,7 @@ function probed(kernels: Kernels): readonly Float32Array[] {
   return seen
 }
 
-/** `tolerance` is a share of each array's largest magnitude; 0 asks for the same bits. */
+/** `tolerance` is relative to each array's largest magnitude. With 0, the bits must be equal. */
 function areClose(found: readonly Float32Array[], expected: readonly Float32Array[], tolerance: number): boolean {
   return expected.every((values, part) => {
     const others = found[part]!

@@ -1,19 +1,22 @@
-/** Moves parameters between an arena (packing.ts) and an array in the canonical order, which passes through the kernels' memory piece by piece. */
+/**
+ * Copies parameters between a packed arena (packing.ts) and an array in canonical order. The array passes through a staging buffer in the
+ * kernels' memory, piece by piece.
+ */
 import type { KernelExports } from './kernels/load.ts'
 import type { Heap } from './kernels/memory.ts'
 import type { Block } from './packing.ts'
 
-/** canonical = arena; arena = canonical; arena += canonical. As in kernels/assembly/packing.ts. */
+/** read: canonical = arena. write: arena = canonical. add: arena += canonical. The numbers must match kernels/assembly/packing.ts. */
 const DIRECTIONS = { read: 0, write: 1, add: 2 }
 export type Direction = keyof typeof DIRECTIONS
 
-/** Floats of a piece: it stays in a first-level cache. */
+/** The size of one piece in floats, small enough to stay in the L1 cache. */
 const PIECE_FLOATS = 4_096
 
-/** Room for a piece. A heap belongs to one thread, so its networks can share it. */
+/** One staging buffer per heap. A heap belongs to one thread, so its networks can share the buffer. */
 const stages = new WeakMap<Heap, Float32Array>()
 
-/** `arena`: its address. */
+/** `arena` is the arena's address in bytes. */
 export function repack(
   kernels: KernelExports,
   heap: Heap,
@@ -33,7 +36,7 @@ export function repack(
       for (let c = 0; c < columns; c += PIECE_FLOATS) {
         const width = Math.min(PIECE_FLOATS, columns - c)
         const at = slice.offset + row * columns + c
-        // V8 copies shared memory byte by byte unless both sides are aligned alike.
+        // V8 copies shared memory byte by byte unless source and destination have the same alignment.
         const skew = (canonical.byteOffset / 4 + at) % 2
         if (direction !== 'read') stage.set(canonical.subarray(at, at + height * width), skew)
         kernels.repack(DIRECTIONS[direction], packed, stage.byteOffset + 4 * skew, height, width, column + c, panel)

@@ -1,7 +1,6 @@
 /**
- * The matrices of a network in the kernels' memory: what layers write, its gradients, and small tables.
- *
- * Activations of the whole batch are kept (the way back needs them); gradients of activations live for one chunk of rows only.
+ * Allocates a network's matrices in the kernels' memory: layer outputs, their gradients, and small tables. Activations are kept for the
+ * whole batch, because the backward pass needs them. Their gradients are kept for only one chunk of rows.
  */
 
 import type { Activation } from '../../ports/model.ts'
@@ -9,51 +8,56 @@ import type { ConvLayer } from '../layout/layers.ts'
 import { type Packing, roundUp } from './packing.ts'
 import type { Step } from './steps.ts'
 
-/** COPY_BYTES of kernels/assembly/sparse.ts. */
+/** Must equal COPY_BYTES in kernels/assembly/sparse.ts. */
 const SPARSE_COPY_BYTES = 16_384
 
-/** Floats of an observation from which on its zeros are counted, if they are a multiple of 16: marking reads so many at a time. */
+/**
+ * Observations of at least this many floats may be sparse grids, so their zeros are counted. The size must also be a multiple of 16,
+ * because the scan reads 16 floats at a time.
+ */
 const LEAST_GRID_SIZE = 128
 
-/** The address of so many zeroed bytes. */
+/** Allocates `bytes` zeroed bytes and returns their address. */
 export type Allocate = (bytes: number) => number
 
-/** What a network is planned with. */
+/** The inputs for planning a network. */
 export interface PlanOptions {
   readonly maxBatch: number
-  /** Gives the address of so many zeroed bytes of `memory`. */
+  /** Allocates zeroed bytes in `memory`. */
   readonly allocate: Allocate
   readonly memory: WebAssembly.Memory
-  /** Parameters are packed behind what it holds. */
+  /** The arena layout, to which this network's parameters are appended. */
   readonly packing: Packing
 }
 
 export interface HeadBuffers {
   readonly name: string
   readonly size: number
-  /** Addresses of [maxBatch][size], or [size] of a free vector. */
+  /** The addresses of the output and its gradient: [maxBatch][size] for a head, [size] for a free vector. */
   readonly output: number
   readonly gradient: number
 }
 
-/** Values between layers: runs of `run` floats, each padded to `paddedRun`, `runs` of them in a row of `stride` floats. */
+/** A matrix of activations between layers. Each row of `stride` floats holds `runs` groups of `run` floats, each padded to `paddedRun`. */
 export interface Value {
-  /** 0: the observations. */
+  /** The matrix's address, or 0 for the observations. */
   readonly address: number
-  /** Bytes in a row of observations before it; 0 elsewhere. */
+  /** For a part of the observations, its byte offset within a row. Otherwise 0. */
   readonly offset: number
   readonly stride: number
   readonly runs: number
   readonly run: number
   readonly paddedRun: number
   readonly activation: Activation
-  /** SiLU's input, laid out as the value; 0 for others. */
+  /** The address of SiLU's input, in the same layout. It is 0 for other activations. */
   readonly before: number
-  /** Gradient of a chunk, laid out as the value; 0 for the observations, which nobody differentiates by. */
+  /** The address of the gradient for one chunk, in the same layout. It is 0 for the observations, which need no gradient. */
   readonly gradient: number
-  /** Layers that read it and have not yet added their part to the gradient; counts down while the backward pass is planned. */
+  /**
+   * The number of layers that read this matrix and have not yet added to its gradient. It counts down while the backward pass is planned.
+   */
   readers: number
-  /** Whether the backward pass has written its gradient already. */
+  /** Whether a step planned so far writes this matrix's gradient, so that later steps must add to it. */
   written: boolean
 }
 
@@ -62,7 +66,7 @@ export class Matrices {
   readonly #allocate: Allocate
   readonly #maxBatch: number
   readonly #chunk: number
-  /** Where gradients of a chunk lie, and what else a thread has for itself. */
+  /** The allocations of which each thread needs its own copy: chunk gradients and scratch space. */
   readonly #ofThread: { readonly address: number; readonly bytes: number }[] = []
 
   constructor(memory: WebAssembly.Memory, allocate: Allocate, maxBatch: number, chunk: number) {
@@ -72,7 +76,7 @@ export class Matrices {
     this.#chunk = chunk
   }
 
-  /** Rows of `stride` floats, of which a part of `size` is read that begins after `offset`. */
+  /** Describes a part of the observations: `size` floats from `offset` on, in rows of `stride` floats. */
   observations(stride: number, offset: number, size: number, run: number): Value {
     return {
       ...{ address: 0, offset: offset * 4, stride, runs: size / run, run, paddedRun: run },
@@ -80,12 +84,12 @@ export class Matrices {
     }
   }
 
-  /** `bytes` for each row of the batch. */
+  /** Allocates `bytes` bytes for each row of the largest batch. */
   perRow(bytes: number): number {
     return this.#allocate(this.#maxBatch * bytes)
   }
 
-  /** Room for a layer's output of `runs` times `run` floats. */
+  /** Allocates a layer's output, with `runs` groups of `run` floats per row. */
   value(runs: number, run: number, activation: Activation): Value {
     const paddedRun = roundUp(run, 8)
     const stride = spread(runs * paddedRun)
@@ -96,17 +100,20 @@ export class Matrices {
     return { address, offset: 0, stride, runs, run, paddedRun, activation, before, gradient, readers: 0, written: false }
   }
 
-  /** An output of `rows` rows, the batch's if left out. */
+  /** Allocates a network output and its gradient. `rows` defaults to the largest batch. */
   output(name: string, size: number, rows = this.#maxBatch): HeadBuffers {
     return { name, size, output: this.#allocate(rows * size * 4), gradient: this.#allocate(rows * size * 4) }
   }
 
-  /** Room that does not grow with the batch, as for a transposed kernel. */
+  /** Allocates `count` floats regardless of the batch size, for example for a transposed kernel. */
   floats(count: number): number {
     return this.#allocate(count * 4)
   }
 
-  /** Where products with a chunk of `value`, or of its gradient, keep track of the zeros (sparse.ts); 0: only ReLUs and grids of flags have many. */
+  /**
+   * Allocates scratch space for sparse products (sparse.ts) with a chunk of this matrix or its gradient. Returns 0 unless the matrix is a
+   * ReLU output or may be a grid of flags, because only those have many zeros.
+   */
   sparseRoom({ activation, address, stride, runs, run }: Value): number {
     const size = runs * run
     const mayBeGrid = address === 0 && size >= LEAST_GRID_SIZE && size % 16 === 0
@@ -126,7 +133,7 @@ export class Matrices {
     return address
   }
 
-  /** What makes steps those of one more thread: the same, but with room of its own for gradients of a chunk. */
+  /** Allocates per-thread buffers for one more helper thread. Returns a function that redirects a step to those buffers. */
   forHelper(): (step: Step) => Step {
     const moved = this.#ofThread.map(({ address, bytes }) => ({ address, bytes, distance: this.#allocate(bytes) - address }))
     const move = (address = 0) =>
@@ -141,12 +148,12 @@ export class Matrices {
   }
 }
 
-/** Where a step finds its input. The program has one field for the place of a part in an observation and that of a transposed kernel. */
+/** The fields that tell a step where its input is. The field `transposed` doubles as the offset of a part within an observation. */
 export function read({ address, offset, stride }: Value) {
   return { source: address, transposed: offset, sourceStride: stride * 4 }
 }
 
-/** Row strides of an odd number of cache lines: with powers of two the rows of a tile fall into the same few sets of the cache. */
+/** Pads a row stride that is an even number of cache lines. With a power of two, the rows of a tile would collide in a few cache sets. */
 function spread(floats: number): number {
   return floats % 32 === 0 ? floats + 16 : floats
 }

@@ -1,4 +1,4 @@
-/** A network on the kernels: its arenas lie in their shared memory, and so does all that its passes (passes.ts) need. */
+/** A network on the kernels. Its arenas and the buffers of its passes (passes.ts) are in the kernels' shared memory. */
 
 import type { NetworkSpec, Slice } from '../../ports/model.ts'
 import { requireLength } from '../../util/shapes.ts'
@@ -41,11 +41,11 @@ export class KernelNetwork implements WasmNetwork {
   readonly #heap: Heap
   readonly #packing = new Packing()
   readonly #acting: KernelPasses | RecurrentPasses
-  /** What kernels of whole arenas read. */
+  /** Scalar arguments for the kernels that process whole arenas, which read them from memory. */
   readonly #coefficients: Float32Array
   readonly #owned: number[] = []
 
-  /** `helpers` gives threads that take parts of large batches. */
+  /** `helpers` provides the threads that share large batches. */
   constructor(spec: NetworkSpec, maxBatch: number, kernels: Kernels, heap: Heap, helpers: (() => Helpers) | null = null) {
     if (!Number.isSafeInteger(maxBatch) || maxBatch < 1) {
       throw shape(`A network needs room for a whole number of rows, at least 1, and was asked to take ${maxBatch}.`)
@@ -137,7 +137,7 @@ export class KernelNetwork implements WasmNetwork {
     const p = this.address(parameters)
     const g = this.address(gradient)
     const size = this.#packing.size
-    // What acts lies in front, and has taken fewer steps where it waits.
+    // The actor's parameters come first in the arena. With delayed actor updates, they skip steps and have their own step count.
     const waiting = actorPeriod > 1 ? (this.critics?.from ?? 0) : 0
     const from = optimiser.count % actorPeriod === 0 ? 0 : waiting
     const norm = Math.sqrt(this.#kernels.dot(g + from * 4, g + from * 4, size - from))
@@ -155,7 +155,7 @@ export class KernelNetwork implements WasmNetwork {
     this.#owned.length = 0
   }
 
-  /** Step number `count` of the floats in [from, to). */
+  /** Applies optimiser step number `count` to the floats in [from, to). */
   #stepRange(
     { spec, moments }: OptimiserState,
     count: number,

@@ -1,20 +1,20 @@
-/** One optimiser step by the kernels: what they need beside the arenas, in the order of src/engines/wasm/kernels/assembly/optimisers.ts. */
+/** One optimiser step on the kernels. This file writes the coefficients in the order that kernels/assembly/optimisers.ts expects. */
 
 import type { OptimiserSpec } from '../engine.ts'
 import type { KernelExports } from './kernels/load.ts'
 
-/** Room for the coefficients: Adam's ten, and a rest. */
+/** The size of the coefficient buffer in floats. Adam needs ten. */
 export const COEFFICIENTS = 16
 
 /**
- * Moments up to this magnitude become 0 before they are denormal (below 1.2e-38) and slow. What is lost moves a parameter by less than 1e-18 of the
- * learning rate, with the smallest epsilon that hyper-parameters allow, 1e-12.
+ * Moments up to this magnitude are flushed to 0, before they become denormal (below 1.2e-38) and slow. That changes a parameter by less
+ * than 1e-18 times the learning rate, even with the smallest allowed epsilon, 1e-12.
  */
 const LEAST_MOMENT = 1e-30
 
 /**
- * Moves `parameters` by one step; all arenas by address, `size` floats each. `count`: steps taken, this one included. `scale` is applied to the gradient
- * first. `k` lies in the kernels' memory and is overwritten.
+ * Applies one optimiser step to `parameters`. All arenas are passed by address and have `size` floats. `count` is the number of this step,
+ * from 1. The gradient is first multiplied by `scale`. `k` is a buffer in the kernels' memory, and is overwritten.
  */
 export function takeStep(
   kernels: KernelExports,

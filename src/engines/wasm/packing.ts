@@ -18,7 +18,7 @@ export interface Block {
   readonly slice: Slice
   readonly rows: number
   readonly columns: number
-  /** Rows come in runs of `run`, each padded to `paddedRun`. */
+  /** The rows come in groups of `run`, each padded to `paddedRun`. */
   readonly run: number
   readonly paddedRun: number
   /** Offset of the tensor in the arena, floats between its panels, and the column at which the slice begins. */
@@ -34,13 +34,13 @@ export interface PackedKernel {
   readonly columns: number
 }
 
-/** Hands out room in an arena and remembers what lies where. */
+/** Assigns each tensor its position in an arena, and records where each slice is. */
 export class Packing {
   readonly blocks: Block[] = []
-  /** Floats of the arena so far; a multiple of a cache line. */
+  /** The arena's size so far in floats, a multiple of a cache line. */
   size = 0
 
-  /** A packed kernel for slices [..., columns] side by side, on inputs in runs of `run` floats padded to `paddedRun`. */
+  /** Adds one packed kernel that holds `slices` side by side. Its input comes in groups of `run` floats, each padded to `paddedRun`. */
   kernel(slices: readonly Slice[], run: number, paddedRun: number): PackedKernel {
     const widths = slices.map((slice) => slice.shape.at(-1)!)
     const rows = slices[0]!.length / widths[0]!
@@ -55,7 +55,7 @@ export class Packing {
     return { offset, panelRows, columns }
   }
 
-  /** Offset of flat slices one after the other. */
+  /** Adds `slices` one after another without packing, and returns the offset of the first. */
   flat(slices: readonly Slice[]): number {
     const offset = this.#take(roundUp(sum(slices.map((slice) => slice.length)), 8))
     let column = 0

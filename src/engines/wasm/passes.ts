@@ -1,6 +1,6 @@
 /**
- * Forward and backward passes over a part of an arena: each is one call into WebAssembly, walking a program that was planned when the network was
- * built. A network has such passes for what acts, and, where it has critics, others for those.
+ * Forward and backward passes over one part of an arena. Each pass runs a kernel program in WebAssembly that was planned when the network
+ * was built. A network has one set of passes for the actor, and another for its critics if it has any.
  */
 
 import { copy } from '../../util/copy.ts'
@@ -19,21 +19,21 @@ import { plan } from './plan.ts'
 import { type Program, STEP_WORDS, type Step, writeSteps } from './steps.ts'
 import type { WayToActions } from './to-actions.ts'
 
-/** Steps in memory. */
+/** A list of steps that has been written to the kernels' memory. */
 interface Loaded {
   readonly address: number
   readonly count: number
 }
 
-/** Where a pass runs: the steps that come first and once, then those of each chunk. */
+/** A pass in memory: the steps that run once at the start, and those that run for each chunk. */
 interface Pass {
   readonly once: Loaded
   readonly perChunk: Loaded
-  /** Bytes from one thread's steps of a chunk to the next one's; null: its batches are not cut into parts. */
+  /** The distance in bytes between the threads' copies of `perChunk`. Null if this pass is never split into parts. */
   readonly helperStride: number | null
 }
 
-/** An output's buffers, with views of every batch size asked for so far: making a view anew for each call would feed the garbage collector. */
+/** An output's buffers, with cached views by batch size. Creating a view for each call would load the garbage collector. */
 interface Output {
   readonly buffers: HeadBuffers
   readonly kind: NetworkOutput['kind']
@@ -47,11 +47,11 @@ export interface PassOptions {
   readonly kernels: KernelExports
   readonly heap: Heap
   readonly allocate: Allocate
-  /** Take parts of large batches; null: one thread does it all. */
+  /** The threads that share large batches, or null for a single thread. */
   readonly helpers: Helpers | null
-  /** Parameters lie behind what it holds. */
+  /** The arena layout, to which these passes append their parameters. */
   readonly packing: Packing
-  /** What axpy reads its factor from. */
+  /** The buffer from which axpy reads its factor. */
   readonly coefficients: Float32Array
   address(arena: Arena): number
 }
@@ -67,23 +67,27 @@ export class KernelPasses implements Critics {
   readonly #inputSize: number
   readonly #chunk: number
   readonly #forward: Pass
-  /** The same with the batch statistics that are there. */
+  /** The forward pass that reuses the existing batch statistics. */
   readonly #heldForward: Pass
   readonly #backward: Pass
   readonly #afterStep: Loaded
   readonly #toActions: (Pass & { readonly actions: Output }) | null
   readonly #size: number
-  /** Gradients of the parts after the first: one for each with helpers, else one for all in turn. Also what nobody wants to know of a gradient. */
+  /**
+   * The address of the gradients of a batch's parts after the first. With helpers each part has its own; otherwise all reuse one.
+   * `actionGradient` also discards parameter gradients here.
+   */
   readonly #partials: number
   readonly #partialStride: number
   readonly #outputs = new Map<string, Output>()
-  /** Batch of the last forward pass (0: none yet, or it is used up), and where its observations lie. */
+  /** The batch size of the last forward pass. It is 0 before the first one, and after `actionGradient` has destroyed the activations. */
   #batch = 0
   #observations = 0
 
   /**
-   * What `actionGradient` differentiates `by`. 'actions': the last part of the input, which lies in `actions`. 'states': all of the input; asking
-   * again without another forward pass is then allowed, and right where there is no hidden layer.
+   * `by` selects what `actionGradient` differentiates by. With 'actions', that is the last part of the input, which is in `actions`. With
+   * 'states', it is the whole input; `actionGradient` may then be repeated without a new forward pass, which is correct only without hidden
+   * layers.
    */
   constructor(layout: NetworkLayout, options: PassOptions, by: 'actions' | 'states' | null) {
     const { maxBatch, heap, allocate, helpers, packing } = options
@@ -97,7 +101,7 @@ export class KernelPasses implements Critics {
     this.#size = packing.size - this.from
     this.#chunk = made.chunk
     this.#afterStep = this.#load(made.afterStep)
-    // Statistics are of all rows, so such a batch is not cut into parts.
+    // Batch normalisation needs statistics over all rows, so such a batch is not split into parts.
     const isWhole = made.afterStep.length > 0
     this.normalisesBatches = isWhole
     this.batchStatistics = made.batchStatistics.map(({ address, length }) => options.heap.floats(address, length))
@@ -107,7 +111,7 @@ export class KernelPasses implements Critics {
     this.#heldForward = isWhole ? this.#pass({ ...made.forward, perChunk: held }) : this.#forward
     this.#backward = this.#pass(made.backward, ofHelpers)
     this.#toActions = made.toActions === null ? null : { ...this.#pass(made.toActions), actions: this.#actionOutput(made.toActions) }
-    // Steps of a layer norm give both gradients at once.
+    // A layer norm's backward step always writes its parameter gradient too, so `actionGradient` needs a buffer to discard it in.
     const isTwofold = made.toActions?.perChunk.some(({ kind }) => kind === 'normGradient') === true
     const partials = Math.max(Number(isTwofold), helpers === null ? Math.min(1, partsOf(maxBatch) - 1) : partsOf(maxBatch) - 1)
     this.#partialStride = roundUp(packing.size * 4, BLOCK_ALIGNMENT)
@@ -173,7 +177,10 @@ export class KernelPasses implements Critics {
     return { buffers: actions, kind: 'head', views: [], gradientViews: [] }
   }
 
-  /** `ofHelpers`: what makes a step each helper's own; null: batches are not cut into parts. */
+  /**
+   * Loads a program. `ofHelpers` has one function per helper thread, which redirects a step to that thread's buffers. It is null if batches
+   * are never split.
+   */
   #pass({ once, perChunk }: Program, ofHelpers: readonly ((step: Step) => Step)[] | null = null): Pass {
     const ofAll = [perChunk, ...(ofHelpers ?? []).map((own) => perChunk.map(own))].flat()
     return {
@@ -190,7 +197,7 @@ export class KernelPasses implements Critics {
     return { address, count: steps.length }
   }
 
-  /** Walks a pass over the batch, part by part; helpers take some where that pays. */
+  /** Runs a pass over the batch, part by part. Helper threads take some parts if that is faster. */
   #run(pass: Pass, parameters: number, gradient: number, batch: number): void {
     const { kernels, helpers } = this.#options
     const { once, perChunk, helperStride } = pass
@@ -229,10 +236,10 @@ export class KernelPasses implements Critics {
     kernels.axpy(gradient + this.from * 4, partial + this.from * 4, this.#size, coefficients.byteOffset)
   }
 
-  /** Where the observations lie in the memory: where they are, or where they are copied to. */
+  /** Returns the address of the observations in the kernels' memory, after copying them there if necessary. */
   #locate(observations: Float32Array): number {
     const { buffer } = observations
-    // A memory that has grown since has another buffer.
+    // Compare with both buffers, because a memory gets a new buffer object when it grows.
     if (buffer === this.#options.heap.memory.buffer || buffer === this.inputs.buffer) return observations.byteOffset
     copy(observations, this.inputs)
     return this.inputs.byteOffset

@@ -1,6 +1,4 @@
-/**
- * From a network's layout to what the kernels walk: the steps of the forward and the backward pass.
- */
+/** Compiles a network's layout into kernel programs: the steps of its forward and backward pass. */
 
 import type { Slice } from '../../ports/model.ts'
 import type { ConvLayer, DenseLayer, Layer, NormLayer } from '../layout/layers.ts'
@@ -11,8 +9,8 @@ import { ACTIVATIONS, EPILOGUES, type Program, type Step } from './steps.ts'
 import { toActions, type WayToActions } from './to-actions.ts'
 
 /**
- * Rows that pass through all steps together. 128 rows of two 64-unit layers with their gradients are 170 KB and stay in a second-level cache. Those of
- * images do not, but the large layer behind a convolution is read once a chunk, which weighs more.
+ * The number of rows that go through all steps together. 128 rows of two 64-unit layers with their gradients take 170 KB, and stay in the
+ * L2 cache. Images do not fit, but smaller chunks would be worse, because the large layer after a convolution is read once per chunk.
  */
 const CHUNK = 128
 
@@ -21,21 +19,24 @@ export interface Plan {
   readonly chunk: number
   readonly forward: Program
   readonly backward: Program
-  /** What follows an optimiser's step: weights below a batch normalisation go back to unit length. Empty: there is no such layer. */
+  /**
+   * The steps after each optimiser step, which rescale the weights before a batch normalisation to unit length. Empty without batch
+   * normalisation.
+   */
   readonly afterStep: readonly Step[]
   /** Where the arrays of `Critics.batchStatistics` lie. */
   readonly batchStatistics: readonly { readonly address: number; readonly length: number }[]
-  /** What makes steps those of one more thread. */
+  /** Allocates buffers for one more helper thread, and returns a function that redirects a step to them. */
   forHelper(): (step: Step) => Step
   readonly outputs: readonly HeadBuffers[]
-  /** Of critics; null elsewhere. */
+  /** The backward pass to the input for `actionGradient`, or null if none was requested. */
   readonly toActions: WayToActions | null
 }
 
-/** Backward steps of one layer, made in reverse order once all layers are known. */
+/** Creates one layer's backward steps. These functions are called in reverse order once all layers are known. */
 type Reverse = () => Step[]
 
-/** What there is a way back to: the last part of the input, which lies at `address`; 0: in the observations. */
+/** Requests a gradient with respect to the last part of the input. That part is at `address`, or in the observations if `address` is 0. */
 type Differentiated = { readonly address: number } | null
 
 export function plan(layout: NetworkLayout, options: PlanOptions, by: Differentiated): Plan {
@@ -54,9 +55,9 @@ class Planner {
   readonly #reverse: Reverse[] = []
   readonly #afterStep: Step[] = []
   readonly #batchStatistics: Plan['batchStatistics'][number][] = []
-  /** How many of them lie below where the parts of an input come together. */
+  /** The number of entries of `#reverse` that belong to the input's parts, up to and including their concatenation. */
   #below = 0
-  /** The parts side by side, where none has a layer: only the way to the actions needs the gradient there. */
+  /** The concatenated parts, if no part has layers. Only `actionGradient` needs the gradient there. */
   #bare: Value | null = null
 
   constructor(layout: NetworkLayout, { maxBatch, allocate, memory, packing }: PlanOptions) {
@@ -104,13 +105,13 @@ class Planner {
     }
   }
 
-  /** `size` floats of each row of `stride` from `offset` on, laid out for the layer that reads them first. */
+  /** Describes `size` floats from `offset` on in observation rows of `stride` floats, grouped as the layer `first` needs. */
   #observations(first: Layer | undefined, stride: number, offset: number, size: number): Value {
     const run = first?.kind === 'conv' ? first.input[2] : first?.kind === 'layerNorm' ? first.width : size
     return this.#matrices.observations(stride, offset, size, run)
   }
 
-  /** What the layers of the observation's parts make, side by side. */
+  /** Plans the layers of the observation's parts, and concatenates their outputs. */
   #joined(parts: readonly Part[], actions: number): Value {
     const observed = actions === 0 ? this.#layout.inputSize : parts.at(-1)!.offset
     const size = parts.reduce((total, { outputSize }) => total + outputSize, 0)
@@ -151,7 +152,10 @@ class Planner {
     return output
   }
 
-  /** The product has a place of its own for the way back, on which its gradient replaces that of `output`. */
+  /**
+   * A dense layer with batch normalisation. The product is kept in its own matrix for the backward pass, in which its gradient overwrites
+   * that of `output`.
+   */
   #normalisedProduct({ kernel, bias, units }: DenseLayer, gain: Slice, input: Value, output: Value): void {
     const address = this.#matrices.perRow(output.stride * 4)
     const product: Value = { ...output, address, before: 0, activation: 'linear' }
@@ -167,7 +171,7 @@ class Planner {
     this.#afterStep.push({ kind: 'unitLengths', weights: offset * 4, panelRows, columns })
   }
 
-  /** Output layers on one value as a single product, split into the heads' own buffers. */
+  /** Plans the output layers that share an input as one product, and splits the result into the heads' buffers. */
   #heads(layers: readonly DenseLayer[], input: Value): void {
     input.readers++
     const size = layers.reduce((total, { units }) => total + units, 0)
@@ -212,7 +216,7 @@ class Planner {
     const packed = this.#packing.kernel(kernels, input.run, input.paddedRun)
     const weights = packed.offset * 4
     const bias = biases.length === 0 ? 0 : this.#packing.flat(biases) * 4
-    // Padding behind the last run is never multiplied; padding between runs meets rows of zeros.
+    // Padding after the last group is never multiplied. Padding between groups is multiplied by rows of zeros.
     const depth = (input.runs - 1) * input.paddedRun + input.run
     const shape = { panelRows: packed.panelRows, columns: packed.columns, room: this.#matrices.sparseRoom(input) }
     const from = read(input)
@@ -226,7 +230,7 @@ class Planner {
         const inner = this.#inner(input)
         const fused = this.#fusedSlope(input)
         const mode = fused ?? EPILOGUES.none
-        // The transposed product: its depth are the units, its columns the inputs.
+        // In the transposed product, the depth is the number of units and the columns are the inputs.
         const back = { panelRows: packed.columns, depth: units, columns: packed.panelRows, room: this.#matrices.sparseRoom(output) }
         steps.push({ kind: 'denseInput', ...from, ...d, ...inner, transposed, ...back, mode })
         steps.push(...this.#slope(input, fused !== null))
@@ -283,7 +287,7 @@ class Planner {
     return output
   }
 
-  /** Where a product goes: SiLU needs its input on the way back, so its product has a place of its own. */
+  /** The destination and epilogue of a product. SiLU needs its input in the backward pass, so its product goes to a separate matrix. */
   #target({ address, before, stride, activation }: Value) {
     return {
       ...{ target: before === 0 ? address : before, targetStride: stride * 4 },
@@ -291,7 +295,7 @@ class Planner {
     }
   }
 
-  /** The pass after a product, for activations that are no epilogue. */
+  /** Adds a separate activation step for tanh and SiLU, which have no forward epilogue. */
   #activate({ address, before, stride, runs, paddedRun, activation }: Value): void {
     if (activation !== 'tanh' && activation !== 'silu') return
     this.#forward.push({
@@ -300,7 +304,10 @@ class Planner {
     })
   }
 
-  /** Address of the transposed copy of a kernel that the gradient at `input` needs, made anew at the start of each backward pass; 0: not needed. */
+  /**
+   * Allocates the transposed kernel that the gradient at `input` needs, and plans its refresh at the start of each backward pass. Returns
+   * its address, or 0 if `input` has no gradient.
+   */
   #transposed(packed: PackedKernel, input: Value): number {
     if (input.gradient === 0) return 0
     const transposed = this.#matrices.floats(packed.panelRows * packed.columns)
@@ -309,7 +316,7 @@ class Planner {
     return transposed
   }
 
-  /** The first reader in backward order writes the gradient, the others add to it. */
+  /** The fields of a step that computes the gradient at `input`. The first such step overwrites the gradient, and the others add to it. */
   #inner(input: Value) {
     const add = input.written ? 1 : 0
     input.written = true
@@ -317,7 +324,10 @@ class Planner {
     return { inner: input.gradient, innerStride: input.stride * 4, add }
   }
 
-  /** The epilogue that applies the slope of the layer below, if the product is the last reader of its output; null: a pass of its own must. */
+  /**
+   * The epilogue that applies the derivative of `input`'s activation, if this product is the last to add to its gradient. Returns null if
+   * the derivative cannot be fused.
+   */
   #fusedSlope(input: Value): number | null {
     if (input.readers > 0) return null
     if (input.activation === 'tanh') return EPILOGUES.tanhSlope

@@ -1,6 +1,7 @@
 /**
- * Passes of a network with memory: the torso and what its output gives to the gates for all rows at once, then step by step what the states give to
- * them, then the heads for all rows again. The way back is the same in reverse [Werbos 1990, 10.1109/5.58337].
+ * The passes of a network with a GRU. The torso and the gates' input projection run on all rows at once, then the recurrence runs step by
+ * step, then the heads run on all rows. The backward pass does the same in reverse (backpropagation through time) [Werbos 1990,
+ * 10.1109/5.58337].
  */
 
 import { requireLength } from '../../util/shapes.ts'
@@ -11,7 +12,7 @@ import type { NetworkLayout } from '../layout/layout.ts'
 import { KernelPasses, type PassOptions, shape } from './passes.ts'
 import { ACTIVATIONS, STEP_WORDS, writeSteps } from './steps.ts'
 
-/** What the passes below the heads give. */
+/** The name of the output of the two projections that feed the GRU's gates. */
 const TO_GATES = 'gates'
 
 export class RecurrentPasses {
@@ -19,13 +20,13 @@ export class RecurrentPasses {
   readonly #inputs: KernelPasses
   readonly #states: KernelPasses
   readonly #heads: KernelPasses
-  /** Of all rows: [maxBatch, 4 N], and dL/ds [maxBatch, 3 N]. */
+  /** For all rows, the saved gates [maxBatch, 4 N] and dL/ds [maxBatch, 3 N], where N is the number of units (see ../gru.ts). */
   readonly #gates: Float32Array
   readonly #dStates: Float32Array
   readonly #tanh: Tanh
-  /** Places of the states before each step, by the number of sequences. */
+  /** Cached views of the hidden states before and after each time step, by the number of sequences. */
   readonly #steps = new Map<number, { readonly before: readonly Float32Array[]; readonly after: readonly Float32Array[] }>()
-  /** Of the last forward pass. */
+  /** The number of sequences in the last forward pass. */
   #sequences = 0
   #begins: Uint8Array | null = null
 
@@ -88,7 +89,7 @@ export class RecurrentPasses {
     const fromHeads = this.#heads.actionGradient(parameters, batch)
     const dInputs = this.#inputs.outputGradient(TO_GATES)
     const dStates = this.#dStates
-    // For its number of rows: what a linear layer is differentiated by does not depend on what it read.
+    // This forward pass only sets the batch size. A linear layer's input gradient does not depend on its input.
     this.#states.forward(parameters, places.before[0]!, sequences)
     const dStep = this.#states.outputGradient(TO_GATES)
     const d = new Float32Array(sequences * units)
@@ -107,7 +108,7 @@ export class RecurrentPasses {
     this.#inputs.backward(parameters, observations, batch, gradient)
   }
 
-  /** Where the passes read states without copying them. */
+  /** Views of each time step's states inside the passes' input buffers, so that the passes read them without a copy. */
   #placesOf(sequences: number) {
     const known = this.#steps.get(sequences)
     if (known !== undefined) return known
@@ -120,7 +121,7 @@ export class RecurrentPasses {
   }
 }
 
-/** Floats that the kernels take at a time. */
+/** The number of floats that the kernels process at a time. */
 const LANES = 8
 
 function tanhOnKernels(size: number, { allocate, heap, kernels }: PassOptions): Tanh {
@@ -141,7 +142,7 @@ function tanhOnKernels(size: number, { allocate, heap, kernels }: PassOptions): 
   }
 }
 
-/** Zeroes the states [rows, units] whose episodes begin, by the flags from `first` on. */
+/** Zeroes the states [rows, units] of the rows that start an episode. `begins` is indexed from `first`. */
 function forget(states: Float32Array, units: number, begins: Uint8Array, first: number): void {
   const rows = states.length / units
   for (let row = 0; row < rows; row++) if (begins[first + row] === 1) states.fill(0, row * units, (row + 1) * units)
@@ -151,7 +152,7 @@ function partOf(units: number): NetworkLayout['parts'][number] {
   return { name: 'memory', offset: 0, size: units, shape: [units], layers: [], outputSize: units }
 }
 
-/** The same up to the torso, and then `layer`. */
+/** The layout with its heads and vectors replaced by the single output `layer`. */
 function toGates(layout: NetworkLayout, layer: DenseLayer): NetworkLayout {
   const size = layer.units
   return {

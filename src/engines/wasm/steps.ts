@@ -1,6 +1,6 @@
 /**
- * Steps of a kernel program, as src/engines/wasm/kernels/assembly/program.ts reads them: records of 32-bit words in the memory of the kernels.
- * The order of STEP_KINDS and STEP_FIELDS is that of the constants and fields there.
+ * The steps of a kernel program, as kernels/assembly/program.ts reads them: records of 32-bit words in the kernels' memory. The order of
+ * STEP_KINDS and STEP_FIELDS must match the constants and fields in that file.
  */
 const STEP_KINDS = [
   'dense',
@@ -67,7 +67,7 @@ export type Step = { readonly kind: (typeof STEP_KINDS)[number] } & {
   readonly [field in Exclude<(typeof STEP_FIELDS)[number], 'kind'>]?: number
 }
 
-/** What a pass walks. */
+/** The steps of one pass. */
 export interface Program {
   /** Steps that run once per pass, before the first chunk. */
   readonly once: readonly Step[]

@@ -1,26 +1,29 @@
 /**
- * How critics are differentiated by the actions that they judge, and by nothing else: the way back without what is for the gradient of parameters.
- * Each critic takes only the rows in which its output has a gradient, half of them under a minimum of two. Their activations move to the front of
- * the chunk for that, so nothing else can be differentiated afterwards.
+ * Plans the gradient of critics with respect to their actions only: the backward pass without the steps for parameter gradients. Each
+ * critic processes only the rows in which its output gradient is non-zero, which is half of them if the loss uses the minimum of two
+ * critics. Those rows' activations are moved to the front of the chunk, so no other backward pass can follow.
  */
 import type { HeadBuffers, Matrices, Value } from './matrices.ts'
 import type { Program, Step } from './steps.ts'
 
 export interface WayToActions extends Program {
-  /** Whose gradient comes of it. */
+  /** The buffers that receive the action gradient. */
   readonly actions: HeadBuffers
 }
 
-/** Steps for the gradient of parameters alone. */
+/** The kinds of step that compute only parameter gradients. */
 const OF_PARAMETERS: readonly Step['kind'][] = ['denseWeights', 'convWeights']
 
-/** `above`: steps from the outputs back to `input`, whose last `width` floats are the action; `once`: those before them. */
+/**
+ * `above` are the backward steps from the outputs to `input`, whose last `width` floats are the action. `once` are the steps that run
+ * before them.
+ */
 export function toActions(above: readonly Step[], once: readonly Step[], input: Value, width: number, matrices: Matrices): WayToActions {
   const actions = matrices.output('actions', width)
   const first = input.run - width
   const steps = above.filter(({ kind }) => !OF_PARAMETERS.includes(kind)).map((step) => narrowed(held(step), input, first))
   const ways = separateWays(steps, input)
-  // Their number, then the rows.
+  // The list of picked rows: their count, then their indices.
   const picked = matrices.perRow(8)
   const emit: Step = {
     ...{ kind: 'emit', inner: input.gradient + first * 4, innerStride: input.stride * 4 },
@@ -34,12 +37,12 @@ export function toActions(above: readonly Step[], once: readonly Step[], input: 
   return { once: once.filter(({ kind }) => kind === 'transpose'), perChunk, actions }
 }
 
-/** Each action is judged by itself, with the statistics of another batch. */
+/** Makes a batch normalisation's backward step treat its statistics as constants, so that the rows are independent. */
 function held(step: Step): Step {
   return step.kind === 'batchNormGradient' ? { ...step, kind: 'heldNormGradient', source: 0 } : step
 }
 
-/** A product that gives the gradient at `input` leaves out the panels before column `first`. */
+/** Makes the product that computes the gradient at `input` skip the panels before column `first`. */
 function narrowed(step: Step, input: Value, first: number): Step {
   if (step.kind !== 'denseInput' || step.inner !== input.gradient) return step
   const skipped = first & ~7
@@ -47,7 +50,9 @@ function narrowed(step: Step, input: Value, first: number): Step {
   return { ...step, source: 0, transposed, inner: step.inner + skipped * 4, columns: step.columns! - skipped }
 }
 
-/** The steps from each output to `input`, whose gradient each writes anew; null: outputs share some. */
+/**
+ * Splits the steps into one path per output, each of which overwrites the gradient at `input`. Returns null if the outputs share any steps.
+ */
 function separateWays(steps: readonly Step[], input: Value): Step[][] | null {
   const isAtInput = ({ inner = 0 }: Step) => inner >= input.gradient && inner < input.gradient + input.stride * 4
   const ways = steps
@@ -60,7 +65,7 @@ function separateWays(steps: readonly Step[], input: Value): Step[][] | null {
   return ways.flat().length === steps.length && ways.every((way) => way.some(isAtInput)) ? ways : null
 }
 
-/** `steps` for the rows listed at `picked`, each after those that bring these rows of what it reads to the front. */
+/** Restricts `steps` to the rows listed at `picked`. Before each step, it inserts steps that move those rows of its inputs to the front. */
 function onPickedRows(steps: readonly Step[], picked: number): Step[] {
   const kept = new Set([0])
   const keep = (source = 0, sourceStride = 0): Step[] => {

@@ -1,10 +1,10 @@
 /**
  * The wasm engine: fused SIMD kernels on a shared memory.
  *
- * Threads share arenas by address: `network.address(arena)` is a plain number, and `network.attach(address)` makes it an arena again in a thread
- * that has built the same network on the same memory (`engine.memory`). Everything else of a network belongs to its thread.
+ * Threads share arenas by address. `network.address(arena)` is a plain number, and `network.attach(address)` turns it back into an arena in
+ * a thread that has built the same network on the same memory (`engine.memory`). All other state of a network belongs to its thread.
  *
- * Without relaxed SIMD on this machine the engine falls back to the deterministic kernels; its `name` says so.
+ * If this machine has neither relaxed SIMD nor native kernels, the engine uses the deterministic kernels, and its `name` says so.
  */
 
 import type { NetworkSpec } from '../../ports/model.ts'
@@ -20,13 +20,13 @@ import { KernelNetwork, type WasmNetwork } from './network.ts'
 
 export interface WasmEngine extends Engine {
   readonly memory: WebAssembly.Memory
-  /** Which build of the kernels runs: the fastest here of those that `deterministic` allows. */
+  /** The build of the kernels in use: the fastest on this machine that the `deterministic` option allows. */
   readonly kernels: KernelBuild
   build(spec: NetworkSpec, maxBatch: number): WasmNetwork
 }
 
 export interface WasmEngineOptions extends EngineOptions {
-  /** Instead of the fastest build, for tests and benchmarks. */
+  /** Forces a build instead of the fastest one, for tests and benchmarks. */
   readonly kernels?: KernelBuild
 }
 
@@ -37,7 +37,7 @@ export function createWasmEngine(options: WasmEngineOptions): WasmEngine {
   const heap = new Heap(memory)
   const threads = Math.min(options.threads ?? 1, PARTS_MAX)
   let started: Helpers | null = null
-  // Started for the first network that is large enough to have work for them.
+  // The helpers start with the first network whose batches are large enough to split.
   const helpers = threads > 1 ? () => (started ??= new Helpers(kernels, heap, threads - 1)) : null
   return {
     name: relaxed ? 'wasm' : 'wasm deterministic',

@@ -1,13 +1,13 @@
 /**
- * Array maths by the kernels, in the deterministic build, so that results have the same bits on every machine. The caller's arrays pass through a
- * small memory of this thread block by block. The copies cost less than working on four numbers at a time saves: on 1M floats plain loops take
- * between 1.3 (dot) and 6 times (largest) as long.
+ * Array maths on the kernels. It uses the deterministic build, so results have the same bits on every machine. The caller's arrays are
+ * copied block by block through a small memory of this thread. SIMD saves more than the copies cost: on 1M floats, plain loops take from
+ * 1.3 (dot) to 6 times (largest) as long.
  */
 import { type KernelExports, loadKernels } from './load.ts'
 import { createMemory, Heap } from './memory.ts'
 import { type ArrayMaths, plain, SUMMED, sameLength } from './plain.ts'
 
-/** With those that only the deterministic build has (assembly/maths/index.ts). */
+/** The common exports, plus those that only the deterministic build has (assembly/maths/index.ts). */
 interface ArrayKernels extends KernelExports {
   difference(x: number, y: number, count: number, weight: number): number
   squares(x: number, count: number): number
@@ -20,9 +20,9 @@ interface ArrayKernels extends KernelExports {
   decodeF16(h: number, x: number, count: number): void
 }
 
-/** Elements that pass at a time: the three blocks of an operation stay in a first-level cache. */
+/** The number of elements per block. The blocks of one operation fit in the L1 cache. */
 const BLOCK = SUMMED
-/** Arrays shorter than this are done in TypeScript: copying them would cost more. */
+/** Arrays shorter than this are processed in TypeScript, because copying them would cost more than SIMD saves. */
 const SHORT = 256
 
 let shared: ArrayMaths | null = null
@@ -39,7 +39,7 @@ function create(): ArrayMaths {
   return kernels === null ? plain : new KernelArrays(kernels.exports as ArrayKernels, new Heap(memory))
 }
 
-/** A place for BLOCK elements in the memory, seen as every type that passes through it. */
+/** A buffer of BLOCK elements in the kernels' memory, with a view for each element type. */
 class Block {
   readonly address: number
   readonly floats: Float32Array

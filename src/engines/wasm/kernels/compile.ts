@@ -1,18 +1,19 @@
 /**
- * Compiles kernels with V8's optimising compiler at once, instead of after they have run for a while. The first call is then as fast as the last, and
- * a measurement right after loading shows the code that will run. All kernels together take two hundredths of a second.
+ * Compiles kernels with V8's optimising compiler at once, instead of after a warm-up. The first call is then as fast as later ones, so
+ * timing right after loading measures the code that will run. Compiling all kernels takes 20 ms.
  *
- * With `wide`, V8 also turns neighbouring 128-bit operations into 256-bit ones (on x86 with AVX2, from Node 22 on; elsewhere nothing happens). That
- * pass of V8 is experimental. The flag is therefore up only while this one module is compiled, and the results of such a module are compared with
- * those of an ordinary one before it is used (engines/wasm/builds.ts).
+ * With `wide`, V8 also merges adjacent 128-bit operations into 256-bit ones (on x86 with AVX2, from Node 22 on; elsewhere nothing happens).
+ * That V8 pass is experimental. So its flag is set only while this one module is compiled, and the module's results are compared with an
+ * ordinary build's before it is used (engines/wasm/builds.ts).
  *
- * On a V8 whose flags were not tried the kernels are compiled as any module is, and optimised once they have run for a moment.
+ * On a V8 version whose flags were not tested, the kernels are compiled like any module, and are optimised after a warm-up.
  */
 import { triedV8, withFlags } from '../../../util/threads/v8-flags.ts'
 
 /**
- * From this version on V8 aborts if --liftoff or --wasm-inlining changes while it optimises any other module in the background. The mask is read once
- * for each function. It reaches the first 32, which must be all of the wide build; further ones are optimised once they have run.
+ * From this V8 version on, V8 aborts if --liftoff or --wasm-inlining changes while it optimises another module in the background. The tier
+ * mask is used instead, which is read once per function. It covers the first 32 functions, so the wide build must have no more; later
+ * functions are optimised only after a warm-up.
  */
 const V8_THAT_NEEDS_LIFTOFF = 14
 

@@ -1,13 +1,13 @@
 /**
- * Helper threads for large batches: they run parts (parts.ts) of programs (assembly/program.ts) on the same memory, each with a kernel instance of
- * its own.
+ * Helper threads for large batches. They run parts of a batch (parts.ts) through a kernel program (assembly/program.ts) on the shared
+ * memory, each with its own kernel instance.
  *
- * Work passes through a block of words in the memory. The caller describes a pass and writes the number of its parts to OPEN. Every thread, the
- * caller too, takes parts by counting that word down, and counts them in DONE. So the caller never waits for a helper that has not begun, and
- * does everything itself where none comes up. All spin for SPINS turns, about 100 microseconds, before they sleep on an Atomic, because a pass is
- * often shorter than a wake-up. Helpers end with the thread that started them.
+ * Work is handed out through a control block of Int32 words in that memory. The caller describes a pass and writes the number of parts to
+ * OPEN. Every thread, including the caller, claims a part by decrementing OPEN, and increments DONE when it has finished. So the caller
+ * never waits for a helper that has not claimed a part, and does all the work if no helper starts. Threads spin SPINS times (about 100
+ * microseconds) before they sleep, because a pass is often shorter than a wake-up. Helpers end with the thread that started them.
  *
- * This module is its own worker entry, so that it means the same in the source tree and in the published package.
+ * This module is its own worker entry point, so it works the same in the source tree and in the published package.
  */
 
 import { isMainThread, workerData } from 'node:worker_threads'
@@ -23,25 +23,25 @@ import { Payoff } from './payoff.ts'
 
 const SPINS = 20_000
 
-/** Places of the words, OPEN and DONE in different cache lines; the numbers of a pass begin at PASS. */
+/** Indices into the control block. OPEN and DONE are in different cache lines, and the description of a pass begins at PASS. */
 const OPEN = 0
 const DONE = 16
-/** Helpers that have started. */
+/** The index of the word that counts the helpers that have started. */
 const READY = 17
 const PASS = 32
 
 /** A pass over a batch; addresses and strides in bytes. */
 export type SharedPass = readonly [
-  /** The caller's steps; those of helper i, from 1, lie i strides behind them. */
+  /** The address of the caller's steps. The steps of helper i (from 1) are i * `stepsStride` bytes after them. */
   steps: number,
   stepsStride: number,
   count: number,
   chunk: number,
   parameters: number,
   observations: number,
-  /** Of the first part; 0 in a forward pass. */
+  /** The address of the first part's gradient, or 0 in a forward pass. */
   gradient: number,
-  /** The gradient of the second part; those of the others follow in strides. */
+  /** The address of the second part's gradient. Those of later parts follow at intervals of `partialStride`. */
   partials: number,
   partialStride: number,
   batch: number,
@@ -54,9 +54,9 @@ interface HelperData {
   readonly memory: WebAssembly.Memory
   readonly module: WebAssembly.Module
   readonly build: Kernels['build']
-  /** Address of the block of words. */
+  /** The address of the control block. */
   readonly control: number
-  /** From 1. */
+  /** The helper's number, from 1. */
   readonly thread: number
 }
 
@@ -73,15 +73,18 @@ export class Helpers {
     for (let thread = 1; thread <= count; thread++) {
       const data: HelperData = { helper: 'kernels', memory, module, build, control, thread }
       const worker = newWorker(ownEntry('engines/wasm/kernels/helper'), { workerData: data, name: 'kernels', stdout: false, stderr: false })
-      // One that does not start takes no parts.
+      // A helper that fails to start is harmless, because it claims no parts.
       worker.on('error', () => undefined)
       worker.unref()
     }
   }
 
-  /** Calls `work`, a pass of this `kind` over `batch` rows, with whether to share it. */
+  /**
+   * Times `work`, a pass of the given `kind` over `batch` rows. `work` is told whether to use the helpers, based on earlier timings of that
+   * kind.
+   */
   timed(kind: object, batch: number, work: (shares: boolean) => void): void {
-    // Timed before they are up, helpers would seem not to pay.
+    // Wait for the helpers to start, or the first timings would suggest that they do not help.
     if (!this.#awaited) awaitWord(this.#taker.words, READY, (ready) => ready === this.count, HELPER_START_MS)
     this.#awaited = true
     const payoff = this.#payoffs.get(kind) ?? new Payoff()
@@ -91,7 +94,10 @@ export class Helpers {
     payoff.note(batch, performance.now() - beganMs)
   }
 
-  /** Returns when all parts are done. Throws GrapevineError `helper_lost` when a helper has begun one and takes longer than any can. */
+  /**
+   * Runs a pass together with the helpers, and returns when all parts are done. Throws GrapevineError `helper_lost` if a claimed part is
+   * not finished within HELPER_DEADLINE_MS.
+   */
   share(pass: SharedPass): void {
     const { words, numbers } = this.#taker
     const parts = partsOf(pass[9])
@@ -106,7 +112,7 @@ export class Helpers {
   }
 }
 
-/** One thread's view of the block of words. */
+/** One thread's access to the control block. */
 class PartTaker {
   readonly words: Int32Array
   readonly numbers: Uint32Array
@@ -120,12 +126,12 @@ class PartTaker {
     this.#thread = thread
   }
 
-  /** Does parts until none is open. */
+  /** Claims and computes parts until none is left. */
   takeAll(): void {
     const { words } = this
     for (let open = Atomics.load(words, OPEN); open > 0; open = Atomics.load(words, OPEN)) {
       if (Atomics.compareExchange(words, OPEN, open, open - 1) !== open) continue
-      // Only now: the pass stays as it is while one of its parts is taken.
+      // Read the pass only after claiming a part, because only then is it guaranteed not to change.
       const pass = this.numbers as unknown as SharedPass
       const [steps, stepsStride, count, chunk, parameters, observations, gradient, partials, partialStride, batch] = pass
       const parts = partsOf(batch)
@@ -138,7 +144,7 @@ class PartTaker {
   }
 }
 
-/** Waits until `good` holds of the word; false after `deadlineMs` without being woken. */
+/** Waits until `good` is true of the word at `place`. Returns false if `deadlineMs` passes without a wake-up. */
 function awaitWord(words: Int32Array, place: number, good: (value: number) => boolean, deadlineMs?: number): boolean {
   for (let i = 0; i < SPINS; i++) if (good(Atomics.load(words, place))) return true
   for (;;) {

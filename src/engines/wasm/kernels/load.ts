@@ -1,6 +1,7 @@
 /**
- * The compiled kernels: builds of src/engines/wasm/kernels/assembly (what sets them apart: assembly/simd.ts), loaded from the files beside this module,
- * which npm's prepare step makes. Instances hold no state: all of it lies in the memory they are given, and several threads may run on one memory.
+ * Loads the compiled kernels from the .wasm files beside this module, which npm's prepare step builds from the folder assembly.
+ * assembly/simd.ts describes the builds. An instance keeps all its state in the memory that it is given, and several threads may share one
+ * memory.
  */
 
 import { existsSync, readFileSync } from 'node:fs'
@@ -13,9 +14,9 @@ import { isFrom, sourcesDigest } from './sources.ts'
 
 export type KernelBuild = 'relaxed' | 'deterministic' | 'wide' | NativeBuild
 
-/** Addresses in bytes, counts in floats. */
+/** The functions that every build exports. Addresses are in bytes, and counts in floats. */
 export interface KernelExports {
-  /** Walks a program (assembly/program.ts). */
+  /** Runs a kernel program (assembly/program.ts). */
   run(
     steps: number,
     once: number,
@@ -31,7 +32,7 @@ export interface KernelExports {
   /** `count` is a multiple of 8. */
   follow(y: number, x: number, count: number, k: number): void
   dot(x: number, y: number, count: number): number
-  /** Counts are multiples of 8; coefficients in the order of assembly/optimisers.ts. */
+  /** For the three optimisers, `count` is a multiple of 8, and the coefficients are in the order given in assembly/optimisers.ts. */
   sgd(parameters: number, gradient: number, velocity: number, count: number, coefficients: number): void
   rmsprop(parameters: number, gradient: number, square: number, count: number, coefficients: number): void
   adam(parameters: number, gradient: number, first: number, second: number, count: number, coefficients: number): void
@@ -41,17 +42,20 @@ export interface KernelExports {
 export interface Kernels {
   readonly build: KernelBuild
   readonly memory: WebAssembly.Memory
-  /** May be sent to another thread, which then need not compile it again. */
+  /** The compiled module. It can be sent to another thread, which then need not compile it again. */
   readonly module: WebAssembly.Module
   readonly exports: KernelExports
 }
 
-/** The native builds differ only in what they import. */
+/** The native builds share one file, because they differ only in their imports. */
 type KernelFile = Exclude<KernelBuild, NativeBuild> | 'native'
 
 const modules = new Map<KernelFile, WebAssembly.Module | null>()
 
-/** null: this machine cannot run that build. Throws GrapevineError `kernels_missing` when it was never made, or made from other sources. */
+/**
+ * Returns null if this machine cannot run the build. Throws GrapevineError `kernels_missing` if the build is missing or was compiled from
+ * other sources.
+ */
 export function loadKernels(memory: WebAssembly.Memory, build: KernelBuild): Kernels | null {
   if (isNative(build) && !runsNatively(build)) return null
   const module = compiled(isNative(build) ? 'native' : build)

@@ -1,8 +1,7 @@
 /**
- * Blocks of a shared WebAssembly memory. Every thread that holds the memory may allocate from it: the end of what is handed out is one word in the
- * memory itself, moved by an atomic addition. A freed block is used again by the thread that freed it.
- *
- * Growing leaves older views of the memory valid, because its buffer is shared and never detached.
+ * An allocator for a shared WebAssembly memory. Any thread that has the memory may allocate, because the allocation pointer is a word in
+ * the memory itself and is advanced atomically. A freed block is reused only by the thread that freed it. Growing the memory leaves older
+ * views valid, because a shared buffer is never detached.
  */
 
 import { GrapevineError } from '../../../util/errors.ts'
@@ -13,9 +12,12 @@ const PAGE_BYTES = 65_536
 /** Index of the word that holds the number of 64-byte lines handed out. */
 const USED_LINES = 1
 
-/** Under `ulimit -v`, the share of the spare addresses that a memory reserves. Every thread has a workspace; `fixed` ones need only LEAST_PAGES. */
+/**
+ * The share of the spare address space that a memory reserves under `ulimit -v`, by use. The share of a workspace is small because every
+ * thread has one. A `fixed` memory needs only LEAST_PAGES.
+ */
 const SHARES = { networks: 1 / 6, workspace: 1 / 64, fixed: 0 }
-/** 16 MiB. */
+/** The smallest reservation, in pages: 16 MiB. */
 const LEAST_PAGES = 256
 
 /** Throws `address_space`. */
@@ -41,7 +43,10 @@ export class Heap {
     this.#words = new Uint32Array(memory.buffer, 0, RESERVED_BYTES / 4)
   }
 
-  /** Address of `bytes` zeroed bytes and at least one line more: kernels may read, never write, a few floats past the end. */
+  /**
+   * Allocates `bytes` zeroed bytes and returns their address. One extra cache line is included, because kernels may read (but never write)
+   * a few floats past the end.
+   */
   allocate(bytes: number): number {
     const lines = Math.ceil(bytes / BLOCK_ALIGNMENT) + 1
     const reused = this.#free.get(lines)?.pop()

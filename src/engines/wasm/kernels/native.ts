@@ -1,6 +1,6 @@
 /**
- * The addon with the native kernels (folder native), as imports of the native build. It is optional: where it was not compiled from these sources,
- * does not load, or the CPU lacks the instructions, the other builds run.
+ * Loads the addon with the native kernels (folder native), and provides its functions as imports of the native build. The addon is
+ * optional. If it is outdated or does not load, or the CPU lacks the instructions, another build is used.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -13,7 +13,7 @@ type Addon = Partial<Record<NativeBuild, (memory: Uint8Array, call: Uint32Array)
 
 export const ADDON_FILE: string = fileURLToPath(ownFile(`engines/wasm/kernels/kernels-${process.platform}-${process.arch}.node`))
 
-/** A call has the kernel and ten fields; a product's axes follow them. */
+/** The layout of a call's arguments: the kernel's number and ten fields, followed by the axes of a matrix product. */
 const CALL_WORDS = 11
 const AXES = 6
 const AXIS_WORDS = 4
@@ -31,7 +31,7 @@ export function runsNatively(build: NativeBuild): boolean {
   return build in opened.addon
 }
 
-/** Null: a native build runs here. */
+/** The reason why no native build can run here, or null if one can. */
 export function nativeObstacle(): NativeObstacle | null {
   opened ??= open()
   return opened.obstacle
@@ -52,12 +52,12 @@ function open(): NonNullable<typeof opened> {
   return { addon: module.exports, obstacle: 'avx2' in module.exports ? null : 'cpu' }
 }
 
-/** What assembly/native.ts declares, for one instance. */
+/** The imports that assembly/native.ts declares, for one kernel instance. */
 export function nativeImports(build: NativeBuild, memory: WebAssembly.Memory): WebAssembly.ModuleImports {
   opened ??= open()
   const run = opened.addon[build]
   if (run === undefined) return {}
-  // A shared memory grows in place.
+  // A shared memory never moves when it grows, so a view of its first byte gives the addon a permanent base address.
   const start = new Uint8Array(memory.buffer, 0, 1)
   const words = new Uint32Array(CALL_WORDS + AXES * AXIS_WORDS)
   return {

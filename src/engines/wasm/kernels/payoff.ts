@@ -1,15 +1,19 @@
 /**
- * Whether sharing one kind of pass among threads pays now. It is timed both ways in turn, and the better way is kept for a while: where other programs
- * keep the cores busy, helpers would only take turns with them, and the caller would wait for one that has no core.
+ * Decides whether helper threads currently speed up one kind of pass. It times the pass with and without helpers, keeps the better choice
+ * for a while, and repeats. If other programs keep the cores busy, helpers only compete with them, and the caller ends up waiting for a
+ * helper that has no core.
  */
 
-/** Milliseconds of passes that are timed with helpers, and without: dozens of the scheduler's time slices. */
+/** The milliseconds of passes that are timed with helpers, and again without: dozens of the scheduler's time slices. */
 const SHARING_PROBE_MS = 100
 
-/** Milliseconds of passes for which the better way is kept, so that the worse one has a fortieth of the time. */
+/** The milliseconds of passes for which the better choice is kept. The worse choice then gets a fortieth of the time. */
 const SHARING_KEPT_MS = 4_000
 
-/** Times as fast as one thread that helpers must be. A second thread on two busy cores reaches 4/3 by taking the time of other programs. */
+/**
+ * The speed-up over one thread that helpers must reach. It is above 4/3, which a second thread reaches on two busy cores just by taking
+ * time from other programs.
+ */
 const SHARING_GAIN_MIN = 1.4
 
 export class Payoff {
@@ -24,7 +28,7 @@ export class Payoff {
     return this.#phase === 'kept' ? this.#pays : this.#phase === 'shared'
   }
 
-  /** A pass over `rows` rows took `ms`, done as `shares` said. */
+  /** Records that a pass over `rows` rows, run as `shares` said, took `ms` milliseconds. */
   note(rows: number, ms: number): void {
     this.#rows += rows
     this.#ms += ms

@@ -1,10 +1,10 @@
 /**
- * Array maths in plain TypeScript: what the kernels are checked against, and what small arrays and machines without WebAssembly SIMD use.
- * Everything but `dot` gives the same bits as the kernels. Arrays that belong together have equal lengths, which throws GrapevineError `shape` otherwise.
+ * Array maths in plain TypeScript. It is the reference for the kernels, and is used for small arrays and on machines without WebAssembly
+ * SIMD. Everything except `dot` gives the same bits as the kernels. Arrays of unequal length throw GrapevineError `shape`.
  */
 import { GrapevineError } from '../../../util/errors.ts'
 
-/** Array maths as learning and averaging use it, on arrays of the caller. */
+/** The array operations that learning and averaging use. */
 export interface ArrayMaths {
   /** y += a x, product and sum rounded to float32 each. */
   axpy(y: Float32Array, a: number, x: Float32Array): void
@@ -12,13 +12,13 @@ export interface ArrayMaths {
   dot(x: Float32Array, y: Float32Array): number
   /** x = weight (x - y), each operation rounded to float32; returns the sum of squares of x - y, as exact as `sumOfSquares`. */
   difference(x: Float32Array, y: Float32Array, weight: number): number
-  /** In double precision, which no vector of finite floats overflows. */
+  /** The sum of squares in double precision, which cannot overflow for finite floats. */
   sumOfSquares(x: Float32Array): number
   /** x = weight x */
   scale(x: Float32Array, weight: number): void
   /** Whether no element is infinite or NaN. */
   allFinite(x: Float32Array): boolean
-  /** Largest magnitude; NaN elements do not count; 0 of none. */
+  /** The largest magnitude, ignoring NaN. Returns 0 for an empty array. */
   largest(x: Float32Array): number
   /** q_i = x_i * inverse (in float32), rounded to the nearest whole number (ties to even) within [-127, 127]; NaN becomes 0. */
   encodeInt8(x: Float32Array, inverse: number, q: Int8Array): void
@@ -90,10 +90,10 @@ export const plain: ArrayMaths = {
   },
 }
 
-/** Elements whose squares are summed apart from others. */
+/** Squares are summed in blocks of this many elements, here and on the kernels, so that both round alike. */
 export const SUMMED = 2_048
 
-/** In the order of the kernel: eight sums by position, added pairwise, then what is left over one by one. */
+/** Sums squares in the same order as the kernel: eight interleaved partial sums added pairwise, then the remaining elements one by one. */
 function squaresOf(x: Float32Array): number {
   const whole = x.length & ~7
   const sums = new Float64Array(8)
@@ -119,16 +119,16 @@ function roundToEven(value: number): number {
   return value + ROUND - ROUND
 }
 
-/** From here on a half would round to infinity. */
+/** The smallest magnitude that would round to infinity in half precision. */
 const HALF_LIMIT = 65_520
 const LARGEST_HALF_BITS = 0x7bff
 const INFINITE_HALF_BITS = 0x7c00
 const NAN_HALF_BITS = 0x7e00
-/** 2^-14, the smallest normal half, and one over the smallest of all, 2^-24. */
+/** The smallest normal half, 2^-14, and the reciprocal of the smallest subnormal half, 2^-24. */
 const SMALLEST_NORMAL_HALF = 1 / 16_384
 const SMALLEST_HALVES = 16_777_216
 
-/** `bits`: those of `value` as a float. */
+/** Returns the half-precision bits of `value`. `bits` are its float32 bits. */
 function toHalf(value: number, bits: number): number {
   const sign = (bits >>> 16) & 0x8000
   const magnitude = Math.abs(value)
@@ -136,12 +136,12 @@ function toHalf(value: number, bits: number): number {
   if (magnitude === Number.POSITIVE_INFINITY) return sign | INFINITE_HALF_BITS
   if (magnitude >= HALF_LIMIT) return sign | LARGEST_HALF_BITS
   if (magnitude < SMALLEST_NORMAL_HALF) return sign | roundToEven(magnitude * SMALLEST_HALVES)
-  // The float's exponent with a bias of 15 instead of 127, and its mantissa in 1024 steps: a carry past the last one runs into the exponent as it should.
+  // Rebias the exponent from 127 to 15 and round the mantissa to 10 bits. A carry out of the mantissa correctly increments the exponent.
   const exponent = ((bits >>> 23) & 255) - 112
   return sign | ((exponent << 10) + roundToEven((bits & 0x7fffff) / 8192))
 }
 
-/** Powers of two by a half's exponent, for mantissas in whole steps. */
+/** The value of one mantissa step for each half-precision exponent. */
 const STEPS = Float64Array.from({ length: 31 }, (_, exponent) => 2 ** (Math.max(exponent, 1) - 25))
 
 function fromHalf(bits: number): number {

@@ -1,17 +1,17 @@
-/**
- * The builds of the kernels that this machine runs, the fastest first, as one thread of this process measured them
- * (engines/wasm/builds.ts).
- */
+/** This thread's ranking of the kernel builds that the machine can run, fastest first. engines/wasm/builds.ts measures it. */
 import type { KernelBuild } from './load.ts'
 
 let ranking: readonly KernelBuild[] | null = null
 
-/** What this thread measured or was told; null before it needed kernels. */
+/** The ranking that this thread has measured or inherited, or null if it has none yet. */
 export function kernelRanking(): readonly KernelBuild[] | null {
   return ranking
 }
 
-/** Only the first report counts, because all threads run on the same machine. */
+/**
+ * Sets the ranking unless there is one already, and returns the one in effect. One measurement is enough, because all threads run on the
+ * same machine.
+ */
 export function setKernelRanking(measured: readonly KernelBuild[]): readonly KernelBuild[] {
   ranking ??= measured
   return ranking

@@ -1,6 +1,6 @@
 /**
- * The sources that compiled kernels were made from: their SHA-256 stands at the end of each build, in a custom section of WebAssembly. A tree whose
- * sources have changed since (after git pull, say) then ends with a sentence instead of computing wrong results.
+ * Detects outdated kernels. Each build ends with the SHA-256 of its sources, in a WebAssembly custom section. If the sources have changed
+ * since (after git pull, for example), loading fails with a clear error instead of computing wrong results.
  */
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
@@ -11,12 +11,12 @@ import { sha256Hex } from '../../../util/sha256.ts'
 const HEX_DIGITS = 64
 const SECTION = 'sources'
 
-/** Of the folders assembly and native, and the limits that the first imports, in hex; null where they are not, in the built package. */
+/** The hex SHA-256 of the folders assembly and native, and of limits.ts. Returns null in the published package, which has no sources. */
 export function sourcesDigest(): string | null {
   const folder = fileURLToPath(ownFile('engines/wasm/kernels/'))
   if (!existsSync(`${folder}assembly`)) return null
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    // In one order on every system.
+    // Normalise the separators, so that the sort order is the same on every system.
     .map((name) => name.replaceAll('\\', '/'))
     .sort()
     .filter((name) => /^(assembly|native)\/.*\.(ts|c|h)$/.test(name))
@@ -24,7 +24,7 @@ export function sourcesDigest(): string | null {
   return sha256Hex(Buffer.concat(files.map((file) => readFileSync(folder + file))))
 }
 
-/** `wasm` with the digest behind it. */
+/** Appends the digest to `wasm` as a custom section. */
 export function withSources(wasm: Uint8Array, digest: string): Uint8Array {
   const name = [SECTION.length, ...Buffer.from(SECTION)]
   return Buffer.concat([wasm, Uint8Array.of(0, name.length + HEX_DIGITS, ...name), Buffer.from(digest)])

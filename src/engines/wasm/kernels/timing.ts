@@ -1,6 +1,9 @@
-/** How fast a build of the kernels is here. This is the only look at the real clock, and it decides between builds and nothing else. */
+/** Times the kernel builds. This uses the real clock, but the result only chooses between builds. */
 
-/** Milliseconds of the fastest of `times` rounds of each of `runs`: one pause of the machine does not count, and what else it does hits all alike. */
+/**
+ * Calls each of `runs` `times` times, and returns each one's fastest time in milliseconds. The minimum ignores single pauses, and
+ * interleaving the runs spreads background load evenly.
+ */
 export function fastestOfEach(times: number, runs: readonly (() => void)[]): readonly number[] {
   const fastest = runs.map(() => Number.POSITIVE_INFINITY)
   for (let round = 0; round < times; round++) {

@@ -1,6 +1,7 @@
 /**
- * Where the functions of learn/maths run their kernels: a memory of this thread, which arrays are copied into and out of. So they serve every engine,
- * and, in the deterministic build, give the same bits on every machine. The copies of a minibatch take about a microsecond.
+ * A per-thread scratch memory in which the functions of learn/maths run their kernels. Arrays are copied in and out, so those functions
+ * work with every engine. The deterministic build is used, so results have the same bits on every machine. The copies for a minibatch take
+ * about a microsecond.
  *
  *   const space = workspace()
  *   const at = space.put(values)
@@ -13,7 +14,7 @@ import { RESERVED_BYTES } from './limits.ts'
 import { loadKernels } from './load.ts'
 import { createMemory, Heap } from './memory.ts'
 
-/** Those of assembly/maths. Arrays are addresses in bytes. */
+/** The kernels of assembly/maths. Arrays are passed as addresses in bytes. */
 interface MathsKernels {
   categorical(logits: number, classes: number, actions: number, logPolicy: number, logProbs: number, entropies: number, rows: number): void
   categoricalGradient(
@@ -58,7 +59,7 @@ interface MathsKernels {
 export class Workspace {
   readonly kernels: MathsKernels
   readonly #heap = new Heap(createMemory('workspace'))
-  /** All of the memory. */
+  /** A view of the whole memory. */
   #floats: Float32Array = new Float32Array(0)
   #words: Int32Array = new Int32Array(0)
   /** Index of the first float that is not in use. */
@@ -72,13 +73,13 @@ export class Workspace {
     this.kernels = kernels.exports as unknown as MathsKernels
   }
 
-  /** Gives up all addresses. */
+  /** Frees all allocations. */
   clear(): this {
     this.#end = RESERVED_BYTES / 4
     return this
   }
 
-  /** Address of room for `length` floats, which zeros follow up to a whole number of vectors of four. */
+  /** Allocates `length` floats and returns their address. They are padded with zeros to a multiple of four. */
   room(length: number): number {
     const first = this.#end
     const end = first + ((length + 3) & ~3)
@@ -88,7 +89,7 @@ export class Workspace {
     return first * 4
   }
 
-  /** Address of a copy of `values` in such room. */
+  /** Copies `values` into a new allocation and returns its address. */
   put(values: Float32Array): number {
     const address = this.room(values.length)
     copy(values, this.#floats, address >>> 2)
@@ -101,7 +102,7 @@ export class Workspace {
     return address
   }
 
-  /** Address of `length` standard normal numbers, each made of one word of `random`. */
+  /** Allocates `length` standard normal samples and returns their address. Each sample uses one word of `random`. */
   noise(random: { uint32(): number }, length: number): number {
     const address = this.room(length)
     const words = this.#words
@@ -128,7 +129,10 @@ export class Workspace {
 
 let shared: Workspace | null = null
 
-/** That of this thread, empty: addresses hold until the next call. Throws GrapevineError `no_simd` where the machine runs no kernels. */
+/**
+ * Returns this thread's workspace, cleared. Addresses in it are valid until the next call. Throws GrapevineError `no_simd` if the machine
+ * cannot run the kernels.
+ */
 export function workspace(): Workspace {
   shared ??= new Workspace()
   return shared.clear()

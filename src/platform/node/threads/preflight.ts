@@ -116,7 +116,7 @@ export function tryNetwork(
   )
 }
 
-/** `code` and `what`: of the error for a thread that crashes, exits, or stays in one call for `limitMs`. */
+/** A crash or exit of the thread, or one call that lasts `limitMs`, throws an error with `code` whose message begins with `what`. */
 async function tried<Api extends Calls, T>(entry: string, code: string, what: string, limitMs: number, job: Job<Api, T>): Promise<T> {
   const words = new Int32Array(new SharedArrayBuffer(PREFLIGHT_WORDS * Int32Array.BYTES_PER_ELEMENT))
   const stage = () => STAGES[Atomics.load(words, STAGE)]!
