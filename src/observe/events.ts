@@ -1,6 +1,4 @@
-/**
- * The event lines of a daemon: a contract (one JSON object per line with `--json`). Unknown numbers are null.
- */
+/** A daemon's events and status. They are a public contract: `--json` prints one event per line. Unknown numbers are null. */
 import type { HostRow } from '../ports/hosts.ts'
 import type { InfoMetrics } from '../ports/info.ts'
 import type { MachineUse } from '../ports/machine.ts'
@@ -8,7 +6,10 @@ import type { SearchEvent, SearchStatus } from '../ports/search.ts'
 
 export type PeerState = 'connecting' | 'alive' | 'silent' | 'left' | 'banned'
 
-/** Whom a peer trusts. `invited`: those that prove the run's secret. `none`: it has no secret itself. */
+/**
+ * Which peers a peer trusts. `invited`: those that prove that they know the run's secret. `none`: no one, because the peer does not have
+ * the secret itself.
+ */
 export type TrustScope = 'all' | 'invited' | 'none'
 
 /** Environment steps of all known peers together, this one included; each step counts once, also where rollouts are shared. */
@@ -22,28 +23,34 @@ export interface KernelsInUse {
   /** `avx512` and `avx2` are native; `wide`, `relaxed` and `deterministic` are WebAssembly. */
   readonly build: string
   readonly native: boolean
-  /** The native kernels are missing for a reason that the user can remove. */
+  /** True if the native kernels are unavailable for a reason that the user can fix. */
   readonly fixable: boolean
-  /** In words, with what would enable the native kernels. */
+  /** A description for the user, including what would enable the native kernels. */
   readonly summary: string
 }
 
-/** Told to listeners of a peer, by `event`. */
+/** The events that a peer sends to its listeners, distinguished by `event`. */
 export type PeerEvent =
-  /** Ready: addresses others can dial, own peer id, run id (hex), HTTP address or null. */
+  /**
+   * The peer is ready. The event has the addresses that others can dial, its peer id, the run id (hex), and the dashboard's address or
+   * null.
+   */
   | {
       readonly event: 'listening'
       readonly addresses: readonly string[]
       readonly peer: string
       readonly run: string
       readonly http: string | null
-      /** The link with which a browser takes part; absent: none can. */
+      /** The link that lets a browser join. Absent if browsers cannot join. */
       readonly browsers?: string
-      /** As of PeerStatus. */
+      /** The same as in PeerStatus. */
       readonly machine?: MachineUse | undefined
       readonly kernels?: KernelsInUse | undefined
     }
-  /** Holds the swarm's weights now. `digest`: SHA-256 (hex) of the parameters, equal to the source peer's `served`. */
+  /**
+   * The peer has downloaded the swarm's weights. `digest` is the hex SHA-256 of the parameters, and equals the one in the source peer's
+   * `served` event.
+   */
   | { readonly event: 'joined'; readonly run: string; readonly from: string; readonly version: number; readonly digest: string }
   | { readonly event: 'served'; readonly peer: string; readonly version: number; readonly digest: string }
   | { readonly event: 'peer'; readonly id: string; readonly state: PeerState }
@@ -60,7 +67,10 @@ export type PeerEvent =
       readonly bytesOut: number
       readonly swarm?: SwarmTotals
     } & InfoMetrics)
-  /** One per author mixed. `distance`: norm of the difference over the norm of the own parameters; `staleness` in updates; `bytes` of the frame. */
+  /**
+   * One event per peer whose snapshot was averaged in. `distance` is the norm of the difference divided by the norm of this peer's
+   * parameters. `staleness` is in updates, and `bytes` is the size of the frame.
+   */
   | {
       readonly event: 'mix'
       readonly with: string
@@ -71,8 +81,8 @@ export type PeerEvent =
       readonly bytes: number
     }
   /**
-   * Mean raw returns of this peer's replica after `steps` environment steps, over `episodes` each; `stochastic` null: it acts greedily only. Metrics
-   * from `info` are of the greedy episodes.
+   * The mean raw returns of this peer's replica after `steps` environment steps, each over `episodes` episodes. `stochastic` is null if the
+   * policy only acts greedily. Metrics from `info` are those of the greedy episodes.
    */
   | ({
       readonly event: 'evaluation'
@@ -83,9 +93,12 @@ export type PeerEvent =
     } & InfoMetrics)
   | HostEvent
   | SearchEvent
-  /** Once, when the system has granted that this machine does not go to sleep for being idle while the peer learns. */
+  /** Sent once, when the system has agreed to keep this machine from idle sleep while the peer trains. */
   | { readonly event: 'awake'; readonly message: string }
-  /** Before the first update of a run with `--demonstrations`: their size and mean return (NaN without rewards), and the cloned policy's greedy one (null: not evaluated). */
+  /**
+   * Sent before the first update of a run with `--demonstrations`. `demonstrated` is their mean return (NaN if they have no rewards), and
+   * `returnMean` is the cloned policy's greedy return (null if it was not evaluated).
+   */
   | {
       readonly event: 'cloned'
       readonly episodes: number
@@ -95,14 +108,17 @@ export type PeerEvent =
       readonly message: string
     }
   | { readonly event: 'refused'; readonly peer: string; readonly code: string }
-  /** `traceback`: in lines, of an exception on a host. */
+  /** `traceback` is the multi-line traceback of an exception on a host. */
   | { readonly event: 'warning'; readonly code: string; readonly message: string; readonly traceback?: string }
   | { readonly event: 'checkpoint'; readonly path: string }
   | { readonly event: 'solved'; readonly steps: number; readonly seconds: number; readonly returnMean: number }
   | { readonly event: 'stopped'; readonly reason: string; readonly steps: number }
   | { readonly event: 'error'; readonly code: string; readonly message: string }
 
-/** Of a host of `--hosts`. `peers`: the ids of those that run there; `message`: what happened, and for a failure its cause and the fix. */
+/**
+ * An event about a host of `--hosts`. `peers` lists the ids of the peers running there. `message` says what happened, and for a failure
+ * gives the cause and the fix.
+ */
 export interface HostEvent {
   readonly event: 'host'
   readonly host: string
@@ -114,7 +130,7 @@ export interface HostEvent {
 /** What `status` prints and the library's `status()` returns. */
 export interface PeerStatus extends InfoMetrics {
   readonly peer: string
-  /** What trusted peers call this one; absent: it has no name. */
+  /** The name that trusted peers see for this peer. Absent if it has none. */
   readonly peerName?: string
   readonly run: string
   readonly name: string
@@ -122,98 +138,108 @@ export interface PeerStatus extends InfoMetrics {
   readonly uptimeSeconds: number
   readonly addresses: readonly string[]
   readonly environment: string
-  /** Of a game: whom its returns are against. */
+  /** In a game, the opponent against which the returns are measured. */
   readonly opponent?: string
   readonly algorithm: string
   readonly strategy: string
-  /** Size of the graph that peers average along, as in "4 peers and 4 edges"; absent: they use none. */
+  /** The size of the graph along which peers average, such as "4 peers and 4 edges". Absent if they use no graph. */
   readonly graph?: string
   readonly engine: string
-  /** Absent: another engine or a training loop computes, or a released daemon answers. */
+  /** Absent with another engine, with a training loop, and in the status of older daemons. */
   readonly kernels?: KernelsInUse | undefined
-  /** What it uses of its machine, and what limits its speed; absent: it steps no environments. */
+  /** How the peer uses its machine, and what limits its speed. Absent if it steps no environments. */
   readonly machine?: MachineUse | undefined
   readonly steps: number
   readonly updates: number
   readonly stepsPerSecond: number | null
   readonly returnMean: number | null
   readonly episodes: number
-  /** Of all trusted peers; only with `--until total=N`. */
+  /** The steps of all trusted peers. Present only with `--until total=N`. */
   readonly totalSteps?: number
-  /** Why the run has its algorithm, and its preset and network, in words; only from the process that created it. */
+  /** Explanations of the run's algorithm, and of its preset and network. Only the process that created the run has them. */
   readonly choice?: { readonly algorithm: string; readonly settings: string; readonly schedule?: string }
-  /** These three are absent from the status of a released daemon. `cooperation`: what its trusted peers do together and why, in words. */
+  /**
+   * `swarm`, `trusts` and `cooperation` are absent from the status of older daemons. `cooperation` explains how the trusted peers
+   * cooperate, and why.
+   */
   readonly swarm?: SwarmTotals
   readonly trusts?: TrustScope
   readonly cooperation?: string
-  /** The same as a code, also absent there: gradient averaging, shared rollouts, averaging with a sample of all experience, rounds with a common start, a search, or averaging alone. */
+  /**
+   * How the trusted peers cooperate, as a code: gradient averaging, shared rollouts, averaging with a sample of all experience, rounds with
+   * a common start, a search, or averaging alone. Absent from the status of older daemons.
+   */
   readonly way?: 'gradients' | 'rollouts' | 'samples' | 'rounds' | 'search' | 'averaging'
-  /** Why, as a code such as `slow_steps`. */
+  /** The reason for `way`, as a code such as `slow_steps`. */
   readonly reason?: string
   /**
-   * Of its rounds with a common start: their peers, r, the common step over the mean change, and the share of its time that it waits. Null: it takes
-   * none at present; absent: its run has none.
+   * The peer's rounds with a common start: the number of peers, r, the `factor` by which the common step exceeds the mean change, and the
+   * share of its time that the peer waits. Null if it is in no rounds at present, and absent if the run has none.
    */
   readonly rounds?: Readonly<Record<'peers' | 'r' | 'factor' | 'waiting', number>> | null
   /**
-   * Of the group with which it averages gradients: its members, and this peer's share of each rollout. `times`, once measured: the shares of its
-   * time, and how many times sooner the group would learn with another such machine. Null: it is in none; absent: it cannot be.
+   * The group in which the peer averages gradients: the number of members, and this peer's share of each rollout. `times`, once measured,
+   * has the shares of the peer's time, and the group's speed-up from one more such machine. Null if the peer is in no group at present, and
+   * absent if it cannot be in one.
    */
   readonly group?: {
     readonly peers: number
     readonly share: number
     readonly times?: Readonly<Record<'collecting' | 'updating' | 'waiting' | 'soonerWithOneMore', number>>
   } | null
-  /** The peers of `--hosts`, also those that failed; absent: the run has none. */
+  /** The peers of `--hosts`, including those that failed. Absent if the run has none. */
   readonly launched?: readonly HostRow[]
-  /** Absent: the run is no search. */
+  /** Absent if the run is not a search. */
   readonly search?: SearchStatus
-  /** Share of its time that goes into environments, where peers collect rollouts together; absent: not known. */
+  /** With shared rollouts, the share of the peer's time that is spent in environments. Absent if it is unknown. */
   readonly collecting?: number
-  /** What another machine would bring, in words; absent: not known. */
+  /** A sentence about what another machine would gain. Absent if that is unknown. */
   readonly forecast?: string
-  /** A person has paused it: it averages, and does not learn. */
+  /** Whether the user has paused the peer. A paused peer averages but does not train. */
   readonly paused: boolean
-  /** It follows the run and neither learns nor averages; absent: no. */
+  /** True if the peer only follows the run, without training or averaging. Absent means false. */
   readonly observing?: boolean
   readonly consensusDistance: number | null
-  /** This peer reaches others of its run only through relays, and learns alone. */
+  /** True if this peer reaches the other peers only through relays, and therefore trains alone. */
   readonly relayedOnly: boolean
-  /** Whether others could dial this peer when it asked them to; null: not known yet. */
+  /** Whether other peers could dial this peer when it asked them to. Null until that is known. */
   readonly reachable: boolean | null
   readonly peers: readonly {
     readonly id: string
-    /** Absent: it is not trusted, or gave none. No two are equal. */
+    /** The peer's name, which is unique in this list. Absent if the peer is untrusted or gave none. */
     readonly name?: string
-    /** Whether this peer trusts it; `trust` is another matter. */
+    /** Whether this peer trusts that one. This is unrelated to the score `trust`. */
     readonly trusted?: boolean
     readonly state: PeerState
     readonly steps: number | null
     readonly returnMean: number | null
     readonly mixes: number
     readonly refused: number
-    /** From 1 (nothing against it) to 0; muted: its frames are not looked at for a while. */
+    /** The peer's trust score, from 1 (no faults seen) down to 0. While the peer is `muted`, its frames are ignored. */
     readonly trust: number
     readonly muted: boolean
-    /** Updates behind its replica, as its last beacon says; null before the first. */
+    /** The number of updates of the peer's replica, from its last heartbeat. Null before the first heartbeat. */
     readonly version: number | null
-    /** It only follows the run, as its beacons say; absent: no. */
+    /** True if the peer's heartbeats say that it only follows the run. Absent means false. */
     readonly observing?: boolean
-    /** Whether a connection to it is open. */
+    /** Whether a connection to the peer is open. */
     readonly connected: boolean
-    /** Through a relay only: beacons reach it, and nothing larger. */
+    /** True if the peer is connected only through a relay, which carries heartbeats but nothing larger. */
     readonly relayed: boolean
-    /** Seconds since it was last heard. */
+    /** Seconds since the last message from the peer. */
     readonly heardSecondsAgo: number
-    /** Seconds since its last snapshot was mixed; null before the first. */
+    /** Seconds since a snapshot of the peer was last averaged in, or null if none has been. */
     readonly mixedSecondsAgo: number | null
-    /** Why messages of it were refused, and how often. */
+    /** The number of the peer's refused messages, by reason. */
     readonly causes: Readonly<Record<string, number>>
   }[]
   readonly counters: Readonly<Record<string, number>>
 }
 
-/** False where a `mix` event reports a member of a group that averages gradients: its zeros would hide the distance and staleness of other peers. */
+/**
+ * False for a `mix` event that reports a member of a gradient-averaging group. Its zero distance and staleness would hide those of other
+ * peers in a mean.
+ */
 export function isSnapshotMix({ strategy }: Extract<PeerEvent, { event: 'mix' }>): boolean {
   return strategy !== 'gradients'
 }

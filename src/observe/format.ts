@@ -7,7 +7,7 @@ export function count(value: number | null): string {
   return value === null ? UNKNOWN : Math.round(value).toLocaleString('en-US')
 }
 
-/** Three digits and a unit that fit a narrow column: 35214 -> "35.2k"; a few with one decimal: 0.52 -> "0.5" */
+/** Three digits and a suffix, for narrow columns: 35214 -> "35.2k". Values below 10 get one decimal: 0.52 -> "0.5". */
 export function compact(value: number | null): string {
   if (value === null) return UNKNOWN
   for (const [unit, size] of [
@@ -15,7 +15,7 @@ export function compact(value: number | null): string {
     ['M', 1e6],
     ['k', 1e3],
   ] as const) {
-    // From 0.9995 of a unit on three digits would round up to it.
+    // From 0.9995 of a unit on, rounding to three digits gives a whole unit.
     if (value >= 0.9995 * size) return `${(value / size).toPrecision(3)}${unit}`
   }
   return String(value < 9.95 ? Number(value.toFixed(1)) : Math.round(value))
@@ -52,7 +52,7 @@ export function date(unixSeconds: number): string {
   return `${text.slice(0, 10)} ${text.slice(11, 16)} UTC`
 }
 
-/** The end of a peer id: all begin with the same letters. */
+/** The end of a peer id. The start is left out because it is the same for all ids. */
 export function shortId(id: string): string {
   return `..${id.slice(-8)}`
 }
@@ -67,14 +67,13 @@ export function plural(amount: number, word: string): string {
 }
 
 /**
- * What came from other peers may hold control characters, which on a terminal move the cursor or forge lines: each run of them becomes one
- * space.
+ * Replaces each run of control characters with one space. Text from other peers could otherwise move the terminal's cursor or forge lines.
  */
 export function harmless(text: string): string {
   return text.replace(/\p{C}+/gu, ' ')
 }
 
-/** The same for a log or a traceback: lines and tabs stay, and colours go without a trace. */
+/** Like `harmless`, for a log or a traceback. Line breaks and tabs are kept, and colour codes are removed entirely. */
 export function harmlessLines(text: string): string {
   return text.replace(/[^\P{Cc}\n\t\r]\[[\d;?]*[a-z]|\r$/gimu, '').replace(/[^\n\t]+/g, harmless)
 }

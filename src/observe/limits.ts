@@ -1,25 +1,34 @@
-/** Limits of what is shown: each with its unit and the reason for its value. */
+/** The limits of dashboards, reports and terminal output, each with its unit and the reason for its value. */
 
-/** Points of the curves kept for the page. When they are full every second one is dropped, so a run of any length fits in some 300 KiB. */
+/**
+ * The number of curve points kept for the dashboard. At this limit every second point is dropped, so a run of any length fits in about 300
+ * KiB.
+ */
 export const MAX_POINTS = 1_024
 
-/** Points of the return curve of each peer: as many as a chart has room for. Those of 100 peers fit into 500 KiB. */
+/** The number of points in each peer's return curve: as many as a chart can show. The curves of 100 peers fit in 500 KiB. */
 export const MAX_RETURN_POINTS = 200
 
-/** Peers whose return curves are kept; beyond, the one goes that has said nothing for the longest time. More lines than this cannot be told apart. */
+/**
+ * The number of peers whose return curves are kept; more lines could not be told apart. Beyond that, the curve that was updated longest ago
+ * is dropped.
+ */
 export const MAX_RETURN_CURVES = 100
 
-/** Events kept for the page's log. Mixes of 50 peers fill it in seconds; warnings and the like have places of their own. */
+/**
+ * The numbers of `mix` events and of other events that are kept for the dashboard's log. They have separate limits because the mixes of 50
+ * peers fill a list in seconds.
+ */
 export const MAX_EVENTS_KEPT = 500
 export const MAX_NOTABLE_EVENTS_KEPT = 500
 
-/** What happened is sent to open pages this often, in milliseconds: four times a second looks live and costs nothing. */
+/** The interval between updates to open pages, in milliseconds. Four a second look live and cost little. */
 export const STREAM_PERIOD_MS = 250
 
 /** The whole status, with a line for each peer, is sent every this many stream periods: once a second. */
 export const STATUS_EVERY_PERIODS = 4
 
-/** Bytes that wait for a page that does not read. Beyond this its connection is closed; it may connect again. */
+/** The most bytes that may be queued for a page that does not read. Beyond this its connection is closed, and it may reconnect. */
 export const MAX_UNSENT_BYTES = 1_048_576
 
 /** Open event streams: a few pages of a few people. */
@@ -28,13 +37,13 @@ export const MAX_STREAMS = 16
 /** HTTP connections at once: a browser opens six. */
 export const MAX_HTTP_CONNECTIONS = 64
 
-/** A command's body in bytes: a name and a peer id. */
+/** The largest body of a command, in bytes. A command holds only a peer id. */
 export const MAX_BODY_BYTES = 4_096
 
-/** All headers of a request in bytes; Node's own limit is four times this. */
+/** The largest size of a request's headers, in bytes: a quarter of Node's default. */
 export const MAX_HEADER_BYTES = 4_096
 
-/** Milliseconds for a whole request to arrive: it is one packet. */
+/** The time in which a whole request must arrive, in milliseconds. A request is normally one packet. */
 export const REQUEST_ARRIVAL_MS = 5_000
 
 /** Bytes of the token that commands need: 256 bits cannot be guessed. */
@@ -42,46 +51,52 @@ export const TOKEN_BYTES = 32
 
 // The record of a run, for its report
 
-/** Evaluations, events of each sort, lives of the daemon, and mixes that a record keeps: more than a person reads. */
+/** The numbers of evaluations, events of each kind, daemon starts and mixes that a record keeps: more than a person would read. */
 export const MAX_RECORDED_EVALUATIONS = 512
 export const MAX_RECORDED_EVENTS = 300
 export const MAX_RECORDED_LIVES = 300
 export const MAX_RECORDED_MIXES = 30
 
-/** Points of the return curve that carry all statistics: the first 10 s, in which a small environment is solved. */
+/**
+ * The number of early points of the return curve that also carry all statistics. They cover the first 10 s, in which a small environment is
+ * solved.
+ */
 export const MAX_EARLY_STATISTICS = 100
 
-/** Peers whose standing and curve are recorded: a table of one page, and 500 kB of curves. */
+/** The number of peers whose status and curve are recorded: a table of one page, and 500 kB of curves. */
 export const MAX_RECORDED_PEERS = 64
 
 /** Characters of a recorded message. */
 export const MAX_RECORDED_TEXT = 1_000
 
-/** Bytes that a record grows by before it is written anew without what is not kept: every half hour in the first day, then seldom. */
+/** A record is compacted after it has grown by this many bytes: every half hour on the first day, and rarely after that. */
 export const MAX_RECORD_GROWTH_BYTES = 1_048_576
 
-/** The standing is recorded with every so many `stats` events, each 2 s. */
+/** The peer's status is recorded once per this many `stats` events, which come every 2 s. */
 export const STANDING_EVERY_STATS = 10
 
-/** Bytes of a record that is read: twice what one comes to. */
+/** The most bytes of a record that are read: twice the size that a record reaches. */
 export const MAX_RECORD_BYTES = 8_388_608
 
 /** Peers named in the progress line: three host names fit beside its figures in a wide terminal. */
 export const MAX_NAMES_IN_LINE = 3
 
-/** Metrics from `info` in the line of progress, beside the success rate: a line is for a glance, and `status` has them all. */
+/** The number of `info` metrics in the progress line, besides the success rate. The line is for a glance, and `status` shows them all. */
 export const MAX_INFOS_IN_LINE = 4
 
-// A search
+// The history of a search
 
-/** Members whose curves are kept: more lines cannot be told apart. */
+/** The number of search candidates whose curves are kept. More lines could not be told apart. */
 export const MAX_MEMBERS_KEPT = 48
 
-/** Points of a member's curve: a run scores it about ten times, one without an end more often. All members together fit into 1 MB. */
+/**
+ * The number of points in a candidate's curve. A run scores a candidate about ten times, or more if it has no end. All curves together fit
+ * in 1 MB.
+ */
 export const MAX_MEMBER_POINTS = 100
 
-/** The latest copies that are kept: all those of 48 members, which each copy in about half of ten selections. */
+/** The number of copy events that are kept. This covers 48 candidates that each copy in about half of ten selections. */
 export const MAX_COPIES_KEPT = 300
 
-/** The latest copies in the picture of who copied whom: their arrows stay 8 pixels apart on a phone. */
+/** The number of recent copies in the lineage diagram. Their arrows are then still 8 pixels apart on a phone. */
 export const MAX_COPIES_DRAWN = 40

@@ -1,4 +1,7 @@
-/** Files of the plotting library: in the source tree those of the installed package, in the built one copies beside this module. */
+/**
+ * Locates the plotting library's files: in the installed uplot package when running from source, and in copies beside this module in the
+ * built package.
+ */
 import { IS_SOURCE, ownFile } from '../util/own-files.ts'
 export const PLOTS_FILES = ['uPlot.esm.js', 'uPlot.iife.min.js', 'uPlot.min.css'] as const
 

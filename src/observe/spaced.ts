@@ -1,14 +1,15 @@
 /**
- * A curve of bounded length over a time of any length. When it is full, the least gap between points doubles, and points that are too close are
- * dropped. The rest covers the whole time about evenly, also where it was put together from parts with other gaps.
+ * A curve with a bounded number of points over any length of time. When it is full, the minimum gap between points doubles, and points that
+ * are too close are dropped. The remaining points cover the whole time about evenly, even if the curve was assembled from parts with
+ * different spacing.
  */
 export class Spaced<T extends { readonly seconds: number }> {
   readonly #limit: number
   #points: T[] = []
-  /** Seconds between points at least. */
+  /** The minimum gap between points, in seconds. */
   #gap = 0
 
-  /** `limit`: points at most. */
+  /** `limit` is the largest number of points. */
   constructor(limit: number) {
     this.#limit = limit
   }

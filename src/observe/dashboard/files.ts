@@ -1,5 +1,5 @@
 /**
- * The files of the page, read once when the server starts: its own, and those of the plotting library. Nothing else is ever served.
+ * The dashboard's static files, read once when the server starts: our own, and those of the plotting library. No other file is ever served.
  */
 
 import { readFile } from 'node:fs/promises'
@@ -43,7 +43,7 @@ const TYPES: Readonly<Record<string, string>> = {
   svg: 'image/svg+xml',
 }
 
-/** By path: `/` is the page itself. */
+/** Returns the files by URL path. `/` is the page itself. */
 export async function readPage(): Promise<ReadonlyMap<string, PageFile>> {
   const own = OWN.map((name): [string, URL] => [name, ownFile(`observe/dashboard/page/${name}`)])
   const plots = Object.entries(PLOTS).map(([name, file]): [string, URL] => [name, plotsFile(file)])

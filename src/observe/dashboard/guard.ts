@@ -1,11 +1,10 @@
 /**
- * What a request may ask of the dashboard: one decision over its headers, made before anything else looks at it.
- *
- *   - The Host is a name of this machine for itself (`localhost`, 127.0.0.1, with any port, as forwarded ones have), or the request shows the token:
- *     a foreign server's name that points here cannot.
- *   - A page of another origin neither reads nor commands, whatever its browser sends along.
- *   - Commands need the own origin, JSON and `Authorization: Bearer TOKEN`.
- *   - Where other machines can connect, everything needs the token. Browsers may send it as the password that they ask for (Basic), but not with commands.
+ * The dashboard's access control: one decision based on a request's headers, made before anything else handles the request.
+ * - The Host header must be a loopback name (`localhost` or 127.0.0.1, with any port so that forwarding works), or the request must have
+ *   the token. This defeats DNS rebinding.
+ * - A page of another origin can neither read nor send commands, whatever credentials its browser adds.
+ * - Commands need the same origin, a JSON body and `Authorization: Bearer TOKEN`.
+ * - If other machines can connect, every request needs the token. Browsers may send it as a Basic password, except for commands.
  */
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
 import { TOKEN_BYTES } from '../limits.ts'
@@ -39,7 +38,7 @@ export function newToken(): string {
   return randomBytes(TOKEN_BYTES).toString('base64url')
 }
 
-/** null: the request may pass. */
+/** Returns the reason to refuse the request, or null if it is allowed. */
 export function judge(knock: Knock, door: Door): Refusal | null {
   const { method, host, origin } = knock
   if (host === undefined) return refuse(403, 'host', 'A request needs the header Host.')
@@ -61,17 +60,20 @@ export function judge(knock: Knock, door: Door): Refusal | null {
   return null
 }
 
-/** Names that every machine has for itself. None of them can be made to point elsewhere, or be that of a foreign server. */
+/** Whether `host` is a loopback name. A foreign server cannot have such a name, and DNS cannot redirect it. */
 function isThisMachine(host: string): boolean {
   return /^(([\w-]+\.)*localhost|127(\.\d{1,3}){3}|\[::1\])(:\d{1,5})?$/i.test(host)
 }
 
-/** Programs that forward a port may speak TLS with the browser, or put their own name into Host; the browser still knows whose page asks. */
+/**
+ * Whether the request comes from the dashboard's own page. A port forwarder may add TLS or rewrite Host, so the browser's Sec-Fetch-Site is
+ * accepted too.
+ */
 function isOrigin(origin: string, { host, fetchSite }: Knock): boolean {
   return origin === `http://${host}` || origin === `https://${host}` || fetchSite === 'same-origin'
 }
 
-/** A link on another page may open this page. No other request may come from there. */
+/** Refuses cross-site requests, except for following a link to the page itself. */
 function comesFromHere({ method, path, fetchSite, fetchMode }: Knock): boolean {
   if (fetchSite === undefined || fetchSite === 'same-origin' || fetchSite === 'none') return true
   return method === 'GET' && path === '/' && fetchMode === 'navigate'

@@ -1,6 +1,4 @@
-/**
- * What a page needs to know of the time before it was opened: curves of the whole run in constant memory, and the latest events.
- */
+/** The history that a newly opened dashboard needs: the curves of the whole run in constant memory, and the latest events. */
 import { isSnapshotMix, type PeerEvent, type PeerStatus } from '../events.ts'
 import { MAX_EVENTS_KEPT, MAX_NOTABLE_EVENTS_KEPT, MAX_POINTS, MAX_RETURN_CURVES, MAX_RETURN_POINTS } from '../limits.ts'
 
@@ -12,7 +10,7 @@ export interface Point {
   readonly stepsPerSecond: number | null
   readonly returnMean: number | null
   readonly consensusDistance: number | null
-  /** Means over what was mixed since the point before. */
+  /** This and `stalenessMs` are means over the snapshots averaged since the previous point. */
   readonly staleness: number | null
   readonly stalenessMs: number | null
   readonly peers: number
@@ -32,8 +30,8 @@ export interface TimedEvent {
 type Stats = Extract<PeerEvent, { event: 'stats' }>
 
 /**
- * When the curves are full, every second point is dropped and later ones are taken half as often, so that the rest always covers the whole run
- * evenly.
+ * A series of bounded length. When it is full, every second point is dropped and new points are kept half as often, so it always covers the
+ * whole run evenly.
  */
 export class Curves<T = Point> {
   readonly #limit: number
@@ -41,7 +39,7 @@ export class Curves<T = Point> {
   #stride = 1
   #seen = 0
 
-  /** `limit`: points at most; an even number. */
+  /** `limit` is the largest number of points, and must be even. */
   constructor(limit: number = MAX_POINTS) {
     this.#limit = limit
   }
@@ -60,42 +58,42 @@ export class Curves<T = Point> {
   }
 }
 
-/** Mean return of a peer's last episodes, after so many seconds of this daemon and so many steps of that peer. */
+/** A peer's mean return over its last episodes, with this daemon's running time and that peer's step count. */
 export type ReturnPoint = readonly [seconds: number, steps: number, returnMean: number]
 
-/** The curves of a run before its daemon started. The daemon's seconds then count on from `seconds`. */
+/** The curves of the run from before this daemon started. The daemon's time axis continues from `seconds`. */
 export interface Past {
   readonly seconds: number
   readonly points: readonly Point[]
   readonly returns: readonly { readonly id: string; readonly points: readonly ReturnPoint[] }[]
 }
 
-/** How the returns of all peers went, this one among them, as far as their beacons told it. */
+/** The return curves of all peers, including this one, as far as their heartbeats reported them. */
 export class Returns {
   readonly #curves = new Map<string, Curves<ReturnPoint>>()
 
   readonly #past: Past['returns']
 
-  /** `past` is kept apart, so that the points of a few minutes do not thin out those of a night. */
+  /** `past` is stored separately, so that a few minutes of new points do not thin out the points of a whole night. */
   constructor(past: Past['returns'] = []) {
     this.#past = past
   }
 
-  /** Says each peer's latest return once. */
+  /** Adds each peer's latest return, unless its step count has not changed. */
   add({ peer, steps, returnMean, peers }: PeerStatus, seconds: number): void {
     for (const one of [{ id: peer, steps, returnMean }, ...peers]) {
       if (one.steps === null || one.returnMean === null) continue
       const curve = this.#curves.get(one.id) ?? new Curves<ReturnPoint>(MAX_RETURN_POINTS)
       if (curve.points.at(-1)?.[1] === one.steps) continue
       curve.add([Math.round(10 * seconds) / 10, one.steps, one.returnMean])
-      // The last in the map is the one that told something last.
+      // Reinsert, so that the map stays ordered by last update and the stalest curve is evicted first.
       this.#curves.delete(one.id)
       this.#curves.set(one.id, curve)
       if (this.#curves.size > MAX_RETURN_CURVES) this.#curves.delete(this.#curves.keys().next().value!)
     }
   }
 
-  /** By peer id. */
+  /** The curves by peer id. */
   points(): Readonly<Record<string, readonly ReturnPoint[]>> {
     const all = Object.fromEntries([...this.#curves].map(([id, { points }]) => [id, points]))
     for (const { id, points } of this.#past) all[id] = [...points, ...(all[id] ?? [])]
@@ -103,13 +101,13 @@ export class Returns {
   }
 }
 
-/** Mixes come by the hundred and would push out all other events, so they are kept apart. */
+/** The latest events. `mix` events have their own list, because hundreds of them would push out all others. */
 export class Journal {
   readonly #mixes: TimedEvent[] = []
   readonly #notable: TimedEvent[] = []
   #next = 0
 
-  /** `stats` are not kept: the curves hold them. */
+  /** Adds an event. `stats` events are skipped, because the curves hold their data. */
   add(event: PeerEvent, seconds: number): TimedEvent | null {
     if (event.event === 'stats') return null
     const timed = { number: this.#next++, seconds, event }
@@ -118,19 +116,19 @@ export class Journal {
     return timed
   }
 
-  /** In the order in which they happened. */
+  /** The kept events, oldest first. */
   latest(): readonly TimedEvent[] {
     return [...this.#mixes, ...this.#notable].sort((a, b) => a.number - b.number)
   }
 }
 
-/** The latest `limit` items. */
+/** Appends `item`, and drops the oldest item if the list then exceeds `limit`. */
 export function keep<T>(list: T[], item: T, limit: number): void {
   list.push(item)
   if (list.length > limit) list.shift()
 }
 
-/** Means over the mixes since they were last taken. */
+/** The mean staleness of the snapshots averaged since the last `take`. */
 export class MixMeans {
   #updates = new Mean()
   #milliseconds = new Mean()

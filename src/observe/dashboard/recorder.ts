@@ -1,4 +1,4 @@
-/** Follows one peer for the pages that are open and those that will be: curves, journal, metrics, and messages to the open ones. */
+/** Records one peer's curves, events and metrics for the dashboard, and streams updates to the pages that are open. */
 import type { PeerStatus } from '../events.ts'
 import { STATUS_EVERY_PERIODS, STREAM_PERIOD_MS } from '../limits.ts'
 import { createMetrics, type Metrics } from '../metrics/metrics.ts'
@@ -6,7 +6,7 @@ import { Curves, Journal, MixMeans, type Point, pointOf, Returns, type TimedEven
 import type { Link, Observed } from './source.ts'
 import type { Streams } from './streams.ts'
 
-/** A status with the lines between peers. */
+/** A status together with the connections between peers. */
 export interface LinkedStatus extends PeerStatus {
   readonly links: readonly Link[]
 }
@@ -46,11 +46,11 @@ export class Recorder {
       if (timed !== null && streams.size > 0) this.#events.push(timed)
     })
     this.#timer = setInterval(() => this.#tell(), STREAM_PERIOD_MS)
-    // A browser's is a number, and holds nothing open.
+    // In a browser the timer is a number, and has no `unref`.
     if (typeof this.#timer === 'object') this.#timer.unref()
   }
 
-  /** Throws a GrapevineError while the peer does not run. */
+  /** The current status with its connections. Throws a GrapevineError if the peer is not running. */
   standing(): LinkedStatus {
     const status = this.#observed.status()
     const own = status.peers.filter((peer) => peer.connected).map((peer) => ({ a: status.peer, b: peer.id }))
@@ -78,7 +78,7 @@ export class Recorder {
     try {
       this.#streams.send('status', this.standing())
     } catch {
-      // It is stopping; the connection ends in a moment.
+      // The peer is stopping, and the stream is about to close.
     }
   }
 }

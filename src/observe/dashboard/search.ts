@@ -1,4 +1,6 @@
-/** Follows a search for the page. It stands beside the recorder, because a tab has that one too, and takes part in no search. */
+/**
+ * Records a search for the dashboard. It is separate from Recorder, which browser tabs also use although they never take part in a search.
+ */
 import { movesSearch, SearchHistory } from '../search/history.ts'
 import { type SearchView, searchView } from '../search/view.ts'
 import type { Observed } from './source.ts'
@@ -16,7 +18,7 @@ export class SearchRecorder {
     })
   }
 
-  /** null: the run is no search. Throws a GrapevineError while the peer does not run. */
+  /** Returns null if the run is not a search. Throws a GrapevineError if the peer is not running. */
   view(): SearchView | null {
     this.#look()
     const { all } = this.#history

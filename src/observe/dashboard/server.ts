@@ -1,7 +1,7 @@
 /**
- * The dashboard: the page, the JSON behind it, Server-Sent Events and `/metrics`, for one peer. What each route answers is in docs/dashboard.md.
- *
- * It reads from `Observed` and changes nothing but by its commands. Every request passes `judge` first. `close` ends all connections.
+ * The dashboard's HTTP server for one peer: the page, its JSON API, Server-Sent Events and `/metrics`. docs/dashboard.md describes the
+ * routes. The server reads from `Observed`, and changes the peer only through its commands. Every request must first pass `judge`. `close`
+ * ends all connections.
  */
 
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
@@ -19,18 +19,19 @@ import { SearchRecorder } from './search.ts'
 import { COMMANDS, type CommandName, type Observed } from './source.ts'
 import { Streams } from './streams.ts'
 
-// An `import` reads every export of node:http, and its WebSocket loads Node's whole HTTP client: 30 ms of every start.
+// An `import` would read every export of node:http, and its WebSocket export loads Node's whole HTTP client, which adds 30 ms to every
+// start.
 const { createServer } = createRequire(process.execPath)('node:http') as typeof import('node:http')
 
 export interface HttpAddress {
   /** An IP address; `0.0.0.0` and `::` are all interfaces. */
   readonly host: string
-  /** 0: any free one. */
+  /** The port, or 0 for any free one. */
   readonly port: number
 }
 
 export interface Dashboard {
-  /** Where a browser on this machine finds the page: `http://127.0.0.1:8080/`. */
+  /** The page's URL for a browser on this machine, such as `http://127.0.0.1:8080/`. */
   readonly url: string
   close(): Promise<void>
 }
@@ -47,7 +48,7 @@ const HEADERS: Readonly<Record<string, string>> = {
   'cache-control': 'no-store',
 }
 
-/** Throws GrapevineError `http_address` where it cannot listen. */
+/** Throws GrapevineError `http_address` if it cannot listen on `address`. */
 export async function serveDashboard(observed: Observed, address: HttpAddress, token: string): Promise<Dashboard> {
   const files = await readPage()
   const server = createServer({
@@ -231,7 +232,7 @@ function tooMany(response: ServerResponse): void {
   json(response, 503, { error: { code: 'busy', message: 'Too many pages are open; close one and reload.' } })
 }
 
-/** What a command was given; null where it is no JSON object. */
+/** Parses a command's body. Returns null unless it is a JSON object with a string `peer`. */
 async function bodyOf(request: IncomingMessage): Promise<{ readonly peer: string } | null> {
   const chunks: Buffer[] = []
   let bytes = 0
@@ -252,7 +253,7 @@ function one(header: string | string[] | undefined): string | undefined {
   return Array.isArray(header) ? header[0] : header
 }
 
-/** What a failure to listen on the dashboard's address means. */
+/** The error for a failure to listen on the dashboard's address. */
 export function cannotServe(error: NodeJS.ErrnoException, { host, port }: HttpAddress): GrapevineError {
   const why = error.code === 'EADDRINUSE' ? 'another program listens there' : error.message
   const message = `Cannot serve the dashboard on ${authority(host, port)}: ${why}; choose another address with ${flag('http', 'ADDR:PORT')}, or ${flag('no-http', true)}.`
@@ -271,7 +272,7 @@ function listen(server: Server, { host, port }: HttpAddress): Promise<void> {
   })
 }
 
-/** The addresses under which `host` is reached, the best for a person first. */
+/** The addresses at which a server bound to `host` can be reached, with the one to show the user first. */
 function reachable(host: string): string[] {
   if (host !== '0.0.0.0' && host !== '::') return [host]
   const others = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])

@@ -1,5 +1,5 @@
 /**
- * What the dashboard shows and may ask for: one peer, real or simulated. All values are plain JSON.
+ * The dashboard's view of one peer, real or simulated: the data that it shows and the commands that it can send. All values are plain JSON.
  */
 
 import type { BoardGame, PlayFrame } from '../../ports/play.ts'
@@ -9,41 +9,47 @@ import type { Past } from './history.ts'
 export const COMMANDS = ['pause', 'resume', 'stop', 'checkpoint', 'ban'] as const
 export type CommandName = (typeof COMMANDS)[number]
 
-/** Carries out a command; `peer` is the id that `ban` names. A GrapevineError that it throws is the answer. */
+/** Runs a command. `peer` is the peer id for `ban`. A GrapevineError that it throws becomes the HTTP response. */
 export type Command = (peer: string) => Promise<void> | void
 
-/** A line between two peers in the picture of the swarm. */
+/** A connection between two peers, as drawn in the swarm graph. */
 export interface Link {
   readonly a: string
   readonly b: string
 }
 
 export interface Observed {
-  /** Throws a GrapevineError while there is nothing to tell. */
+  /** Throws a GrapevineError if the peer is not running. */
   status(): PeerStatus
   /** Named training statistics of the last update (`train/entropy_loss`, ...). */
   statistics(): Readonly<Record<string, number>>
-  /** CPU milliseconds of the learner's thread; null where unknown. */
+  /** The CPU time of the learner thread in milliseconds, or null if it is unknown. */
   learnerCpuMs(): number | null
   /**
-   * What all agree on, and what is this peer's own. Holds no secrets. `consensus`: relative distances of the replicas that learning bears well, and
-   * from which on it suffers.
+   * The run's manifest and this peer's local settings, without secrets. `consensus` has two levels of the relative consensus distance: up
+   * to `target` learning is unaffected, and from `danger` on it suffers.
    */
   readonly facts: {
     readonly manifest: unknown
     readonly settings: unknown
     readonly consensus?: { readonly target: number; readonly danger: number }
   }
-  /** The invitation: a line to paste, the word in it that names the run, and whether it leads here from other machines. null: no peer can join. */
+  /**
+   * The invitation: a command `line` to paste, the invite token (`word`) in that line, and whether it works from other machines. Returns
+   * null if no peer can join.
+   */
   invitation(): { readonly line: string; readonly word: string; readonly beyondThisMachine: boolean } | null
   readonly past?: Past | undefined
-  /** null: this peer's own connections, as its status tells them. */
+  /** The connections between all peers. If null, only this peer's own connections are drawn, from its status. */
   readonly links: (() => readonly Link[]) | null
   on(listener: (event: PeerEvent) => void): () => void
-  /** What can be asked for; the page shows buttons for these only. */
+  /** The available commands. The page shows buttons only for these. */
   readonly commands: Readonly<Partial<Record<CommandName, Command>>>
-  /** Lets the policy play for as long as the returned function was not called; null where it cannot. */
+  /** Plays the policy until the returned function is called. Null if the policy cannot be played. */
   readonly watch: ((show: (frame: PlayFrame) => void, failed: (message: string) => void) => () => void) | null
-  /** A game of Connect Four after the policy has answered `moves`; throws `illegal_move`. Absent or null: nobody can play against it. */
+  /**
+   * The Connect Four position after the policy has replied to `moves`. Throws `illegal_move`. Absent or null if users cannot play against
+   * the policy.
+   */
   readonly board?: ((moves: readonly number[]) => Promise<BoardGame>) | null
 }

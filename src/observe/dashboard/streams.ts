@@ -1,6 +1,6 @@
 /**
- * Server-Sent Events to open pages. The connection of a page that does not read is closed once MAX_UNSENT_BYTES wait for it; its browser connects
- * again.
+ * Server-Sent Events to the open pages. If a page does not read and MAX_UNSENT_BYTES are queued for it, its connection is closed, and its
+ * browser reconnects.
  */
 import type { ServerResponse } from 'node:http'
 import { MAX_STREAMS, MAX_UNSENT_BYTES } from '../limits.ts'
@@ -9,7 +9,7 @@ export class Streams {
   readonly #open = new Set<ServerResponse>()
   readonly #onCount: (open: number) => void
 
-  /** `onCount` hears how many are open, whenever that changes. */
+  /** `onCount` is called with the number of open streams whenever it changes. */
   constructor(onCount: (open: number) => void = () => undefined) {
     this.#onCount = onCount
   }
@@ -18,11 +18,11 @@ export class Streams {
     return this.#open.size
   }
 
-  /** Answers with a stream; false, and nothing answered, where there are too many. */
+  /** Starts a stream on `response`. If there are too many streams, returns false without responding. */
   add(response: ServerResponse): boolean {
     if (this.#open.size >= MAX_STREAMS) return false
     response.writeHead(200, { 'content-type': 'text/event-stream; charset=utf-8', 'x-accel-buffering': 'no' })
-    // How soon a browser comes again after the connection broke.
+    // The browser's reconnection delay, in milliseconds.
     response.write('retry: 1000\n\n')
     this.#open.add(response)
     response.once('close', () => {
@@ -33,7 +33,7 @@ export class Streams {
     return true
   }
 
-  /** One message to all; `only`: to this one. */
+  /** Sends a message to all streams, or just to `only`. */
   send(name: string, data: unknown, only?: ServerResponse): void {
     if (this.#open.size === 0) return
     const message = `event: ${name}\ndata: ${JSON.stringify(data)}\n\n`

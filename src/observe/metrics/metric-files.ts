@@ -1,6 +1,6 @@
 /**
- * Metrics of a run in files, for other tools: TensorBoard's event files and CSV, a line every two seconds (at each `stats` event). Every start begins
- * new files. A file that cannot be written is reported once, and training goes on.
+ * Writes a run's metrics as TensorBoard event files and CSV, with one row per `stats` event (every two seconds). Every start creates new
+ * files. A write failure is reported once, and training continues.
  */
 import type { Storage } from '../../ports/storage.ts'
 import { csvLine } from '../../util/csv.ts'
@@ -22,7 +22,7 @@ export interface MetricFilesOptions {
   readonly failed: (message: string) => void
 }
 
-/** What each line tells beside the training statistics, under names that sort beside them in TensorBoard. */
+/** The columns that each row has besides the training statistics. They are named to sort next to those in TensorBoard. */
 export const COLUMNS = {
   'time/steps': 'Environment steps of this peer; the step of every scalar.',
   'time/updates': 'Optimiser steps of this peer.',
@@ -39,7 +39,7 @@ export const COLUMNS = {
 
 type Line = Readonly<Record<keyof typeof COLUMNS, number | null>>
 
-/** Follows events; give it each one. */
+/** Writes the files. Pass every event of the peer to `take`. */
 export class MetricFiles {
   readonly #options: MetricFilesOptions
   readonly #mixes = new MixMeans()
@@ -78,7 +78,7 @@ export class MetricFiles {
     if (this.#options.kinds.includes('csv') && event.updates > 0) this.#writeRow(line, statistics)
   }
 
-  /** Resolves when all that was taken is written, or could not be. */
+  /** Resolves when all pending writes have finished or failed. */
   written(): Promise<void> {
     return this.#writing
   }
@@ -103,7 +103,10 @@ export class MetricFiles {
     })
   }
 
-  /** Some statistics appear late, as the success rate does with the first episode: the file is written again, with empty cells in the earlier rows. */
+  /**
+   * Rewrites the CSV file with more columns, which are empty in the earlier rows. Some statistics appear late, such as the success rate
+   * after the first episode.
+   */
   async #addColumns(name: string, added: readonly string[]): Promise<void> {
     const { storage } = this.#options
     const header = [...this.#header, ...added]

@@ -1,5 +1,6 @@
 /**
- * Every metric by name, with its unit in the name and what it means. `/metrics` serves them, the glossary (docs/metrics.md) is made from them.
+ * The name and meaning of every Prometheus metric; the unit is part of the name. `/metrics` serves them, and docs/metrics.md is generated
+ * from this table.
  */
 export interface MetricSpec {
   readonly kind: 'counter' | 'gauge' | 'histogram'

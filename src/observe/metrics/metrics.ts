@@ -1,6 +1,6 @@
 /**
- * The metrics of `metric-specs.ts` with the values of one peer, in Prometheus' text format. Totals and standings are read when they are
- * scraped; only mixes, refusals and copies are counted as they happen.
+ * One peer's values for the metrics of `metric-specs.ts`, in Prometheus' text format. Totals and gauges are read at each scrape. Only
+ * mixes, refusals and a search's copies are counted as they happen.
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
@@ -18,12 +18,12 @@ export interface Metrics {
 }
 
 const STATES: readonly PeerState[] = ['connecting', 'alive', 'silent', 'left', 'banned']
-/** Counters of a status that have metrics of their own. */
+/** Matches the status counters that have their own metrics. */
 const OWN_METRIC = /^(bytesIn|bytesOut|refused_.*|experience.*)$/
-/** Resolution of the event loop's delay, which counts this much for a loop without delay. */
+/** The sampling interval of the event loop delay, in milliseconds. An idle loop reports this value, so it is subtracted. */
 const DELAY_RESOLUTION_MS = 10
 
-/** Its owner closes it. */
+/** The caller must call `close`. */
 export function createMetrics(observed: Observed): Metrics {
   const registry = new Registry()
   const delay = monitorEventLoopDelay({ resolution: DELAY_RESOLUTION_MS })
@@ -37,13 +37,13 @@ export function createMetrics(observed: Observed): Metrics {
     else if (kind === 'counter') counters.set(name, new Counter(configuration))
     else histograms.set(name, new Histogram({ ...configuration, buckets: [...(buckets ?? [])] }))
   }
-  /** Replaces what was there; unknown values are left out. */
+  /** Replaces all values of a metric. Null values are left out. */
   const set = (name: MetricName, values: readonly (readonly [labels: Record<string, string>, value: number | null])[]) => {
     const gauge = gauges.get(name)
     const counter = counters.get(name)
     gauge?.reset()
     counter?.reset()
-    // A metric without labels would be 0 after a reset, which would claim a value.
+    // After a reset, a metric without labels would report 0, so remove it if its value is unknown.
     if (values.every(([, value]) => value === null)) (gauge ?? counter)?.remove({})
     for (const [labels, value] of values) {
       if (value === null) continue

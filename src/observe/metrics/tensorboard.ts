@@ -5,12 +5,12 @@
  * Event: wall_time = 1 (double), step = 2 (int64), file_version = 3 (string), summary = 5; Summary: value = 1 (tag = 1, simple_value = 2 float).
  */
 
-/** The first record of a file. `unixSeconds` since 1970. */
+/** The first record of a file. */
 export function fileHeader(unixSeconds: number): Uint8Array {
   return record([...double(1, unixSeconds), ...text(3, 'brain.Event:2')])
 }
 
-/** One number for each tag at `step`. A step is whole and not negative. */
+/** A record with one scalar per tag at `step`, which must be a non-negative integer. */
 export function scalars(unixSeconds: number, step: number, values: Readonly<Record<string, number>>): Uint8Array {
   const summary = Object.entries(values).flatMap(([tag, value]) => bytes(1, [...text(1, tag), ...float(2, value)]))
   return record([...double(1, unixSeconds), key(2, VARINT), ...varint(step), ...bytes(5, summary)])
@@ -52,7 +52,7 @@ function float(field: number, value: number): number[] {
   return [key(field, FIXED_32), ...new Uint8Array(Float32Array.of(value).buffer)]
 }
 
-/** Seven bits to a byte, lowest first; beyond 32 bits, where shifts would not do. */
+/** Encodes a varint: seven bits per byte, lowest first. It uses division because shifts work on only 32 bits. */
 function varint(value: number): number[] {
   const out: number[] = []
   let rest = value

@@ -1,20 +1,25 @@
-/** The curves of several seeds as their mean and a band from the lowest to the highest, and curves over the steps of a whole swarm. Pure. */
+/**
+ * Pure functions that combine the curves of several seeds into a mean with a min-max band, and plot curves over the steps of a whole swarm.
+ */
 import { type Chart, type Line, type LinePoint, pointsOf } from './charts.ts'
 import type { RunRecord } from './run-record.ts'
 
-/** Places at which seeds are averaged: one for every few pixels. */
+/** The number of x positions at which the seeds are averaged: one for every few pixels. */
 const BAND_POINTS = 201
 
-/** With x rising. */
+/** Points in order of increasing x. */
 type Curve = readonly (readonly [x: number, y: number])[]
 
-/** Lines with one label are seeds of one setting. */
+/** Treats lines with the same label as seeds of one setting, and replaces them by their mean and band. */
 export function withBands({ lines, ...chart }: Chart): Chart {
   const settings = [...Map.groupBy(lines, ({ label }) => label).values()]
   return { ...chart, lines: settings.flatMap((seeds) => (seeds.length === 1 ? seeds : [...band(seeds, 'time'), ...band(seeds, 'steps')])) }
 }
 
-/** The mean covers only what all seeds reached, since that of the longer runs alone would be biased. Beyond it each seed continues by itself. */
+/**
+ * The mean covers only the range that all seeds reached, because a mean of only the longer runs would be biased. Beyond that range, each
+ * seed is drawn separately.
+ */
 function band(seeds: readonly Line[], axis: 'time' | 'steps'): Line[] {
   const curves = seeds.map(({ points }) => rising(points.map(([seconds, steps, value]) => [axis === 'time' ? seconds : steps, value])))
   const from = Math.max(...curves.map((curve) => curve[0]![0]))
@@ -36,7 +41,10 @@ function band(seeds: readonly Line[], axis: 'time' | 'steps'): Line[] {
   ]
 }
 
-/** Adds the steps that the other peers had made by then. Records of 0.2.0 have no total, but the curves of those peers. */
+/**
+ * Returns a function that adds the other peers' steps at that time to a point's steps. Records of 0.2.0 have no total, so the other peers'
+ * curves are summed instead.
+ */
 export function overSwarmSteps({ curves, peers }: RunRecord): (point: LinePoint) => LinePoint {
   const counted: Curve = curves.points.flatMap(({ seconds, steps, swarmSteps }) =>
     swarmSteps === undefined ? [] : [[seconds, swarmSteps - steps] as const],
@@ -49,14 +57,14 @@ export function overSwarmSteps({ curves, peers }: RunRecord): (point: LinePoint)
   }
 }
 
-/** Steps go back where a peer resumed from a checkpoint: what it did again stands for both. */
+/** Makes x strictly increasing. Steps go back when a peer resumes from a checkpoint, and the later points then replace the earlier ones. */
 function rising(points: Curve): Curve {
   const kept: Curve[number][] = []
   for (const point of points.toReversed()) if (point[0] < (kept.at(-1)?.[0] ?? Infinity)) kept.push(point)
   return kept.reverse()
 }
 
-/** Linear between points, and constant beyond the ends. */
+/** Interpolates linearly between points, and is constant beyond the ends. */
 function valueAt(curve: Curve, x: number): number {
   const next = curve.findIndex((point) => point[0] >= x)
   if (next <= 0) return curve.at(next)![1]

@@ -1,17 +1,17 @@
-/** The charts of a report as plain values, and those that one run and several runs have in common: a line for each record. */
+/** A report's charts as plain values, and the charts that single-run and comparison reports share, with one line per record. */
 import type { RecordedPoint, RunRecord } from './run-record.ts'
 
 export type LinePoint = readonly [seconds: number, steps: number, value: number]
 
 export interface Line {
   readonly label: string
-  /** A colour of the style sheet. */
+  /** The name of a colour variable in the style sheet. */
   readonly stroke: string
   readonly dash?: string
   readonly dots?: boolean
-  /** It is drawn over this axis only. */
+  /** If set, the line is drawn only with this x axis. */
   readonly axis?: ReportData['axis']
-  /** It belongs to the mean before it: an edge of the band, or a seed that ran longer. */
+  /** Marks a line that belongs to the preceding mean: an edge of its band, or a seed that ran longer. */
   readonly part?: 'low' | 'high' | 'seed'
   readonly points: readonly LinePoint[]
 }
@@ -21,31 +21,31 @@ export interface Chart {
   readonly about: string
   readonly lines: readonly Line[]
   readonly log?: boolean
-  /** Its values are from 0 to 1. */
+  /** True if the values lie between 0 and 1. */
   readonly isShare?: boolean
-  /** Its values were set, not measured: each holds until the next, and is shown with all its digits. */
+  /** True if the values are settings, not measurements. Each then holds until the next, and is shown with all its digits. */
   readonly isSetting?: boolean
 }
 
 export interface ReportData {
   readonly axis: 'time' | 'steps'
-  /** Of the axis of steps, where they are not one peer's. */
+  /** The label of the step axis, if it does not count one peer's steps. */
   readonly stepsLabel?: string
   /** The large charts at the top. */
   readonly results: readonly Chart[]
   readonly groups: readonly { readonly title: string; readonly charts: readonly Chart[] }[]
-  /** Whether a chart with one line names it, too. */
+  /** Whether a chart shows a legend even if it has only one line. */
   readonly namesLines: boolean
   readonly restarts: readonly (readonly [seconds: number, steps: number])[]
-  /** When other peers were there, up to `end` seconds. */
+  /** The intervals in which other peers were present, in seconds up to `end`. */
   readonly present: readonly { readonly label: string; readonly from: number; readonly to: number }[]
   readonly end: number
 }
 
-/** A record, and how its lines look. */
+/** A record, and the style of its lines. */
 export interface Drawn extends Omit<Line, 'points'> {
   readonly record: RunRecord
-  /** Moves each of its points. */
+  /** Transforms each of the record's points before it is drawn. */
   readonly place?: (point: LinePoint) => LinePoint
 }
 
@@ -62,21 +62,21 @@ const LEADING: readonly (readonly [name: string, title: string, about?: string])
 ]
 const SHOWN_ELSEWHERE = ['rollout/ep_rew_mean', 'train/n_updates', SUCCESS_RATE, ...LEADING.map(([name]) => name)]
 
-/** Colours `--peer-N` of the style sheet; further lines repeat them with dashes. */
+/** The number of colours `--peer-N` in the style sheet. Further lines repeat them with dashes. */
 const COLOURS = 6
 const DASHES = ['solid', 'dashed', 'dotted'] as const
 
 /** Points of a line in a small chart, which has about as many pixels. */
 const MAX_SMALL_POINTS = 300
 
-/** Digits of a value in the page: more than an axis shows, and a third of the bytes. */
+/** The significant digits of each value in the page. That is more than an axis shows, and a third of the full size. */
 const DIGITS = 6
 
 export function lineStyle(number: number): { readonly stroke: string; readonly dash: string } {
   return { stroke: `--peer-${number % COLOURS}`, dash: DASHES[Math.floor(number / COLOURS) % DASHES.length]! }
 }
 
-/** Where `pick` gives a number. */
+/** The points for which `pick` returns a finite number. */
 export function pointsOf<T extends { readonly seconds: number; readonly steps: number }>(
   points: readonly T[],
   pick: (point: T, i: number) => number | null | undefined,
@@ -87,7 +87,9 @@ export function pointsOf<T extends { readonly seconds: number; readonly steps: n
   })
 }
 
-/** The curve of its own, which begins earlier; of old records that of the points. */
+/**
+ * The points of the record's return curve, which starts earlier than the general curves. Old records lack it, and use the general curves.
+ */
 export function returnPoints({ returns, curves }: RunRecord): LinePoint[] {
   const points: readonly Pick<RecordedPoint, 'seconds' | 'steps' | 'returnMean'>[] =
     returns.points.length > 0 ? returns.points : curves.points
@@ -98,13 +100,13 @@ export function lastStatistic(record: RunRecord, name: string): number | null {
   return statisticPoints(record, name).at(-1)?.[2] ?? null
 }
 
-/** Nothing where no line has a point. */
+/** A list with the chart, or an empty list if no line has a point. */
 export function chartOf({ lines, ...chart }: Chart): Chart[] {
   const drawn = lines.filter(({ points }) => points.length > 0)
   return drawn.length === 0 ? [] : [{ ...chart, lines: drawn }]
 }
 
-/** Nothing where no line has two points. */
+/** A list with the chart thinned for small size, or an empty list if no line has two points. */
 export function smallChart({ lines, ...chart }: Chart): Chart[] {
   const thinned = lines.map(({ points, ...line }) => {
     const every = Math.ceil(points.length / MAX_SMALL_POINTS)
@@ -117,13 +119,13 @@ export function linesOf(drawn: readonly Drawn[], points: (record: RunRecord) => 
   return drawn.map(({ record, place = (point) => point, ...line }) => ({ ...line, points: points(record).map(place) }))
 }
 
-/** `more`: lines beside those of training. */
+/** `more` are lines to draw in addition to the training lines. */
 export function successChart(drawn: readonly Drawn[], about: string, more: readonly Line[] = []): Chart[] {
   const lines = [...linesOf(drawn, (record) => statisticPoints(record, SUCCESS_RATE)), ...more]
   return chartOf({ title: 'Success rate', about, lines, isShare: true })
 }
 
-/** `meanings`: of statistics, by name. */
+/** The charts of the training statistics, in groups. `meanings` describes each statistic by name. */
 export function statisticGroups(drawn: readonly Drawn[], meanings: Readonly<Record<string, string>>): ReportData['groups'] {
   const all = drawn.flatMap(({ record }) => withStatistics(record).flatMap(({ statistics }) => Object.keys(statistics ?? {})))
   const names = [...new Set(all)].filter((name) => !SHOWN_ELSEWHERE.includes(name)).sort()

@@ -1,4 +1,7 @@
-/** Several runs as one page: their curves in the same charts, their results, and the settings in which they differ. Pure, as report-page.ts is. */
+/**
+ * An HTML page that compares several runs: their curves in shared charts, their results, and the settings in which they differ. Pure
+ * functions only.
+ */
 
 import { compact, count, date, duration, mean, percent, plural } from '../format.ts'
 import { overSwarmSteps, withBands } from './bands.ts'
@@ -22,7 +25,7 @@ import { bySetting, type LabelledReport, type Setting } from './seeds.ts'
 import { escaped, type PageParts, selfContainedPage } from './self-contained.ts'
 import { type Cell, number } from './table-markup.ts'
 
-/** `missing`: what the page lacks, in sentences. */
+/** `missing` has one sentence for each thing that the page lacks. */
 export function comparisonPage(reports: readonly LabelledReport[], missing: readonly string[], parts: PageParts): string {
   const { version, unixSeconds } = reports[0]!
   const title = `${plural(reports.length, 'run')} compared`
@@ -66,7 +69,7 @@ function comparisonData(settings: readonly Setting[]): ReportData | null {
   }
 }
 
-/** An observer has no returns or steps of its own, and shows those of the peer that it heard longest. */
+/** The run's return curve. An observer has no returns or steps of its own, so the longest curve of another peer is used. */
 function runReturns(record: RunRecord): LinePoint[] {
   const own = returnPoints(record)
   const [heard] = record.peers.all.sort((a, b) => b.points.length - a.points.length)

@@ -2,7 +2,7 @@
 import { flattened } from './report-tables.ts'
 import type { RunReport } from './run-report.ts'
 
-/** What differs between any two runs, or says where a peer ran and not how. */
+/** Matches the fields that are not compared: those that differ between any two runs, and those that only say where a peer ran. */
 const NO_SETTING = /^(name|nonce|initialDigest|protocol|needs|dataDir|peerName|listen|announce|http|modules|environmentOptions)(\.|$)/
 
 const RENAMED: readonly (readonly [RegExp, string])[] = [
@@ -15,7 +15,7 @@ const RENAMED: readonly (readonly [RegExp, string])[] = [
 /** The parts of a manifest that people vary most come first. */
 const FIRST = ['environment', 'program', 'algorithm']
 
-/** Each with its value in every run; a dash where a run lacks it. */
+/** Each differing setting with its value in every run. A dash means that the run lacks the setting. */
 export function differingSettings(reports: readonly RunReport[]): [name: string, values: string[]][] {
   const settings = reports.map(settingsOf)
   const names = [...new Set(settings.flatMap((one) => [...one.keys()]))].sort((a, b) => rank(a) - rank(b))
@@ -29,7 +29,7 @@ function settingsOf({ manifest, settings }: RunReport): Map<string, string> {
   const { files, ...stated } = environment ?? {}
   const digests = Object.fromEntries(files?.digests ?? [])
   const all = [...flattened({ environment: { ...stated, file: digests }, ...rest }, ''), ...flattened(settings, '')]
-  // `env.processes` is in no manifest, and can change the number of environments.
+  // Include `env.processes`, which is not in the manifest but can change the number of environments.
   const local = flattened(
     { environment: { options: (settings as { readonly environmentOptions?: object } | null)?.environmentOptions } },
     '',

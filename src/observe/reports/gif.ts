@@ -1,12 +1,12 @@
 /** Animated GIFs of a few colours, such as `rasterise` makes: each frame with a palette of its own. */
-// A CommonJS package: its functions come as one object.
+// gifenc is a CommonJS package, so its functions come as one object.
 import gifenc from 'gifenc'
 
 const { applyPalette, GIFEncoder, quantize } = gifenc
 
 const MAX_COLOURS = 256
 
-/** `frames`: RGB bytes [height, width, 3]; shown for `delayMs` each, over and over. */
+/** `frames` are RGB bytes [height, width, 3]. Each is shown for `delayMs`, in an endless loop. */
 export function encodeGif(frames: Iterable<Uint8Array>, width: number, height: number, delayMs: number): Uint8Array {
   const gif = GIFEncoder()
   const pixels = new Uint8Array(width * height * 4).fill(255)

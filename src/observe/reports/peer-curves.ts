@@ -1,9 +1,9 @@
-/** The returns of a run's other peers as their heartbeats gave them, in constant memory. */
+/** The return curves of a run's other peers, from their heartbeats, in constant memory. */
 import type { PeerStatus } from '../events.ts'
 import { MAX_RECORDED_PEERS, MAX_RETURN_POINTS } from '../limits.ts'
 import { Spaced } from '../spaced.ts'
 
-/** Seconds of the record, steps of that peer, and its mean return. */
+/** The time in the record, that peer's step count, and its mean return. */
 type PeerPoint = readonly [seconds: number, steps: number, returnMean: number]
 
 /** A piece of one peer's curve, or all of it. */
@@ -21,7 +21,7 @@ interface Kept {
 export class PeerCurves {
   readonly #peers = new Map<string, Kept>()
 
-  /** In the order in which the peers came. */
+  /** The curves, in the order in which the peers first appeared. */
   get all(): PeerCurve[] {
     return [...this.#peers].map(([id, { name, curve }]) => ({ id, name, points: curve.points.map(({ point }) => point) }))
   }
@@ -30,7 +30,7 @@ export class PeerCurves {
     return this.#peers.get(id)?.name
   }
 
-  /** What `peers` add at `seconds`; nothing is kept of it yet. */
+  /** The new points that `peers` would add at `seconds`. This does not store them; `add` does. */
   news(peers: PeerStatus['peers'], seconds: number): PeerCurve[] {
     return peers.flatMap(({ id, name, steps, returnMean }) => {
       if (steps === null || returnMean === null) return []
@@ -40,7 +40,7 @@ export class PeerCurves {
     })
   }
 
-  /** Where there are too many, a peer with a name, which only trusted ones have, takes the place of one without. */
+  /** Adds points to a peer's curve. At the limit of peers, a named (trusted) peer replaces an unnamed one. */
   add({ id, name, points }: PeerCurve): void {
     let kept = this.#peers.get(id)
     if (kept === undefined) {
@@ -53,7 +53,7 @@ export class PeerCurves {
     for (const point of points) kept.curve.add({ seconds: point[0], point })
   }
 
-  /** Takes a peer's own curve in place of what was heard of it, but keeps what was heard later. */
+  /** Replaces a peer's curve from heartbeats with the curve from its own record, but keeps any later points. */
   replace({ id, name, points }: PeerCurve): void {
     const [lastSeconds = 0, lastSteps = 0] = points.at(-1) ?? []
     const later = this.#peers.get(id)?.curve.points.filter(({ point }) => point[0] > lastSeconds && point[1] > lastSteps) ?? []
@@ -61,7 +61,7 @@ export class PeerCurves {
     this.add({ id, name, points: [...points, ...later.map(({ point }) => point)] })
   }
 
-  /** Of the last point. */
+  /** The time of the latest point, in seconds. */
   get seconds(): number {
     return Math.max(0, ...[...this.#peers.values()].map(({ curve }) => curve.points.at(-1)?.seconds ?? 0))
   }

@@ -1,4 +1,4 @@
-/** One line of a record on disk. Only what reading relies on is checked; a line that fails counts as damaged. */
+/** The schema of one line of a record file. It checks only what the reader relies on, and a line that fails counts as damaged. */
 import * as z from 'zod'
 
 const statisticsSchema = z.record(z.string(), z.number().nullable())

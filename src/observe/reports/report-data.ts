@@ -19,10 +19,10 @@ import {
 import type { RecordedPoint, RunRecord } from './run-record.ts'
 import type { RunReport } from './run-report.ts'
 
-/** Peers that have a row of their own in the picture of when each peer was there. */
+/** The most peers that get a row in the presence timeline. */
 const MAX_PRESENT = 16
 
-/** `search`: null where the run is none. */
+/** `search` is null if the run is not a search. */
 export function reportData({ record, meanings }: Pick<RunReport, 'record' | 'meanings'>, search: SearchView | null): ReportData | null {
   if (record === null || (record.curves.points.length === 0 && record.returns.points.length === 0)) return null
   const own: Drawn[] = [{ record, label: ownLabel(record), ...lineStyle(0) }]
@@ -78,7 +78,7 @@ type Evaluation = RunRecord['evaluations']['points'][number]['event']
 
 function evaluationLine(record: RunRecord, label: string, stroke: string, pick: (event: Evaluation) => number | null | undefined): Line {
   const evaluations = record.evaluations.points.map(({ seconds, event }) => {
-    // It stands where its policy was taken, not where its last episode ended.
+    // Plot the evaluation at the time when its policy was taken, not when its last episode ended.
     const taken = record.returns.points.findLast((point) => point.seconds <= seconds && point.steps <= event.steps)
     return { ...event, seconds: taken?.seconds ?? seconds }
   })
@@ -91,7 +91,7 @@ function swarmCharts({ curves: { points } }: RunRecord): Chart[] {
     stroke,
     points: pointsOf(points, pick),
   })
-  /** Bytes per second; null over a restart, where counting began again. */
+  /** Bytes per second since the previous point. It is null across a restart, which resets the counters. */
   const rate = (what: 'bytesIn' | 'bytesOut') => (point: RecordedPoint, i: number) => {
     const before = points[i - 1]
     return before === undefined || point[what] < before[what] ? null : (point[what] - before[what]) / (point.seconds - before.seconds)
@@ -124,7 +124,7 @@ function swarmCharts({ curves: { points } }: RunRecord): Chart[] {
   ].flatMap(smallChart)
 }
 
-/** From events: a peer is there from `alive` until another state. */
+/** The intervals in which each peer was present: from its `alive` event until its next change of state. */
 function present({ swarm, peers, seconds: end }: RunRecord): ReportData['present'] {
   const since = new Map<string, number>()
   const bars: { id: string; from: number; to: number }[] = []

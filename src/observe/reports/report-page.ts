@@ -1,6 +1,6 @@
 /**
- * A run as one HTML page that needs nothing else and can be mailed: curves, tables, and a list of what is missing. Pure: from values and the texts of
- * the page's parts to the text of the page. Names and messages that came from other peers are shown as text, whatever they hold.
+ * Renders a run as one self-contained HTML page that can be mailed, with curves, tables and a list of what is missing. Pure functions only.
+ * Names and messages from other peers are always escaped.
  */
 import { toString as encodeText } from 'uint8arrays/to-string'
 import { compact, count, date, duration, mean, peerLabel, percent, plural } from '../format.ts'
@@ -23,7 +23,7 @@ import type { RunRecord } from './run-record.ts'
 import type { Film, Playing, RunReport } from './run-report.ts'
 import { escaped, type PageParts, selfContainedPage, tileList } from './self-contained.ts'
 
-/** A page with this mark may be replaced by a newer one. */
+/** The page's generator tag. A file with this tag may be overwritten by a newer report. */
 export const REPORT_GENERATOR = 'Grapevine report'
 
 export function reportPage(report: RunReport, playing: Playing, parts: PageParts): string {
@@ -56,7 +56,7 @@ export function missingNotes(sentences: readonly string[]): string {
   return sentences.map((sentence) => `<p class="missing">${escaped(sentence)}</p>`).join('\n')
 }
 
-/** Without an animation there is no card, only the sentence that says why. */
+/** The card with the animations. If there are none, it returns only the notes that say why. */
 function playingCard({ films, notes }: Playing): string {
   if (films.length === 0) return notes.map((note) => `<p class="note">${escaped(note)}</p>`).join('')
   const about = ['One episode at each stage, from the same seed, with actions chosen as grapevine eval chooses them.', ...notes].join(' ')
@@ -86,7 +86,7 @@ function ended({ outcomes }: RunRecord): string {
   return stopped?.event === 'stopped' ? `stopped: ${stopped.reason}` : 'stopped'
 }
 
-/** The figures by which a run is judged; null: it has none. */
+/** The headline figures of a run. Each is null if the run does not have it. */
 export function resultsOf({ record, replica, checkpoints }: RunReport) {
   const evaluated = [record?.best?.event.deterministic, ...checkpoints.map(({ facts }) => facts?.evaluation?.mean)].flatMap(
     (value) => value ?? [],
@@ -94,7 +94,7 @@ export function resultsOf({ record, replica, checkpoints }: RunReport) {
   const solved = record?.outcomes.findLast(({ event }) => event.event === 'solved')?.event
   const status = record?.standing?.status
   const last = record?.returns.points.at(-1)
-  // The standing is the later one, except while the peer runs or after a crash.
+  // Use whichever is later, the recorded status or the last return. The status is later except while the peer runs or after a crash.
   const latest = last === undefined || (status?.steps ?? 0) > last.steps ? status : last
   return {
     returnMean: latest?.returnMean ?? replica.returnMean,

@@ -1,4 +1,4 @@
-/** The tables of a report, as HTML: each a card, or nothing where there is nothing to tell. Every value goes through `escaped`. */
+/** The tables of a report as HTML cards. A table without data gives an empty string. Every value goes through `escaped`. */
 import type { PeerEvent } from '../events.ts'
 import { compact, count, date, distance, duration, mean, peerLabel, percent, plural } from '../format.ts'
 import type { SearchView } from '../search/view.ts'
@@ -146,7 +146,7 @@ export function lifeTable({ lives }: RunRecord): string {
   return folded('Starts of the daemon', 'Latest first. After a crash, the steps since the last checkpoint are repeated.', head, rows)
 }
 
-/** Any plain value as two columns: where it stands, and what it is. */
+/** A nested value as a table of dotted names and values. */
 export function factTable(title: string, about: string, value: unknown): string {
   return folded(title, about, ['Name', 'Value'], flattened(value, ''))
 }
@@ -164,7 +164,7 @@ function plainly(value: unknown): string {
   return value === null || value === undefined ? '-' : typeof value === 'boolean' ? (value ? 'yes' : 'no') : String(value)
 }
 
-/** Equal ones are given once, with the time of the first and their number. */
+/** Merges events with the same message into one entry, with the time of the first and their count. */
 function merged(trouble: readonly Recorded[], peers: PeerCurves): { at: string; times: number; event: PeerEvent; message: string }[] {
   return [...Map.groupBy(trouble, ({ event }) => messageOf(event, peers))].map(([message, all]) => {
     const { seconds, event } = all[0]!

@@ -1,9 +1,9 @@
 /**
- * The record of a run in the data folder of one of its peers: what a report shows of the time behind it. It spans all lives of the daemon that
- * belong to the run, in constant memory: curves lose every second point when they are full, lists keep the latest.
+ * The history of a run that a peer keeps in its data folder for reports. It spans all starts ("lives") of the daemon in that run, in
+ * constant memory: full curves lose every second point, and lists keep their latest entries.
  *
- * On disk a record is lines of JSON. Each line that is added says what happened; `lines()` is the whole record anew, no longer than
- * MAX_RECORD_BYTES or so. Reading takes what it understands and counts the rest: a crash may have torn a line.
+ * On disk, a record is lines of JSON, and each appended line describes one thing that happened. `lines()` writes the whole record in
+ * compact form, which stays below MAX_RECORD_BYTES. Reading skips and counts invalid lines, because a crash may have cut a line short.
  */
 import { keep, Mean, MixMeans, type Point, pointOf } from '../dashboard/history.ts'
 import { isSnapshotMix, type PeerEvent, type PeerStatus } from '../events.ts'
@@ -23,7 +23,7 @@ import { Spaced } from '../spaced.ts'
 import { PeerCurves } from './peer-curves.ts'
 import { type RecordLine, recordLine } from './record-line.ts'
 
-/** One start of the daemon. Times of the record are seconds of running: those of all lives, one after the other. */
+/** One start of the daemon. Times in the record are seconds of uptime, summed over all starts. */
 export interface Life {
   readonly seconds: number
   readonly unixSeconds: number
@@ -32,31 +32,31 @@ export interface Life {
   readonly steps: number
 }
 
-/** What a run is, as it was when its daemon last started; plain JSON without secrets. */
+/** The run's description at the daemon's last start, as plain JSON without secrets. */
 export interface RecordedRun {
   readonly peer: string
   readonly run: string
-  /** Of the program. */
+  /** The version of Grapevine. */
   readonly version: string
   readonly manifest: unknown
   readonly settings: unknown
 }
 
 export interface RecordedPoint extends Point {
-  /** Snapshots mixed since the point before, and the mean of their distances. */
+  /** The number of snapshots averaged since the previous point. `mixDistance` is their mean distance. */
   readonly mixes: number
   readonly mixDistance: number | null
-  /** Of all known peers; absent in records of 0.2.0. */
+  /** The steps of all known peers. Absent in records of 0.2.0. */
   readonly swarmSteps?: number | undefined
 }
 
-/** Told ten times a second while it is new: a small task is learned between two points. */
+/** A point of the return curve. At first there are ten a second, because a small environment can be learned between two `stats` events. */
 export interface RecordedReturn {
   readonly seconds: number
   readonly steps: number
-  /** Of the last 100 training episodes. */
+  /** The mean return of the last 100 training episodes. */
   readonly returnMean: number
-  /** Only the first points have them. */
+  /** The training statistics, which only the first points have. */
   readonly statistics?: Readonly<Record<string, number | null>> | undefined
 }
 
@@ -67,7 +67,7 @@ export interface Recorded<Event = PeerEvent> {
 
 type Named<Name extends PeerEvent['event']> = Extract<PeerEvent, { event: Name }>
 
-/** How the peer stood: its status with the peers of the most mixes only, how many it knew in all, and what it mixed last. */
+/** A recorded status. It lists only the peers with the most mixes, and adds the total number of known peers and the latest mixes. */
 export interface Standing {
   readonly seconds: number
   readonly status: PeerStatus
@@ -75,7 +75,7 @@ export interface Standing {
   readonly mixes: readonly Recorded<Named<'mix'>>[]
 }
 
-/** The joins and losses of peers, and trouble, have lists of their own, so that a flood of one leaves the other readable. */
+/** Membership events, problems and outcomes have separate lists, so that a flood of one kind does not push out the others. */
 const SWARM = ['joined', 'served', 'peer'] as const
 const TROUBLE = ['warning', 'error', 'refused'] as const
 const OUTCOMES = ['solved', 'stopped'] as const
@@ -97,12 +97,12 @@ export class RunRecord {
   /** The best evaluation so far. */
   best: Recorded<Named<'evaluation'>> | null = null
   readonly #mixes: Recorded<Named<'mix'>>[] = []
-  /** Of the mixes since the last point. */
+  /** The mean staleness of the mixes since the last point. */
   readonly #mixMeans = new MixMeans()
   #distances = new Mean()
   #mixCount = 0
 
-  /** The record in a file. Of a file longer than MAX_RECORD_BYTES, which no daemon writes, the end is read. */
+  /** Reads a record file. If it exceeds MAX_RECORD_BYTES, which no daemon writes, only its end is read. */
   static decode(bytes: Uint8Array): RunRecord {
     return RunRecord.parse(new TextDecoder().decode(bytes.subarray(-MAX_RECORD_BYTES)))
   }
@@ -114,7 +114,7 @@ export class RunRecord {
     return record
   }
 
-  /** Seconds of running so far, of all lives. */
+  /** The total uptime so far in seconds, over all starts. */
   get seconds(): number {
     return Math.max(
       0,
@@ -122,13 +122,16 @@ export class RunRecord {
     )
   }
 
-  /** Begins a life of the daemon, which all lines tell from then on. */
+  /** Records a start of the daemon. The new entries reach the file with the next `lines()`. */
   begin(run: RecordedRun, life: Life): void {
     this.#add({ kind: 'run', ...run })
     this.#add({ kind: 'life', ...life })
   }
 
-  /** Takes an event at `seconds`; `statistics` of training go with `stats`. Returns the line to add, or none. */
+  /**
+   * Records an event at `seconds`. `statistics` supplies the training statistics for a `stats` event. Returns the line to append, or an
+   * empty string.
+   */
   take(event: PeerEvent, seconds: number, statistics: () => Readonly<Record<string, number>>): string {
     switch (event.event) {
       case 'stats':
@@ -160,14 +163,14 @@ export class RunRecord {
     }
   }
 
-  /** Takes how well training goes; null: no episode has ended yet. Returns the line to add, or none. */
+  /** Records the mean return, which is null until an episode has ended. Returns the line to append, or an empty string. */
   takeReturn(seconds: number, steps: number, returnMean: number | null, statistics?: () => Readonly<Record<string, number>>): string {
     if (returnMean === null || !this.returns.wants(seconds)) return ''
     const early = statistics !== undefined && this.returns.points.length < MAX_EARLY_STATISTICS ? { statistics: statistics() } : {}
     return this.#add({ kind: 'return', seconds, steps, returnMean, ...early })
   }
 
-  /** Takes the returns of the other peers. Returns the lines to add. */
+  /** Records the returns of the other peers. Returns the lines to append. */
   takePeers(peers: PeerStatus['peers'], seconds: number): string {
     return this.peers
       .news(peers, seconds)
@@ -175,19 +178,19 @@ export class RunRecord {
       .join('')
   }
 
-  /** Takes what is new of a search. Returns the line to add, or none. */
+  /** Records what is new in a search. Returns the line to append, or an empty string. */
   takeSearch(status: PeerStatus, seconds: number): string {
     const news = this.search.take(status, seconds)
     return news === null ? '' : this.#text({ kind: 'search', ...news })
   }
 
-  /** How the peer stands now, with the peers that count. */
+  /** Records the peer's current status, with only the peers that have the most mixes. Returns the line to append. */
   stand({ search: _, ...status }: PeerStatus, seconds: number): string {
     const peers = [...status.peers].sort((a, b) => b.mixes - a.mixes || b.refused - a.refused).slice(0, MAX_RECORDED_PEERS)
     return this.#add({ kind: 'standing', seconds, peersKnown: status.peers.length, status: { ...status, peers }, mixes: this.#mixes })
   }
 
-  /** The whole record. */
+  /** The whole record as lines of JSON. */
   lines(): string {
     const events = [...this.swarm, ...this.trouble, ...this.outcomes, ...this.evaluations.points]
     if (this.best !== null && !this.evaluations.points.includes(this.best)) events.push(this.best)
@@ -220,7 +223,7 @@ export class RunRecord {
     })
   }
 
-  /** Takes in what a line says; returns the line. */
+  /** Applies an entry to the record, and returns its line. */
   #add(value: { readonly kind: string; readonly [name: string]: unknown }): string {
     this.#apply(value as RecordLine)
     return this.#text(value)
@@ -294,7 +297,10 @@ export class RunRecord {
   }
 }
 
-/** A full list loses the oldest of its most frequent kind, so that a flood of refusals or of one warning leaves the other warnings. */
+/**
+ * Appends a problem. A full list drops the oldest entry of its most frequent kind, so a flood of refusals or of one warning does not push
+ * out other warnings.
+ */
 function keepTrouble(trouble: Recorded[], recorded: Recorded): void {
   trouble.push(recorded)
   if (trouble.length <= MAX_RECORDED_EVENTS) return

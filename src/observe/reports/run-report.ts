@@ -1,10 +1,10 @@
-/** What a report tells of a run: plain values, gathered from whatever there is. */
+/** The contents of a run's report as plain values, gathered from whichever sources exist. */
 import type { RunRecord } from './run-record.ts'
 
 export interface ReportedCheckpoint {
   readonly name: string
   readonly best: boolean
-  /** Why it cannot be used; null: it is whole. The rest is null then. */
+  /** Why the checkpoint cannot be used, or null if it is intact. If it is set, `facts` is null. */
   readonly problem: string | null
   readonly facts: {
     readonly savedAtUnixSeconds: number
@@ -17,7 +17,7 @@ export interface ReportedCheckpoint {
   readonly bytes: number
 }
 
-/** What is known from a replica alone, where there is no record. */
+/** The facts that a replica provides even without a record. */
 export interface ReplicaFacts {
   readonly run: string
   readonly peer: string | null
@@ -30,7 +30,7 @@ export interface ReplicaFacts {
 /** One episode of the policy at one stage of training. */
 export interface Film {
   readonly stage: 'Beginning' | 'Middle' | 'End'
-  /** Of training, behind the policy. */
+  /** The number of training steps that the policy had. */
   readonly trainedSteps: number
   readonly episode: { readonly episodeReturn: number; readonly steps: number; readonly isOver: boolean }
   readonly gif: Uint8Array
@@ -38,7 +38,7 @@ export interface Film {
 
 export interface Playing {
   readonly films: readonly Film[]
-  /** Why one or all are missing, and how the environment differs from training, in sentences. */
+  /** Sentences that say why animations are missing, and how the environment differs from training. */
   readonly notes: readonly string[]
 }
 
@@ -47,9 +47,9 @@ export interface RunReport {
   readonly path: string
   /** Such as "CartPole-v1 with a2c". */
   readonly title: string
-  /** Of the run, as its creator called it; null where that is not known. */
+  /** The name that the run's creator gave it, or null if that is unknown. */
   readonly name: string | null
-  /** A daemon has the data folder open. */
+  /** Whether a daemon holds the data folder. */
   readonly running: boolean
   readonly replica: ReplicaFacts
   readonly record: RunRecord | null
@@ -58,9 +58,9 @@ export interface RunReport {
   readonly settings: unknown
   /** What the page lacks and why, in sentences. */
   readonly missing: readonly string[]
-  /** Statistics by name: what each means. */
+  /** The meaning of each statistic, by name. */
   readonly meanings: Readonly<Record<string, string>>
-  /** Of the program, and when the page was made. */
+  /** The version of Grapevine that made the page. `unixSeconds` is when it did. */
   readonly version: string
   readonly unixSeconds: number
 }

@@ -1,14 +1,14 @@
-/** Which runs of a report are seeds of one setting, and what runs and settings are called. Pure. */
+/** Pure functions that group a report's runs into seeds of one setting, and label the runs and settings. */
 import { differingSettings } from './differences.ts'
 import type { RunReport } from './run-report.ts'
 
 export interface LabelledReport extends RunReport {
-  /** No other run of the page has it. */
+  /** A label that is unique among the page's runs. */
   readonly label: string
 }
 
 export interface Setting {
-  /** No other setting of the page has it. */
+  /** A label that is unique among the page's settings. */
   readonly label: string
   readonly runs: readonly LabelledReport[]
 }
@@ -19,11 +19,14 @@ const LABEL_DIGITS = 6
 /** Characters of a setting with its value that still fit the legend of a small chart. */
 const MAX_SETTING_LABEL = 28
 
-/** What may differ between seeds: where they ran, when they ended, and what they wrote down. */
+/** Matches the settings that may differ between seeds of one setting: where the runs ran, when they ended, and what they saved. */
 const INCIDENTAL =
   /^(seed|hosts|rendezvous|cores|threads|nice|memoryLimitBytes|mdns|trust|trustGiven|continues|until|metrics|checkpointMs|averaging\.partner)(\.|$)/
 
-/** Each by the first of these that no other shares: its name, its folder's name, a setting that each run has another value of, its id, its path. */
+/**
+ * Labels each run with the first of these that is unique: its name, its folder's name, a setting that has a different value in every run,
+ * its id, or its path.
+ */
 export function labelled(reports: readonly RunReport[]): LabelledReport[] {
   const setting = differingSettings(reports).find(
     ([name, values]) => new Set(values).size === values.length && values.every((value) => name.length + value.length < MAX_SETTING_LABEL),
@@ -36,7 +39,7 @@ export function labelled(reports: readonly RunReport[]): LabelledReport[] {
   return reports.map((report, i) => ({ ...report, label: ownChoice(choices, i) ?? `run ${i + 1}` }))
 }
 
-/** Runs with the same settings, as many peers, and different seeds go together. Every other run is a setting by itself. */
+/** Groups runs that have the same settings, the same number of peers and different seeds. Every other run forms its own group. */
 export function bySetting(reports: readonly LabelledReport[]): Setting[] {
   const differences = differencesOf(reports)
   const alike = Map.groupBy(reports, ({ record }, i) => (record === null ? i : JSON.stringify(differences.map(([, values]) => values[i]))))
@@ -62,7 +65,7 @@ function differencesOf(reports: readonly RunReport[]): ReturnType<typeof differi
   return [...differingSettings(reports).filter(([name]) => !INCIDENTAL.test(name)), ['peers', peers]]
 }
 
-/** As "gamma=0.9 peers=4". A setting that only follows from an earlier one, as `finalLearningRate` does, is left out. */
+/** Labels such as "gamma=0.9 peers=4". A setting that only follows from an earlier one, as `finalLearningRate` does, is left out. */
 function variedTexts(reports: readonly RunReport[]): string[] {
   let texts = reports.map(() => '')
   const isFinal = ([name]: [string, string[]]) => Number(name.startsWith('final'))

@@ -1,9 +1,12 @@
 /**
- * One HTML page that needs nothing else: styles, scripts and data are inside, and nothing is ever loaded. Pure: from texts to the text of the page.
- * Whatever comes from others goes through `escaped`, or into `data`, which a script reads as JSON and shows as text.
+ * Builds a self-contained HTML page, which holds its styles, scripts and data and loads nothing. Pure functions only. Untrusted text must
+ * go through `escaped`, or into `data`, which the script reads as JSON and shows as text.
  */
 export interface PageParts {
-  /** Texts of files: of all such pages, of this kind of page, and the plotting library's. */
+  /**
+   * The contents of the page's files. `style` and `script` are common to all pages, the `own` ones belong to this kind of page, and the
+   * `plot` ones are the plotting library's.
+   */
   readonly style: string
   readonly script: string
   readonly ownStyle: string
@@ -14,11 +17,11 @@ export interface PageParts {
 
 export interface PageContent {
   readonly title: string
-  /** The mark of the page's kind, for programs: a newer page of the same kind may replace it. */
+  /** The generator tag, which identifies the kind of page. A newer page of the same kind may overwrite the file. */
   readonly generator: string
-  /** HTML. */
+  /** The body's HTML. */
   readonly body: string
-  /** For the page's script. */
+  /** JSON data for the page's script. */
   readonly data: unknown
 }
 

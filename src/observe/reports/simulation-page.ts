@@ -14,7 +14,7 @@ import { number } from './table-markup.ts'
 export interface SimulationReport {
   /** What was simulated, such as "CartPole-v1 with a2c". */
   readonly title: string
-  /** How, in a line. */
+  /** One line on how it was simulated. */
   readonly subtitle: string
   readonly summary: SimulationOutcome
   readonly curves: SimulationCurves & {
@@ -27,7 +27,7 @@ export interface SimulationReport {
     readonly untilSeconds: number | null
     readonly peers: readonly number[]
   }[]
-  /** Rounds where no time passes between peers, else virtual seconds. */
+  /** The x axis: rounds in lockstep mode, where timing plays no part, and otherwise virtual seconds. */
   readonly axis: 'rounds' | 'seconds'
   readonly version: string
 }
@@ -41,7 +41,7 @@ export function simulationPage(report: SimulationReport, parts: PageParts): stri
   return page(report, `${tileList(tiles(report))}\n<div id="plots"></div>`, data(report), parts)
 }
 
-/** Of a search, which is drawn as in a run's report: `parts` are those of that page. */
+/** The page for a simulated search. It is drawn like a run's report, so `parts` must be those of the report page. */
 export function simulatedSearchPage(report: SimulationReport, history: SearchNews, parts: PageParts): string {
   const search = searchView(history)
   const faults = report.faults.map((fault) => [number(duration(fault.seconds)), faultLabel(fault)])
@@ -100,7 +100,7 @@ function data({ curves, faults, axis }: SimulationReport) {
   }
 }
 
-/** It is over as soon as it has happened. */
+/** Whether a fault of this kind is instantaneous. */
 function isMoment(kind: string): boolean {
   return kind === 'heal' || kind === 'restart' || kind === 'skew'
 }

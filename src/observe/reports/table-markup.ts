@@ -4,20 +4,20 @@ import { MAX_RECORDED_EVENTS } from '../limits.ts'
 import { lineStyle } from './charts.ts'
 import { escaped } from './self-contained.ts'
 
-/** Rows of a table: every warning that the record keeps has one. */
+/** The most rows in a table: as many as the events of one kind that a record keeps. */
 const MAX_ROWS = MAX_RECORDED_EVENTS
 
-/** Pixels drawn and left out, as in the charts. */
+/** The dash patterns as drawn and skipped pixels, matching the charts. */
 const DASHES: Readonly<Record<string, string>> = { dashed: '7 4', dotted: '2 3' }
 
-/** A cell's text; numbers are aligned right. `line`: the number of the curve whose colour stands before the text. */
+/** A table cell. Numbers are aligned right. `line` is the index of the curve whose colour is shown before the text. */
 export type Cell = string | { readonly number: string } | { readonly text: string; readonly line: number }
 
 export type Rows = readonly (readonly Cell[])[]
 
 export const number = (text: string): Cell => ({ number: text })
 
-/** The attributes of an SVG line that looks like a curve. */
+/** The SVG attributes that give a line the style of a chart's curve. */
 export function strokeOf({ stroke, dash }: ReturnType<typeof lineStyle>): string {
   return `stroke="var(${stroke})" stroke-dasharray="${DASHES[dash] ?? 'none'}"`
 }
@@ -29,7 +29,7 @@ function cell(tag: 'td' | 'th', value: Cell): string {
   return `<${tag} class="named">${mark}${escaped(value.text)}</${tag}>`
 }
 
-/** With `about` above it. */
+/** A table with the paragraph `about` above it. */
 export function tableMarkup(title: string, about: string, head: readonly Cell[], rows: Rows): string {
   const shown = rows.slice(0, MAX_ROWS)
   const more = rows.length > shown.length ? ` Of ${count(rows.length)} the first ${count(shown.length)}.` : ''

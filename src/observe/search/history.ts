@@ -1,6 +1,7 @@
 /**
- * What a peer has heard of a search, in constant memory: each member's scores and values, and the copies. A status holds only living members and
- * the latest of each, so it is looked at again and again. Times are those at which this peer heard of a thing.
+ * What a peer has learned about a search, in constant memory: the scores and hyperparameter values of each candidate ("member"), and the
+ * copies between candidates. A status has only the current candidates and their latest data, so it must be sampled repeatedly. Times are
+ * when this peer learned of something.
  */
 import type { Copy, SearchStatus } from '../../ports/search.ts'
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
@@ -10,25 +11,25 @@ import { MAX_COPIES_KEPT, MAX_MEMBER_POINTS, MAX_MEMBERS_KEPT } from '../limits.
 import { Spaced } from '../spaced.ts'
 import { namesIn } from './text.ts'
 
-/** A new score, or new values. */
+/** A point at which a candidate got a new score or new hyperparameter values. */
 export interface MemberPoint {
   readonly seconds: number
-  /** Behind its weights: they jump at a copy. */
+  /** The training steps of the candidate's weights. The count jumps when the candidate copies another. */
   readonly steps: number
-  /** null: the point is one of new values. */
+  /** Null if this point only records new values. */
   readonly score: number | null
-  /** Empty for scores from before this peer heard of the member. */
+  /** The hyperparameter values. Empty for scores from before this peer learned of the candidate. */
   readonly values: SearchValues
 }
 
 export interface MemberCurve {
   readonly peer: string
   readonly member: number
-  /** When this peer first heard of it; a peer may give its number to another member later. */
+  /** When this peer first learned of the candidate. It is part of the identity, because a peer may reuse a candidate's number. */
   readonly since: number
-  /** Of its peer. */
+  /** The name of the candidate's peer. */
   readonly name?: string | undefined
-  /** False once its peer has left, or has given it up. */
+  /** False once the candidate's peer has left or has dropped the candidate. */
   readonly active: boolean
   readonly points: readonly MemberPoint[]
 }
@@ -46,13 +47,13 @@ export interface SearchNews {
 
 interface Kept extends Omit<MemberCurve, 'points'> {
   readonly curve: Spaced<MemberPoint>
-  /** Also where the curve has no room for it. */
+  /** The latest point, which is kept even if the curve has no room for it. */
   readonly last: MemberPoint | undefined
 }
 
 type Standing = SearchStatus['members'][number]
 
-/** Whether the status may hold news after this event. */
+/** Whether the search's status may have changed with this event. */
 export function movesSearch({ event }: PeerEvent): boolean {
   return event === 'stats' || event === 'score' || event === 'copy'
 }
@@ -66,7 +67,7 @@ export class SearchHistory {
   readonly #members: Kept[] = []
   readonly #copies: HeardCopy[] = []
 
-  /** Members in the order in which they came; null: the run is no search. */
+  /** The whole history, with candidates in order of appearance. Null if the run is not a search. */
   get all(): SearchNews | null {
     if (this.#space === null) return null
     const members = this.#members.map(({ curve, last, ...member }) => ({
@@ -76,7 +77,7 @@ export class SearchHistory {
     return { space: this.#space, members, copies: this.#copies }
   }
 
-  /** Keeps what `status` adds at `seconds`, and returns it; null: nothing. */
+  /** Stores what is new in `status` at time `seconds`, and returns it. Returns null if nothing is new. */
   take(status: PeerStatus, seconds: number, nameOf = namesIn(status)): SearchNews | null {
     const { search } = status
     if (search === undefined) return null
@@ -100,7 +101,7 @@ export class SearchHistory {
     return news
   }
 
-  /** Where there are too many members, a new one takes the place of one that is gone. */
+  /** Merges a piece of history. At the limit of candidates, a new one replaces an inactive one. */
   add({ space, members, copies }: SearchNews): void {
     this.#space = space
     for (const { points, ...member } of members) {
@@ -114,7 +115,10 @@ export class SearchHistory {
     for (const copy of copies) keep(this.#copies, copy, MAX_COPIES_KEPT)
   }
 
-  /** One that was gone and has none of its earlier scores is another member with the same number. */
+  /**
+   * Finds the stored entry for a candidate. If that entry is inactive and the candidate has none of its earlier scores, the number was
+   * reused for a new candidate.
+   */
   #keptOf(one: Standing): Kept | undefined {
     const kept = this.#members.findLast((member) => memberKey(member) === memberKey(one))
     return kept?.active || one.scores.some(({ steps }) => steps <= (kept?.last?.steps ?? 0)) ? kept : undefined

@@ -1,6 +1,6 @@
 /**
- * Who copied whom, as a picture of any width: a lane for each member, and an arrow for each copy, in their order. A lane has the look of the member
- * from which its weights descend, so one sees whose descendants took over.
+ * The lineage diagram of a search, which scales to any width. It has one lane per candidate and one arrow per copy, in order. A lane takes
+ * the colour of the candidate from which its weights descend, which shows whose descendants took over.
  */
 import { count } from '../format.ts'
 import { MAX_COPIES_DRAWN } from '../limits.ts'
@@ -9,14 +9,14 @@ import { escaped } from '../reports/self-contained.ts'
 import { strokeOf } from '../reports/table-markup.ts'
 import { memberKey, type SearchNews } from './history.ts'
 
-/** Pixels from one lane to the next, and from a lane up to the foot of its name. */
+/** The distance between lanes (LANE_PIXELS), and from a lane up to the baseline of its label (NAME_PIXELS). */
 const LANE_PIXELS = 34
 const NAME_PIXELS = 8
 
 const ARROW_HEAD =
   '<marker id="arrow" viewBox="0 0 8 8" refX="9" refY="4" markerWidth="6" markerHeight="6" orient="auto"><path d="M0 0L8 4L0 8z" fill="var(--text)"/></marker>'
 
-/** HTML. `labels`: of the members, in their order. */
+/** Returns HTML. `labels` has the candidates' labels, in their order. */
 export function lineage({ members, copies }: SearchNews, labels: readonly string[]): string {
   const laneOf = (key: string, seconds: number) => members.findLastIndex((member) => memberKey(member) === key && member.since <= seconds)
   const arrows = copies.flatMap((copy) => {
@@ -26,7 +26,7 @@ export function lineage({ members, copies }: SearchNews, labels: readonly string
   })
   const hidden = Math.max(0, arrows.length - MAX_COPIES_DRAWN)
   const y = (lane: number) => (lane + 1) * LANE_PIXELS - NAME_PIXELS
-  /** Of each lane: its ancestor, and where that began. */
+  /** For each lane, its current ancestor and the x position at which that ancestry began. */
   const pieces = members.map((_, lane) => ({ ancestor: lane, x: '0' }))
   const piece = (lane: number, end: string) => {
     const { ancestor, x } = pieces[lane]!
@@ -34,7 +34,7 @@ export function lineage({ members, copies }: SearchNews, labels: readonly string
   }
   const [below, above]: [string[], string[]] = [[], []]
   for (const [i, { from, to, isNew }] of arrows.entries()) {
-    // The first fifth is left to the names.
+    // The first fifth of the width is reserved for the labels.
     const x = i < hidden ? '0' : `${(20 + (80 * (i - hidden + 0.5)) / (arrows.length - hidden)).toFixed(2)}%`
     if (i >= hidden) {
       if (!isNew) below.push(piece(to, x))

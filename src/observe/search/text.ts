@@ -1,4 +1,4 @@
-/** A search in words and cells, the same in the terminal, the dashboard and the report. */
+/** Text about a search, shared by the terminal, the dashboard and the report. */
 import type { Copy, SearchStatus } from '../../ports/search.ts'
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
 import type { PeerStatus } from '../events.ts'
@@ -6,17 +6,17 @@ import { count, harmless, mean, peerLabel, plural } from '../format.ts'
 
 export type NameOf = (peer: string) => string | undefined
 
-/** The names of this peer and of the others. */
+/** Returns a lookup of peer names by id, for this peer and the others. */
 export function namesIn({ peer, peerName, peers }: PeerStatus): NameOf {
   return (id) => (id === peer ? peerName : peers.find((other) => other.id === id)?.name)
 }
 
-/** "atlas/2": its peer, and its number there. */
+/** A candidate's label such as "atlas/2": its peer, and its number on that peer. */
 export function memberLabel(peer: string, member: number, nameOf: NameOf): string {
   return harmless(`${peerLabel({ id: peer, name: nameOf(peer) })}/${member}`)
 }
 
-/** As `--set` takes it: 0.0003 -> "3e-4", 0.9993 -> "0.9993". */
+/** Formats a value as `--set` accepts it: 0.0003 -> "3e-4", 0.9993 -> "0.9993". */
 export function valueText(value: number | undefined): string {
   if (value === undefined) return '-'
   const rounded = Number(value.toPrecision(6))
@@ -30,7 +30,7 @@ export function spaceText(space: SearchSpace): string {
     .join(', ')
 }
 
-/** The best latest score first; those without one last. */
+/** Sorts by score, best first. Candidates without a score come last. */
 export function bestFirst<T>(members: readonly T[], score: (member: T) => number | null): T[] {
   return members.toSorted((a, b) => (score(b) ?? -Number.MAX_VALUE) - (score(a) ?? -Number.MAX_VALUE))
 }
@@ -39,7 +39,7 @@ export function latestScore({ scores }: SearchStatus['members'][number]): number
   return scores.at(-1)?.mean ?? null
 }
 
-/** The headings, then a row for each member, the best first. */
+/** A row of headings, then one row per candidate, best first. */
 export function memberRows({ space, members }: SearchStatus, nameOf: NameOf): string[][] {
   const names = Object.keys(space)
   const rows = bestFirst(members, latestScore).map((one) => [
@@ -51,7 +51,7 @@ export function memberRows({ space, members }: SearchStatus, nameOf: NameOf): st
   return [['MEMBER', 'SCORE', 'STEPS', ...names.map(harmless)], ...rows]
 }
 
-/** Why a member copied. */
+/** Why a candidate copied another. */
 export function reasonText({ reason, score, fromScore }: Copy): string {
   if (reason === 'behind') return `mean return ${mean(fromScore)} against its own ${mean(score)}`
   return reason === 'diverged' ? 'it had diverged' : 'it is new'

@@ -1,4 +1,7 @@
-/** What the dashboard and the report show of a search, as plain values: charts, tables and a picture. Each page only lays them out. */
+/**
+ * What the dashboard and the report show of a search, as plain values: charts, tables and the lineage diagram. Each page only lays them
+ * out.
+ */
 import type { SearchRange } from '../../ports/search-space.ts'
 import { count, duration, mean } from '../format.ts'
 import { type Chart, chartOf, lineStyle, pointsOf } from '../reports/charts.ts'
@@ -9,20 +12,20 @@ import { bestFirst, memberLabel, type NameOf, reasonText, valueText } from './te
 
 export interface SearchCard {
   readonly title: string
-  /** HTML in which all that came from outside is escaped. */
+  /** HTML in which all untrusted text is escaped. */
   readonly markup: string
 }
 
 export interface SearchView {
-  /** None before the first score. */
+  /** The chart of the scores. Empty before the first score. */
   readonly scores: readonly Chart[]
-  /** One for each hyperparameter. */
+  /** One chart per hyperparameter. */
   readonly values: readonly Chart[]
   readonly cards: readonly SearchCard[]
 }
 
 export function searchView(heard: SearchNews): SearchView {
-  // A peer gives up members that have had no turn yet when others come.
+  // Hide inactive candidates without a score. A peer drops candidates that have not trained yet when other peers join.
   const members = heard.members.filter((member) => member.active || lastScored(member) !== undefined)
   const history = { ...heard, members }
   const { space } = history

@@ -1,6 +1,6 @@
-/** Addresses for a person: a machine with several interfaces has a dozen, and one is enough. */
+/** Chooses which addresses to show the user. A machine with several interfaces has a dozen, and one is enough. */
 
-/** Up to this many take no more lines than one and the remark about the others. */
+/** Up to this many addresses are all listed, because one address and the note about the rest would take as many lines. */
 const MAX_LISTED = 2
 
 /** The one most likely to work on another machine: not every network has IPv6. */
@@ -9,7 +9,7 @@ export function bestAddress(addresses: readonly string[]): string | undefined {
   return addresses.toSorted((a, b) => rank(a) - rank(b))[0]
 }
 
-/** An address at a relay is always among them, since it may be the only one that works. */
+/** The lines that list a peer's addresses. A relay address is always included, because it may be the only one that works. */
 export function addressLines(addresses: readonly string[]): readonly string[] {
   if (addresses.length <= MAX_LISTED) return addresses
   const relayed = addresses.filter((address) => address.includes('/p2p-circuit'))

@@ -1,4 +1,4 @@
-/** The hosts of a run for a person: a table of their peers, what went wrong, and what a result lacks. */
+/** Terminal text about a run's hosts: a table of their peers, what went wrong, and what a result is missing. */
 import type { HostStanding } from '../../ports/hosts.ts'
 import { listed } from '../../util/listed.ts'
 import { count, duration, harmless, mean } from '../format.ts'
@@ -37,7 +37,7 @@ export function missingOf(hosts: readonly HostStanding[]): HostStanding[] {
   return hosts.filter(({ problem }) => problem !== null)
 }
 
-/** The last line of a result; none where every host answered. */
+/** The closing line of an incomplete result. Empty if every host answered. */
 export function missingLines(hosts: readonly HostStanding[]): string[] {
   const age = (seconds: number | null) => (seconds === null ? 'nothing of it is here' : `what is here of it is ${duration(seconds)} old`)
   const clauses = missingOf(hosts).map(({ host, ageSeconds }) => `host ${harmless(host)} could not be asked, and ${age(ageSeconds)}`)

@@ -4,7 +4,10 @@ import type { PeerStatus } from '../events.ts'
 import { count, harmless, mean, peerLabel } from '../format.ts'
 import { memberTable, moreText, table } from './status-text.ts'
 
-/** With at most `most` rows, of peers and of a search's members. What a running peer does is taken from its heartbeats, which show whether it takes part. */
+/**
+ * Shows at most `most` rows of peers and search candidates. A running peer's state comes from its heartbeats, which show whether it really
+ * takes part.
+ */
 export function hostsText(status: PeerStatus, launched: readonly HostRow[], most = Number.POSITIVE_INFINITY): string[] {
   type Heard = PeerStatus['peers'][number]
   const stateOf = (heard?: Heard) => (heard === undefined || heard.state === 'connecting' ? 'joining' : HEARD[heard.state])
@@ -34,7 +37,7 @@ export function hostsText(status: PeerStatus, launched: readonly HostRow[], most
   ]
 }
 
-/** Lines of the members' table beside its rows: the headings, and how many more there are. */
+/** The lines of the candidates' table besides its rows: the headings, and the note on how many more there are. */
 const MEMBER_TABLE_FRAME = 2
 
 const HEARD = { alive: 'running', silent: 'silent', left: 'left', banned: 'banned' } as const

@@ -2,12 +2,12 @@
 import type { InfoMetrics } from '../../ports/info.ts'
 import { harmless, mean, percent } from '../format.ts'
 
-/** "success rate 87%"; nothing where there is none. */
+/** A list with a text such as "success rate 87%", or an empty list if there is no success rate. */
 export function successText({ successRate }: InfoMetrics): string[] {
   return successRate === undefined ? [] : [`success rate ${percent(successRate)}`]
 }
 
-/** "profit 22.5" for each of the others, or for the first `most`. */
+/** A text such as "profit 22.5" for each `info` metric other than the success rate, or for the first `most`. */
 export function infoTexts({ info = {} }: InfoMetrics, most?: number): string[] {
   return Object.entries(info)
     .slice(0, most)

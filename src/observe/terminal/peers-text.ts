@@ -1,4 +1,4 @@
-/** The answer of `grapevine peers` for a person: the peers known, how each stands, what it was refused for, and the peers that are kept out. */
+/** The terminal output of `grapevine peers`: the known peers, their state, why their messages were refused, and the bans. */
 
 import type { PeerState } from '../events.ts'
 import { count, duration, harmless, mean } from '../format.ts'
@@ -7,18 +7,18 @@ import { nameColumns, table } from './status-text.ts'
 
 export interface PeerRow {
   readonly id: string
-  /** null: it is not trusted, or gave none. A released daemon tells neither this nor `trusted`. */
+  /** Null if the peer is untrusted or gave no name. Older daemons report neither this nor `trusted`. */
   readonly name?: string | null
   readonly trusted?: boolean
   readonly state: PeerState
-  /** Addresses under which it is connected or that it announced. */
+  /** The addresses at which the peer is connected, or that it announced. */
   readonly addresses: readonly string[]
   readonly steps: number | null
   readonly returnMean: number | null
   readonly mixes: number
   /** Refusals by code. */
   readonly refused: Readonly<Record<string, number>>
-  /** Unix seconds; `untilSeconds` null: until it is taken back. */
+  /** Times are Unix seconds. `untilSeconds` is null if the ban lasts until it is lifted. */
   readonly ban: { readonly why: string; readonly sinceSeconds: number; readonly untilSeconds: number | null } | null
 }
 

@@ -1,7 +1,7 @@
-/** A simulation as a person reads it in a terminal: the line that tells how far it is, and the table at the end. */
+/** The terminal output of a simulation: the progress line, and the table at the end. */
 import { compact, count, distance, duration, mean, plural } from '../format.ts'
 
-/** What is told of a simulation: one point after each round, the start first. */
+/** A simulation's curves, with one point for the start and one after each round. */
 export interface SimulationCurves {
   readonly virtualSeconds: readonly number[]
   readonly consensusDistance: readonly number[]
@@ -16,9 +16,9 @@ export interface SimulationProgress {
   readonly curves: SimulationCurves
   readonly elapsedMs: number
   readonly columns: number
-  /** With a bar, for a terminal. */
+  /** Whether to draw a progress bar, as in a terminal. */
   readonly bar: boolean
-  /** In a search, replicas are meant to differ. */
+  /** True in a search, where the consensus distance is not shown because replicas are meant to differ. */
   readonly searches?: boolean
 }
 
@@ -47,17 +47,17 @@ export interface SimulationOutcome {
   readonly digest: string
 }
 
-/** What the honest peers made of the attackers among them. */
+/** How the honest peers reacted to the attackers. */
 export interface AttackersNoticed {
   readonly kind: string
   readonly count: number
   /** Snapshots that honest peers refused. */
   readonly refused: number
-  /** Honest peers that muted somebody. */
+  /** The number of honest peers that muted at least one peer. */
   readonly mutedBy: number
 }
 
-/** `attackers`: null where there were none. */
+/** `attackers` is null if there were none. */
 export function simulationTable(
   summary: SimulationOutcome,
   curves: SimulationCurves,

@@ -7,11 +7,11 @@ const LEVELS = '▁▂▃▄▅▆▇█'
 export class Sparkline {
   readonly #width: number
   readonly #points: number[] = []
-  /** One of this many values becomes a point. */
+  /** Only one in this many values is kept as a point. */
   #stride = 1
   #seen = 0
 
-  /** `width`: characters at most; an even number. */
+  /** `width` is the largest number of characters, and must be even. */
   constructor(width: number) {
     this.#width = width
   }
@@ -26,7 +26,10 @@ export class Sparkline {
     this.#points.push(value)
   }
 
-  /** From the lowest to the highest value so far; a flat curve lies in the middle. Empty before the first value. */
+  /**
+   * Draws the curve, scaled from its lowest to its highest value. A flat curve is drawn at middle height, and no values give an empty
+   * string.
+   */
   toString(): string {
     return sparkline(this.#points)
   }

@@ -1,4 +1,4 @@
-/** The answer of `grapevine status` for a person: what the run is, how this peer stands, and a table of the others. */
+/** The terminal output of `grapevine status`: the run, this peer's progress, and a table of the other peers. */
 
 import type { PeerStatus, SwarmTotals, TrustScope } from '../events.ts'
 import { count, distance, duration, harmless, mean, percent, plural } from '../format.ts'
@@ -6,7 +6,7 @@ import { memberRows, namesIn, spaceText } from '../search/text.ts'
 import { addressLines } from './addresses-text.ts'
 import { infoTexts } from './info-text.ts'
 
-/** What is said of a peer that has no direct connection to any other of its run. */
+/** The text for a peer that has no direct connection to any other peer of its run. */
 export const RELAYED_ONLY = 'reachable only through a relay; learning alone until a direct connection is made'
 
 const TRUSTS: Readonly<Record<TrustScope, string>> = {
@@ -15,7 +15,7 @@ const TRUSTS: Readonly<Record<TrustScope, string>> = {
   none: "no other peer, because it does not have the run's secret; it only averages",
 }
 
-/** Whom a peer trusts. In a search nobody averages. */
+/** Describes whom a peer trusts. The mention of averaging is dropped in a search, which does not average. */
 export function trustsText(trusts: TrustScope, search: PeerStatus['search']): string {
   return search === undefined ? TRUSTS[trusts] : TRUSTS[trusts].replace(/(, and|; it) only averages$/, '')
 }
@@ -57,7 +57,7 @@ export function statusText(status: PeerStatus): string[] {
   return [...lines, ...tables.flatMap((rows) => (rows.length === 0 ? [] : ['', ...rows]))]
 }
 
-/** The members of a search with their values, the best `most`; nothing in another run. */
+/** The table of a search's best `most` candidates with their values. Empty if the run is not a search. */
 export function memberTable(status: PeerStatus, most = Number.POSITIVE_INFINITY): string[] {
   if (status.search === undefined) return []
   const [head = [], ...rows] = memberRows(status.search, namesIn(status))
@@ -65,12 +65,12 @@ export function memberTable(status: PeerStatus, most = Number.POSITIVE_INFINITY)
   return [...table([head, ...rows.slice(0, most)], right), ...moreText(rows.length, most)]
 }
 
-/** Under a table that shows `most` of its `rows`. */
+/** The note under a table that shows only `most` of its `rows`. */
 export function moreText(rows: number, most: number): string[] {
   return rows > most ? [`and ${count(rows - most)} more; grapevine status lists all`] : []
 }
 
-/** `cells` of columns about averaging, which a search does not have. */
+/** Returns `cells`, or nothing in a search. For the columns about averaging, which a search does not have. */
 export function unlessSearch<T>({ search }: PeerStatus, ...cells: T[]): T[] {
   return search === undefined ? cells : []
 }
@@ -83,7 +83,7 @@ function swarmText({ steps, stepsPerSecond }: SwarmTotals): string {
   return `${plural(steps, 'step')}${stepsPerSecond === null ? '' : `, ${count(stepsPerSecond)}/s`} of all known peers together`
 }
 
-/** The columns NAME and TRUSTED, headings first; none where a released daemon answers, which tells neither. */
+/** The columns NAME and TRUSTED, headings first. The rows are empty for an older daemon, which reports neither. */
 export function nameColumns(peers: readonly { readonly name?: string | null; readonly trusted?: boolean }[]): string[][] {
   const rows = [['NAME', 'TRUSTED'], ...peers.map(({ name, trusted }) => [harmless(name ?? '-'), trusted === true ? 'yes' : 'no'])]
   return peers.some(({ trusted }) => trusted !== undefined) ? rows : rows.map(() => [])
@@ -115,24 +115,24 @@ function peerTable(status: PeerStatus): string[] {
   return table([head, ...body], [false, ...named.map(() => false), false, true, true, ...unlessSearch(status, true), true, false, false])
 }
 
-/** A peer that only follows the run is alive, and no partner. */
+/** The peer's state, with `observing` instead of `alive` for a peer that only follows the run. */
 export function stateOf({ state, observing }: PeerStatus['peers'][number]): string {
   return observing === true && state === 'alive' ? 'observing' : state
 }
 
-/** How far its claims count. */
+/** The peer's trust score, and whether it is muted. */
 export function trust(peer: PeerStatus['peers'][number]): string {
   return `${peer.trust.toFixed(2)}${peer.muted ? ' muted' : ''}`
 }
 
-/** What was refused of it, and how often. */
+/** The reasons why the peer's messages were refused, with their counts. */
 export function causes(peer: PeerStatus['peers'][number]): string {
   return Object.entries(peer.causes)
     .map(([code, times]) => `${code} ${count(times)}`)
     .join(', ')
 }
 
-/** Columns as wide as their widest cell, two spaces between; `right`: which are aligned to the right. */
+/** Formats rows as columns that are as wide as their widest cell, two spaces apart. `right` says which columns are aligned right. */
 export function table(rows: readonly (readonly string[])[], right: readonly boolean[]): string[] {
   const widths = right.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)))
   return rows.map((row) =>

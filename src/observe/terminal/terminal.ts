@@ -1,5 +1,5 @@
 /**
- * What a daemon says to a person: pure functions from events and settings to lines of text. Where the lines go, and when, is the caller's.
+ * A daemon's terminal output, as pure functions from events and settings to lines of text. The caller decides where and when to print them.
  */
 
 import { renderUnicodeCompact } from 'uqr'
@@ -13,7 +13,7 @@ import { trustsText } from './status-text.ts'
 
 type EventNamed<Name extends PeerEvent['event']> = Extract<PeerEvent, { event: Name }>
 
-/** Escape sequences for a terminal that shows colours, empty texts for one that must not (NO_COLOR). */
+/** Functions that colour text with escape sequences, or leave it unchanged if colours are off (NO_COLOR). */
 export interface Paint {
   readonly good: (text: string) => string
   readonly bad: (text: string) => string
@@ -32,37 +32,37 @@ export interface Greeting {
   readonly engine: string
   readonly dataDir: string
   readonly addresses: readonly string[]
-  /** The words that start this program when pasted into a shell: `grapevine`, or what stands for it here. */
+  /** The shell command that starts this program: `grapevine`, or its equivalent on this machine. */
   readonly program: string
-  /** The invite token, which stands for the address in the line to paste; absent or null: there is none. */
+  /** The invite token, which replaces the address in the line to paste. Absent or null if there is none. */
   readonly invitation?: string | null
   readonly peerName?: string
   readonly trusts?: TrustScope
-  /** What a joiner on this machine must add to the address, as one writes it in a shell. */
+  /** The flags that a joiner on this machine must add, quoted for a shell. */
   readonly joinFlags: readonly string[]
-  /** Where the dashboard is, null without one; `token` null where it must not be shown. */
+  /** The dashboard's URL and token, or null without a dashboard. `token` is null if it must not be printed. */
   readonly dashboard: { readonly url: string; readonly token: string | null } | null
-  /** With which a browser takes part; absent or null: none can. */
+  /** The link that lets a browser join. Absent or null if browsers cannot join. */
   readonly tabLink?: string | null
-  /** The command that was given: for the advice how to reach other machines. */
+  /** The command that the user gave, which the advice on reaching other machines repeats. */
   readonly command: 'start' | 'join'
   readonly choice?: PeerStatus['choice']
-  /** How its peers collect experience, and what another machine would bring; absent: not known. */
+  /** How the peers share experience, and what another machine would gain. Absent if that is unknown. */
   readonly sharing?: string | undefined
-  /** What it uses of this machine, and what limits its speed; absent: not known. */
+  /** How the peer uses this machine, and what limits its speed. Absent if that is unknown. */
   readonly machine?: PeerStatus['machine']
   readonly kernels?: PeerStatus['kernels']
-  /** How to use the cores that it leaves idle; absent: there are none. */
+  /** Advice on using the cores that the peer leaves idle. Absent if there are none. */
   readonly idleCores?: string | undefined
-  /** Episodes of a trial; absent: the run has no trials, or it is not known. */
+  /** The number of episodes per trial. Absent if the run has no trials or the number is unknown. */
   readonly trialEpisodes?: unknown
-  /** Size of the graph that peers average along; absent: they use none. */
+  /** The size of the graph along which peers average. Absent if they use no graph. */
   readonly graph?: string
-  /** Absent: the run is no search. */
+  /** Absent if the run is not a search. */
   readonly search?: PeerStatus['search']
-  /** Absent: it learns. */
+  /** True if the peer only follows the run. Absent means that it trains. */
   readonly observing?: boolean
-  /** Steps of this peer so far: none, or it goes on with a run. */
+  /** This peer's steps so far. Above 0, it is resuming a run. */
   readonly steps: number
 }
 
@@ -115,10 +115,10 @@ function dashboardLines({ dashboard, dataDir }: Greeting): string[] {
   return [`  dashboard    ${dashboard.url}`, `  its token    ${dashboard.token ?? `in ${where}`}`]
 }
 
-/** How a peer stands: what `stats` and a status have in common. */
+/** A peer's progress: the fields that a `stats` event and a status have in common. */
 export type LiveStatus = Pick<EventNamed<'stats'>, 'steps' | 'stepsPerSecond' | 'returnMean' | 'episodes' | 'peers' | 'consensusDistance'> &
   Pick<PeerStatus, 'observing' | 'swarm' | 'successRate' | 'info' | 'search'> & {
-    /** Of the peers that have one; absent: none has. */
+    /** The names of the other peers that have one. */
     readonly names?: readonly string[]
   }
 
@@ -127,7 +127,7 @@ export function liveStatus(status: PeerStatus): LiveStatus {
   return { ...status, peers: partnerCount(status), names: names.sort() }
 }
 
-/** Others that learn and average. */
+/** The number of other live peers that train and average. */
 function partnerCount({ peers }: Pick<PeerStatus, 'peers'>): number {
   return peers.filter(({ state, observing }) => state === 'alive' && observing !== true).length
 }
@@ -150,7 +150,7 @@ export function liveLine(standing: LiveStatus, curve: string, columns: number): 
     ...namesText(standing),
   ]
   let line = parts.join('  ').slice(0, Math.max(0, columns))
-  // Whole or not at all, and a character beyond ASCII may take two columns.
+  // Add each metric only if it fits completely. A non-ASCII character may take two columns.
   let room = columns - line.length
   for (const text of infoTexts(standing, MAX_INFOS_IN_LINE)) {
     room -= 2 + text.length + text.replace(/[ -~]/g, '').length
@@ -159,7 +159,7 @@ export function liveLine(standing: LiveStatus, curve: string, columns: number): 
   return line
 }
 
-/** The same for a file or a pipe: whole numbers, no curve. */
+/** The progress line for a file or a pipe, with unabbreviated numbers and no curve. */
 export function plainLine(standing: LiveStatus): string {
   const { steps, stepsPerSecond, returnMean, episodes, peers, consensusDistance } = standing
   const rate = stepsPerSecond === null ? '' : ` (${count(stepsPerSecond)}/s)`
@@ -171,7 +171,7 @@ export function plainLine(standing: LiveStatus): string {
   return [`${own} ${plural(peers, 'peer')}${apart}`, ...searchText(standing), ...swarm, ...namesText(standing)].join('; ')
 }
 
-/** Nothing where this peer made all the steps. */
+/** The swarm's totals, or an empty list if this peer made all the steps. */
 function swarmText({ swarm, steps }: LiveStatus, text: (steps: number, perSecond: number | null) => string): string[] {
   return swarm === undefined || swarm.steps === steps ? [] : [text(swarm.steps, swarm.stepsPerSecond)]
 }
@@ -187,13 +187,13 @@ function namesText({ names = [] }: LiveStatus): string[] {
   return names.length === 0 ? [] : [`with ${harmless(names.slice(0, MAX_NAMES_IN_LINE).join(', '))}${more}`]
 }
 
-/** `afterwards`: what happens next, such as "going on, Ctrl-C stops"; empty when the daemon leaves. */
+/** `afterwards` says what happens next, such as "going on, Ctrl-C stops". It is empty if the daemon exits. */
 export function solvedLine(solved: EventNamed<'solved'>, environment: string, afterwards: string): string {
   const facts = `mean return ${mean(solved.returnMean)} over 100 episodes after ${plural(solved.steps, 'step')} in ${duration(solved.seconds)}`
   return `solved ${harmless(environment)}: ${facts}${afterwards === '' ? '' : `; ${afterwards}`}`
 }
 
-/** One line for an event that a person wants to know of; null for those that the other functions show or that only machines read. */
+/** The text for an event that the user should see. Returns null for events that other functions show, or that only programs read. */
 export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | undefined = () => undefined): string | null {
   switch (event.event) {
     case 'joined':

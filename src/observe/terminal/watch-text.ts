@@ -1,4 +1,6 @@
-/** What `status --watch` shows, again and again: this peer in a few lines, then a row for each other one, with curves of what was seen. */
+/**
+ * The screen of `status --watch`: a few lines about this peer, then a row for each other peer, with sparklines of the values seen so far.
+ */
 import type { PeerStatus } from '../events.ts'
 import { compact, count, distance, duration, harmless, mean, peerLabel, percent } from '../format.ts'
 import { Sparkline } from './sparkline.ts'

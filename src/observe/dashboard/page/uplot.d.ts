@@ -1,2 +1,2 @@
-/** The server serves the installed package under this name (see http/files.ts). */
+/** The server serves the installed package under this name (see ../files.ts). */
 export { default } from 'uplot'
