@@ -2,12 +2,12 @@
 import { unwatchFile, watchFile } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 
-/** Callbacks come up to four times a second. */
+/** The polling interval of the file, in milliseconds. Callbacks run up to four times a second. */
 const LOOK_EVERY_MS = 100
 
 /**
- * Calls `send` with the file's text, or null without one: before it resolves, and after each change until `signal`. A slow host gets the newest text, not
- * a queue of old ones. `onFailure` hears of the first failure.
+ * Calls `send` with the file's text, or with null if there is no file. It does so once before resolving, and after each change until
+ * `signal` aborts. A slow host gets only the newest text, not a queue of old ones. `onFailure` is called for the first failure only.
  */
 export function followAttributes(
   path: string,

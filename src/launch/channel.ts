@@ -1,12 +1,12 @@
 /**
- * Calls between the launcher and its agent on a host, over the two streams of ssh: one JSON object per line, in order. Lines that are none are
- * skipped, since a login script may print at any time. When the input ends, every open and later call rejects with the reason given to `end`.
+ * Remote calls between the launcher and its agent on a host, over ssh's stdin and stdout, as one JSON object per line. Other lines are
+ * skipped, because a login script may print at any time. After `end`, all pending and future calls reject with its reason.
  */
 import { once } from 'node:events'
 import type { Writable } from 'node:stream'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 
-/** The methods of `Served`, from the other end. */
+/** The type of a function that calls the methods of `Served` from the other end. */
 export type Calls<Served> = <Name extends keyof Served & string>(
   name: Name,
   ...args: Served[Name] extends (...args: infer Args) => unknown ? Args : never
@@ -27,13 +27,13 @@ export class Channel {
   readonly #ended = new AbortController()
   #next = 0
 
-  /** `served`: whose methods the other end may call. */
+  /** `served` is the object whose methods the other end may call. */
   constructor(output: Writable, served: object) {
     this.#output = output
     this.#served = served
   }
 
-  /** Rejects with `host_failed` and the message of what the method threw. */
+  /** Calls a method at the other end. If that method throws, rejects with `host_failed` and its message. */
   async call(call: string, ...args: readonly unknown[]): Promise<unknown> {
     this.#ended.signal.throwIfAborted()
     const [id, answer] = [this.#next++, Promise.withResolvers<unknown>()]
@@ -47,7 +47,7 @@ export class Channel {
     this.#send({ call, args })
   }
 
-  /** Resolves when the output takes more, or never will. */
+  /** Resolves when the output can take more data, or when the channel has ended. */
   async drained(): Promise<void> {
     if (this.#output.writableNeedDrain) await once(this.#output, 'drain', { signal: this.#ended.signal }).catch(() => undefined)
   }
@@ -83,7 +83,7 @@ export class Channel {
   }
 }
 
-/** `cause` follows the name of the host in one line, and ends with the fix. */
+/** `cause` is printed after the host's name on one line, and should end with the fix. */
 export function hostFailure(cause: string): GrapevineError {
   return new GrapevineError('host_failed', 'network', cause)
 }

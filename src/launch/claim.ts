@@ -1,6 +1,6 @@
 /**
- * Which data folder a start takes where hosts are involved. A folder whose hosts train, or cannot be asked, is in use unless the command takes its
- * run over. The folder is locked before anything else is done, so two starts at once get two default folders.
+ * Chooses and locks the data folder for a start that involves hosts. A folder whose hosts are still training, or cannot be reached, counts
+ * as in use unless the command takes over its run. The folder is locked first, so two simultaneous starts get different default folders.
  */
 import { existsSync } from 'node:fs'
 import { rmdir } from 'node:fs/promises'
@@ -20,9 +20,9 @@ import { HostRecord, hasLaunched, launchingFolders } from './record.ts'
 import type { Ssh } from './ssh.ts'
 
 export interface Claim {
-  /** Absolute. */
+  /** The folder's absolute path. */
   readonly path: string
-  /** null: a launcher that is to be replaced still holds it. */
+  /** The locked folder, or null if it is still held by an earlier launcher that this one will replace. */
   readonly held: DataFolder | null
 }
 
@@ -47,13 +47,13 @@ export async function claimFolder(
       : await openDataFolder(named, undefined, async (path) => (isOurs ? undefined : requireIdle(named ?? path, ssh, signal)))
   const release = async () => {
     await held.release()
-    // A start that failed leaves no empty folder.
+    // Remove a folder that this start created, if it is still empty because the start failed.
     if (!existed) await rmdir(held.path).catch(() => undefined)
   }
   return { path: held.path, held: { ...held, release } }
 }
 
-/** The default folder with peers on one of the same hosts; of several, the one that `--init-from` names. */
+/** The default folder that has peers on one of the same hosts. If there are several, the one that `--init-from` names is preferred. */
 async function earlierFolder({ hosts = [], initFrom }: PeerSettings): Promise<string | null> {
   const folders = (await launchingFolders()).filter(({ record }) =>
     record.hosts.some(({ name }) => hosts.some((host) => host.name === name)),
@@ -77,7 +77,10 @@ async function requireIdle(folder: string, ssh: Ssh, signal: AbortSignal): Promi
   throw new GrapevineError('data_dir_in_use', 'local', message, { folder: resolve(folder) })
 }
 
-/** Fetches the hosts' results of the run that is resumed in `folder`, and of the one that `--init-from` names. Resolves with warnings. */
+/**
+ * Fetches the hosts' results for the run that is resumed in `folder`, and for the run that `--init-from` names. Resolves with warnings
+ * about hosts that could not be reached.
+ */
 export async function fetchSources(
   { run, continues, initFrom }: PeerSettings,
   folder: string,

@@ -13,7 +13,10 @@ import { flag } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { SWARM_KEY_BYTES } from '../wire/limits.ts'
 
-/** The settings with the key that closes a swarm of several machines: the user's, or one that the folder keeps for all its runs. */
+/**
+ * Adds a swarm key to the settings, so that a swarm across several machines is private. The user's key is used if there is one; otherwise
+ * the data folder keeps one key for all its runs.
+ */
 export async function withSwarmKey(settings: PeerSettings, folder: string): Promise<PeerSettings> {
   if (settings.swarmKey !== null || settings.listen.every(isLoopback) || !hasRemote(settings.hosts)) return settings
   const file = join(settings.dataDir ?? folder, 'swarm.key')
@@ -28,7 +31,7 @@ export async function withSwarmKey(settings: PeerSettings, folder: string): Prom
   return { ...settings, swarmKey: { file } }
 }
 
-/** As the file on a host holds it; null: the swarm has none. */
+/** The swarm key in the format of its file, or null if the swarm has none. */
 export async function swarmKeyText({ swarmKey }: PeerSettings): Promise<string | null> {
   const key = await swarmKeyOf(swarmKey)
   return key === null ? null : new TextDecoder().decode(encodeSwarmKey(key))

@@ -1,4 +1,7 @@
-/** `--hosts FILE`: entries (settings/machines/hosts.ts) separated by lines or commas, `#` before a comment. Fails with `usage`, naming the file and the line. */
+/**
+ * Reads `--hosts FILE`. Entries (see settings/machines/hosts.ts) are separated by line breaks or commas, and `#` starts a comment. Fails
+ * with `usage`, naming the file and the line.
+ */
 
 import { stat } from 'node:fs/promises'
 import { readTextFile } from '../platform/node/text-file.ts'
@@ -6,10 +9,13 @@ import { type Host, isLocal, readHost } from '../settings/machines/hosts.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 
-/** Up to the next comma, except one inside a field's value: between quotes, or before a later slash of the same path. */
+/**
+ * Matches one entry, up to the next comma. A comma inside a field's value does not count if it is in quotes, or is followed by a slash of
+ * the same path.
+ */
 const ENTRY = /(?:="[^"]*"|='[^']*'|=[^\s:]*[/\\]|[^,])+/g
 
-/** Flags, or the values of a settings file, with the entries of a hosts file in the place of its name. */
+/** Returns the flags or settings-file values with each hosts file's name replaced by its entries. */
 export async function withHostsFiles<Values>(values: Values): Promise<Values> {
   const { hosts } = Object(values) as { readonly hosts?: unknown }
   if (hosts === undefined) return values
@@ -17,7 +23,7 @@ export async function withHostsFiles<Values>(values: Values): Promise<Values> {
   return { ...values, hosts: (await Promise.all(entries)).flat() }
 }
 
-/** A pipe counts, and so does a missing file whose name no host has. */
+/** Whether a value of `hosts` names a file. A pipe counts, and so does a missing file whose name cannot be a host name. */
 async function isFile(text: string): Promise<boolean> {
   if (isLocal({ name: text })) return false
   const found = await stat(text).catch(() => null)

@@ -1,6 +1,6 @@
 /**
- * One host, as its launcher sees it: prepared (connected, copied to, checked), started, stopped. One connection serves all of that. No method throws:
- * whatever goes wrong is one `host` event with the cause and the fix.
+ * The launcher's side of one host: it prepares the host (connect, copy, check), starts its peers and stops them, all over one connection.
+ * No method throws. Every failure becomes one `host` event with the cause and the fix.
  */
 
 import { createReadStream } from 'node:fs'
@@ -41,44 +41,44 @@ export interface HostContext {
   readonly record: HostRecord
   readonly ssh: Ssh
   readonly emit: (event: HostEvent) => void
-  /** Absent: no peers will be started. */
+  /** Absent if no peers will be started. */
   readonly watch?: HostsWatch
-  /** The launcher does not train. */
+  /** True if the launcher itself does not train. */
   readonly observes?: boolean
 }
 
 /** The run that peers are to join. */
 export interface Joining {
   readonly admission: Omit<Admission, 'address'>
-  /** Of the launcher. */
+  /** The launcher's addresses. */
   readonly addresses: readonly string[]
-  /** The file of `set_attr` in a data folder. */
+  /** The name of the file in a data folder that holds the values of `set_attr`. */
   readonly attributesName: string
-  /** Has the launcher dial a peer. */
+  /** Makes the launcher dial a peer. */
   readonly meet: (address: string) => Promise<unknown>
-  /** Addresses of each peer that is up on any host, in the order in which they came. */
+  /** The addresses of every peer that has started on any host, in the order in which they started. */
   readonly others: (readonly string[])[]
 }
 
 export class LaunchedHost {
   readonly host: Host
-  /** For each peer that is introduced to one that came before it: whether it can dial that one. */
+  /** For each peer that was told to dial an earlier peer, whether it could reach that peer. */
   readonly introductions: Promise<boolean>[] = []
-  /** What `prepare` has found. */
+  /** The warnings from `prepare`. */
   warnings: readonly HostWarning[] = []
   readonly #context: HostContext
-  /** Ends what is being prepared or started. */
+  /** Aborts the preparation or start that is in progress. */
   readonly #leaving = new AbortController()
   readonly #tunnel = new Tunnel((...args) => void this.#link?.tell('carry', ...args))
   readonly #peers: { -readonly [Field in keyof HostRow]: HostRow[Field] }[]
   #link: Link | null = null
   #facts: ReturnType<HostAgent['facts']> | null = null
-  /** Where the tunnel leads. */
+  /** The launcher's address, to which the tunnel connects. */
   #launcher = ''
   #copied = 0
-  /** Of its peers. */
+  /** The Python interpreter of this host's peers. */
   #python: string | undefined
-  /** The file that is installed there. */
+  /** The requirements file that is installed on this host, if any. */
   #requirements: string | undefined
   #stopping: Promise<void> | null = null
 
@@ -94,7 +94,7 @@ export class LaunchedHost {
     return this.#peers
   }
 
-  /** Resolves with whether peers can be started. `files`: of the environment. */
+  /** Connects, copies and checks. Resolves with whether peers can be started. `files` lists the environment's files. */
   prepare(task: Task, files: () => Promise<readonly SourceFile[]>): Promise<boolean> {
     return this.#attempt(async () => {
       const { host } = this
@@ -128,14 +128,16 @@ export class LaunchedHost {
     })
   }
 
-  /** On another machine a relative path begins in the home folder too. */
+  /**
+   * Resolves a path that starts with `~/` against the host's home folder. On a remote host, other relative paths are resolved there too.
+   */
   #fromHome(path: string | undefined): string | undefined {
     const isHere = isLocal(this.host)
     const inHome = path?.startsWith('~/') || (!isHere && path?.includes('/'))
     return inHome ? (isHere ? resolve : posix.resolve)(this.#facts!.home, path!.replace(/^~\//, '')) : path
   }
 
-  /** Resolves with whether a peer of this host has come into the run. */
+  /** Starts the host's peers. Resolves with whether at least one joined the run or ended normally. */
   start(task: Task, joining: Joining): Promise<boolean> {
     return this.#attempt(async () => {
       const { host } = this
@@ -160,7 +162,7 @@ export class LaunchedHost {
       void link.ended.then((cause) => this.#lose(link, cause))
       const ready = peers.flatMap((peer, number) => ('id' in peer ? [{ ...peer, number }] : []))
       const staysTunnelled = tunnelled && !(await this.#dialInstead(link, ready, joining))
-      // Peers must know each other before the launcher is gone; heartbeats spread the rest.
+      // Introduce each peer to an earlier one, so that they stay connected if the launcher exits. Heartbeats spread the other addresses.
       for (const { number, addresses, adopted } of ready) {
         const meet = (other: readonly string[]) => link.call('meet', number, other).catch(() => true)
         if (adopted) void meet([address])
@@ -188,12 +190,12 @@ export class LaunchedHost {
     return this.#link !== null
   }
 
-  /** Whether the agent ran there. */
+  /** Whether the agent has run on this host. */
   get wasReached(): boolean {
     return this.#facts !== null
   }
 
-  /** Stops this data folder's peers there, also those of earlier launchers. */
+  /** Stops this data folder's peers on the host, including those of earlier launchers. */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop().finally(() => {
       this.#stopping = null
@@ -215,7 +217,7 @@ export class LaunchedHost {
     const finish = async () => (this.#link === null ? undefined : this.#context.watch?.finish(this.host, this.#link))
     try {
       if (!record.hosts.some(({ name }) => name === this.host.name)) return await finish()
-      // A connection may be dead without having ended yet.
+      // The connection may be dead without having closed yet, so reconnect if it does not answer.
       const count = (this.#link === null ? null : await stopping(this.#link)) ?? (await stopping(await this.#connect()))
       if (count === null) throw new Error(`it did not answer within ${HOST_STOP_MS / 1_000} s`)
       await record.remove(this.host)
@@ -229,7 +231,7 @@ export class LaunchedHost {
     }
   }
 
-  /** Hangs up, and leaves the peers running. */
+  /** Disconnects, and leaves the peers running. */
   async close(): Promise<void> {
     this.#leaving.abort()
     this.#tunnel.close()
@@ -277,7 +279,10 @@ export class LaunchedHost {
     }
   }
 
-  /** `before`: the launcher is the first peer of its machine. `cores`: of each peer. */
+  /**
+   * How the host is shared. `before` is 1 on localhost, where the launcher is the machine's first peer. `cores` is the number of cores per
+   * peer.
+   */
   get #share(): { readonly before: number; readonly cores: number | undefined } {
     const { peers, cores } = this.host
     const before = isLocal(this.host) ? 1 : 0
@@ -301,7 +306,10 @@ export class LaunchedHost {
     return this.#peers.map((_, i) => ({ words, rank: script.firstRank(this.host.name) + i, number: before + i, cores }))
   }
 
-  /** The address from which ssh came is tried first: the launcher may have many. */
+  /**
+   * Finds an address at which the host can reach the launcher, or opens a tunnel. The address that ssh came from is tried first, because
+   * the launcher may have many.
+   */
   async #wayToLauncher(link: Link, addresses: readonly string[]): Promise<{ readonly address: string; readonly tunnelled: boolean }> {
     this.#launcher = addresses.find(isLoopback) ?? addresses[0]!
     if (isLocal(this.host)) return { address: this.#launcher, tunnelled: false }
@@ -312,7 +320,7 @@ export class LaunchedHost {
     return { address: `/ip4/127.0.0.1/tcp/${await link.call('openTunnel')}/p2p/${peerOf(this.#launcher)}`, tunnelled: true }
   }
 
-  /** Closes the tunnel where the launcher can dial all peers of the host; resolves with whether it did. */
+  /** If the launcher can reach all of the host's peers, closes the tunnel and dials them directly. Resolves with whether it did. */
   async #dialInstead(link: Link, peers: readonly { readonly addresses: readonly string[] }[], { meet }: Joining): Promise<boolean> {
     const ways = await Promise.all(peers.map(({ addresses }) => firstReachable(outward(addresses).filter((one) => !isLoopback(one)))))
     if (ways.includes(null)) return false
@@ -353,7 +361,7 @@ export class LaunchedHost {
     this.#forgetIfIdle().catch(() => undefined)
   }
 
-  /** Nobody needs to stop a host whose peers have all ended. */
+  /** Removes the host from the record once all its peers have ended, because there is nothing left to stop. */
   async #forgetIfIdle(): Promise<void> {
     if (this.#peers.every(({ state }) => state === 'stopped' || state === 'failed')) await this.#context.record.remove(this.host)
   }

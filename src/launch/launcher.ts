@@ -1,12 +1,13 @@
 /**
- * A daemon that also launches peers on the hosts of its settings. It is a peer like any other, and they do not depend on it.
+ * A daemon that also launches peers on the hosts in its settings. It is an ordinary peer, and the launched peers do not depend on it.
  *
- *   1. The data folder is claimed, earlier results are fetched, and all hosts are prepared at once. Without a usable one nothing starts: `no_hosts`.
- *   2. With the first, an earlier launcher of the data folder is stopped, and the daemon creates or resumes the run.
- *   3. Each host that is ready stops this folder's peers of other runs, and starts those that are missing.
+ * 1. It claims the data folder, fetches earlier results, and prepares all hosts in parallel. If no host is usable, it fails with
+ *    `no_hosts`.
+ * 2. Once the first host is ready, it stops any earlier launcher of the data folder, and its daemon creates or resumes the run.
+ * 3. Each host that is ready stops this folder's peers of other runs, and starts the peers that are missing.
  *
- * `stop`, `stop --all` and a goal that is reached stop the launched peers too. After `detach`, a plain `stop` command or a failure, they continue.
- * A launcher that observes ends when they all have.
+ * The method `stop`, the command `stop --all` and reaching the goal also stop the launched peers. They keep running after `detach`, a plain
+ * `stop` command or a failure. A launcher that only observes ends when all launched peers have ended.
  */
 
 import { resolve } from 'node:path'
@@ -45,7 +46,7 @@ import { apartWarning, reasonOfAll, untilEnded, untilTraining } from './waiting.
 export class Launcher implements PeerDaemon {
   readonly #overrides: DaemonOverrides
   readonly #ssh: Ssh
-  /** For logins at which nobody may be present. */
+  /** An ssh that never prompts, for later logins when the user may be away. */
   readonly #silentSsh: Ssh
   readonly #watch = new HostsWatch((event) => this.#emit(event))
   readonly #listeners: Listeners
@@ -57,15 +58,15 @@ export class Launcher implements PeerDaemon {
   #held: DataFolder | undefined
   #context: HostContext | null = null
   #hosts: readonly LaunchedHost[] = []
-  /** Hosts of an earlier launcher that this one does not name. */
+  /** The hosts of an earlier launcher that are not in this launcher's settings. */
   #former: readonly LaunchedHost[] = []
   #daemon: PeerDaemon | null = null
-  /** To the user's training loop, which hears of the hosts before there is a daemon. Its end stops them. */
+  /** The connection to the user's training loop, which gets host events before there is a daemon. When it closes, the hosts are stopped. */
   #link: ProgramLink | undefined
-  /** Whether the folder's peers are this launcher's to stop: it has a usable host, and has not detached. */
+  /** Whether this launcher must stop the folder's peers when it ends. True once it has a usable host, until it detaches. */
   #ownsPeers = false
   #steps = 0
-  /** Adds to the record of the daemon's run. */
+  /** Adds an event to the run's record. */
   #record: (event: PeerEvent) => void = () => undefined
   #starting: Promise<void> | null = null
   #stopping: Promise<void> | null = null
@@ -83,7 +84,7 @@ export class Launcher implements PeerDaemon {
     return this.#finish.promise
   }
 
-  /** With the swarm key, once there is one. */
+  /** The settings, including the swarm key once one has been created. */
   get settings(): PeerSettings {
     return this.#settings
   }
@@ -125,7 +126,7 @@ export class Launcher implements PeerDaemon {
     throw new GrapevineError('not_running', 'local', 'This peer is not running: await start() first.')
   }
 
-  /** Resolves when every host has started its peers or failed, or when the run has ended before. */
+  /** Resolves when every host has started its peers or failed, or earlier if the run ends. */
   start(signal: AbortSignal = new AbortController().signal): Promise<void> {
     const interrupt = () => {
       this.#leaving.abort(signal.reason)
@@ -147,7 +148,7 @@ export class Launcher implements PeerDaemon {
     return this.#stopping
   }
 
-  /** For `--detach`: stops this peer alone, once all launched ones train. */
+  /** For `--detach`: waits until all launched peers are training, then stops only this peer. */
   async handOver(): Promise<void> {
     const peers = await untilTraining(this.#hosts, this.#watch, this.#leaving.signal).catch(() => [])
     const [message] = await Promise.all([apartWarning(this.#hosts), this.#watch.settled()])
@@ -157,7 +158,7 @@ export class Launcher implements PeerDaemon {
     await this.stop('detached')
   }
 
-  /** The launched peers will outlive this one; a warning says how to stop them. */
+  /** Lets the launched peers outlive this launcher, and emits a warning that says how to stop them. */
   detach(): void {
     if (this.#ownsPeers) this.#warnOfRunning(this.#context!.record, this.#settings.dataDir ?? this.#context!.folder)
     this.#ownsPeers = false
@@ -186,7 +187,7 @@ export class Launcher implements PeerDaemon {
     const prepared = this.#hosts.map((host) => host.prepare(task, () => (files ??= sourceFiles(task.paths))))
     const warnings = await fetchSources(this.#settings, folder, this.#ssh, signal)
     const isAnyUsable = await Promise.any(prepared.map(async (usable) => (await usable) || Promise.reject())).catch(() => false)
-    // A script waits for all hosts, and the first must not finish its steps meanwhile.
+    // A script waits for all hosts, so wait here too, or the first host could finish its steps before the script begins.
     if (program !== null) await Promise.all(prepared)
     await this.#ssh.questions
     signal.throwIfAborted()
@@ -209,7 +210,7 @@ export class Launcher implements PeerDaemon {
       if (isUsable && (await host.start(task, joining))) return true
       const failure = host.isConnected ? undefined : this.#failures.get(host.host.name)
       if (failure !== undefined) await this.#watch.failed(host.host, failure)
-      // It cannot take the new run, and must not keep the old one.
+      // The host cannot run the new run, but its peers of the old run must still be stopped.
       if (!isUsable && isNewRun && host.wasReached && this.#ownsPeers) await host.stop()
       return false
     }
@@ -218,7 +219,7 @@ export class Launcher implements PeerDaemon {
     await Promise.all(replacing)
     if (!started.includes(true) && this.#stopping === null) throw this.#noHosts()
     this.#link?.say({ launched: true })
-    // It rejects when this launcher leaves first.
+    // This rejects if the launcher stops first, which is not an error.
     if (this.#settings.observe) this.#endWithPeers(folder).catch(() => undefined)
   }
 
@@ -256,7 +257,7 @@ export class Launcher implements PeerDaemon {
     this.#daemon = daemon
     daemon.on((event) => {
       if (event.event !== 'stopped') return this.#listeners.tell(event)
-      // Where it has failed, this is the first news of its end.
+      // If the daemon has failed, this event is how the launcher learns that it ended.
       this.#steps = event.steps
       end(event.reason, false)
     })
@@ -271,7 +272,7 @@ export class Launcher implements PeerDaemon {
   }
 
   async #stop(reason: string): Promise<void> {
-    // Peers hand their best policies over as they stop, but not a large one. Ctrl-C does not wait for those.
+    // Peers send their best policies as they stop, except large ones, so fetch those now. Ctrl-C skips this.
     if (this.#ownsPeers && this.dataDir !== null && reason !== 'interrupted') await fetchSwarmPolicies(this.dataDir)
     await this.#leaveHosts()
     await this.#daemon?.stop(reason)
@@ -280,7 +281,7 @@ export class Launcher implements PeerDaemon {
     this.#finish.resolve(this.#daemon?.finished ?? { reason })
   }
 
-  /** A start that failed leaves the peers of an earlier launcher as they are. */
+  /** Cleans up after a failed start. Peers that are running on the hosts are left alone. */
   async #abandon(error: unknown): Promise<void> {
     this.detach()
     await this.#leaveHosts()
@@ -303,7 +304,7 @@ export class Launcher implements PeerDaemon {
     this.#listeners.tell(event)
   }
 
-  /** A run that begins with the weights of another data folder does not replace that folder's peers. */
+  /** Warns if the data folder of `--init-from` still has peers on hosts, because this run does not replace them. */
   async #warnOfSource(folder: string): Promise<void> {
     const { initFrom } = this.#settings
     const source = initFrom === null || resolve(initFrom) === folder ? null : await HostRecord.load(resolve(initFrom)).catch(() => null)
@@ -321,7 +322,7 @@ export class Launcher implements PeerDaemon {
   }
 }
 
-/** Its Python may bring its Node. */
+/** Gives the host the launcher's Python if it names none. The login needs it, because a Python installation may include Node. */
 function withPython(host: Host, { python }: Task): Host {
   return host.python === undefined && python !== null ? { ...host, python } : host
 }

@@ -1,6 +1,6 @@
 /**
- * This version of Grapevine as hosts get it: the built package, whose code the launcher itself runs. A clone runs its sources: where its dist was
- * built from others, they are built into node_modules/.cache, once for each state of them.
+ * The built package of this Grapevine version, which is copied to hosts. An installed launcher sends the package that it runs itself. A
+ * clone runs from its sources, so if its dist folder is outdated, it builds them into node_modules/.cache, once per version of the sources.
  */
 
 import { execFile } from 'node:child_process'
@@ -24,13 +24,13 @@ export interface Package {
 const ROOT = fileURLToPath(ownFile('../'))
 const AGENT = 'lib/launch/host/agent.cjs'
 
-/** The command of this version on this machine. */
+/** The path of this version's command on this machine. */
 export const PROGRAM = fileURLToPath(ownFile('cli/grapevine.cjs'))
 
-/** Declarations and the page for browsers are of no use to a launched peer. */
+/** Matches the files that a launched peer does not need, such as type declarations and the page for browsers. */
 const UNUSED = /\.d\.ts$|\/built-from\.json$|\/platform\/browser\/built\//
 
-/** Throws where a clone cannot be built. */
+/** Throws if this is a clone that cannot be built. */
 export async function ownPackage(): Promise<Package> {
   const root = IS_SOURCE ? await built() : ROOT
   const paths = (await pathsBelow(root, 'lib')).filter(([name]) => !UNUSED.test(name))
@@ -38,10 +38,10 @@ export async function ownPackage(): Promise<Package> {
   return { files, agent: await readFile(join(root, AGENT), 'utf8') }
 }
 
-/** In a built package: the file that holds the `sourcesId` of what it was built from. */
+/** The file in a built package that holds the `sourcesId` of its sources. */
 export const BUILT_FROM = 'lib/launch/built-from.json'
 
-/** Of a clone: changes with everything that a build reads. */
+/** A digest of everything in a clone that a build reads. */
 export async function sourcesId(): Promise<string> {
   const inputs = ['package.json', 'scripts/build.ts', 'scripts/build-bundle.ts', 'scripts/build-chunks.ts']
   const sources = (await pathsBelow(ROOT, 'src')).filter(([name]) => !UNUSED.test(name))
@@ -62,7 +62,7 @@ async function built(): Promise<string> {
       cwd: ROOT,
       windowsHide: true,
     })
-    // Another launcher may have been quicker.
+    // The move fails if another launcher finished the same build first.
     await move(draft, folder).catch(async (error: unknown) => {
       await remove(draft, { recursive: true })
       if (!existsSync(folder)) throw error

@@ -1,6 +1,6 @@
 /**
- * `hosts.json` in the launcher's data folder: the hosts on which its peers may be running. A host is entered before its first peer starts, and removed
- * once it has said that all have stopped, so whoever comes after a killed launcher finds them all.
+ * `hosts.json` in the launcher's data folder, which lists the hosts on which its peers may be running. A host is added before its first
+ * peer starts, and removed once it reports that all have stopped. So later commands find every peer, even if the launcher was killed.
  */
 
 import { existsSync } from 'node:fs'
@@ -29,7 +29,10 @@ export async function launchingFolders(): Promise<{ readonly folder: string; rea
 
 export class HostRecord {
   readonly #storage: Storage
-  /** Tells this folder's peers from others on a host. It stays when the folder is moved, and is the same again after the folder was deleted. */
+  /**
+   * Distinguishes this folder's peers from others on a host. It is stored, so it survives moving the folder. It is derived from the path,
+   * so it is the same after the folder is deleted and recreated.
+   */
   readonly #id: string
   readonly #hosts: Map<string, Host>
 
@@ -39,7 +42,7 @@ export class HostRecord {
     this.#hosts = new Map(stored?.hosts.map((host) => [host.name, host]))
   }
 
-  /** Of an absolute `folder`. Throws `data_dir` where the file is damaged. */
+  /** `folder` must be absolute. Throws `data_dir` if the file is damaged. */
   static async load(folder: string): Promise<HostRecord> {
     const bytes = await folderStorage(folder).read(FILE)
     if (bytes === null) return new HostRecord(folder, null)
@@ -47,7 +50,7 @@ export class HostRecord {
       const stored = JSON.parse(new TextDecoder().decode(bytes))
       if (/^\w+$/.test(stored.id) && stored.hosts.every((host: unknown) => 'value' in readHost(host))) return new HostRecord(folder, stored)
     } catch {
-      // Said below.
+      // The error is thrown below.
     }
     const message = `The file ${FILE} in ${folder} is damaged; delete it. Starting on the same hosts again then finds their peers.`
     throw new GrapevineError('data_dir', 'local', message, { folder })
@@ -57,12 +60,12 @@ export class HostRecord {
     return [...this.#hosts.values()]
   }
 
-  /** The name of the folder of this launcher's peers on a host. Hosts may share a home folder, so it tells them apart too. */
+  /** The name of the folder for this launcher's peers on a host. It includes the host's name, because hosts may share a home folder. */
   ownerOn({ name }: Host): string {
     return `${name.replace(/[^\w.]+/g, '_').slice(0, NAME_CHARACTERS)}-${shortDigest(`${this.#id} ${name}`)}`
   }
 
-  /** A sentence for the user, with `folder` as it was typed; null: no host is left. */
+  /** A message that names the hosts whose peers were not stopped, or null if there are none. `folder` is the path as the user typed it. */
   stillRunning(folder: string): string | null {
     if (this.#hosts.size === 0) return null
     const names = [...this.#hosts.keys()].sort().join(', ')
@@ -83,5 +86,5 @@ export class HostRecord {
   }
 }
 
-/** Of a host's name in a folder's: enough to recognise it. */
+/** The number of characters of a host's name in a folder name: enough to recognise it. */
 const NAME_CHARACTERS = 16

@@ -1,7 +1,8 @@
 /**
- * One connection to the agent on a host, over the system's ssh with the user's config, agent and known hosts, or over the command in GRAPEVINE_SSH.
- * All hosts are first tried without questions, again if dropped. In a terminal, those that want a password or a host key confirmed are then tried one at
- * a time. Ctrl-C does not reach ssh: the connection is needed to stop the peers. Fails with `host_failed`.
+ * Connects to the agent on a host. It uses the system's ssh with the user's config, ssh-agent and known hosts, or the command in
+ * GRAPEVINE_SSH. All hosts are first tried without prompts, with retries if the server drops the connection. In a terminal, hosts that need
+ * a password or a host key confirmation are then tried one at a time. ssh ignores Ctrl-C, because the connection is needed to stop the
+ * peers. Fails with `host_failed`.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -30,12 +31,12 @@ import {
 import { ownPackage, type Package } from './package.ts'
 import { LoginSlots } from './setup/login-slots.ts'
 
-/** To a HostAgent. */
+/** A connection to a HostAgent. */
 export interface Link {
   readonly call: Calls<HostAgent>
-  /** What the login chose in the place of the host's `python`; null: that is mistyped. */
+  /** The interpreter that the login chose instead of the host's `python`, if any. Null if the host's `python` does not exist there. */
   readonly python?: string | null | undefined
-  /** A call without an answer; resolves when the connection takes more. */
+  /** A call without an answer. Resolves when the connection can take more data. */
   tell(name: 'receive' | 'carry', ...args: readonly unknown[]): Promise<void>
   /** Resolves with the cause when the connection has ended. */
   readonly ended: Promise<string>
@@ -43,13 +44,13 @@ export interface Link {
 }
 
 export interface SshOptions {
-  /** Absent: ssh. */
+  /** The command to run instead of `ssh`. */
   readonly command?: string | undefined
-  /** Whether ssh may ask the user. */
+  /** Whether ssh may prompt the user. */
   readonly interactive?: boolean
 }
 
-/** What OpenSSH refuses in a name since 9.6, because earlier versions hand it to the shell of a ProxyCommand. */
+/** The characters that OpenSSH refuses in a host name since 9.6. Earlier versions pass the name to the shell of a ProxyCommand. */
 const UNSAFE_FOR_SSH = /[\s'`"$\\;&<>|(){}]/
 
 export class Ssh {
@@ -62,7 +63,7 @@ export class Ssh {
     this.#options = options
   }
 
-  /** Settles when the questions that are open now have been answered. */
+  /** Settles when the interactive logins that are queued now have finished. */
   get questions(): Promise<unknown> {
     return this.#questions
   }
@@ -72,7 +73,7 @@ export class Ssh {
     return this.#package
   }
 
-  /** `signal` ends the login, and not the link. */
+  /** `signal` aborts the login, but does not close an established link. */
   async connect(host: Host, news: HostNews, signal: AbortSignal, setup?: Setup): Promise<Link> {
     const { command, interactive = false } = this.#options
     if (/(^|@)-/.test(host.name) || (!command && UNSAFE_FOR_SSH.test(host.name)))
@@ -106,12 +107,15 @@ export class Ssh {
   }
 }
 
-/** `command` is a path, or words for the shell as in git's GIT_SSH_COMMAND. Without questions it has no terminal at all, nor has a jump host's ssh. */
+/**
+ * `command` is a path, or shell words as in git's GIT_SSH_COMMAND. Unless `asks` is set, ssh is detached from the terminal, so that a jump
+ * host's ssh cannot prompt either.
+ */
 function spawnSsh(command: string, host: string, asks: boolean): ChildProcessWithoutNullStreams {
   const options = [
     ...(asks ? [] : ['BatchMode=yes']),
     ...[`ConnectTimeout=${CONNECT_SECONDS}`, `ServerAliveInterval=${ALIVE_SECONDS}`, `ServerAliveCountMax=${ALIVE_QUESTIONS}`],
-    // What the user's config sets up for a login of their own.
+    // Override options that the user's config may set for interactive logins.
     ...['RequestTTY=no', 'RemoteCommand=none', 'ClearAllForwardings=yes', 'Compression=yes'],
   ]
   const words = [...options.flatMap((option) => ['-o', option]), host, REMOTE_COMMAND]
@@ -119,7 +123,7 @@ function spawnSsh(command: string, host: string, asks: boolean): ChildProcessWit
     const [program = command, ...own] = existsSync(command)
       ? []
       : (command.match(/"[^"]*"|\S+/g) ?? []).map((word) => word.replaceAll('"', ''))
-    // A hidden process has a console of its own, in which nobody would see a question.
+    // A hidden process gets its own console, in which nobody would see a prompt.
     return spawn(program, [...own, ...words], { windowsHide: !asks })
   }
   const script = `trap '' INT; exec ${existsSync(command) && command.includes('/') ? quoted(command) : command} "$@"`
@@ -151,7 +155,7 @@ class Session implements Link {
     createInterface({ input: child.stdout }).on('line', (line) => this.#take(line))
     const exit = new Promise((resolve) => child.on('exit', resolve).on('error', (error) => resolve(keep(error.message))))
     const closed = new Promise((resolve) => child.on('close', resolve))
-    // The master of a shared connection keeps the pipes open.
+    // Wait only briefly for the pipes to close, because ssh's ControlMaster process keeps them open.
     this.ended = exit.then(() => within(systemClock, HANG_UP_MS / 10, closed)).then(() => this.#end())
   }
 
@@ -166,9 +170,9 @@ class Session implements Link {
     return this.#channel.drained()
   }
 
-  /** `limitMs` holds until Node or the installer runs; a clone may take longer to build the agent. */
+  /** `limitMs` applies only until Node or the installer is running, because a clone may need longer to build the agent. */
   async login(host: Host, own: () => Promise<Package>, limitMs: number | null, signal: AbortSignal): Promise<Link | FailedLogin> {
-    // An installer needs a moment to end pip and remove its files.
+    // Close gently during an installation, so that the installer can stop pip and remove its files.
     const giveUp = () => (this.#stages.at(-1) === 'installing' ? void this.close() : this.#kill())
     if (limitMs !== null) this.#cancelDeadline = systemClock.after(limitMs, giveUp)
     const reaches = (stage: Promise<unknown>) => Promise.race([stage.then(() => true), this.ended.then(() => false)])
@@ -204,7 +208,7 @@ class Session implements Link {
     if (stage === 'node') this.#hasNode.resolve(true)
     if (stage === 'requirements') this.#cancelDeadline()
     if (stage === 'installing') this.#sendRequirements()
-    // A wrapper around ssh may wait for the end of its input.
+    // Close stdin, because a wrapper around ssh may not exit before that.
     if (stage === 'none') this.#child.stdin.end()
   }
 
@@ -217,13 +221,13 @@ class Session implements Link {
     })
   }
 
-  /** With what it started for a jump host. */
+  /** Kills ssh, together with any process that it started for a jump host. */
   #kill(): void {
     const { pid, exitCode, signalCode } = this.#child
     try {
       if (pid !== undefined && exitCode === null && signalCode === null) process.kill(this.#leadsGroup ? -pid : pid, 'SIGKILL')
     } catch {
-      // Windows and macOS refuse it for a process that has just ended.
+      // Windows and macOS throw for a process that has just exited.
     }
   }
 

@@ -17,17 +17,20 @@ export interface StoppedAll {
   readonly folder: string
   /** Whether a daemon ran in the folder. */
   readonly daemon: boolean
-  /** Names of the hosts on which nothing runs any more. */
+  /** The names of the hosts whose peers are now stopped. */
   readonly hosts: readonly string[]
   readonly results: readonly HostStanding[]
 }
 
-/** `emit` is told of each host that had to be connected to. Throws `hosts_running` where one could not be, and what `stop` throws. */
+/**
+ * `emit` gets the events of each host that needed a login. Throws `hosts_running` if a host's peers could not be stopped, and passes on the
+ * errors of `stopDaemon`.
+ */
 export async function stopAll(named: string | null, ssh: SshOptions, emit: (event: HostEvent) => void): Promise<StoppedAll> {
   const folder = named === null ? await defaultFolder() : await findDaemon(named)
   const before = await HostRecord.load(folder)
   const daemon = (await lockHolder(folder)) !== null
-  // A launcher stops its peers itself, over the connections that it has. One that does not answer must not keep them running.
+  // A launcher stops its peers itself, over its open connections. If it does not answer, carry on and stop them from here.
   const asking = daemon || !hasLaunched(folder) ? stopDaemon(folder, { all: true, extraMs: HOSTS_STOP_MS }) : Promise.resolve()
   await asking.catch(() => undefined)
   const context = { folder, record: await HostRecord.load(folder), ssh: new Ssh(ssh), emit }

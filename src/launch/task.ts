@@ -1,6 +1,6 @@
 /**
- * What a launched peer is given: the environment's files, and its settings. The files keep their places relative to each other and to the folder in
- * which the command was typed, so that relative paths mean the same on every host. Throws `usage` for an environment that no file or id names.
+ * What a launched peer gets: the environment's files and its settings. The files keep their positions relative to each other and to the
+ * working directory, so relative paths work on every host. Throws `usage` for a custom environment whose file was not named.
  */
 
 import { realpathSync } from 'node:fs'
@@ -37,22 +37,25 @@ export interface Task {
   /** The files to copy: their paths on this machine, by their names in the copy. */
   readonly paths: ReadonlyMap<string, string>
   readonly layout: Layout
-  /** Whether a host may lack something that it needs. */
+  /** Whether hosts must check the environment first, because they may lack something that it needs. */
   readonly needsCheck: boolean
   /** The launcher's interpreter. A host without it uses its default. */
   readonly python: string | null
-  /** Nobody named that interpreter, so a host also uses its default where the check fails with it. */
+  /** True if the user did not name `python`. A host then also falls back to its default interpreter if the check fails. */
   readonly isPythonGuessed: boolean
-  /** The installed modules that it imports, and their versions here; null: it needs no Python. */
+  /** The installed Python modules that the environment imports, and their versions here. Null if it does not use Python. */
   readonly packages: { readonly modules: readonly string[]; readonly versions: Promise<Versions> } | null
   readonly requirements: Requirements | null
-  /** Where peers run the user's script: Python's arguments, Grapevine's Python package, and the rank of each host's first peer. */
+  /**
+   * Set if the peers run the user's script: Python's arguments, the files of Grapevine's Python package, and the rank of each host's first
+   * peer.
+   */
   readonly script?: { readonly words: readonly string[]; readonly client: readonly SourceFile[]; firstRank(host: string): number }
-  /** The settings of the peer with this number among those of its machine, counted from 0. `isCopy`: it runs on copies of the files. */
+  /** The settings of a peer. `number` is its index on its machine, from 0. `isCopy` is true if it runs on copies of the files. */
   flags(number: number, python: string | undefined, isCopy: boolean): Options
 }
 
-/** `folder`: the data folder, which may hold the run. */
+/** `folder` is the data folder, which may hold a run to resume. */
 export async function taskOf(settings: PeerSettings, folder: string): Promise<Task> {
   const { id, options, excluded, isOwn } = await environmentOf(settings, folder)
   const [module] = settings.modules
@@ -64,7 +67,10 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
   const listing = listFiles(findEnvironment(id, options), options, settings, excluded)
   const cwd = process.cwd()
   const fromCwd = (path: string) => slashed(isAbsolute(relative(cwd, path)) ? path : `.${sep}${relative(cwd, path)}`)
-  /** Paths of files by where they belong, which differs for a Python module that is imported from outside the environment's folder. */
+  /**
+   * Maps each file's position in the copy to its real path. The two differ for a Python module that is imported from outside the
+   * environment's folder.
+   */
   const places = new Map([...(listing?.paths ?? [])].map(([name, path]) => [resolve(listing!.folder, name), path]))
   const passed = inPython
     ? withFileArguments(options, (path) => {
@@ -84,7 +90,7 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
   }
   const nameOf = (path: string) => slashed(relative(root, path))
   const local = localOf({ ...settings, environmentOptions: {} }, false)
-  // The manifest does not show that a number was given where it equals the preset's.
+  // Tell the peers if the user fixed the number of environments. The manifest cannot show that if the number equals the preset's.
   const sizes = 'newRun' in settings.run ? changedByWidening(settings.run.newRun.algorithm) : (['environments'] as const)
   const kept = sizes.some((name) => settings.chosen.includes(name)) ? { addEnvironments: false } : {}
   const shared = {
@@ -108,16 +114,16 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
     requirements: settings.requirements === undefined ? null : await readRequirements(settings.requirements),
     flags(number, python, isCopy) {
       const moved = withOffset(passed, number * INDEX_STRIDE)
-      // Outside of Python a joiner takes all other options from the manifest.
+      // For an environment that is not in Python, a joiner takes all other options from the manifest.
       const own = inPython ? { ...moved, ...(python === undefined ? {} : { python }) } : differing(moved, passed)
-      // The file of a pickled environment is in the environment's folder only in a copy.
+      // Local peers need the original path, because a pickled environment's file is in the environment's folder only in a copy.
       const original = byId || isCopy ? {} : { env: fromCwd(listing!.paths.get(listing!.named!)!) }
       return { ...shared, ...original, set: { ...local.set, ...kept, ...environmentSet(own, inPython) } }
     },
   }
 }
 
-/** What every launched peer gets. `local`: the launcher's local flags. */
+/** The flags that every launched peer gets. `local` holds the launcher's local flags. */
 export function inheritedFlags({ listen }: PeerSettings, local: Options): Options {
   return {
     ...Object.fromEntries(Object.entries(local).filter(([name]) => FLAGS[name]?.inherited === true)),

@@ -1,24 +1,26 @@
-/** A tree is a set of files that is copied to a host as a whole: Grapevine's package, or an environment. Its content names it. */
+/**
+ * A tree is a set of files that is copied to a host as a whole: Grapevine's package, or an environment. Its id is a digest of its contents.
+ */
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { dirname, join, relative, sep } from 'node:path'
 
 export interface TreeFile {
-  /** In the tree, with forward slashes. */
+  /** The path within the tree, with forward slashes. */
   readonly name: string
   /** SHA-256 in hex. */
   readonly digest: string
   readonly executable: boolean
 }
 
-/** One that lies on this machine. */
+/** A file of a tree, with its location on this machine. */
 export interface SourceFile extends TreeFile {
   readonly path: string
   readonly bytes: number
 }
 
-/** `paths`: by name. */
+/** Hashes the files in `paths`, which maps names in the tree to local paths. */
 export async function sourceFiles(paths: ReadonlyMap<string, string>): Promise<SourceFile[]> {
   const files: SourceFile[] = []
   for (const name of [...paths.keys()].sort()) {
@@ -29,7 +31,7 @@ export async function sourceFiles(paths: ReadonlyMap<string, string>): Promise<S
   return files
 }
 
-/** Paths by name of the files below `root`/`folder`, without what Python compiled. */
+/** Lists the files below `root`/`folder` as [name, path] pairs, without Python's bytecode caches. */
 export async function pathsBelow(root: string, folder: string): Promise<[string, string][]> {
   const entries = await readdir(join(root, folder), { recursive: true, withFileTypes: true })
   const paths = entries.filter((entry) => !entry.isDirectory() && !entry.parentPath.endsWith('__pycache__'))
@@ -40,7 +42,7 @@ export function treeId(files: readonly TreeFile[]): string {
   return shortDigest(JSON.stringify(files.map(({ name, digest, executable }) => [name, digest, executable])))
 }
 
-/** 48 bits tell a user's folders apart, and keep paths short enough for sockets. */
+/** A digest of 48 bits, which is enough to distinguish one user's folders and keeps socket paths short. */
 export function shortDigest(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 12)
 }

@@ -1,15 +1,15 @@
 /**
- * TCP connections through the ssh connection, for a host that cannot dial the launcher: its peers join through a loopback port there. One of these
- * stands at each end. It needs no bound of its own, because the windows of libp2p's streams bound what is under way.
+ * Tunnels TCP connections through the ssh connection, for a host that cannot dial the launcher. The host's peers join through a loopback
+ * port there. Each end has one Tunnel. It needs no buffer limit, because libp2p's stream windows already limit the data in flight.
  */
 import type { Socket } from 'node:net'
 
-/** `base64` null: that connection has ended. */
+/** Sends data of one connection to the other end. A null `base64` means that the connection has closed. */
 export type Carry = (connection: number, base64: string | null) => void
 
 export class Tunnel {
   readonly #send: Carry
-  /** An ended connection keeps its number, so that its late bytes open no other. */
+  /** A closed connection keeps its entry, so that late data for it does not open a new one. */
   readonly #sockets = new Map<number, Socket | null>()
 
   constructor(send: Carry) {
@@ -26,7 +26,7 @@ export class Tunnel {
     })
   }
 
-  /** What the other end sent. `open` makes the socket of a connection that is new. */
+  /** Handles data from the other end. `open` creates the socket for a new connection. */
   take(connection: number, base64: string | null, open?: () => Socket): void {
     if (open !== undefined && !this.#sockets.has(connection)) this.add(open(), connection)
     const socket = this.#sockets.get(connection)

@@ -1,4 +1,7 @@
-/** What a launcher that does not train waits for: that its peers train, or that they have ended. Waits reject only with the reason of `signal`. */
+/**
+ * The waits of a launcher that does not train: until its peers are training, or until they have ended. They reject only with the reason of
+ * `signal`.
+ */
 
 import { systemClock } from '../platform/node/clock.ts'
 import { type HostPeer, hasEnded } from '../ports/hosts.ts'
@@ -9,10 +12,13 @@ import type { HostsWatch } from './asking/watch.ts'
 import type { LaunchedHost } from './launched-host.ts'
 import { POLL_MS } from './limits.ts'
 
-/** Milliseconds for a peer whose environment has raised to show whether it fails for good: steps that raise count as steps too. */
+/**
+ * The time to wait and see whether a peer whose environment has raised an exception fails permanently, in milliseconds. Its step count
+ * cannot show that, because steps that raise are counted too.
+ */
 const RAISING_MS = 10_000
 
-/** Resolves with the peers once each on a connected host has made a step or ended. */
+/** Resolves with the peers once every peer on a connected host has made a step or ended. */
 export async function untilTraining(hosts: readonly LaunchedHost[], watch: HostsWatch, signal: AbortSignal): Promise<HostPeer[]> {
   const isWaiting = () =>
     peersOf(
@@ -25,7 +31,7 @@ export async function untilTraining(hosts: readonly LaunchedHost[], watch: Hosts
   return peersOf(hosts, watch)
 }
 
-/** Resolves with the peers once all have ended and their results were fetched. `run` logs in again where a connection was lost. */
+/** Resolves with the peers once all have ended and their results are fetched. `run` is used to log in again if a connection was lost. */
 export async function untilEnded(
   hosts: readonly LaunchedHost[],
   watch: HostsWatch,
@@ -41,7 +47,10 @@ export async function untilEnded(
   return peersOf(hosts, watch)
 }
 
-/** Once the peers were introduced to each other: a warning where some may be linked only through the launcher, else null. */
+/**
+ * Waits until the peers have been introduced to each other. Returns a warning if some may be connected only through the launcher, or else
+ * null.
+ */
 export async function apartWarning(hosts: readonly Pick<LaunchedHost, 'host' | 'introductions'>[]): Promise<string | null> {
   const met = await Promise.all(hosts.map(({ introductions }) => Promise.all(introductions)))
   const names = hosts.filter((_, i) => met[i]!.includes(false)).map(({ host }) => host.name)
@@ -49,7 +58,7 @@ export async function apartWarning(hosts: readonly Pick<LaunchedHost, 'host' | '
   return `The peers on ${listed(names)} could not dial another host, so without the launcher they may train alone; allow TCP between the hosts.`
 }
 
-/** Why the run is over, in the words of the peer that did best; null: all have failed. */
+/** The stop reason of the most successful peer, or null if all peers failed. */
 export function reasonOfAll(peers: readonly HostPeer[]): string | null {
   const reasons = peers.flatMap(({ state, cause }) => (state === 'stopped' ? (cause ?? '') : []))
   if (reasons.length === 0) return null

@@ -1,4 +1,7 @@
-/** One host of a run: what the data folder knows of it, brought up to date over a link. Methods throw what the link and the storage do. */
+/**
+ * One host of a run: what the data folder has stored about it, and methods that update this over a link. The methods pass on the errors of
+ * the link and the storage.
+ */
 import { systemClock } from '../../platform/node/clock.ts'
 import { type HostStanding, hasEnded } from '../../ports/hosts.ts'
 import type { Storage } from '../../ports/storage.ts'
@@ -10,15 +13,15 @@ import { fetchResults } from './results.ts'
 
 export class AskedHost {
   known: KnownHost
-  /** Why it could not be asked last time. */
+  /** Why the last attempt to reach the host failed, or null if it succeeded. */
   problem: string | null = null
-  /** This process has fetched its results. */
+  /** Whether this process has fetched the host's results. */
   isFetched = false
   readonly #storage: Storage
   readonly #run: string
   readonly #owner: string
 
-  /** `owner`: see HostRecord. */
+  /** `owner` is the name of this launcher's folder on the host (see `HostRecord.ownerOn`). */
   constructor(storage: Storage, run: string, owner: string, known: KnownHost) {
     this.known = known
     this.#storage = storage
@@ -26,7 +29,7 @@ export class AskedHost {
     this.#owner = owner
   }
 
-  /** Whether a peer ran there at its last answer. */
+  /** Whether any peer was running on the host at its last answer. */
   get isActive(): boolean {
     return !this.known.peers.every(hasEnded)
   }
@@ -35,7 +38,7 @@ export class AskedHost {
     const answer = await inTime(link.call('peers', this.#owner, this.#run), ANSWER_MS)
     const now = systemClock.unixSeconds()
     const there = hostPeersSchema.parse(answer.peers)
-    // What was fetched stays usable after the host was cleaned up.
+    // Keep the peers whose folders are gone from the host, so that their fetched results stay usable.
     const gone = this.known.peers.filter(({ id, name }) => id !== null && !there.some((peer) => peer.name === name || peer.id === id))
     const lost = { state: 'failed', cause: 'its data folder on the host was removed' } as const
     const peers = [...there, ...gone.map((peer) => (this.known.isFinal ? peer : { ...peer, ...lost }))]
@@ -44,7 +47,10 @@ export class AskedHost {
     this.known = { ...this.known, peers, isFinal, failure, askedAtUnixSeconds: now, clockAheadSeconds: Number(answer.unixSeconds) - now }
   }
 
-  /** The results of the peers of its last answer. One that fails does not cost the others'. */
+  /**
+   * Fetches the results of the peers in the host's last answer. If one peer's fetch fails, the others are still fetched before the error is
+   * thrown.
+   */
   async fetch(link: Link): Promise<void> {
     if (this.known.isFinal) return
     const errors: unknown[] = []
@@ -59,7 +65,7 @@ export class AskedHost {
     return saveHost(this.#storage, this.#run, this.#owner, this.known)
   }
 
-  /** `ofResults`: the age is that of the fetched files, and not of its last answer. */
+  /** The host's state for display. With `ofResults`, the age is that of the fetched files instead of the last answer. */
   standing(ofResults = false): HostStanding {
     const { host, peers, failure, askedAtUnixSeconds, fetchedAtUnixSeconds } = this.known
     const at = this.problem === null ? null : ofResults ? fetchedAtUnixSeconds : askedAtUnixSeconds

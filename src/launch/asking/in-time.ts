@@ -1,4 +1,6 @@
-/** A deadline for a host's answer: ssh notices a dead connection only after half a minute, and a stuck disk never. */
+/**
+ * Rejects if a host's answer takes more than `ms`. ssh notices a dead connection only after half a minute, and never notices a stuck disk.
+ */
 import { systemClock } from '../../platform/node/clock.ts'
 import { hostFailure } from '../channel.ts'
 

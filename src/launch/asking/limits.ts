@@ -1,25 +1,33 @@
-/** Limits of asking hosts about their peers: each with its unit and the reason for its value. */
+/** The limits for querying hosts about their peers, each with its unit and the reason for its value. */
 
-/** Milliseconds for a short answer of a connected host: a peer that hangs holds it up for 5 s. With the login, that stays under 20 s. */
+/**
+ * The timeout for a short answer from a connected host, in milliseconds. A hung peer can delay the answer by 5 s. Together with the login,
+ * this stays under 20 s.
+ */
 export const ANSWER_MS = 6_000
 
-/** Milliseconds in which a host must read and check a checkpoint, which may have 2 GiB. */
+/** The time that a host has to read and verify a checkpoint, in milliseconds. A checkpoint can be 2 GiB. */
 export const PACK_MS = 120_000
 
-/** Milliseconds for one chunk of a file: enough for 20 kB/s. */
+/** The timeout for one chunk of a file, in milliseconds: enough at 20 kB/s. */
 export const CHUNK_MS = 18_000
 
-/** Milliseconds that a launcher which is stopping spends on a host's results. The next command fetches what did not arrive. */
+/**
+ * The time that a stopping launcher spends fetching a host's results, in milliseconds. The next command fetches whatever did not arrive.
+ */
 export const LAST_FETCH_MS = 5_000
 
-/** Milliseconds between two questions over an open connection: as often as a terminal shows something new. */
+/** The interval between queries over an open connection, in milliseconds. It matches the terminal's refresh rate. */
 export const ASK_PERIOD_MS = 1_000
 
-/** Milliseconds between two logins of whoever watches hosts without a connection: firewalls commonly allow six in 30 s. */
+/**
+ * The interval between logins when watching a host without an open connection, in milliseconds. Firewalls commonly allow six logins in 30
+ * s.
+ */
 export const LOGIN_PERIOD_MS = 10_000
 
-/** Seconds after which a launcher stores an answer although no state has changed: as often as it writes a checkpoint. */
+/** A launcher stores a host's answer at least every this many seconds, even if no state has changed. It matches the checkpoint interval. */
 export const STORE_SECONDS = 60
 
-/** Bytes of the end of each log where several are shown: some 200 lines. */
+/** The bytes shown from the end of each log when several logs are shown: about 200 lines. */
 export const LOG_TAIL_BYTES = 16_384

@@ -12,14 +12,14 @@ export class PeerLog {
   #offset: number
   #rest = ''
 
-  /** `from`: the first byte; negative: that many before the end. */
+  /** `from` is the offset of the first byte to read. A negative value counts from the end. */
   constructor(folder: string, from: number, show: (line: string) => void) {
     this.#folder = folder
     this.#offset = from
     this.#show = show
   }
 
-  /** Shows the lines that were added since the last call. `isLast`: an unfinished line too. */
+  /** Shows the lines that were added since the last call. With `isLast`, also shows an unfinished last line. */
   async read(link: Pick<Link, 'call'>, isLast: boolean): Promise<void> {
     for (let end = Number.POSITIVE_INFINITY; this.#offset < end; ) {
       const { start, size, base64 } = await inTime(link.call('log', this.#folder, this.#offset), CHUNK_MS)

@@ -1,6 +1,7 @@
 /**
- * The hosts of one run of a data folder, for any command, with or without a launcher. All are asked at once, each over a login of its own. A host
- * that fails has a `problem`, and keeps what was known of it. One whose final results are here is not asked again.
+ * Queries the hosts of one run of a data folder. Any command can use this, with or without a running launcher. All hosts are queried in
+ * parallel, each over its own ssh login. A host that fails gets a `problem` and keeps its stored state. A host whose final results have
+ * been fetched is not queried again.
  */
 import { resolve } from 'node:path'
 import type { PeerStatus } from '../../observe/events.ts'
@@ -31,7 +32,10 @@ export class RunHosts {
     this.#signal = signal
   }
 
-  /** `digits`: the beginning of the run's id; empty: the run that was saved last. `signal` hangs up. Throws as `HostRecord.load` does. */
+  /**
+   * `digits` is a prefix of the run id; if empty, the most recently saved run is used. Aborting `signal` closes the connections. Throws as
+   * `HostRecord.load` does.
+   */
   static async open(path: string, digits: string, ssh: Ssh, signal = new AbortController().signal): Promise<RunHosts> {
     const folder = resolve(path)
     const storage = folderStorage(folder)
@@ -50,13 +54,16 @@ export class RunHosts {
     )
   }
 
-  /** `live`: the status of the folder's daemon, which answers for the hosts that it hears. */
+  /**
+   * Returns the state of every host. `live` is the status of the folder's daemon, if one runs; hosts whose peers are all connected to it
+   * need no login.
+   */
   async ask(live: PeerStatus | null = null): Promise<HostStanding[]> {
     await this.visit(this.#unheard(live))
     return this.hosts.map((host) => host.standing())
   }
 
-  /** Also copies the results of those among `hosts` into the data folder. */
+  /** Like `ask`, but also copies the results of `hosts` into the data folder. */
   async fetch(live: PeerStatus | null = null, hosts = this.hosts): Promise<HostStanding[]> {
     await this.visit(
       this.#unheard(live).filter((host) => hosts.includes(host)),
@@ -65,7 +72,7 @@ export class RunHosts {
     return this.hosts.map((host) => host.standing(true))
   }
 
-  /** Asks each of `hosts`, and does `work` before it hangs up. Never rejects. */
+  /** Logs in to each of `hosts`, updates its state, runs `work`, and disconnects. Never rejects. */
   async visit(hosts: readonly AskedHost[], work?: (host: AskedHost, link: Link) => Promise<void>): Promise<void> {
     const one = async (asked: AskedHost) => {
       const { host } = asked.known
@@ -82,7 +89,7 @@ export class RunHosts {
         asked.problem = messageOf(error).replace(/\.$/, '')
       }
       signal.removeEventListener('abort', hangUp)
-      // The answer holds also where the folder is read-only.
+      // Ignore a failure to save, so that the answer is still usable if the folder is read-only.
       await Promise.allSettled([asked.save(), hangUp()])
     }
     await Promise.all(hosts.map(one))

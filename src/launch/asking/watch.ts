@@ -1,6 +1,6 @@
 /**
- * A launcher's watch over its hosts, on the connections that it has. It keeps their answers in the data folder, reports each kind of exception once,
- * and fetches a host's results when its peers have ended. No method throws: the next command fetches what is missing.
+ * Polls a launcher's hosts over its open connections. It stores their answers in the data folder, reports each kind of exception once, and
+ * fetches a host's results when its peers have ended. No method throws; the next command fetches whatever is missing.
  */
 
 import { setTimeout as wait } from 'node:timers/promises'
@@ -22,9 +22,9 @@ import { ASK_PERIOD_MS, LAST_FETCH_MS, STORE_SECONDS } from './limits.ts'
 
 interface Watched {
   readonly asked: AskedHost
-  /** Of all its peers when the launcher came. */
+  /** The total steps of the host's peers when this launcher started. */
   readonly stepsBefore: number
-  /** The last look at it: a link carries one fetch at a time. */
+  /** The host's latest poll. Polls are chained, because a link can carry only one fetch at a time. */
   turn: Promise<void>
   stored: string
 }
@@ -33,14 +33,14 @@ export class HostsWatch {
   readonly #emit: (event: PeerEvent) => void
   readonly #hosts = new Map<string, Watched>()
   readonly #told = new Set<string>()
-  /** As it was typed. */
+  /** The data folder's path as the user typed it. */
   #folder = ''
 
   constructor(emit: (event: PeerEvent) => void) {
     this.#emit = emit
   }
 
-  /** Once the run exists. */
+  /** Loads the stored state of the hosts. Call this once the run exists. */
   async open(folder: string, run: string, record: HostRecord, hosts: readonly Host[]): Promise<void> {
     const storage = folderStorage(folder)
     const stored = await loadHosts(storage, run).catch(() => [])
@@ -56,7 +56,7 @@ export class HostsWatch {
     return this.#hosts.get(name)?.asked
   }
 
-  /** Before its peers start, so that whoever comes after a killed launcher asks it. */
+  /** Records that the host is about to start peers, so that later commands query it even if this launcher is killed. */
   starting(host: Host): Promise<void> {
     return this.#change(host, { host, failure: null, isFinal: false })
   }
@@ -65,7 +65,7 @@ export class HostsWatch {
     return this.#change(host, { failure })
   }
 
-  /** Resolves after a first look, and continues until the host's results are final or the link has ended. */
+  /** Resolves after the first poll. Polling continues in the background until the host's peers have ended or the link is closed. */
   async follow(host: Host, link: Link, signal: AbortSignal): Promise<void> {
     let isOpen = true
     void link.ended.then(() => {
@@ -79,12 +79,12 @@ export class HostsWatch {
     void again()
   }
 
-  /** After its peers were stopped. */
+  /** Polls the host a last time and fetches its results, after its peers were stopped. */
   finish(host: Host, link: Link): Promise<void> {
     return within(systemClock, LAST_FETCH_MS, this.#look(host, link))
   }
 
-  /** At the end of the run. */
+  /** Warns, at the end of the run, about hosts whose peers made no steps. */
   warnOfIdle(): void {
     const idle = [...this.#hosts].filter(
       ([
@@ -123,14 +123,14 @@ export class HostsWatch {
     await watched.turn
   }
 
-  /** Resolves when the looks that are under way have ended. */
+  /** Resolves when the polls in progress have finished. */
   async settled(): Promise<void> {
     await Promise.all([...this.#hosts.values()].map(({ turn }) => turn))
   }
 
   #tellExceptions({ name, exceptions }: HostPeer): void {
     for (const { message, traceback } of exceptions) {
-      // Hosts keep the same files in different folders.
+      // Drop the directories, because hosts keep the same files in different folders.
       const kind = kindOf(traceback ?? message).replace(/\/.*\//g, '')
       if (this.#told.has(kind)) continue
       this.#told.add(kind)

@@ -1,6 +1,6 @@
 /**
- * Entry of the agent, which the launcher sends over ssh as one module (../login.ts). It serves a HostAgent on its standard streams, listens for nobody
- * else, and ends with the connection. The peers that it started continue.
+ * Entry point of the agent, the program that the launcher sends to a host over ssh as one module (../login.ts). It serves a HostAgent on
+ * its standard streams only, and exits when the connection ends. The peers that it started keep running.
  */
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'

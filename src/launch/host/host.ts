@@ -1,7 +1,7 @@
 /**
- * What a launcher can do on one host: copy trees, check that the environment works, start and stop peers. On another machine the agent serves these
- * methods over ssh; for localhost the launcher calls them itself. Arguments and results are JSON. Peers lie in BASE/OWNER/RUN-NUMBER, so no run's
- * folder is ever used for another.
+ * What a launcher can do on one host: copy file trees, check that the environment works, and start and stop peers. On another machine the
+ * agent serves these methods over ssh; for localhost the launcher calls them directly. Arguments and results are JSON. Each peer's data
+ * folder is BASE/OWNER/RUN-NUMBER, so a folder is never reused for another run.
  */
 
 import { execFile } from 'node:child_process'
@@ -26,30 +26,30 @@ import { type Admission, type Command, ensurePeer, stopPeer, untilReady } from '
 import { logChunk, type Packed, packed, peersIn } from './results.ts'
 import { Trees } from './trees.ts'
 
-/** What a host says without being asked. */
+/** Notifications from a host to the launcher. */
 export interface HostNews {
-  /** A peer that was ready has ended; `cause` null: in good order. */
+  /** A peer that had started has ended. `cause` is null for a normal exit. */
   ended(peer: number, cause: string | null): void
   carry: Carry
 }
 
-/** Where a peer runs in the environment's tree: paths with forward slashes. */
+/** Where a peer runs within the copy of the environment's files. Paths use forward slashes. */
 export interface Layout {
   readonly cwd: string
-  /** For PYTHONPATH. */
+  /** The folders to put on PYTHONPATH. */
   readonly importRoots: readonly string[]
-  /** Who reads the messages of its peers. */
+  /** The interface that the user called, which decides how the peers' messages spell settings. */
   readonly caller: Caller
 }
 
 export type Started =
   | { readonly id: string; readonly addresses: readonly string[]; readonly adopted: boolean }
-  /** It ended before it was ready; null: in good order. */
+  /** The peer ended before it was ready. `cause` is null for a normal exit. */
   | { readonly cause: string | null }
 
 const NO_SWARM = 'its script ended before it had joined; check that it reaches its Swarm there too'
 
-/** Hex digits of a run's id in the name of a folder. */
+/** The number of hex digits of the run id in a folder's name. */
 const RUN_DIGITS = 12
 
 export class HostAgent {
@@ -62,10 +62,10 @@ export class HostAgent {
   #server: Server | null = null
   #folders: readonly string[] = []
   #packed: Uint8Array = new Uint8Array()
-  /** Settles when no copy is being written, and all processes that were asked for exist and can be found. */
+  /** Settles when no copy is being written, and every requested process has been started and recorded. */
   #settled: Promise<unknown> = Promise.resolve()
 
-  /** `command`: null where it comes with the trees. */
+  /** `command` says how to start Grapevine. It is null on a remote host, where `install` derives it from the copied files. */
   constructor(base: string, news: HostNews, command: Command | null = null) {
     this.#base = base
     this.#news = news
@@ -74,21 +74,21 @@ export class HostAgent {
     this.#tunnel = new Tunnel(news.carry)
   }
 
-  /** `client`: the launcher's address as sshd sees it. */
+  /** Facts about this host. `client` is the launcher's address as sshd sees it. */
   facts(): { readonly home: string; readonly cores: number; readonly client: string | null } {
     return { home: homeFolder(), cores: availableCores(), client: process.env.SSH_CONNECTION?.split(' ')[0] ?? null }
   }
 
   readonly versions = versionsIn
 
-  /** Has the peers that start from now on survive the logout. Resolves with what the user must do for that, or null. */
+  /** Arranges for peers started from now on to survive the ssh logout. Resolves with what the user must still do for that, or null. */
   async surviveLogout(): Promise<string | null> {
     const { before, remedy } = await survival()
     this.#command = { ...this.#command!, before }
     return remedy
   }
 
-  /** Resolves with the digests of the files to send. */
+  /** Announces the files of Grapevine and of the environment. Resolves with the digests of those that this host lacks. */
   offer(grapevine: readonly TreeFile[], environment: readonly TreeFile[]): Promise<string[]> {
     return this.#track(this.#trees.offer([grapevine, environment]).catch(this.#cannotCopy))
   }
@@ -97,7 +97,10 @@ export class HostAgent {
     this.#trees.receive(digest, base64)
   }
 
-  /** Keeps the trees if a peer with `flags` can make its environment from them, and throws that peer's error otherwise. null: nothing can be missing. */
+  /**
+   * Installs the copied files, after checking that a peer with `flags` can create its environment from them. Throws that peer's error if it
+   * cannot. If `flags` is null, the check is skipped.
+   */
   install(layout: Layout, flags: object | null): Promise<void> {
     return this.#track(this.#install(layout, flags))
   }
@@ -112,7 +115,7 @@ export class HostAgent {
     return firstReachable(addresses)
   }
 
-  /** Resolves with the loopback port that leads to the launcher. */
+  /** Opens a loopback port that is tunnelled to the launcher, and resolves with its number. */
   async openTunnel(): Promise<number> {
     const server = createServer({ noDelay: true }, (socket) => this.#tunnel.add(socket))
     this.#server = server
@@ -130,8 +133,8 @@ export class HostAgent {
   }
 
   /**
-   * `owner`: the folder of one launcher's peers on this host; `peers`: the settings of each. Those that run already are left alone, and the owner's
-   * others are stopped: `replaced` counts them.
+   * Starts one peer for each entry of `peers`, which holds their settings. `owner` is the folder of this launcher's peers on this host.
+   * Peers that already run are left alone. The owner's other peers are stopped, and counted in `replaced`.
    */
   async start(
     owner: string,
@@ -154,7 +157,9 @@ export class HostAgent {
     return { peers: await Promise.all(started), replaced: await stopping }
   }
 
-  /** Replaces a file in the data folders of a run's `peers`, whether they have started or not. Null removes it. */
+  /**
+   * Writes the file `name` into the data folder of each of a run's peers, whether or not they have started. A null `text` removes the file.
+   */
   async store(owner: string, run: string, peers: number, name: string, text: string | null): Promise<void> {
     for (const folder of this.#foldersOf(owner, run, peers)) {
       const path = join(folder, name)
@@ -171,40 +176,45 @@ export class HostAgent {
     return Array.from({ length }, (_, i) => join(this.#base, owner, `${run.slice(0, RUN_DIGITS)}-${i + 1}`))
   }
 
-  /** Introduces a peer of the last `start` to another one, if one of its addresses leads there. Resolves with whether one does. */
+  /**
+   * Makes a peer of the last `start` dial another peer at the first reachable one of `addresses`. Resolves with whether any was reachable.
+   */
   async meet(peer: number, addresses: readonly string[]): Promise<boolean> {
     const address = await firstReachable(addresses)
     if (address !== null) await askDaemon(this.#folders[peer]!, 'meet', { address })
     return address !== null
   }
 
-  /** The owner's peers of a run, running or not, and the time here. */
+  /** The owner's peers of a run, whether or not they are running, and this host's time. */
   async peers(owner: string, run: string) {
     const peers = await peersIn(join(this.#base, owner), `${run.slice(0, RUN_DIGITS)}-`)
     return { peers, unixSeconds: Math.floor(Date.now() / 1_000) }
   }
 
-  /** Holds a file of the peer in `folder` for `chunk`, however that peer changes it. Resolves with its bytes. */
+  /**
+   * Loads a file of the peer in `folder` into memory, so that `chunk` reads a consistent copy while the peer keeps writing. Resolves with
+   * its size in bytes.
+   */
   async pack(folder: string, what: Packed): Promise<number> {
     this.#packed = await packed(folder, what)
     return this.#packed.length
   }
 
-  /** In base64. */
+  /** One chunk of the file that `pack` loaded, in base64. */
   chunk(offset: number): string {
     return Buffer.from(this.#packed.subarray(offset, offset + CHUNK_BYTES)).toString('base64')
   }
 
   readonly log = logChunk
 
-  /** Resolves with how many peers ran. */
+  /** Stops all of the owner's peers, and resolves with how many were running. */
   async stop(owner: string): Promise<number> {
     this.#closing.abort()
     await this.#settled
     return this.#stopBut(owner, [])
   }
 
-  /** Leaves the peers running, and nothing else. */
+  /** Closes the tunnel and removes unfinished copies. The peers keep running. */
   async close(): Promise<void> {
     this.#closing.abort()
     this.closeTunnel()
@@ -233,7 +243,7 @@ export class HostAgent {
 function commandIn([grapevine, environment]: readonly string[], { cwd, importRoots, caller }: Layout): Command {
   const { PYTHONPATH } = process.env
   const program = join(grapevine!, 'lib/cli/grapevine.cjs')
-  // A script imports the launcher's Python package, which starts the command in GRAPEVINE.
+  // A training loop imports the Python package that the launcher sent. That package starts the command in the variable GRAPEVINE.
   const own = [...(caller === 'loop' ? [join(grapevine!, 'lib/python')] : []), ...importRoots.map((root) => resolve(environment!, root))]
   const roots = [...own, ...(PYTHONPATH ? [PYTHONPATH] : [])]
   const GRAPEVINE = [process.execPath, program].map((word) => JSON.stringify(word)).join(' ')
@@ -245,7 +255,7 @@ function commandIn([grapevine, environment]: readonly string[], { cwd, importRoo
   }
 }
 
-/** A dry run makes and resets the environment, and dials nobody. */
+/** Checks the environment with `join --dry-run`, which creates and resets it and dials nobody. */
 function check({ program, cwd, env }: Command, settings: string, signal: AbortSignal): Promise<void> {
   const words = [program, 'join', '127.0.0.1:1', '--config', settings, '--dry-run']
   const notes = dirname(settings)

@@ -1,6 +1,7 @@
 /**
- * The process of a launched peer: `grapevine join`, or the user's script, in a session of its own, which outlives the agent. Its data folder also holds its
- * settings and secrets, which only the user reads, what it prints (`peer.log`), and the name of the process, by which any later agent finds it.
+ * The process of a launched peer: `grapevine join` or the user's script, started in its own session so that it outlives the agent. Its data
+ * folder also holds its settings and secrets (readable only by the user), its output (`peer.log`), and its process id, by which a later
+ * agent finds it.
  */
 
 import { spawn } from 'node:child_process'
@@ -29,43 +30,43 @@ export interface Command {
   readonly program: string
   readonly cwd: string
   readonly env: NodeJS.ProcessEnv
-  /** Words before a peer's command. */
+  /** A wrapper command to put before the peer's command, such as systemd-run. */
   readonly before?: readonly string[]
 }
 
-/** What lets a peer into the run, as a trusted one. */
+/** What a peer needs to join the run as a trusted peer. */
 export interface Admission {
   readonly run: string
-  /** Of the launcher. */
+  /** The launcher's address. */
   readonly address: string
-  /** The text of its file; null: the swarm has none. */
+  /** The text of the swarm key file, or null if the swarm has no key. */
   readonly swarmKey: string | null
-  /** In hex; null: the run has none. */
+  /** The run's secret in hex, or null if it has none. */
   readonly secret: string | null
   readonly steps: RunSteps
 }
 
 interface Launched extends ProcessName {
-  /** Bytes that its log had before it began. */
+  /** The size of the log when this process started, in bytes. */
   readonly logFrom: number
-  /** It is the user's script, which starts the daemon. */
+  /** Whether the process is the user's script, which starts the daemon itself. */
   readonly isScript?: boolean
 }
 
 const PROCESS_FILE = 'process.json'
 export const LOG_FILE = 'peer.log'
 
-/** Done, and ended unsolved. */
+/** The exit codes that are not failures: 0 (done) and 4 (ended without solving the environment). */
 const GOOD_EXIT_CODES = [0, 4]
 
 export interface PeerProcess {
-  /** It ran before this agent came. */
+  /** Whether the peer was already running when this agent started. */
   readonly adopted: boolean
-  /** Resolves with why it failed, or with null where it reached its goal or was stopped. */
+  /** Resolves with the reason for the peer's failure, or with null if it reached its goal or was stopped. */
   readonly ended: Promise<string | null>
 }
 
-/** The peer that runs in `folder`, or a new one, which resumes where the folder has a checkpoint. */
+/** Returns the peer that is running in `folder`, or starts one. A new peer resumes from the folder's checkpoint if there is one. */
 export async function ensurePeer(
   folder: string,
   { program, cwd, env, before = [] }: Command,
@@ -110,7 +111,7 @@ export async function ensurePeer(
   return { adopted: false, ended: exit.then(([code, signalName]) => causeOfEnd(folder, launched, code ?? signalName)) }
 }
 
-/** Resolves with its status once it has its run, or with null where it ends before. */
+/** Resolves with the peer's status once it has joined the run, or with null if it ends first. */
 export async function untilReady(folder: string, { ended }: PeerProcess): Promise<PeerStatus | null> {
   for (let isOver = false; !isOver; isOver = await Promise.race([ended.then(() => true), wait(POLL_MS, false)])) {
     const status = await askDaemon(folder, 'status').catch(() => null)
@@ -119,11 +120,11 @@ export async function untilReady(folder: string, { ended }: PeerProcess): Promis
   return null
 }
 
-/** Resolves when no peer runs in `folder`, with whether one did. */
+/** Stops the peer in `folder` and waits for it to exit. Resolves with whether one was running. */
 export async function stopPeer(folder: string): Promise<boolean> {
   const running = await runningIn(folder)
   if (running === null) return false
-  // On Windows every signal kills.
+  // On Windows every signal kills at once, so ask the peer through its control socket.
   if (process.platform === 'win32') await askDaemon(folder, 'stop').catch(() => undefined)
   else signal(running, 'SIGTERM')
   const deadline = setTimeout(() => signal(running, 'SIGKILL'), PEER_STOP_MS)
@@ -134,22 +135,22 @@ export async function stopPeer(folder: string): Promise<boolean> {
   return true
 }
 
-/** After a script has ended: its workers are killed, and its daemon has time to write a checkpoint and leave. */
+/** Cleans up after a script has exited: kills its workers, and waits for its daemon to write a checkpoint and exit. */
 async function endRest(folder: string, script: Launched): Promise<void> {
   signal(script, 'SIGKILL')
   for (let waitedMs = 0; waitedMs < SCRIPT_DAEMON_STOP_MS && (await lockHolder(folder)) !== null; waitedMs += POLL_MS) await wait(POLL_MS)
 }
 
-/** A script leads a process group with its workers. */
+/** Sends a signal to the peer. For a script, it goes to the whole process group, which includes the script's workers. */
 function signal({ pid, isScript }: Launched, name: NodeJS.Signals): void {
   try {
     process.kill(isScript ? -pid : pid, name)
   } catch {
-    // It has just ended.
+    // The process has just exited.
   }
 }
 
-/** `failure`: why the last process of `folder` failed; null: it runs, or ended in good order. */
+/** The state of the last process in `folder`. `failure` is null if it is running or exited normally. */
 export async function processIn(folder: string): Promise<{ readonly isAlive: boolean; readonly failure: string | null }> {
   if ((await runningIn(folder)) !== null) return { isAlive: true, failure: null }
   const launched = await launchedIn(folder)
@@ -164,12 +165,12 @@ function launchedIn(folder: string): Promise<Launched | null> {
 
 async function runningIn(folder: string): Promise<Launched | null> {
   const launched = await launchedIn(folder)
-  // Without the time at which it began, the id may be another process's by now.
+  // Without a start time, the process id may belong to another process by now.
   const isKnown = launched !== null && (launched.began !== null || (process.platform === 'win32' && (await isPeerOf(folder, launched))))
   return isKnown && (await isRunning(launched)) ? launched : null
 }
 
-/** It holds the folder, or was started a moment ago and has not come to it yet. */
+/** Whether the process holds the folder's lock, or was started so recently that it may not have taken the lock yet. */
 async function isPeerOf(folder: string, { pid }: ProcessName): Promise<boolean> {
   if ((await lockHolder(folder))?.pid === pid) return true
   const { mtimeMs = 0 } = (await stat(join(folder, PROCESS_FILE)).catch(() => null)) ?? {}
@@ -180,7 +181,10 @@ async function untilGone(name: ProcessName, periodMs: number): Promise<void> {
   while (await isRunning(name)) await wait(periodMs, undefined, { ref: false })
 }
 
-/** `exit`: how the process ended, where this agent started it; null: only its folder tells, which a peer gives back when it leaves in good order. */
+/**
+ * Why the process failed, or null if it exited normally. `exit` is its exit code or signal if this agent started it. If `exit` is null, the
+ * log and the lock file decide, because a peer removes its lock when it exits normally.
+ */
 async function causeOfEnd(folder: string, { logFrom, isScript }: Launched, exit: number | string | null): Promise<string | null> {
   if (isScript ? exit === 0 : typeof exit === 'number' && GOOD_EXIT_CODES.includes(exit)) return null
   const log = join(folder, LOG_FILE)

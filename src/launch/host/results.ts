@@ -1,4 +1,4 @@
-/** What a host reads in the data folders of its peers, running or not: how they stand, their checkpoints, records and logs. */
+/** Reads the data folders of a host's peers, whether or not they are running: their state, checkpoints, records and logs. */
 import { open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { PeerStatus } from '../../observe/events.ts'
@@ -45,7 +45,10 @@ async function peerIn(folder: string): Promise<HostPeer> {
   }
 }
 
-/** Empty where the peer has no such file. For `newest`, a running peer saves first. Throws `bad_checkpoint` where none is whole. */
+/**
+ * The bytes of one of the peer's result files, or an empty array if it has none. For `newest`, a running peer writes a checkpoint first.
+ * Throws `bad_checkpoint` if all checkpoints are damaged.
+ */
 export async function packed(folder: string, what: Packed): Promise<Uint8Array> {
   const [storage, nothing] = [folderStorage(folder), new Uint8Array()]
   if (what === 'record') {
@@ -60,7 +63,9 @@ export async function packed(folder: string, what: Packed): Promise<Uint8Array> 
   return sealTensors(checkpointFile({ ...checkpoint, state }))
 }
 
-/** A chunk of a peer's log from the byte `from`, which counts from the end if negative. A log that was cut shorter begins again. */
+/**
+ * A chunk of a peer's log from byte `from`, which counts from the end if negative. If the log has been truncated, reading restarts at 0.
+ */
 export async function logChunk(folder: string, from: number): Promise<{ start: number; size: number; base64: string }> {
   const file = await open(join(folder, LOG_FILE), 'r').catch(() => null)
   if (file === null) return { start: 0, size: 0, base64: '' }

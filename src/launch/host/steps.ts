@@ -1,4 +1,4 @@
-/** How far a launched peer and its run have come before the peer starts, so that its limits count the same steps as the launcher's. */
+/** The step counts that a launched peer gets before it starts, so that its step limits count the same steps as the launcher's. */
 import { join } from 'node:path'
 import { readTensorMetadata } from '../../platform/node/bounded-file.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
@@ -9,11 +9,11 @@ import { loadSteps, type StepsByPeer, saveSteps } from '../../store/steps.ts'
 export interface RunSteps {
   /** The steps of the run's other peers as the launcher knows them, including peers that no longer run. */
   readonly known: StepsByPeer
-  /** Steps that each peer makes beyond its own checkpoint; null: the limit in its settings stands. */
+  /** The number of steps that each peer should make beyond its own checkpoint. If null, the limit in its settings applies unchanged. */
   readonly more: number | null
 }
 
-/** The header of the newest readable checkpoint in `folder`; null: there is none. */
+/** The header of the newest readable checkpoint in `folder`, or null if there is none. */
 export async function savedFacts(folder: string): Promise<CheckpointFacts | null> {
   for (const { name } of await listCheckpoints(folderStorage(folder))) {
     const header = await readTensorMetadata(join(folder, name))
@@ -31,7 +31,7 @@ export async function withOwnLimit(folder: string, flags: { readonly until?: unk
   return { ...flags, until: flags.until.replace(/steps=\d+/, `steps=${steps + more}`) }
 }
 
-/** A peer that is new to the run would otherwise leave the steps of departed peers out of the run's total. */
+/** Stores the other peers' step counts in `folder`. Otherwise a new peer would leave the steps of departed peers out of the run's total. */
 export async function keepKnownSteps(folder: string, run: string, { known }: RunSteps): Promise<void> {
   const storage = folderStorage(folder)
   await saveSteps(storage, run, { ...(await loadSteps(storage, run)), ...known })

@@ -1,7 +1,8 @@
 /**
- * The trees of a host, each in `copies/ID/files` with its list beside it. A new one is put together in a draft of this connection's own, from files
- * that other trees have and files that the launcher sends, and is then renamed into place. So a tree is whole or absent, no file changes under a
- * running peer, and hosts that share a home folder do not disturb each other. Methods throw what the file system does.
+ * The file trees that were copied to a host, each in `copies/ID/files` with its file list beside it. A new tree is assembled in a draft
+ * folder private to this connection, from files of existing trees and files that the launcher sends, and is then renamed into place. So a
+ * tree is either complete or absent, no file changes under a running peer, and hosts that share a home folder do not disturb each other.
+ * The methods pass on file system errors.
  */
 import { randomUUID } from 'node:crypto'
 import { appendFileSync, constants, mkdirSync } from 'node:fs'
@@ -14,7 +15,7 @@ const LIST = 'list.json'
 
 interface Tree {
   readonly files: readonly TreeFile[]
-  /** In the draft until it is committed. */
+  /** The tree's folder, which is inside the draft until `commit`. */
   folder: string
 }
 
@@ -22,9 +23,9 @@ export class Trees {
   readonly #copies: string
   readonly #draft: string
   readonly #trees: Tree[] = []
-  /** A file with that content, by digest. */
+  /** For each digest, the path of a local file with that content. */
   readonly #sources = new Map<string, string>()
-  /** The topmost folder that this connection had to make. */
+  /** The topmost folder that this connection created. */
   #made: string | undefined
   #failure: unknown = null
 
@@ -44,13 +45,13 @@ export class Trees {
         if (!this.#sources.has(digest) && (await holds(path, digest))) this.#sources.set(digest, path)
       if (this.#sources.has(digest)) continue
       missing.push(digest)
-      // An empty file has no parts.
+      // Create the file now, because no chunk will arrive if it is empty.
       this.receive(digest, '')
     }
     return missing
   }
 
-  /** The next part of a missing file. What fails is thrown by `assemble`. */
+  /** Appends the next chunk of a missing file. A failure is thrown later, by `assemble`. */
   receive(digest: string, base64: string): void {
     const path = join(this.#draft, digest)
     this.#sources.set(digest, path)
@@ -61,7 +62,7 @@ export class Trees {
     }
   }
 
-  /** Resolves with the root of each tree. They can be read, and will move when they are committed. */
+  /** Builds the trees in the draft, and resolves with the root of each. They can be used there, and `commit` will move them. */
   async assemble(): Promise<readonly string[]> {
     if (this.#failure !== null) throw this.#failure
     for (const { folder, files } of this.#drafted()) {
@@ -78,25 +79,25 @@ export class Trees {
     return this.#roots()
   }
 
-  /** Resolves with the path of a file that only this user reads, and that goes with the draft. */
+  /** Writes a private temporary file that is removed with the draft, and resolves with its path. */
   async scratch(name: string, text: string): Promise<string> {
     await writeFile(join(this.#draft, name), text, { mode: 0o600 })
     return join(this.#draft, name)
   }
 
-  /** Resolves with the root of each tree, for good. */
+  /** Moves the trees to their permanent places, and resolves with the root of each. */
   async commit(): Promise<readonly string[]> {
     for (const tree of this.#drafted()) {
       const usual = join(this.#copies, treeId(tree.files))
       const moveTo = (folder: string) => rename(tree.folder, folder).then(() => folder)
-      // The usual place may be taken: by a host with the same home folder, or by a copy that was changed since.
+      // The usual path may be taken, by a host that shares this home folder or by a copy that has been modified.
       tree.folder = await moveTo(usual).catch(async () => (await this.#whole(tree.files)) ?? moveTo(`${usual}-${randomUUID().slice(0, 8)}`))
     }
     await this.discard()
     return this.#roots()
   }
 
-  /** Removes the draft, and the folders that were made for nothing else. */
+  /** Removes the draft, and the folders that were created only for it. */
   async discard(): Promise<void> {
     await rm(this.#draft, { recursive: true, force: true })
     for (let folder = this.#copies; this.#made !== undefined && folder.startsWith(this.#made); folder = dirname(folder))
@@ -111,7 +112,7 @@ export class Trees {
     return this.#trees.map(({ folder }) => join(folder, FILES))
   }
 
-  /** The folder of a tree that has all these files unchanged; null: there is none. */
+  /** The folder of an existing tree that has all these files unchanged, or null if there is none. */
   async #whole(files: readonly TreeFile[]): Promise<string | null> {
     const id = treeId(files)
     for (const entry of (await readdir(this.#copies)).filter((name) => name.startsWith(id))) {
@@ -122,7 +123,7 @@ export class Trees {
     return null
   }
 
-  /** Where the lists of earlier trees say that a content lies, by digest. */
+  /** For each digest, the paths at which the file lists of earlier trees say that content is. */
   async #known(): Promise<ReadonlyMap<string, readonly string[]>> {
     const known = new Map<string, string[]>()
     for (const entry of await readdir(this.#copies)) {
@@ -135,7 +136,7 @@ export class Trees {
   }
 }
 
-/** Lists do not tell: an environment may have written to its own files. */
+/** Whether the file really has this digest. The lists cannot be trusted, because an environment may have modified its own files. */
 async function holds(path: string, digest: string): Promise<boolean> {
   return (await digestOf(path).catch(() => null)) === digest
 }

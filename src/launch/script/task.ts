@@ -1,6 +1,6 @@
 /**
- * The task of hosts that run the user's training loop: its script with the same arguments, whose first `Swarm` joins the launcher's run
- * (python/grapevine/_loop/launched.py). Files keep their places relative to the working directory. Throws `usage`.
+ * The task for hosts that run the user's training loop. They run the same script with the same arguments, and its first `Swarm` joins the
+ * launcher's run (python/grapevine/_loop/launched.py). Files keep their positions relative to the working directory. Throws `usage`.
  */
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
@@ -28,7 +28,7 @@ export async function scriptTask(settings: PeerSettings, script: ProgramScript):
     throw refusal(`${flag('hosts')} cannot copy ${apart} from another drive; keep the script's files on that of ${cwd}`)
   if (process.platform === 'win32' && hosts.some(isLocal))
     throw refusal(`Windows cannot be a host of a script; leave localhost out of ${flag('hosts')}`)
-  // A copied file is named from the working directory, also after an equals sign.
+  // Rewrites an argument that names a copied file, also in the form `option=path`, to be relative to the working directory.
   const moved = (word: string) => {
     const [, option = '', path = ''] = /^([\w.-]+=)?(.*)$/s.exec(word)!
     return files.includes(resolve(path)) ? `${option}${slashed(isAbsolute(path) ? relative(cwd, path) : path)}` : word

@@ -4,11 +4,11 @@ import { outputOf } from '../setup/output.ts'
 export interface ScriptPeer {
   /** The interpreter and its arguments. */
   readonly words: readonly string[]
-  /** Among all peers; the launcher has 0. */
+  /** The rank among all peers. The launcher has rank 0. */
   readonly rank: number
-  /** Among those of its machine, from 0. */
+  /** The index among the peers on its machine, from 0. */
   readonly number: number
-  /** Absent: it has the machine to itself. */
+  /** The cores for this peer. Absent if it has the machine to itself. */
   readonly cores?: number | undefined
 }
 
@@ -23,7 +23,7 @@ export async function scriptVariables({ rank, number, cores }: ScriptPeer, env: 
   }
 }
 
-/** Those that the user's login allows, or else all. */
+/** The GPUs in the login's CUDA_VISIBLE_DEVICES, or all GPUs if that is not set. */
 async function gpusOf(env: NodeJS.ProcessEnv): Promise<string[]> {
   if (env.CUDA_VISIBLE_DEVICES !== undefined) return env.CUDA_VISIBLE_DEVICES.match(/[^,\s]+/g) ?? []
   return (await outputOf('nvidia-smi', ['-L'], env))?.match(/(?<=^GPU )\d+/gm) ?? []

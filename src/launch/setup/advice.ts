@@ -7,7 +7,10 @@ export interface HostWarning {
   readonly message: string
 }
 
-/** `versions`: how the host's differ; `remedy`: against systemd ending its peers. */
+/**
+ * `versions` describes how the host's package versions differ. `remedy` says how to stop systemd from killing the peers at logout. Each is
+ * null if there is no problem.
+ */
 export function hostWarnings(name: string, versions: string | null, remedy: string | null): HostWarning[] {
   const differs = `Host ${name} has other versions, so its environment may behave differently: ${harmless(versions ?? '')}. Pin packages in ${flag('requirements', 'FILE')}, or name another Python with python= in a hosts file.`
   const ends = `Host ${name} ends a user's processes at logout (KillUserProcesses), so its peers may stop with the launcher; ${remedy}.`
@@ -21,7 +24,7 @@ export function noSuchPython(python: string): string {
   return `python=${python} names no program there (a relative path begins in its home folder); correct it`
 }
 
-/** `requirements`: the file that was installed there, if any. */
+/** Adds advice to an error about a missing Python package. `requirements` is the file that was installed on the host, if any. */
 export function withPythonHint(cause: string, requirements: string | undefined): string {
   return cause.replace(/^.*(does not have;|needs Python|is missing in|needs gymnasium|No module named).*/, (line) =>
     requirements === undefined

@@ -1,4 +1,7 @@
-/** Bounds the logins that begin together. One that hangs gives its slot back after LOGIN_SLOT_MS, so hosts that are down hardly delay the others. */
+/**
+ * Limits how many logins start at once. A login that hangs releases its slot after LOGIN_SLOT_MS, so hosts that are down hardly delay the
+ * others.
+ */
 import type { Clock } from '../../ports/clock.ts'
 import { LOGIN_SLOT_MS, LOGINS_AT_ONCE } from '../limits.ts'
 
@@ -11,7 +14,7 @@ export class LoginSlots {
     this.#clock = clock
   }
 
-  /** Resolves with the function that gives the slot back, which is idempotent. */
+  /** Waits for a slot, and resolves with an idempotent function that releases it. */
   async take(): Promise<() => void> {
     if (this.#free > 0) this.#free--
     else await new Promise<void>((resolve) => this.#waiting.push(resolve))

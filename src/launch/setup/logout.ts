@@ -1,13 +1,14 @@
 /**
- * With KillUserProcesses, systemd ends all processes of a login session at logout. A peer survives in a scope of the user's own service manager,
- * provided that the user lingers. Elsewhere it stays in its session, since that manager may end at logout too. Changes no setting.
+ * With KillUserProcesses, systemd kills all processes of a login session at logout. A peer survives if it runs in a scope of the user's own
+ * service manager and lingering is enabled for the user. Without KillUserProcesses the peer stays in its session, because the service
+ * manager may also stop at logout. This file changes no system setting.
  */
 import { outputOf } from './output.ts'
 
 export interface Survival {
-  /** Words before a peer's command. systemd-run replaces itself by that command, so the process id stays. */
+  /** A wrapper to put before the peer's command. systemd-run replaces itself with that command, so the process id stays the same. */
   readonly before: readonly string[]
-  /** What the user must do, where the peers would still be ended. */
+  /** What the user must do if the peers would still be killed, or null. */
   readonly remedy: string | null
 }
 

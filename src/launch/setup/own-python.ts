@@ -1,9 +1,12 @@
-/** The launcher's Python, which a host with the same home folder has too. */
+/** The launcher's Python interpreter, which also exists on a host that shares the home folder. */
 import { existsSync } from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
 import { POSIX_PYTHON } from '../../envs/python/command.ts'
 
-/** Its path, if it is a virtual or conda environment's. The system's Python says nothing about a host's, so it gives null. */
+/**
+ * The interpreter's path if it belongs to a virtual or conda environment. Returns null for the system's Python, whose path means nothing on
+ * another host.
+ */
 export function ownPython({ GRAPEVINE_PYTHON, PATH = '' } = process.env): string | null {
   const inPath = PATH.split(delimiter).map((folder) => resolve(folder, POSIX_PYTHON))
   const python = GRAPEVINE_PYTHON || inPath.find((path) => existsSync(path))

@@ -1,10 +1,13 @@
 /** The versions of the packages that an environment or a script imports, and how a host's differ from the launcher's. */
 import { outputOf } from './output.ts'
 
-/** By the name under which each is imported, and `Python`. */
+/** Versions by import name, plus the key `Python`. */
 export type Versions = Readonly<Record<string, string>>
 
-/** Imports none of them. Finding a package whose name is not its module's takes a second, so that is done only where needed. */
+/**
+ * Python code that prints the versions without importing the packages. Looking up a package whose name differs from its module's takes a
+ * second, so that is done only when needed.
+ */
 const ASK = `
 import functools, json, sys
 from importlib import metadata
@@ -14,15 +17,18 @@ def version(package):
 found = {name: version(name) or version(min(owners().get(name, [name]))) for name in sys.argv[1:]}
 print(json.dumps({"Python": "%d.%d" % sys.version_info[:2], **{name: one for name, one in found.items() if one}}))`
 
-/** Differences that a warning names. */
+/** The most differences that a warning lists. */
 const SHOWN = 8
 
-/** Empty where `python` does not answer. */
+/** The versions of `modules` in the interpreter `python`. The result is empty if that interpreter fails. */
 export async function versionsIn(python: string, modules: readonly string[]): Promise<Versions> {
   return JSON.parse(/^\{"Python".*/m.exec((await outputOf(python, ['-c', ASK, ...modules])) ?? '')?.[0] ?? '{}')
 }
 
-/** null: none. A build's label, as in 2.1.0+cpu, is no difference, and a package that a host lacks fails there if it is needed. */
+/**
+ * Describes the differing versions, or returns null if there are none. A local label such as +cpu in 2.1.0+cpu is ignored. So is a package
+ * that the host lacks, which fails there anyway if it is needed.
+ */
 export function differences(here: Versions, there: Versions): string | null {
   const release = (version: string) => version.split('+')[0]
   const names = Object.keys(here).filter((name) => name in there && release(there[name]!) !== release(here[name]!))
