@@ -1,6 +1,4 @@
-/**
- * Grapevine as a library. Everything here keeps its shape within a major version; what is not exported here may change at any time.
- */
+/** Grapevine as a library. These exports are stable within a major version; anything not exported here may change at any time. */
 
 import { randomInt } from 'node:crypto'
 import { broadcastDelta } from './average/broadcast.ts'
@@ -85,12 +83,12 @@ type Dashed<Name> = Name extends `${infer First}${infer Rest}`
   ? `${First extends Lowercase<First> ? First : `-${Lowercase<First>}`}${Dashed<Rest>}`
   : Name
 
-/** Under the names of the command line as well: `dataDir` or `data-dir`. */
+/** Accepts each option under its command-line name as well: `dataDir` or `data-dir`. */
 type Named<Flags> = Flags & { readonly [Name in keyof Flags as Dashed<Name>]?: Flags[Name] }
 
-/** The flags of `grapevine start` (or `join`), under their own names or as `dataDir`. A program gets a dashboard only where it names `http`. */
+/** The flags of `grapevine start` (or `join`), spelled as `data-dir` or `dataDir`. A dashboard is served only if `http` is set. */
 export type PeerChoices = Named<PeerFlags> & {
-  /** Addresses of a run to join; without them a new run is created. */
+  /** The addresses or invite tokens of a run to join. Without them, a new run is created. */
   readonly join?: readonly string[]
 }
 
@@ -98,8 +96,11 @@ export type PeerChoices = Named<PeerFlags> & {
 export type SimulationChoices = Named<SimulationFlags>
 
 /**
- * A peer in this program: `await peer.start()`, listen with `peer.on`, take what it learned with `peer.policy()`, end with `await peer.stop()`.
- * Throws a GrapevineError that lists every fault of `choices`; `start` rejects with one that says why it cannot run.
+ * Creates a peer in this program. Start it with `await peer.start()`, listen to events with `peer.on`, get the trained policy with
+ * `peer.policy()`, and end with `await peer.stop()`.
+ *
+ * Throws a GrapevineError that lists every problem in `choices`. If the peer cannot run, `start` rejects with a GrapevineError that says
+ * why.
  */
 export function createPeer(choices: PeerChoices = {}): Peer {
   if (typeof choices !== 'object' || choices === null) {
@@ -138,10 +139,12 @@ function createDaemon(settings: PeerSettings): PeerDaemon {
 }
 
 /**
- * A swarm of real peers in this process, on virtual time. `choices` are the flags of `grapevine simulate`, named as those of `createPeer` are:
- * `{ nodes: 16, 'until-return': 475, loss: 0.1 }`; `scenario` is the list of its steps. The same choices give the same result, bit for bit, on
- * every machine. Resolves with the summary and with curves of one point per round, the start first.
- * Rejects with a GrapevineError that lists every fault of `choices`, and with the learner's error where learning fails in lock step.
+ * Simulates a swarm of real peers in this process, on virtual time. `choices` are the flags of `grapevine simulate`, spelled as for
+ * `createPeer`: `{ nodes: 16, 'until-return': 475, loss: 0.1 }`. `scenario` is the list of the scenario's steps. The same choices give the
+ * same result, bit for bit, on every machine.
+ *
+ * Resolves with the summary, and with curves that have one point for the start and one per round. Rejects with a GrapevineError that lists
+ * every problem in `choices`, or with the learner's error if learning fails in lockstep mode.
  */
 export async function simulate(
   choices: SimulationChoices = {},
@@ -153,10 +156,14 @@ export async function simulate(
 }
 
 /**
- * Averaging as plain functions over Float32Arrays of one length; each says in its own docstring what it computes and what it throws.
- * `broadcastDelta` with one other is the move of a pairwise exchange; `robustDelta` is the same under `clip`, `median` or `trimmed`; `clipFactor`
- * is what a far difference is multiplied by; `codecNamed` is how parameters travel; `outerStep` is momentum over mixes; `matching` and
- * `ringNeighbours` are rules of who meets whom; `consensusDistance` is how far replicas are apart.
+ * Parameter averaging as plain functions over Float32Arrays of equal length. Each function's own comment says what it computes and throws.
+ * - `broadcastDelta` is the averaging step; with one other replica it is a pairwise exchange.
+ * - `robustDelta` is that step under the rule `clip`, `median` or `trimmed`.
+ * - `clipFactor` is the factor that scales down a difference that is too large.
+ * - `codecNamed` returns an encoding for sending parameters.
+ * - `outerStep` applies momentum across averaging steps.
+ * - `matching` and `ringNeighbours` choose which peers average with each other.
+ * - `consensusDistance` measures how far apart the replicas are.
  */
 export const average = {
   broadcastDelta,
@@ -170,9 +177,12 @@ export const average = {
 }
 
 /**
- * The maths of reinforcement learning over flat, row-major arrays: returns, V-trace, losses (each writes the gradient with respect to the outputs
- * and returns the loss), and prioritised replay. Shapes, errors and sources are in their own docstrings; arrays that do not fit throw `shape`.
- * `PrioritisedReplay` holds transitions that `NStepTransitions` makes of steps, draws into a `replayBatch`, with chance from `seededRandom(seed)`.
+ * Reinforcement-learning maths over flat, row-major arrays: returns, V-trace, losses and prioritised replay. Each loss writes the gradient
+ * with respect to the network's outputs and returns the loss. The functions' own comments give shapes, errors and sources; arrays of the
+ * wrong length throw `shape`.
+ *
+ * `NStepTransitions` turns steps into transitions, and `PrioritisedReplay` stores them. It samples into a `replayBatch`, using a generator
+ * from `seededRandom(seed)`.
  */
 export const rl = {
   lambdaReturns,
@@ -195,7 +205,8 @@ export const rl = {
 }
 
 /**
- * Building blocks of a custom algorithm (`registerAlgorithm`): `COMMON` holds the rules of the usual hyperparameters; `Rollout` collects on-policy
- * rollouts, and `SharedRollouts` does so together with other peers; a policy head samples and scores actions, after `forbidChoices` has applied masks.
+ * Building blocks for a custom algorithm (`registerAlgorithm`). `COMMON` holds the definitions of the usual hyperparameters. `Rollout`
+ * collects on-policy rollouts, and `SharedRollouts` collects them together with other peers. A policy head samples actions and computes
+ * their log-probabilities, after `forbidChoices` has applied the action masks.
  */
 export const learning = { COMMON, actorCriticNetwork, createPolicyHead, forbidChoices, Episodes, Rollout, SharedRollouts }

@@ -1,16 +1,18 @@
 /**
- * The small loader for trained policies, in Node and in browsers, without the rest of Grapevine:
+ * The small loader for trained policies, for Node and browsers. It does not need the rest of Grapevine.
  *
- *   import { loadPolicy } from 'grapevine-rl/policy'
- *   const policy = await loadPolicy('policy.safetensors')      // what `grapevine export` wrote: a path, a URL or its bytes
- *   policy.reset()                                             // at the start of each episode
- *   const action = policy.act(observation, { deterministic: true })
+ *     import { loadPolicy } from 'grapevine-rl/policy'
+ *     const policy = await loadPolicy('policy.safetensors')      // what `grapevine export` wrote: a path, a URL or its bytes
+ *     policy.reset()                                             // at the start of each episode
+ *     const action = policy.act(observation, { deterministic: true })
  *
- * Observations are what the environment gives (Float32Array, row-major); normalising and stacking are done here as in training. A discrete action
- * is a number, a continuous one a Float32Array of its own, and so is one of several choices and numbers, in this order. Where an environment forbids some
- * choices, `act(observation, { actionMask })` takes none of those. A policy that was trained with `trialEpisodes` also takes
- * `{ reward, episodeStart }`. Errors are GrapevineErrors: `bad_policy`, `bad_network`, `policy_unreachable`, and of `act`
- * `shape`, `observation`, `seed`, `action_mask`, `reward`.
+ * Pass observations as the environment returns them (Float32Array, row-major); the policy normalises and stacks them as in training. A
+ * discrete action is a number, and a continuous action is a new Float32Array. A composite action is also a Float32Array, with its discrete
+ * values first. With `act(observation, { actionMask })`, masked actions are never chosen. A policy that was trained with `trialEpisodes`
+ * also takes `{ reward, episodeStart }`.
+ *
+ * Errors are GrapevineErrors. Loading throws `bad_policy`, `bad_network` or `policy_unreachable`, and `act` throws `shape`, `observation`,
+ * `seed`, `action_mask` or `reward`.
  */
 import { layout } from './engines/layout/layout.ts'
 import { type Policy, policyOf } from './policies/trained-policy.ts'
@@ -22,11 +24,14 @@ export type { ActOptions, Policy } from './policies/trained-policy.ts'
 export type { ActionStage, ObservationStage, PolicyFacts } from './ports/policy.ts'
 export { GrapevineError } from './util/errors.ts'
 
-/** `source`: the path (Node) or URL of an exported policy, or its bytes. Throws `bad_policy` where it is none or damaged, `bad_network` where its network cannot be run here, `policy_unreachable` where it cannot be read. */
+/**
+ * Loads an exported policy from a path (Node only), a URL or bytes. Throws `bad_policy` if it is not a policy or is damaged, `bad_network`
+ * if its network cannot run here, and `policy_unreachable` if it cannot be read.
+ */
 export async function loadPolicy(source: string | URL | Uint8Array | ArrayBuffer): Promise<Policy> {
   const bytes = await bytesOf(source)
   const seal = sealIn(bytes)
-  // Browsers compute no checksums on pages that came over plain HTTP.
+  // Skip the checksum if `crypto.subtle` is missing, as it is on pages served over plain HTTP.
   if (seal !== null && globalThis.crypto?.subtle !== undefined) {
     const digest = new Uint8Array(await crypto.subtle.digest('SHA-256', seal.of))
     requireDigest(seal.sha256, Array.from(digest, (byte) => byte.toString(16).padStart(2, '0')).join(''))
@@ -44,7 +49,7 @@ async function bytesOf(source: string | URL | Uint8Array | ArrayBuffer): Promise
       `A policy is a path, a URL or bytes, not ${source === null ? 'null' : typeof source}.`,
     )
   }
-  // Asked for at run time, so that bundles for browsers need not know of it.
+  // Looked up at run time, so that browser bundles do not need this module.
   const files = globalThis.process?.getBuiltinModule?.('node:fs/promises')
   const isWeb = /^https?:/.test(String(source))
   try {
@@ -53,7 +58,7 @@ async function bytesOf(source: string | URL | Uint8Array | ArrayBuffer): Promise
     if (!response.ok) throw new Error(`the server answered ${response.status}`)
     return new Uint8Array(await response.arrayBuffer())
   } catch (error) {
-    // What failed below fetch says what happened; fetch itself does not.
+    // fetch's own message is generic, and its `cause` says what went wrong.
     const reason = messageOf(error instanceof Error ? (error.cause ?? error) : error)
     throw new GrapevineError('policy_unreachable', 'local', `The policy ${source} cannot be read: ${reason}.`, { reason })
   }

@@ -1,11 +1,13 @@
-/** Agents as a program of Node holds them: loops that run by themselves, whose calls wait for nothing but a learner that they have left far behind. */
+/**
+ * The library's agents, for a Node program that runs its own environment loop. Their calls block only if the learner has fallen far behind.
+ */
 import type { DeclaredSpace } from '../envs/module/declared.ts'
 import { type Ending, TellingAgent } from '../platform/node/agents/agent.ts'
 import type { Episodes } from '../platform/node/agents/episodes.ts'
 import type { AgentTask } from '../platform/node/agents/task.ts'
 import { GrapevineError } from '../util/errors.ts'
 
-/** An action as the program gets it. */
+/** The type of an action for a given action space. */
 export type ActionOf<Space extends DeclaredSpace> = Space extends { readonly kind: 'discrete' }
   ? number
   : Space extends { readonly kind: 'box' }
@@ -16,20 +18,20 @@ export type ActionOf<Space extends DeclaredSpace> = Space extends { readonly kin
 
 export interface Agent<Action> {
   /**
-   * What to do now. The first call begins an episode. `mask`: a flag for each choice, true where it is allowed; of an agent that was made with
-   * `masked: true`.
+   * Returns the action for an observation. The first call begins an episode. `mask` has one flag per discrete action, true if the action is
+   * allowed; it requires an agent created with `masked: true`.
    */
   act(observation: unknown, options?: { readonly mask?: unknown }): Action
-  /** Adds to what the last action earned. */
+  /** Adds `amount` to the reward for the last action. */
   reward(amount: number): void
   /**
-   * The episode is over. `truncated`: not because of the task, but because time was up; `observation`: what is seen at the end (that of the last
-   * `act`); `info`: metrics of the episode, such as `{ is_success: true }`.
+   * Ends the episode. `truncated` means that a time limit ended it. `observation` is the final observation, by default that of the last
+   * `act`. `info` holds the episode's metrics, such as `{ is_success: true }`.
    */
   end(how?: Ending): void
 }
 
-/** What `createPeer` was given, for an agent's environment. Throws `usage` where it names another one. */
+/** The flags of `createPeer`, with the agent's task as the environment. Throws `usage` if they name an environment. */
 export function settingsOfAgent(
   { id }: AgentTask,
   flags: Readonly<Record<string, unknown>>,

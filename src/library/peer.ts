@@ -1,4 +1,4 @@
-/** A peer as a program holds it: the daemon, its events by name, and what the command line does with a run. */
+/** The library's peer: a daemon, its events by name, and the operations that the command line offers on a run. */
 
 import type { PeerDaemon } from '../daemon/contract.ts'
 import { Listeners } from '../daemon/listeners.ts'
@@ -35,35 +35,38 @@ import type { ReplicaChoice } from './saved.ts'
 export type EventNamed<Name extends PeerEvent['event']> = Extract<PeerEvent, { readonly event: Name }>
 
 export interface EvaluationChoice extends ReplicaChoice {
-  /** Whole episodes (100). */
+  /** The number of episodes to play (default 100). */
   readonly episodes?: number
-  /** Copies of the environment that share them (up to 20); 1 plays one instance's episodes in order, as a test set needs. */
+  /**
+   * The number of environment instances that share the episodes (by default up to 20). With 1, a single instance plays them in order, as a
+   * test set needs.
+   */
   readonly nEnvs?: number
-  /** The most probable actions instead of samples (false). */
+  /** Whether to take the most probable actions instead of sampling (default false). */
   readonly deterministic?: boolean
-  /** Of environments and actions (1): equal seeds give equal evaluations. */
+  /** The seed for environments and actions (default 1). Equal seeds give equal evaluations. */
   readonly seed?: number
-  /** In a game: `random`, one that the environment brings, or the path of a policy (that of the run). */
+  /** In a game: `random`, an opponent that the environment provides, or the path of a policy. The default is the run's opponent. */
   readonly opponent?: string
-  /** The id of another environment with the same spaces (that of training). */
+  /** The id of another environment with the same spaces. The default is the training environment. */
   readonly env?: string
-  /** Options in the place of those of training, such as `{ 'env.part': 'test' }`. */
+  /** Environment options that override those of training, such as `{ 'env.part': 'test' }`. */
   readonly set?: Readonly<Record<string, unknown>> | readonly string[]
 }
 
-/** Of a game it has the fields of GameResults too. */
+/** The result of an evaluation. For a game, it also has the fields of GameResults. */
 export interface EvaluatedPolicy extends InfoMetrics, Partial<GameResults> {
   readonly mean: number
   /** Standard deviation of the returns. */
   readonly deviation: number
   readonly returns: readonly number[]
-  /** Of the episodes, in steps. */
+  /** The episode lengths, in steps. */
   readonly lengths: readonly number[]
-  /** Updates behind the replica. */
+  /** The number of updates that produced the policy. */
   readonly version: number
-  /** How the environment differed from that of training; absent: it did not. */
+  /** How the environment differed from the training environment. Absent if it did not. */
   readonly differences?: readonly string[]
-  /** Of episodes that were repeated or cut, which are also emitted as process warnings; absent: none. */
+  /** Warnings about episodes that were repeated or cut short, which are also emitted as process warnings. Absent if there are none. */
   readonly warnings?: readonly EvaluationWarning[]
 }
 
@@ -73,36 +76,39 @@ export interface ExportChoice extends ReplicaChoice {
 }
 
 /**
- * One peer of a run in this program. It starts once and stops once; `await using peer = createPeer()` stops it at the end of the block.
- * What needs a run rejects with `not_running` before `start`; policies can be had after `stop` as well.
+ * One peer of a run, inside this program. It can be started and stopped once; `await using peer = createPeer()` stops it at the end of the
+ * block. Methods that need a run reject with `not_running` before `start`. Policies remain available after `stop`.
  */
 export interface Peer extends PeerDaemon {
   on(listener: (event: PeerEvent) => void): () => void
   on<Name extends PeerEvent['event']>(name: Name, listener: (event: EventNamed<Name>) => void): () => void
-  /** The next event of that name. Rejects with `stopped` when the peer stops without one. */
+  /** Resolves with the next event of that name. Rejects with `stopped` if the peer stops first. */
   once<Name extends PeerEvent['event']>(name: Name): Promise<EventNamed<Name>>
   /** Calls the listener for the next event of that name only. */
   once<Name extends PeerEvent['event']>(name: Name, listener: (event: EventNamed<Name>) => void): () => void
   /** Undoes `on` and `once`. */
   off(listener: (event: PeerEvent) => void): void
   off<Name extends PeerEvent['event']>(name: Name, listener: (event: EventNamed<Name>) => void): void
-  /** Stops learning for a while; averaging goes on. */
+  /** Pauses training. Averaging continues. */
   pause(): Promise<void>
   resume(): Promise<void>
-  /** Saves now what was learned. */
+  /** Writes a checkpoint now. */
   checkpoint(): Promise<void>
   /**
-   * For a loop of the program's own, in the place of an environment: `act`, `reward` and `end` while the peer learns. Call it before `start`, and again
-   * with the same spaces for each further agent. The algorithm is PPO unless `algo` says otherwise.
+   * Creates an agent for a program that runs its own environment loop and calls `act`, `reward` and `end` while the peer trains. Call this
+   * before `start`, and again with the same spaces for each further agent. The algorithm is PPO unless `algo` says otherwise.
    */
   agent<const Observed extends DeclaredSpace, const Acted extends DeclaredSpace>(
     spaces: AgentSpaces<Observed, Acted>,
   ): Agent<ActionOf<Acted>>
-  /** What it has learned so far, to act with in this program. Of a search: the best of all members, which play for that in this thread. */
+  /**
+   * The policy trained so far, for use in this program. In a search, it is the best of all candidates, which are evaluated in this thread
+   * to find it.
+   */
   policy(choice?: ReplicaChoice): Promise<Policy>
-  /** Plays whole episodes in this thread, which does nothing else meanwhile. */
+  /** Evaluates the policy on whole episodes. This blocks the calling thread. */
   evaluate(choice?: EvaluationChoice): Promise<EvaluatedPolicy>
-  /** Writes a policy for other programs to `path`; for the format tfjs that is a folder. Of a search, its settings go beside it. */
+  /** Exports the policy to `path`, which is a folder for the format tfjs. In a search, the winning settings are written beside it. */
   export(path: string, choice?: ExportChoice): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }
@@ -113,20 +119,23 @@ export class ProgramPeer implements Peer {
   readonly finished: Promise<{ readonly reason: string }>
   readonly #create: (task: AgentTask | null) => PeerDaemon
   readonly #network: string | null
-  /** For evaluations. */
+  /** The engine options for evaluations. */
   readonly #engineOptions: EngineOptions
   readonly #listeners = new Listeners(systemLog({ level: 'warn', json: true }))
-  /** What undoes each subscription, by the listener and the event's name ('' for all). */
+  /** The unsubscribe functions, by listener and then by event name ('' for all events). */
   readonly #subscribed = new WeakMap<Listener, Map<string, () => void>>()
   readonly #finish: (finished: PeerDaemon['finished']) => void
-  /** null: what was chosen suits no task but one that `agent` may name yet. */
+  /**
+   * The daemon. It is null if the settings do not suit the default environment, because a later call of `agent` may supply one that they do
+   * suit.
+   */
   #made: PeerDaemon | null
   #task: AgentTask | null = null
   #begun = false
 
   /**
-   * `create`: makes the daemon, for the environment of an agent where there is one; `network`: the module of a model of one's own; `hasTask`: whether an
-   * environment was named, so that no agent will come.
+   * `create` builds the daemon, for an agent's task if there is one. `network` is the module of a custom network. `hasTask` is true if an
+   * environment was named, so that `agent` will not be used.
    */
   constructor(create: (task: AgentTask | null) => PeerDaemon, network: string | null, hasTask: boolean, backend?: BackendName) {
     this.#create = create
@@ -157,7 +166,7 @@ export class ProgramPeer implements Peer {
 
   async start(signal?: AbortSignal): Promise<void> {
     try {
-      // Throws what was wrong, where no agent made it right.
+      // If no agent has made the settings valid, this throws the error that the constructor deferred.
       this.#made ??= this.#create(null)
     } catch (error) {
       this.#finish(Promise.reject(error))
@@ -279,7 +288,7 @@ export class ProgramPeer implements Peer {
     return this.stop()
   }
 
-  /** From now on the daemon is the one it is. */
+  /** Commits to `daemon`, and forwards its events from now on. */
   #begin(daemon: PeerDaemon): void {
     if (this.#begun) return
     this.#begun = true
@@ -287,7 +296,7 @@ export class ProgramPeer implements Peer {
     this.#finish(daemon.finished)
   }
 
-  /** `key`: the listener by which `off` finds it. */
+  /** `key` is the listener by which `off` finds this subscription. */
   #subscribe(name: string, key: Listener, listener: Listener): () => void {
     this.off(name, key)
     const undo = this.#listeners.add((event) => {
@@ -309,23 +318,23 @@ export class ProgramPeer implements Peer {
     })
   }
 
-  /** The learner hears of it between two steps. With an agent those are the program's, which must not wait for them here. */
+  /** The learner handles the command between steps. With an agent, the program makes those steps, so waiting here would deadlock. */
   async #switch(command: 'pause' | 'resume'): Promise<void> {
     const switched = this.#ask(command)
     if (this.#task === null) await switched
     else switched.catch(() => undefined)
   }
 
-  /** As the command line asks it. */
+  /** Sends a command over the control socket, as the command line does. */
   async #ask(command: ControlCommand): Promise<void> {
     this.status()
     await askDaemon(this.#folder(), command)
   }
 
-  /** Of a search it is the best of all members unless `of` names a replica, and then has the run's `manifest`. */
+  /** Loads a saved policy. In a search, unless `of` names a replica, it is the best of all candidates and includes the run's `manifest`. */
   async #saved({ of }: ReplicaChoice): Promise<SavedPolicy & { readonly manifest?: Manifest }> {
     const folder = this.#folder()
-    // One that has stopped has saved what it learned.
+    // This fails if the peer has stopped, but then it has already written a checkpoint.
     await askDaemon(folder, 'checkpoint').catch(() => undefined)
     if (of !== undefined || !(await isSearchFolder(folder))) return loadSavedPolicy(folder, of ?? 'best')
     const own = await loadSavedPolicy(folder, 'own best')
@@ -343,7 +352,7 @@ export class ProgramPeer implements Peer {
   }
 }
 
-/** Throws `usage` for anything but options of the environment. */
+/** Parses `set` into environment options. Throws `usage` for any other kind of setting. */
 function optionsOf(set: NonNullable<EvaluationChoice['set']>): NonNullable<EnvironmentChoice['options']> {
   const read = readAssignments(set)
   if ('fault' in read) throw new GrapevineError('usage', 'local', `set ${read.fault}.`)
@@ -352,10 +361,10 @@ function optionsOf(set: NonNullable<EvaluationChoice['set']>): NonNullable<Envir
   throw new GrapevineError('usage', 'local', `An evaluation can only set options of the environment; write env.${other} for ${other}.`)
 }
 
-/** Codes of what depends on the task. */
+/** The codes of errors that depend on the environment, which an agent could still replace. */
 const OF_TASK = ['action_space', 'unsupported_space', 'no_success']
 
-/** Throws what is wrong with any task. */
+/** Creates the daemon. Returns null for an error that depends on the environment, and throws any other. */
 function made(create: (task: null) => PeerDaemon): PeerDaemon | null {
   try {
     return create(null)

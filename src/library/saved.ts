@@ -1,4 +1,4 @@
-/** Trained policies as a program of Node reads them: what `export` wrote, a checkpoint, or a data folder. */
+/** Loads trained policies in Node: from an export, a checkpoint or a data folder. */
 
 import { stat } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
@@ -14,7 +14,8 @@ export interface ReplicaChoice {
 }
 
 /**
- * As of `grapevine-rl/policy`, and `source` may be a checkpoint or a data folder as well. Of those it throws `no_checkpoint` and `bad_checkpoint`.
+ * Like `loadPolicy` of `grapevine-rl/policy`, but `source` may also be a checkpoint or a data folder. For those, it throws `no_checkpoint`
+ * or `bad_checkpoint`.
  */
 export async function loadPolicy(source: string | URL | Uint8Array | ArrayBuffer, { of = 'best' }: ReplicaChoice = {}): Promise<Policy> {
   const path = pathOf(source)
