@@ -25,7 +25,7 @@ import { algorithmNamed } from './algorithms/registry.ts'
 import { withDemonstrations } from './defaults/demonstrated.ts'
 import { entryPreset, entryWrappers, withNatureCnn } from './defaults/entry.ts'
 import { inheritedNetwork, inheritedWrappers } from './defaults/inherited.ts'
-import { type Normalisers, withNormalisers, withValueNormaliser } from './defaults/normalisers.ts'
+import { hasNarrowBounds, type Normalisers, withNormalisers, withValueNormaliser } from './defaults/normalisers.ts'
 import { fittedPreset } from './defaults/recipe.ts'
 import { besideGrids, gridsIn, needsFrames } from './defaults/shapes.ts'
 import { suitsGames } from './games-support.ts'
@@ -112,7 +112,8 @@ export function planTask(task: Task): TaskPlan {
     }
     const tuned = task.isEntry || hasPreset(algorithm, subject, task.preset)
     const { normalisation } = algorithmNamed(algorithm)
-    const spaced = (chosen.adapts && shapedWrappers(task, inner)) || taskWrappers(normalisation, inner, isFar(task.survey?.outside))
+    const misscaled = isFar(task.survey?.outside) || (chosen.normalisesValues === true && hasNarrowBounds(inner.observationSpace))
+    const spaced = (chosen.adapts && shapedWrappers(task, inner, misscaled)) || taskWrappers(normalisation, inner, misscaled)
     const suiting = chosen.normalisesValues ? withValueNormaliser(spaced, chosen.adapts === true && !task.hasOwnModel) : spaced
     const untuned = isAtari(environment, task.environmentOptions) ? withClippedRewards(suiting) : suiting
     const own = task.isEntry ? entryWrappers(inner.observationSpace, isAtari(environment, task.environmentOptions)) : chosen.wrappers
@@ -197,24 +198,24 @@ const WRAPPERS: readonly WrapperUse[] = [
   { id: 'normaliseRewards', options: { epsilon: 1e-24 } },
 ]
 
-/** `unbounded`: observations were seen far outside their bounds. */
+/** `misscaled`: observations need a normaliser although their bounds lie within 0 and 1, because they exceed these bounds or are tiny. */
 function taskWrappers(
   normalisation: AlgorithmDefinition['normalisation'],
   spaces: VectorEnvironment,
-  unbounded: boolean,
+  misscaled: boolean,
 ): readonly WrapperUse[] {
   const normalises = (id: string) => normalisation === 'running' || (normalisation === 'deferred' && id === 'normaliseObservations')
-  return WRAPPERS.filter(({ id }) => (normalises(id) || !id.startsWith('normalise')) && suits(id, spaces, unbounded))
+  return WRAPPERS.filter(({ id }) => (normalises(id) || !id.startsWith('normalise')) && suits(id, spaces, misscaled))
 }
 
 /** With grids, and without frames that tell nothing. null: the user's network expects other inputs. */
-function shapedWrappers(task: Task, inner: VectorEnvironment): readonly WrapperUse[] | null {
+function shapedWrappers(task: Task, inner: VectorEnvironment, misscaled: boolean): readonly WrapperUse[] | null {
   const { algorithm, network, survey } = task
   if (task.hasOwnModel) return null
   const seen = survey?.contents ?? []
   const grids = gridsIn(inner.observationSpace, seen)
   const scaled = wrapVector(inner, grids.scaled)
-  const usual = taskWrappers(algorithmNamed(algorithm).normalisation, scaled, isFar(survey?.outside))
+  const usual = taskWrappers(algorithmNamed(algorithm).normalisation, scaled, misscaled)
   const needed = usual.filter(({ id }) => id !== 'frameStack' || needsFrames(scaled.observationSpace, seen))
   const wrappers = [...grids.scaled, ...needed, ...grids.normalised]
   if (network === undefined) return wrappers
@@ -234,7 +235,7 @@ function withClippedRewards(wrappers: readonly WrapperUse[]): readonly WrapperUs
 }
 
 /** Whether a wrapper has something to do for these spaces. */
-function suits(id: string, { observationSpace, actionSpace, movers }: VectorEnvironment, unbounded: boolean): boolean {
+function suits(id: string, { observationSpace, actionSpace, movers }: VectorEnvironment, misscaled: boolean): boolean {
   if (movers !== undefined && !suitsGames(id)) return false
   switch (id) {
     case 'scalePictures':
@@ -242,7 +243,7 @@ function suits(id: string, { observationSpace, actionSpace, movers }: VectorEnvi
     case 'normaliseObservations': {
       // Boards of 1, 0 and -1 are read as they stand.
       const isSmall = movers !== undefined && observationSpace.low.every((low, i) => low >= -1 && observationSpace.high[i]! <= 1)
-      const isOpen = (!isSmall && openVectors(observationSpace).length > 0) || (unbounded && !hasPicture(observationSpace))
+      const isOpen = (!isSmall && openVectors(observationSpace).length > 0) || (misscaled && !hasPicture(observationSpace))
       return isOpen && normalised(observationSpace) <= NORMALISER_VALUES_MAX
     }
     case 'frameStack':

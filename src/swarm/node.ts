@@ -56,7 +56,7 @@ export type Components = MulticastDNSComponents & Pick<CircuitRelayTransportComp
 const SILENT: Logger = Object.assign(() => {}, { enabled: false, error() {}, trace() {}, newScope: () => SILENT })
 
 export async function createNode(parts: NodeParts): Promise<Node> {
-  // Only Ed25519 keys are accepted. Grapevine has never used others, and RSA and other types cost more to verify and have enabled attacks.
+  // Only Ed25519 keys are accepted. No version of Grapevine uses others, and RSA and other types cost more to verify and have enabled attacks.
   const isOther = (peer: PeerId) => peer.type !== 'Ed25519'
   const isUnwelcome = (peer: PeerId) => isOther(peer) || !parts.admits(peer.toString())
   const denyInbound = (peer: PeerId) => {

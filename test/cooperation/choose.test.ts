@@ -123,7 +123,7 @@ test('--dry-run prints the answer and its reason', async () => {
 })
 
 test('the manifest of a run with shared rollouts has no field that released peers refuse, and is read as it was created', async () => {
-  const { manifest } = await chosen({}, SLOW)
+  const { manifest } = await chosen({ set: ['horizonSteps=1000000'] }, SLOW)
   const bytes = encodeManifest(manifest)
   const written = decode(bytes)
   assert.deepEqual([written.protocol, 'experience' in written], [[1, 1], false])

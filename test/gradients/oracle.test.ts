@@ -84,7 +84,9 @@ for (const [name, flags] of Object.entries(RUNS)) {
       const epochs: Samples[][] = []
       const estimating = t.mock.method(Rollout.prototype, 'estimate', function (this: Rollout, ...args: Parameters<typeof estimate>) {
         estimate.apply(this, args)
-        rollouts.push({ ...this, advantages: args[1].slice(), returns: args[2] })
+        // With an adaptive lambda, a first call estimates the longer trace.
+        if (rollouts.at(-1)?.observations === this.observations) rollouts.pop()
+        rollouts.push({ ...this, advantages: args[1].slice(), returns: args[2].slice() })
       })
       const shuffling = t.mock.method(Minibatches.prototype, 'shuffle', function (this: Minibatches) {
         shuffle.call(this)
@@ -127,14 +129,14 @@ const copied = (batch: Samples) => Object.fromEntries(COLUMNS.map((column) => [c
 test("normalisers hold the mean and variance of all members' observations", async (t) => {
   const { cores, iterate } = await group(RUNS['the adaptive PPO'], SHARES[1]!)
   const expected = new RunningMoments(3)
-  expected.setOwn(cores[0]!.normalisers().all[0]!)
+  expected.setOwn(cores[0]!.normalisers().all.at(-1)!)
   const { add } = RunningMoments.prototype
   t.mock.method(RunningMoments.prototype, 'add', function (this: RunningMoments, ...args: Parameters<typeof add>) {
-    for (const moments of this.size === 3 ? [this, expected] : [this]) add.apply(moments, args)
+    for (const moments of this.size === 3 && args[0] instanceof Float32Array ? [this, expected] : [this]) add.apply(moments, args)
   })
   iterate()
   iterate()
-  const [actual, wanted] = [cores[2]!.normalisers().all[0]!, expected.all()].map(({ count, mean, m2 }) => [count, ...mean, ...m2])
+  const [actual, wanted] = [cores[2]!.normalisers().all.at(-1)!, expected.all()].map(({ count, mean, m2 }) => [count, ...mean, ...m2])
   assert.ok(wanted![0]! > 512 && actual!.every((value, i) => Math.abs(value - wanted![i]!) < 1e-8))
 })
 

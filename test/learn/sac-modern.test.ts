@@ -82,11 +82,11 @@ test("a joiner takes over the rewards' scale with the replica", async () => {
   const normalisers = source.normalisers().all
   assert.deepEqual(
     normalisers.map(({ count }) => count),
-    [150, 151],
-    'of returns and of observations',
+    [150, 150, 0, 151],
+    'of steps, returns, terminated episodes and observations',
   )
   joiner.adopt({ parameters: parametersOf(source), target: null, version: 1, steps: 150, normalisers })
-  assert.deepEqual(joiner.normalisers().all[0], normalisers[0])
+  assert.deepEqual(joiner.normalisers().all.slice(0, 2), normalisers.slice(0, 2))
   for (const learner of [source, joiner]) learner.dispose()
 })
 
@@ -104,6 +104,6 @@ test('built-in environments keep the classic settings unless the modern ones are
   })
   assert.deepEqual(
     wrappers.map(({ id }) => id),
-    ['rescaleAction', 'normaliseRewards', 'normaliseObservations'],
+    ['screenOutliers', 'normaliseValues', 'rescaleAction', 'normaliseObservations'],
   )
 })

@@ -124,7 +124,7 @@ test('observations are kept as they are and scaled when they are learned from, w
   const plan = planOverPreset({ algorithm: 'sac', environment: 'Toy/Units', environmentOptions: {}, hyperparameters: {}, layers: [24] })
   assert.deepEqual(
     plan.wrappers.map(({ id }) => id),
-    ['rescaleAction', 'normaliseRewards', 'normaliseObservations'],
+    ['screenOutliers', 'normaliseValues', 'rescaleAction', 'normaliseObservations'],
   )
   const environment = { id: 'Toy/Units', options: {} }
   const learner = await createLearner(settings('Toy/Units', {}, { environment, network: plan.network, wrappers: plan.wrappers }))
@@ -142,7 +142,7 @@ test('observations are kept as they are and scaled when they are learned from, w
   evaluator.dispose()
   learner.dispose()
 
-  const wrappers = [plan.wrappers[2]!, { id: 'frameStack', options: { frames: 2 } }]
+  const wrappers = [plan.wrappers.at(-1)!, { id: 'frameStack', options: { frames: 2 } }]
   const network = { ...plan.network, input: [4] }
   await assert.rejects(createLearner(settings('Toy/Units', {}, { environment, network, wrappers })), {
     code: 'wrapper',
@@ -155,11 +155,11 @@ test('pictures pass convolutions that both critics share, beside vectors as well
   const camera = { kind: 'box', shape: [12, 12, 1], low: 0, high: 255 } as const
   const arm = { kind: 'box', shape: [2], low: -9, high: 9 } as const
   for (const [name, observationSpace, wrappers] of [
-    ['Toy/Sees', camera, ['scalePictures', 'frameStack', 'rescaleAction', 'normaliseRewards']],
+    ['Toy/Sees', camera, ['screenOutliers', 'normaliseValues', 'scalePictures', 'frameStack', 'rescaleAction']],
     [
       'Toy/SeesAndFeels',
       { kind: 'dict', spaces: { arm, camera } },
-      ['scalePictures', 'frameStack', 'rescaleAction', 'normaliseRewards', 'normaliseObservations'],
+      ['screenOutliers', 'normaliseValues', 'scalePictures', 'frameStack', 'rescaleAction', 'normaliseObservations'],
     ],
   ] as const) {
     const seen = new Float32Array(144).fill(7)

@@ -59,11 +59,11 @@ test("grids and boards get MinAtar's network, unless the preset is classic", () 
   ] as const) {
     const planned = plan(id)
     assert.deepEqual([String(planned.network.input), planned.network.torso], [input, torso])
-    assert.deepEqual(withProtocol({ protocol: [1, 0], ...planned, needs: [] }).needs, ['grids'])
+    assert.deepEqual(withProtocol({ protocol: [1, 0], ...planned, needs: [] }).needs, ['grids', 'normalised-values'])
     assert.ok(!idsOf(plan(id, { preset: 'classic' })).includes('grid'))
   }
   const { wrappers, network } = plan(custom([7, 7, 3], 0, 255, codes(11), { inDict: true }))
-  assert.deepEqual(wrappers[0], { id: 'grid', options: { part: 1, height: 7, width: 7, scale: 4 } })
+  assert.deepEqual(wrappers[2], { id: 'grid', options: { part: 1, height: 7, width: 7, scale: 4 } })
   assert.deepEqual(network.parts![1], { name: 'board', shape: [7, 7, 3], layers: torso.slice(0, 1) })
   assert.deepEqual([network.torso, network.heads[0]!.layers], [torso.slice(1), []])
 })
@@ -129,9 +129,9 @@ test('a run takes the network and the wrappers of the policy that it starts from
   for (const id of [custom([4], -9, 9, floats), custom([8, 8], 0, 2, codes(3)), custom([8, 8], 0, 255, codes(256), { inDict: true })]) {
     const source = plan(id, { preset: 'classic' })
     for (const chosen of [{}, { layers: [64, 64] }]) {
-      // The normaliser of rewards follows the new run's gamma.
-      const { network, wrappers } = plan(id, { source, hyperparameters: { gamma: 0.99 }, ...chosen })
-      assert.deepEqual([network, wrappers], [source.network, source.wrappers])
+      // The new run normalises value targets where the source normalised rewards.
+      const { network, wrappers } = plan(id, { source, ...chosen })
+      assert.deepEqual([network, wrappers.slice(0, -2)], [source.network, source.wrappers.slice(0, -1)])
     }
     const chosen = { layers: [8], wrappers: [] }
     assert.deepEqual(plan(id, { source, ...chosen }), plan(id, chosen))

@@ -53,18 +53,19 @@ const words = (layers: readonly LayerSpec[]) =>
   )
 
 test('wrappers follow from the spaces: vectors normalised, pictures scaled and stacked, numbers within their bounds, rewards normalised', () => {
-  assert.deepEqual(wrappers(task(vector, two)), ['normaliseObservations', 'normaliseRewards'])
+  assert.deepEqual(wrappers(task(vector, two)), ['screenOutliers', 'normaliseValues', 'normaliseObservations'])
   assert.deepEqual(wrappers(task({ ...vector, low: Number.NEGATIVE_INFINITY, high: Number.POSITIVE_INFINITY }, force)), [
-    ...['normaliseObservations', 'rescaleAction', 'normaliseRewards'],
+    ...['screenOutliers', 'normaliseValues', 'normaliseObservations', 'rescaleAction'],
   ])
+  assert.ok(wrappers(task({ ...vector, low: 0.5, high: 0.501 }, two)).includes('normaliseObservations'))
   // Choices and flags are what networks like.
-  assert.deepEqual(wrappers(task({ ...vector, low: 0, high: 1 }, two)), ['normaliseRewards'])
-  assert.deepEqual(wrappers(task(camera(12, 12, 3), two)), ['scalePictures', 'frameStack', 'normaliseRewards'])
+  assert.deepEqual(wrappers(task({ ...vector, low: 0, high: 1 }, two)), ['screenOutliers', 'normaliseValues'])
+  assert.deepEqual(wrappers(task(camera(12, 12, 3), two)), ['screenOutliers', 'normaliseValues', 'scalePictures', 'frameStack'])
   assert.deepEqual(wrappers(task({ arm, camera: camera(12, 12, 1) }, two)), [
-    ...['scalePictures', 'normaliseObservations', 'frameStack', 'normaliseRewards'],
+    ...['screenOutliers', 'normaliseValues', 'scalePictures', 'normaliseObservations', 'frameStack'],
   ])
   // Four channels are frames that somebody stacked.
-  assert.deepEqual(wrappers(task(camera(84, 84, 4), two)), ['scalePictures', 'normaliseRewards'])
+  assert.deepEqual(wrappers(task(camera(84, 84, 4), two)), ['screenOutliers', 'normaliseValues', 'scalePictures'])
   assert.deepEqual(wrappers(task(vector, two, { algorithm: 'apex' })), [])
   assert.deepEqual(wrappers(task(camera(12, 12, 3), two, { algorithm: 'impala' })), ['scalePictures', 'frameStack'])
 })
@@ -167,8 +168,8 @@ test('what the founder chose goes over it', () => {
 
 test('the reward normaliser follows gamma, unless it was given one', () => {
   const gamma = (of: Partial<Task>) =>
-    planOverPreset({ ...task(vector, two), ...of }).wrappers.find(({ id }) => id === 'normaliseRewards')?.options.gamma
-  assert.equal(gamma({}), 0.995)
+    planOverPreset({ ...task(vector, two), ...of }).wrappers.find(({ id }) => /^normalise(Rewards|Values)$/.test(id))?.options.gamma
+  assert.equal(gamma({}), 0.9999)
   assert.equal(gamma({ preset: 'classic' }), 0.99)
   assert.equal(gamma({ hyperparameters: { gamma: 0.9 } }), 0.9)
   assert.equal(gamma({ hyperparameters: { gamma: 0.9 }, wrappers: [{ id: 'normaliseRewards', options: {} }] }), 0.9)
@@ -180,7 +181,7 @@ test('the reward normaliser follows gamma, unless it was given one', () => {
 test('nobody founds a run that others could not join for its statistics', () => {
   assert.equal(NORMALISER_VALUES_MAX, MAX_NORMALISER_VALUES)
   const large = { ...vector, shape: [NORMALISER_VALUES_MAX + 1] }
-  assert.deepEqual(wrappers(task(large, two)), ['normaliseRewards'])
+  assert.deepEqual(wrappers(task(large, two)), ['screenOutliers', 'normaliseValues'])
   assert.throws(() => planOverPreset(task(large, two, { wrappers: [{ id: 'normaliseObservations', options: {} }] })), {
     code: 'usage',
     message: /keeps statistics of 65,537 values here, and peers can exchange those of 65,536, so nobody could join/,

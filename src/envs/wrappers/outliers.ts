@@ -15,8 +15,8 @@ const OUTLIER = { reward: { ranges: 1_000, kept: 1_000 }, observation: { ranges:
 /** Ranges, of at least 1, beyond which a value is absurd: the nearest usual value replaces it, and the user is warned. */
 const ABSURD_RANGES = 10_000
 
-/** The range of rewards that have all been equal. They tell nothing about the scale, so the first other one is rarely doubted. */
-const UNKNOWN_REWARD_RANGE = 10_000
+/** The range of values that have all been equal. They tell nothing about the scale, so the first other value is rarely doubted. */
+const UNKNOWN_RANGE = 10_000
 
 /** Outliers are real from this occasion on. Those within so many steps of an occasion belong to it, as the steps of one diverged episode do. */
 const OCCASION = { real: 3, steps: 100 }
@@ -103,7 +103,7 @@ class Ranges {
     const nearest = Math.min(high, Math.max(low, value))
     const distance = Math.abs(value - nearest)
     // An element that has hardly moved yet, such as a velocity at rest, says little about its scale.
-    const range = this.#kind === 'observation' ? Math.max(1, high - low) : high - low || UNKNOWN_REWARD_RANGE
+    const range = Math.max(this.#kind === 'observation' ? 1 : 0, high - low || UNKNOWN_RANGE)
     const { ranges, kept } = OUTLIER[this.#kind]
     if (low > high || distance <= ranges * range || this.#isReal(i)) {
       this.#low[i] = Math.min(low, value)

@@ -1,4 +1,5 @@
 /** A run's wrappers with the normalisers that its creator chose, as with Stable-Baselines3's VecNormalize. */
+import type { BoxSpace } from '../../envs/types.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import { assignedName } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -6,6 +7,13 @@ import type { AlgorithmDefinition } from '../algorithms/definition.ts'
 
 /** The options of each wrapper; null: it is off. */
 export type Normalisers = Readonly<Record<'normaliseObservations' | 'normaliseRewards', WrapperUse['options'] | null>>
+
+/** The width of an element's bounds below which a network would hardly notice the element without a normaliser. */
+const NARROW_BOUNDS = 0.5
+
+export function hasNarrowBounds({ low, high }: BoxSpace): boolean {
+  return low.some((least, i) => high[i]! > least && high[i]! - least < NARROW_BOUNDS)
+}
 
 /** `wrappers` with normalised value targets in place of normalised rewards. Both additions are innermost, since they read raw observations. */
 export function withValueNormaliser(wrappers: readonly WrapperUse[], popArt: boolean): readonly WrapperUse[] {

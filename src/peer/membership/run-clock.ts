@@ -87,7 +87,7 @@ export class RunClock {
       const answer = await network.request(peer, runTimeProtocol(run.id), REQUEST, options)
       const theirsMs = new Reader(
         answer,
-        (problem) => new GrapevineError('bad_time', 'peer', `A peer's time was refused: ${problem}.`),
+        (problem) => new GrapevineError('bad_message', 'peer', `A peer's time was refused: ${problem}.`),
       ).u53()
       this.#knownMs += Math.max(0, theirsMs - this.elapsedMs)
     } catch {
