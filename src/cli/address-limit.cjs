@@ -1,22 +1,23 @@
 /**
- * Starting under `ulimit -v` on Linux. V8 reserves 10 GiB of addresses for each WebAssembly memory unless Node was started with other flags, so this
- * comes before anything is loaded. Without a limit nothing changes. util/threads/address-space.ts divides the addresses afterwards.
+ * Lets Grapevine start under `ulimit -v` on Linux. V8 reserves 10 GiB of address space for each WebAssembly memory unless Node was started
+ * with other flags, so this runs before anything is loaded. Without a limit it does nothing. util/threads/address-space.ts later divides
+ * the address space.
  */
 const { readFileSync } = require('node:fs')
 const { availableParallelism } = require('node:os')
 
 const NO_GUARDS = '--disable-wasm-trap-handler'
-/** Node, a peer's threads and a small network fit into this. */
+/** The smallest usable limit, in KiB. Node, a peer's threads and a small network fit in it. */
 const LEAST_KIB = 3000000
-/** Without NO_GUARDS not even the two memories of libp2p's ciphers fit into less. */
+/** The smallest usable limit without NO_GUARDS, in KiB. Below it, not even the two WebAssembly memories of libp2p's ciphers fit. */
 const LEAST_GUARDED_KIB = 22000000
-/** With this much for each core and four more, the guards of every thread fit, and the kernels keep their full speed. */
+/** With this many KiB per core, plus four extra shares, the guard regions of every thread fit, and the kernels keep their full speed. */
 const AMPLE_KIB_PER_CORE = 32000000
-/** One memory may take this share of the limit: libraries reserve all that they may, in several threads. */
+/** The share of the limit that one WebAssembly memory may reserve. Libraries reserve their maximum, in several threads. */
 const MEMORY_SHARE = 1 / 16
 const PAGE_KIB = 64
 const MOST_PAGES = 65536
-/** glibc reserves 64 MiB for each arena, and makes up to eight arenas per core. */
+/** Limits glibc's malloc arenas. It reserves 64 MiB for each, and by default creates up to eight per core. */
 const MALLOC_ARENA_MAX = '4'
 
 function limitKib() {
@@ -27,7 +28,10 @@ function limitKib() {
   }
 }
 
-/** null, or a sentence that names the limit. With `mayRestart`, Node replaces itself by one with the flags, keeping its pid, and this does not return. */
+/**
+ * Returns null if Grapevine can run, or else an error message that names the limit. With `mayRestart`, the process may replace itself with
+ * a Node that has the needed flags and the same pid; this function then does not return.
+ */
 module.exports = function fitAddressLimit(mayRestart) {
   const kib = process.platform === 'linux' ? limitKib() : null
   if (kib === null || kib >= AMPLE_KIB_PER_CORE * (availableParallelism() + 4)) return null

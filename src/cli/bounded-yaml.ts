@@ -1,6 +1,6 @@
 /**
- * Parses YAML that a person gave, in time and memory that are bounded whatever the text is. A text past a limit fails with an Error whose message
- * names the limit and can follow "Cannot read ...: ". Syntax errors stay in the document's `errors`.
+ * Parses user-supplied YAML in bounded time and memory, whatever the text is. A text that exceeds a limit throws an Error whose message
+ * names the limit and is meant to follow "Cannot read ...: ". Syntax errors are left in the document's `errors`.
  */
 import {
   type Document,
@@ -17,26 +17,26 @@ import {
 } from 'yaml'
 import { MAX_NESTING } from '../settings/limits.ts'
 
-/** Keys of one map. The largest file of rl-zoo3 has 44 entries, and each unknown key costs a line of the error message. */
+/** The most keys in one map. The largest rl-zoo3 file has 44 entries, and each unknown key adds a line to the error message. */
 const MAX_KEYS_IN_MAP = 1_000
 
-/** Keys and list items of a file, with its aliases expanded. The largest file of rl-zoo3 has about 700. */
+/** The most keys and list items in a file, with aliases expanded. The largest rl-zoo3 file has about 700. */
 const MAX_KEYS = 50_000
 
-/** Aliases (`*name`) in a file; the time to resolve them grows with their square. The files of rl-zoo3 have up to 20. */
+/** The most aliases (`*name`) in a file. Resolving them takes quadratic time, and the rl-zoo3 files have at most 20. */
 const MAX_ALIASES = 1_000
 
-/** Characters of a file with its aliases expanded: four times the largest file that is read. */
+/** The most characters in a file with aliases expanded: four times the largest file that is read. */
 const MAX_EXPANDED_CHARACTERS = 4_194_304
 
-/** The parser's stack also holds the document, and the scalar that it is reading. */
+/** The entries on the parser's stack that are not nesting levels: the document, and the scalar being read. */
 const STACK_BESIDE_NESTING = 2
 
 const counted = (limit: number) => limit.toLocaleString('en-US')
 const TOO_DEEP = `it nests maps and lists deeper than the limit of ${MAX_NESTING} levels`
 const TOO_MANY = `it has more keys and list items than the limit of ${counted(MAX_KEYS)}`
 
-/** Aliases are bounded here, so `toJS` needs no `maxAliasCount`. */
+/** Parses `text` within the limits. Aliases are bounded here, so `toJS` needs no `maxAliasCount`. */
 export function parseBounded(text: string, options: { lineCounter: LineCounter; merge?: boolean; customTags?: Tags }): Document {
   requireSmallText(text)
   // The parser's own check for repeated keys takes quadratic time.
@@ -52,7 +52,7 @@ function requireSmallText(text: string): void {
   for (const lexeme of new Lexer().lex(text)) {
     Array.from(parser.next(lexeme))
     if (parser.stack.length > MAX_NESTING + STACK_BESIDE_NESTING) throw new Error(TOO_DEEP)
-    // A key in braces has both a colon and a comma, so each counts half here. The exact count follows.
+    // A key in a flow map has both a colon and a comma, so each counts as half. `requireSmallValues` makes the exact count.
     if (/^[-?:]$/.test(lexeme)) keys += 1 / (parser.stack.some(({ type }) => type === 'flow-collection') ? 2 : 1)
     else if (/^[,\]}]$/.test(lexeme)) keys += 1 / 2
     if (keys > MAX_KEYS) throw new Error(TOO_MANY)
@@ -60,7 +60,7 @@ function requireSmallText(text: string): void {
   }
 }
 
-/** Walks the values as they are with their aliases expanded, which the limits keep short. */
+/** Checks the limits with aliases expanded. The walk stops at the first limit that is exceeded, so it cannot take long. */
 function requireSmallValues({ contents }: Document, lines: LineCounter): void {
   const anchors = new Map<string, unknown>()
   const targets = new Map<unknown, unknown>()

@@ -5,7 +5,10 @@ import { findEnvironment } from '../envs/registry.ts'
 import { namedSource } from '../envs/source.ts'
 import { loadOwnModule } from '../platform/node/modules/own-module.ts'
 
-/** Their names; none for an environment that is built in or installed. Throws what loading it and `listFiles` throw. */
+/**
+ * The files' names, or an empty list for a built-in or installed environment. Passes on the errors of loading the environment and of
+ * `listFiles`.
+ */
 export async function checkedFiles(env: string, options: Readonly<Record<string, unknown>>, choice: FileChoice): Promise<string[]> {
   const id = namedSource(env) !== null ? (await loadOwnModule(env, options)).id : env
   return listFiles(findEnvironment(id, options), options, choice)?.files.digests.map(([name]) => name) ?? []

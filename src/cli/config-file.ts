@@ -1,4 +1,4 @@
-/** Reads the file of `--config`: YAML, a map of settings. Fails with `config`, saying what and, where it is known, in which line. */
+/** Reads the YAML settings file of `--config`. Fails with `config`, saying what is wrong and, if known, in which line. */
 
 import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, YAMLParseError } from 'yaml'
 import { readTextFile } from '../platform/node/text-file.ts'
@@ -11,7 +11,7 @@ import { GrapevineError, messageOf } from '../util/errors.ts'
 import { parseBounded } from './bounded-yaml.ts'
 import { type GraphNote, withPartnerGraph } from './partner-graph.ts'
 
-/** `!!float 20000`, which rl-zoo3 writes and PyYAML reads. */
+/** Accepts `!!float 20000`, which rl-zoo3 uses and PyYAML accepts. */
 const WHOLE_FLOAT = { tag: 'tag:yaml.org,2002:float', default: true, test: /^[-+]?\d+$/, resolve: Number }
 
 /** PyYAML lets a quoted `dict(` continue at any indentation, and rl-zoo3 uses that. Indenting such lines does not change the text. */
@@ -21,11 +21,14 @@ function withIndentedDicts(text: string): string {
 
 export interface ConfigFile extends Origin {
   readonly values: unknown
-  /** Final values of schedules that `--dry-run` derived, and nobody gave. */
+  /** The names of the schedules' final values that `--dry-run` derived, as opposed to those that the user gave. */
   readonly scaled: readonly string[]
 }
 
-/** `assigned`, `beside`: what `--set` and the flags give on the command line, which derived values and the choice of an entry follow. */
+/**
+ * `assigned` holds the command line's `--set` values, and `beside` its flags. They affect derived values and the choice of an rl-zoo3
+ * entry.
+ */
 export async function readConfigFile(
   path: string,
   assigned: Assigned = {},

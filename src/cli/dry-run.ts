@@ -1,6 +1,6 @@
 /**
- * What `--dry-run` prints: how the peers would cooperate and why, the manifest as far as it is known before the weights are drawn, the settings of
- * this peer, and which of them are derived.
+ * The output of `--dry-run`: how the peers would cooperate and why, the manifest as far as it is known before the weights are initialised,
+ * this peer's settings, and which of them are derived.
  */
 
 import { stringify } from 'yaml'
@@ -16,19 +16,19 @@ import { derivedOf, type Sources } from '../settings/derived.ts'
 import type { ProposedRun } from '../settings/run-choice.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 
-/** The creator of a run has no id before its data folder is open. */
+/** The placeholder for the creator's peer id, which is unknown until its data folder is open. */
 const NO_PEER_YET = 'this peer'
 
-/** As YAML, or as one line of JSON. Throws what creating the run would throw before it allocates. */
+/** Returns the output as YAML, or as one line of JSON. Throws the errors that creating the run would throw before it allocates anything. */
 export function dryRun(settings: PeerSettings, sources: Sources, json: boolean): string {
   const { run, typed: _, ...rest } = settings
-  // A key that came with an invitation is secret, and not printed.
+  // A key from an invite token is secret, so it is not printed.
   const local = rest.swarmKey !== null && 'hex' in rest.swarmKey ? { ...rest, swarmKey: 'from the invitation' } : rest
   const { manifest, cooperation, choice } = 'newRun' in run || 'program' in run ? planned(run, settings) : {}
   const which = 'join' in run ? { join: run.join } : 'resume' in run ? run : { manifest }
   const printed = { ...which, settings: local, derived: derivedOf(settings, sources) }
   if (json) return `${JSON.stringify({ choice, cooperation, ...printed })}\n`
-  // A comment, because editing it would change nothing.
+  // Printed as a YAML comment, because editing it would have no effect.
   const comment = cooperation ? `# cooperation: ${cooperation.way} (${cooperation.reason})\n# ${cooperation.text}\n` : ''
   const chosen = choice ? `# algorithm: ${choice.algorithm}\n# ${choice.settings}\n` : ''
   return stringify(printed, { aliasDuplicateObjects: false }) + chosen + comment

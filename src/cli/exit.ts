@@ -5,11 +5,14 @@ export const DONE = 0
 export const FAILURE = 1
 export const BAD_USAGE = 2
 const CANNOT_JOIN = 3
-/** `--until solved` or `success=R` came to another limit first. */
+/** A run with `--until solved` or `success=R` reached another limit first. */
 export const UNSOLVED = 4
 const STOPPED_BY_WATCHDOG = 75
 
-/** What was asked for is impossible. That is known before anything is trained, and mended by asking for something else. */
+/**
+ * The error codes that give BAD_USAGE. The request is impossible, which is known before training starts and is fixed by changing the
+ * request.
+ */
 const USAGE_CODES = [
   'usage',
   'malformed',
@@ -44,13 +47,13 @@ const USAGE_CODES = [
   'no_success',
 ]
 
-/** A joiner that fails through another peer or the network cannot join. These codes are its own doing. */
+/** The local error codes that give CANNOT_JOIN. Errors that are the fault of another peer or of the network give it too. */
 const JOIN_CODES = ['cannot_join', 'self', 'wrong_peer', 'bad_invitation']
 
 export function exitCodeOf(error: unknown): number {
   if (!(error instanceof GrapevineError)) return FAILURE
   if (error.code === 'out_of_memory') return STOPPED_BY_WATCHDOG
-  // Too many instances of an environment are mended by asking for fewer.
+  // An environment that cannot have several instances is also a usage error, because asking for fewer fixes it.
   if (USAGE_CODES.includes(error.code) || error.data.besideOthers === true) return BAD_USAGE
   return error.fault !== 'local' || JOIN_CODES.includes(error.code) ? CANNOT_JOIN : FAILURE
 }

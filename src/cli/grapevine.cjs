@@ -1,10 +1,12 @@
 #!/usr/bin/env node
 /**
- * The command. A Node that is too old must get a sentence instead of a syntax error, so this file is plain JavaScript that Node 8 can
- * parse, and loads nothing of Grapevine before the version is known to do. The source tree needs a Node that runs TypeScript by itself;
- * the built package does not. What npm makes of a git URL has this file and, in dist, the built package. Exits 2 where Node is too old or `ulimit -v` too low, else with
- * the number that `main(arguments, takeOver)` resolves to, or 0 on Ctrl-C while a daemon is being loaded: there is nothing to put away yet.
- * `takeOver` is called when the daemon sees to signals itself.
+ * The `grapevine` command. A Node that is too old must get a clear message instead of a syntax error. So this file is plain JavaScript that
+ * Node 8 can parse, and it loads nothing of Grapevine until it has checked the version. The source tree needs a Node that runs TypeScript;
+ * the built package does not. An npm install from a git URL contains this file, and the built package in dist.
+ *
+ * The exit code is 2 if Node is too old or `ulimit -v` is too low, and otherwise what `main(arguments, takeOver)` resolves to. Ctrl-C while
+ * a daemon is still loading exits with 0, because there is nothing to clean up yet. `main` calls `takeOver` once the daemon handles signals
+ * itself.
  */
 
 // Without a listener, SIGUSR1 opens Node's debugger to every user of this machine.
@@ -21,7 +23,7 @@ function resolved(file) {
   }
 }
 
-/** Node 23.6 to 24.2 warn that they strip types; every other warning passes. */
+/** Hides the warning about type stripping that Node 23.6 to 24.2 prints. All other warnings are still shown. */
 function hideTypeStrippingWarning() {
   const emitWarning = process.emitWarning
   process.emitWarning = (warning, ...rest) => {
@@ -32,7 +34,7 @@ function hideTypeStrippingWarning() {
 function leaveOnSignals() {
   const signals = ['SIGINT', 'SIGTERM', 'SIGBREAK', 'SIGUSR1', 'SIGUSR2']
   const leave = () => process.exit(0)
-  // What writes to no terminal outlives the one that it was started from.
+  // A process whose output is redirected keeps running when its terminal closes.
   const hangUp = () => process.stdout.isTTY && leave()
   for (const signal of signals) process.on(signal, leave)
   process.on('SIGHUP', hangUp)
@@ -49,7 +51,7 @@ function run() {
     hideTypeStrippingWarning()
     require('../platform/node/strip-cache.cjs')
   }
-  // Node 8 takes `import()` for a syntax error, so it is parsed only here.
+  // Node 8 treats `import()` as a syntax error, so it is hidden in a string until the version has been checked.
   const load = new Function('specifier', 'return import(specifier)')
   const { pathToFileURL } = require('node:url')
   return load(pathToFileURL(main).href).then((cli) => cli.main(commandLine, takeOver))

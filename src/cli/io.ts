@@ -1,6 +1,6 @@
 /**
- * The process as the commands see it, so that tests can put another in its place. Writing never waits. Lines that a slow reader does not take are
- * kept up to a bound, then dropped and counted. A reader that is gone is reported once.
+ * The commands' interface to the process, which tests replace. Writing never blocks. Output that a slow reader has not consumed is buffered
+ * up to a limit, and then dropped and counted. A closed pipe is reported once.
  */
 import type { SshOptions } from '../launch/ssh.ts'
 import { MAX_UNREAD_BYTES } from './limits.ts'
@@ -21,22 +21,23 @@ export interface Io {
   /** Lines dropped because the reader of `out` did not take them. */
   readonly droppedWrites: () => number
   /**
-   * SIGINT, SIGTERM, `SIGHUP` when the terminal that shows `out` was closed, and `pipe` when the reader of `out` is gone. Whatever writes to no
-   * terminal outlives the one that it was started from, as nohup wants, except on Windows, which ends every process of a window seconds after
-   * its SIGHUP. Ctrl-Break there counts as SIGINT, and SIGUSR1 and SIGUSR2, with which schedulers announce the end, as SIGTERM.
-   * The returned function unsubscribes.
+   * Calls `listener` when the process should exit, and returns a function that unsubscribes. The reasons are SIGINT, SIGTERM, `SIGHUP` (the
+   * terminal of `out` was closed) and `pipe` (the reader of `out` is gone).
+   *
+   * SIGHUP is ignored if `out` is not a terminal, as nohup expects, except on Windows, which kills a window's processes seconds after their
+   * SIGHUP. Ctrl-Break on Windows counts as SIGINT. SIGUSR1 and SIGUSR2, with which schedulers announce the end of a job, count as SIGTERM.
    */
   onLeave(listener: (why: 'SIGINT' | 'SIGTERM' | 'SIGHUP' | 'pipe') => void): () => void
   /** Ends the process at once. */
   exit(code: number): void
 }
 
-/** ssh asks its questions on the terminal itself; a person is there to answer where the log goes to one. */
+/** ssh prompts directly on the terminal. A user is assumed to be present if stderr is a terminal. */
 export function sshOptions({ env, err }: Io): SshOptions {
   return { command: env.GRAPEVINE_SSH, interactive: err.isTerminal }
 }
 
-/** `takeOver` is called when signals get a listener for the first time, so that the launcher stops handling them. */
+/** `takeOver` is called when a signal listener is added, so that grapevine.cjs removes its own handlers. */
 export function processIo(takeOver: () => void): Io {
   let dropped = 0
   const output = (stream: NodeJS.WriteStream): Output => ({

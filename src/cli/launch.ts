@@ -1,4 +1,7 @@
-/** What `start` and `join` share: from flags and file to settings, and from settings to a running daemon, or with --dry-run to their print. */
+/**
+ * The part that `start` and `join` share: it resolves flags and the settings file into settings, then runs a daemon or, with --dry-run,
+ * prints them.
+ */
 
 import { setPriority } from 'node:os'
 import { withInitialPolicy } from '../daemon/initial-policy.ts'
@@ -40,9 +43,9 @@ const DETACH_NEEDS_HOSTS =
   '--detach leaves the training to the peers of --hosts, and none is named; for this machine add --hosts localhost.'
 
 interface LaunchContext extends Context {
-  /** For a caller that checks the settings, or watches the daemon. */
+  /** Wraps the creation of the daemon, for a caller that checks the settings or listens to the daemon. */
   readonly around?: (create: CreateDaemon) => CreateDaemon
-  /** The caller makes the result of a search itself. */
+  /** True if the caller produces the result of a search itself. */
   readonly concludes?: true
 }
 
@@ -67,7 +70,7 @@ async function resolveAndRun(
   )
   const hasHosts = (typed.hosts ?? valueIn(file?.values, 'hosts')) !== undefined
   if (flags.detach && !hasHosts) faults.push({ code: 'usage', message: DETACH_NEEDS_HOSTS })
-  // A launcher that trained could reach the goal, and stop its hosts, before it detaches.
+  // A detaching launcher only observes. If it trained, it could reach the goal and stop its hosts before it detaches.
   const onLine: typeof typed = flags.detach && hasHosts ? { ...typed, observe: true } : typed
   const env = onLine.env ?? valueIn(file?.values, 'env')
   const options = earlyOptions([valueIn(file?.values, 'set'), onLine.set])
@@ -86,7 +89,7 @@ async function resolveAndRun(
     flags: own === null ? given : withEnvironment(creates, given, own.id),
     typed: { ...flags.settings, config: flags.config ?? undefined, env, network },
     file: own === null ? file : withoutEnvironment(file),
-    // What others find by its id alone needs no module.
+    // An environment that other peers can find by its id needs no module.
     modules: own === null || (creates && isKnownTask(own.module) && !needsTyping(options)) ? [] : [own.module],
     networkModule,
     program,
@@ -95,13 +98,14 @@ async function resolveAndRun(
     variables: io.env,
     randomSeed: systemRandom.uint32(),
   })
-  // Threads take over the priority of the one that starts them.
+  // Set the priority now, because threads inherit it when they start.
   if (resolved.nice !== null && !flags.dryRun) setPriority(resolved.nice)
-  // This thread is idle while Python is surveyed, whose steps are timed already.
+  // This thread is idle while a Python environment is surveyed, and that environment's steps are already timed, so load the daemon
+  // meanwhile.
   const loadsMeanwhile = !flags.dryRun && own !== null && sourceOf(own.id).inPython
   const [surveyed] = await Promise.all([withSurvey(resolved), loadsMeanwhile && prepare(creates && resolved.modules.length > 0)])
   const planned = await withOwnNetwork(await withInitialPolicy(surveyed), tryNetwork)
-  // At a rendezvous only the creator's machine is timed.
+  // At a rendezvous, timing waits until the creator is known, because only the creator's machine is timed.
   const settings = planned.rendezvous === undefined || flags.dryRun ? await withTimes(planned, timeTask) : planned
   if (flags.dryRun) {
     const { dryRun } = await import('./dry-run.ts')
@@ -114,7 +118,10 @@ async function resolveAndRun(
   return runDaemon(around?.(create) ?? create, settings, shown, io, systemClock).finally(claimed?.folder?.release)
 }
 
-/** A start without hosts may meet a folder that has some: it is in use while they train, and their results are fetched. null: it meets none. */
+/**
+ * Claims the data folder for a start without hosts, if a folder that it uses has hosts. That folder is in use while they train, and their
+ * results are fetched. Returns null if no such folder is involved.
+ */
 async function claimBesideHosts(settings: PeerSettings, io: Io): Promise<Pick<RunOptions, 'folder' | 'warnings'> | null> {
   const { dataDir, initFrom, rendezvous } = settings
   if (rendezvous !== undefined || ![dataDir ?? (await defaultFolders()), initFrom ?? []].flat().some(hasLaunched)) return null
@@ -124,14 +131,17 @@ async function claimBesideHosts(settings: PeerSettings, io: Io): Promise<Pick<Ru
   return { folder: held!, warnings: await fetchSources(settings, path, ssh, signal) }
 }
 
-/** What a daemon needs whatever its settings are. `withThread`: its environment is described for good, which a thread must know when it starts. */
+/**
+ * Loads what every daemon needs. `withThread` also starts the learner thread, which is possible only if the environment's description is
+ * final, because a thread inherits it at its start.
+ */
 async function prepare(withThread: boolean): Promise<void> {
   await loadDaemon()
   rankKernels()
   if (withThread) raiseAhead()
 }
 
-/** Loaded only where it is needed: libp2p and its parts take longer than everything else here. */
+/** Imports the daemon on demand, because libp2p takes longer to load than everything else here. */
 async function loadDaemon(): Promise<CreateDaemon> {
   const { createPeer } = await import('../daemon/daemon.ts')
   allowKernels()
@@ -143,14 +153,14 @@ async function launcher(io: Io): Promise<CreateDaemon> {
   return (settings, overrides) => new Launcher(settings, overrides, sshOptions(io))
 }
 
-/** Most daemons start without such a file, and need no YAML parser. */
+/** Reads the settings file, if there is one. The YAML parser is imported on demand, because most daemons start without such a file. */
 async function readConfig(path: string | null, flags: PeerFlags['settings'], note: GraphNote): Promise<ConfigFile | null> {
   if (path === null) return null
   const file = await (await import('./config-file.ts')).readConfigFile(path, earlyAssignments([flags.set]), note, flags)
   return { ...file, values: withSetParsed(await withHostsFiles(file.values)) }
 }
 
-/** The schema of the settings refuses a value that is no text. */
+/** Reads the module of `--network`. A value that is not a string is ignored here, because the settings schema reports it. */
 async function readNetwork(path: unknown): Promise<OwnModule | null> {
   return typeof path === 'string' && path !== '' ? readNetworkModule(path) : null
 }
@@ -164,15 +174,15 @@ function valueIn(inFile: unknown, name: string): unknown {
   return inFile !== null && typeof inFile === 'object' ? (inFile as Readonly<Record<string, unknown>>)[name] : undefined
 }
 
-/** The file without the module of one's own that it names, which `withEnvironment` puts among the flags. */
+/** The settings file without its `env`, which `withEnvironment` sets among the flags. */
 function withoutEnvironment<T extends { readonly values: unknown } | null>(file: T): T {
   if (file === null || file.values === null || typeof file.values !== 'object') return file
   return { ...file, values: { ...file.values, env: undefined } }
 }
 
 /**
- * With a module of the user's own the flag becomes its id. A peer that joins or resumes gives the module too, so that the run finds it here; the run
- * decides which environment it is.
+ * Replaces a custom module's path in the flag `env` by its environment id. A peer that joins or resumes names the module only to make it
+ * available; the run decides the environment, so the flag is removed.
  */
 function withEnvironment(creates: boolean, flags: Readonly<Record<string, unknown>>, id: string): Readonly<Record<string, unknown>> {
   return { ...flags, env: creates ? id : undefined }

@@ -1,5 +1,5 @@
 /**
- * The command line: finds the command, lets it run, and turns whatever went wrong into sentences on stderr (with --json also an `error`
+ * The command line's entry point. It finds and runs the command, and turns any error into messages on stderr (with --json also an `error`
  * event on stdout) and an exit code.
  */
 
@@ -36,7 +36,7 @@ import { takeNpmFlags } from './typed/npm-flags.ts'
 import { restoreValues } from './typed/values.ts'
 import { unknownFlag } from './unknown-flag.ts'
 
-/** Resolves with the exit code. `takeOver`: see processIo. */
+/** Resolves with the exit code. For `takeOver`, see `processIo`. */
 export async function main(argv: readonly string[], takeOver: () => void): Promise<number> {
   const code = await run(argv, processIo(takeOver))
   // The command is over, so a signal now only ends the process.
@@ -66,7 +66,7 @@ export async function run(words: readonly string[], io: Io): Promise<number> {
   }
 }
 
-/** `help`, `help COMMAND` and `version` as the flags that they mean. */
+/** Rewrites `help`, `help COMMAND` and `version` as the equivalent flags. */
 function asFlags([first, ...rest]: readonly string[]): readonly string[] {
   if (first === 'help') return [...rest, '--help']
   return first === 'version' ? ['--version', ...rest] : first === undefined ? [] : [first, ...rest]
@@ -84,12 +84,12 @@ function buildProgram(context: Context, finish: (code: number) => void): Command
     .configureOutput({
       writeOut: (text) => out.write(text),
       writeErr: (text) => err.write(text),
-      // Errors are told once, below.
+      // Silence commander, because `run` reports errors itself.
       outputError: () => undefined,
       getOutHelpWidth: () => Math.min(80, out.columns),
       getErrHelpWidth: () => Math.min(80, err.columns),
     })
-    // Without an empty line, so that it fits a small terminal.
+    // Drop the leading empty line, so that the help fits a small terminal.
     .addHelpText('after', examples('grapevine start --help').trimStart())
   for (const add of [
     addStart,
@@ -115,10 +115,10 @@ function buildProgram(context: Context, finish: (code: number) => void): Command
     add(program, context, finish)
   for (const command of program.commands) {
     command.helpOption('-h, --help', 'show this help')
-    // Descriptions name their defaults themselves.
+    // Stop commander from appending defaults, because the descriptions already name them.
     command.configureHelp({ ...command.configureHelp(), optionDescription: (option) => option.description })
   }
-  // One line for each command, so that the list fits a small terminal. Set last: commands that are added later would take it over.
+  // Show one line per command, so that the list fits a small terminal. This must come last, because commands added later would inherit it.
   program.configureHelp({
     subcommandTerm: (command) => command.name(),
     visibleOptions: () => [],
@@ -166,7 +166,7 @@ function report(error: unknown, argv: readonly string[], io: Io): number {
   const message = messageOf(error)
   if (argv.includes('--json')) io.out.write(`${JSON.stringify({ event: 'error', code: known ? error.code : 'failed', message })}\n`)
   for (const line of message.split('\n')) io.err.write(`grapevine: ${harmless(withProgram(line, programOf(io)))}\n`)
-  // A fault of the program, not of the user: its place is needed to mend it.
+  // An unexpected error is a bug in Grapevine, and the stack is needed to fix it.
   if (!known && error instanceof Error && error.stack !== undefined) io.err.write(`${error.stack}\n`)
   return exitCodeOf(error)
 }

@@ -1,9 +1,9 @@
 /**
- * Whether this Node can run Grapevine: null, or a sentence that says why not and what to do. Plain JavaScript that Node 8 can parse. `fromSource`: the
- * source tree needs a Node that runs TypeScript by itself; the built package does not.
+ * Returns null if this Node can run Grapevine, or else a message that says why not and what to do. This file is plain JavaScript that Node
+ * 8 can parse. `fromSource` is true in the source tree, which needs a Node that runs TypeScript; the built package does not.
  */
 module.exports = function refusal(fromSource) {
-  /** Lowest [major, minor] of each line of Node that will do; lines newer than the last one will do as well. */
+  /** The lowest supported [major, minor] of each Node release line. Lines newer than the last entry are supported too. */
   const needed = fromSource
     ? [
         [22, 18],

@@ -1,4 +1,4 @@
-/** What `--env` names where it is a module of the user's own rather than the id of an environment. */
+/** Loads the custom environment that `--env` names, if it names a module and not an id. */
 
 import { ONE_AGENT } from '../envs/module/turns.ts'
 import { namedSource } from '../envs/source.ts'
@@ -9,9 +9,12 @@ import { GrapevineError } from '../util/errors.ts'
 import { commandLine } from '../util/shell/command.ts'
 
 /**
- * The module, registered here; null where `env` names none. It is made and reset once, in a thread or in a process of Python, so that what is wrong with
- * it is told before anything starts: throws `environment_module`, and what `describe` of the bridge throws. `options`: of `--set env.NAME`.
- * `isNew`: whether a run is to be created with it. An existing one may train as one agent in what cannot be learned as a game.
+ * Loads and registers the module, or returns null if `env` does not name one. The environment is first created and reset once, in a thread
+ * or a Python process, so that problems are reported before anything starts. Throws `environment_module`, or an error of the bridge's
+ * `describe`.
+ *
+ * `options` come from `--set env.NAME`. `isNew` says whether a run will be created. An existing run may train as a single agent in an
+ * environment that is not valid as a game.
  */
 export async function ownEnvironment(
   env: unknown,
@@ -32,7 +35,7 @@ export async function ownEnvironment(
   throw new GrapevineError('environment_module', 'local', message)
 }
 
-/** What ends a run that trains is, before it began, the same as of a module that cannot serve. */
+/** Rethrows `environment_failed` as `environment_module`. Before training has begun, a failing environment is a usage error. */
 export function beforeTraining(error: unknown): never {
   if (!(error instanceof GrapevineError && error.code === 'environment_failed')) throw error
   throw new GrapevineError('environment_module', error.fault, error.message, error.data)

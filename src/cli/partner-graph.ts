@@ -1,4 +1,4 @@
-/** `--partner graph:FILE`: the edges in the file take its place, so that settings and manifests hold the graph itself. */
+/** Reads `--partner graph:FILE`. The file's edges replace its name, so that settings and manifests hold the graph itself. */
 
 import { isGraph, nameOfGraph } from '../average/partners/graph.ts'
 import { readGraph, sizeOfGraph } from '../average/partners/graph-text.ts'
@@ -8,10 +8,10 @@ import { flag } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import type { Io } from './io.ts'
 
-/** Is given a sentence on how a graph's file was read; `isWarning`: something in it is not used. */
+/** Receives a message on how a graph file was read. `isWarning` is true if part of the file is ignored. */
 export type GraphNote = (sentence: string, isWarning: boolean) => void
 
-/** On stderr: as text, or with --json as a line of the log. */
+/** A GraphNote that writes to stderr: as text, or with --json as a log line. */
 export function graphNote(io: Io, { json, quiet = false }: { readonly json: boolean; readonly quiet?: boolean }): GraphNote {
   return (sentence, isWarning) => {
     const log = systemLog({ level: quiet ? 'warn' : 'info', json, write: (line) => io.err.write(line) })
@@ -19,7 +19,10 @@ export function graphNote(io: Io, { json, quiet = false }: { readonly json: bool
   }
 }
 
-/** A partner rule as the settings take it. Throws `usage` where the file holds no graph that peers can average along. */
+/**
+ * Returns the partner rule with a graph file replaced by its edges. Throws `usage` if the file does not hold a graph along which peers can
+ * average.
+ */
 export async function readPartnerGraph(partner: string, note: GraphNote): Promise<string> {
   // Edges that are written out need no file.
   if (!isGraph(partner) || /^graph:\d+-\d+( |$)/.test(partner)) return partner
@@ -34,7 +37,7 @@ export async function readPartnerGraph(partner: string, note: GraphNote): Promis
   return nameOfGraph(read.graph)
 }
 
-/** The same settings, where they have no such partner. */
+/** Applies `readPartnerGraph` to the settings' `partner`. Settings without a graph are returned unchanged. */
 export async function withPartnerGraph<T>(settings: T, note: GraphNote): Promise<T> {
   const { partner } = Object(settings) as Readonly<Record<string, unknown>>
   return isGraph(partner) ? { ...settings, partner: await readPartnerGraph(partner, note) } : settings

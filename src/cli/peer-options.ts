@@ -7,7 +7,7 @@ import { readAddress } from '../util/addresses/address.ts'
 import { looksLikeInvitation, withoutTokens } from '../wire/invitation.ts'
 import { unknownFlag } from './unknown-flag.ts'
 
-/** What `--help` shows. */
+/** The flags that `--help` shows. */
 const COMMON = ['--env', '--algo', '--set', '--data-dir', '--hosts', '--detach', '--lan', '--until', '--json', '--dry-run', '--help-all']
 
 export interface PeerFlags {
@@ -16,7 +16,7 @@ export interface PeerFlags {
   /** Unknown flags, and excess arguments. They are reported together with the other faults. */
   readonly faults: readonly Fault[]
   readonly config: string | null
-  /** The id from which a wrapped environment of `grapevine.train` was made, by which its entry in `config` is found. */
+  /** The Gymnasium id from which a wrapped environment of `grapevine.train` was created. It selects the environment's entry in `config`. */
   readonly registeredId?: string | null | undefined
   readonly quiet: boolean
   readonly verbose: boolean
@@ -42,7 +42,7 @@ export function addPeerOptions(command: Command, creates: boolean): void {
   command.allowUnknownOption().allowExcessArguments()
 }
 
-/** The values of a flag that may come more than once. `before` is true where it came without one. */
+/** Collects the values of a repeatable flag. `before` is true if the flag was previously given without a value. */
 export function collected(value: string, before: readonly string[] | true | undefined): readonly string[] {
   return [...(before === true ? [] : (before ?? [])), value]
 }
@@ -66,7 +66,7 @@ export function peerFlags(command: Command): PeerFlags {
     const name = option.attributeName()
     if (command.getOptionValueSource(name) !== 'cli') continue
     const value: unknown = command.getOptionValue(name)
-    // `--http` and `--no-http` share a name; false says which was given.
+    // `--http` and `--no-http` share one attribute, whose value is false if the negative form was given.
     if (option.negate === (value === false)) given[option.long?.slice(2) ?? name] = option.negate ? true : value
   }
   return {
@@ -81,7 +81,10 @@ export function peerFlags(command: Command): PeerFlags {
   }
 }
 
-/** Commander leaves in `args` what it does not know. The word after an unknown flag may be the flag's value and counts only where it is an address. */
+/**
+ * Sorts the words that commander did not recognise into addresses and faults. The word after an unknown flag may be that flag's value, so
+ * it is kept only if it is an address.
+ */
 function readWords(command: Command): Pick<PeerFlags, 'words' | 'faults'> {
   const takesWords = command.registeredArguments.length > 0
   const words: string[] = []
@@ -112,7 +115,7 @@ function flagFault(command: Command, word: string): string {
   if (known.includes(name)) {
     const isSwitch = command.options.some(({ long, required, optional }) => long === name && !required && !optional)
     if (isSwitch && name !== word) return `${name} takes no value; write ${name} alone.`
-    // Anywhere else, commander would have parsed it.
+    // A known flag can only end up here if it follows `--`.
     return `${word} comes after a bare --, where nothing is a flag; leave that -- out.`
   }
   if (name === '--resume') return '--resume goes with start; grapevine start --resume finds the swarm by itself.'

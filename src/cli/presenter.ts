@@ -1,6 +1,6 @@
 /**
- * How the events of a daemon are shown: JSON lines for a program, a line that updates on a terminal, a plain line every 5 s elsewhere; the table
- * of a launcher stands above that line. Log lines pass through here, too, so that they do not run into it.
+ * Shows a daemon's events: as JSON lines for a program, as a live line that updates on a terminal, or as a plain line every 5 s elsewhere.
+ * A launcher's table is drawn above the live line. Log lines also go through here, so that they do not collide with the live line.
  */
 
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
@@ -23,17 +23,17 @@ export interface Presenter {
 }
 
 export interface TextOptions {
-  /** Only what matters: solved, warnings, errors. */
+  /** If true, only `solved`, warnings and errors are shown. */
   readonly quiet: boolean
-  /** The words that start this program when pasted into a shell. */
+  /** The shell command that starts this program. */
   readonly program: string
-  /** How the daemon stands; null while it does not run. */
+  /** The daemon's status, or null if it is not running. */
   readonly status: () => PeerStatus | null
-  /** The peers that it launches. */
+  /** The peers that the daemon launches. */
   readonly launched?: () => readonly HostRow[]
-  /** What is said when the daemon is ready. */
+  /** The lines to print when the daemon is ready. */
   readonly greeting: (status: PeerStatus) => readonly string[]
-  /** What follows `solved`. */
+  /** The text after the `solved` message, which says what happens next. */
   readonly afterwards: string
 }
 
@@ -48,7 +48,7 @@ export function jsonPresenter(io: Io): Presenter {
       if (dropped === told) return
       const message = `${dropped - told} lines were dropped because nobody read them.`
       print({ event: 'warning', code: 'lines_dropped', message })
-      // The warning itself is dropped while the reader still does not read.
+      // If the warning itself was dropped, it is repeated with the next event.
       if (io.droppedWrites() === dropped) told = dropped
     },
     log: (line) => io.err.write(line),
@@ -66,7 +66,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
   let cancel = () => {}
   let last: LiveStatus | null = null
   let shownSteps = 0
-  /** Off a terminal, the table is printed again when a state in it has changed. */
+  /** The peers' states in the last printed table. Without a terminal, the table is printed again only when they change. */
   let shownStates = ''
 
   const clear = () => CLEAR_LINE + CLEAR_LINE_ABOVE.repeat(live.split('\n').length - 1)
@@ -80,7 +80,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
     const status = options.status()
     return status === null ? undefined : namesIn(status)(peer)
   }
-  /** A launcher's table shows who has come. */
+  /** Whether the event only says that a peer has arrived, which a launcher's table already shows. */
   const isInTable = (event: PeerEvent) =>
     (event.event === 'served' || (event.event === 'peer' && event.state === 'alive')) && (options.launched?.().length ?? 0) > 0
   const showProgress = () => {
@@ -113,13 +113,15 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
     if (status !== null) for (const line of options.greeting(status)) print(`${line}\n`)
     showProgressLater()
   }
-  /** The line stays where it is; nothing follows it. */
+  /** Stops updating the live line, and leaves its last version on the screen. */
   const endProgress = () => {
     cancel()
     if (live !== '') io.out.write('\n')
     live = ''
   }
-  /** Off a terminal lines are seldom, and a short run would end without its return. */
+  /**
+   * Without a terminal, prints a last progress line. Lines are rare there, so a short run would otherwise end without showing its return.
+   */
   const showEnd = () => {
     endProgress()
     if (!io.out.isTerminal && !options.quiet && last !== null && last.steps > shownSteps) print(`${plainLine(last)}\n`)

@@ -1,6 +1,7 @@
 /**
- * How to write this program's name so that a pasted line starts it: as the package for Python says where that started it, through npm where npm did, by
- * its bare name where the shell would find this very file, else by the path of node and of the launcher.
+ * Works out the command that starts this program, for lines that the user pastes. It is the command that the Python package supplies if
+ * that started us, or an npm command if npm did, or the bare name if the shell would find this same file. Otherwise it is the path of node
+ * and of grapevine.cjs.
  */
 import { readFileSync, realpathSync } from 'node:fs'
 import { delimiter, dirname, join, relative } from 'node:path'
@@ -10,20 +11,23 @@ import { isThroughNpm, type Shell, userShell, type Variables } from '../util/she
 export interface Started {
   readonly env: Variables
   readonly shell: Shell
-  /** The launcher as it was named: process.argv[1]. */
+  /** The path of grapevine.cjs as it was invoked: process.argv[1]. */
   readonly launcher: string
   /** process.execPath */
   readonly node: string
   readonly cwd: string
 }
 
-/** Of this process. */
+/** The command that starts this program, for the current process. */
 export function programOf({ env }: Pick<Started, 'env'>): string {
   const shell = userShell(process.platform, env)
   return programWords({ env, shell, launcher: process.argv[1] ?? '', node: process.execPath, cwd: process.cwd() })
 }
 
-/** A message whose commands to paste, those with arguments after a colon, a bracket or a backtick, begin with `program`. Mentions of a command stay short. */
+/**
+ * Replaces `grapevine` with `program` in a message's commands to paste: those with arguments that follow a colon, a bracket, a backtick or
+ * "then". Mere mentions of a command are left alone.
+ */
 export function withProgram(message: string, program: string): string {
   return message.replace(/(?<=`|: |\(|then )grapevine(?= [a-z]+ (?!--help))/g, () => program)
 }
@@ -39,7 +43,7 @@ export function programWords({ env, shell, launcher, node, cwd }: Started): stri
   if (finds('grapevine', launcher)) return shell === 'legacy-powershell' ? 'grapevine.cmd' : 'grapevine'
   const shown = relative(cwd, launcher)
   const short = shown !== '' && !shown.startsWith('..') && shown.length < launcher.length ? shown : launcher
-  // With forward slashes most paths need quotes in none of Windows' shells.
+  // With forward slashes, most paths need no quotes in any Windows shell.
   const slashed = (file: string) => (onWindows ? file.replaceAll('\\', '/') : file)
   return `${finds('node', node) ? 'node' : quotedProgram(slashed(node), shell)} ${quoted(slashed(short), shell)}`
 }
@@ -53,7 +57,10 @@ function firstOnPath(path: readonly string[], names: readonly string[]): string 
   return null
 }
 
-/** Where Unix has a link, npm writes a batch file that names the script from its own folder, last on its line. */
+/**
+ * The script that an npm .cmd shim runs. On Windows, npm writes a batch file instead of a link, which names the script relative to its own
+ * folder.
+ */
 function shimTarget(shim: string): string | null {
   try {
     const [, script] = /"%~?dp0%?\\([^"]+)" +%\*/.exec(readFileSync(shim, 'utf8')) ?? []

@@ -1,7 +1,7 @@
 /**
- * Runs one daemon in the foreground, from start to exit: shows its events, leaves on a signal (Ctrl-C) within 2 s and at once on a second one.
- * Ctrl-C first stops the peers that it launched, and has time for that; they outlive every other signal.
- * Returns the exit code. Throws what goes wrong before the daemon can report it itself.
+ * Runs one daemon in the foreground from start to exit, and shows its events. A signal makes it exit within 2 s, and a second signal at
+ * once. Ctrl-C first stops the launched peers, and gets extra time for that; after any other signal they keep running. `runDaemon` returns
+ * the exit code, and throws errors that occur before the daemon can report them itself.
  */
 
 import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
@@ -31,13 +31,13 @@ export interface RunOptions {
   readonly quiet: boolean
   readonly verbose: boolean
   readonly version: string
-  /** The words that start this program when pasted into a shell. */
+  /** The shell command that starts this program. */
   readonly program: string
-  /** The caller makes the result of a search itself. */
+  /** True if the caller produces the result of a search itself. */
   readonly concludes?: boolean | undefined
-  /** Returns once the launched peers train. */
+  /** If true, exit once the launched peers are training. */
   readonly detach?: boolean
-  /** The data folder, if the caller has opened it, and what it found there. */
+  /** The data folder, if the caller has already opened it. `warnings` are those from opening it. */
   readonly folder?: DaemonOverrides['folder']
   readonly warnings?: readonly PeerEvent[]
 }
@@ -47,7 +47,7 @@ export type CreateDaemon = (
   overrides: DaemonOverrides,
 ) => PeerDaemon & Partial<Pick<Launcher, 'settings' | 'rows' | 'detach' | 'handOver'>>
 
-/** The reasons with which `--until` ends a run. */
+/** Matches the stop reasons that come from `--until`. */
 const AT_GOAL = /^(solved|success|reached )/
 
 export async function runDaemon(create: CreateDaemon, settings: PeerSettings, options: RunOptions, io: Io, clock: Clock): Promise<number> {
@@ -69,7 +69,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
             trialEpisodes: (daemon.settings ?? settings).environmentOptions.trialEpisodes,
             invitation: tokenToPaste(daemon),
             joinFlags: joinFlags(daemon.settings ?? settings, status.environment),
-            // The key of a private swarm in a tab's link goes to terminals only.
+            // The link for browsers contains a private swarm's key, so it is printed only on a terminal.
             tabLink: io.out.isTerminal ? (daemon.tabLink ?? null) : null,
             // The token goes to terminals only, because a log would keep it.
             dashboard: daemon.dashboard === null ? null : { ...daemon.dashboard, token: io.out.isTerminal ? daemon.dashboard.token : null },
@@ -81,13 +81,13 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
   let errorShown = false
   const leaving = new AbortController()
   let firstSignalMs: number | null = null
-  /** The daemon hangs while it stops, and cannot report its end itself. */
+  /** Reports the end and exits, for a daemon that hangs while stopping and cannot report that itself. */
   const leaveBehind = () => {
     daemon.detach?.()
     presenter.event({ event: 'stopped', reason: 'interrupted', steps: statusOf(daemon)?.steps ?? 0 })
     io.exit(DONE)
   }
-  /** Of a search, whose result comes before the last of its events. */
+  /** In a search, the JSON `stopped` event is held back here, so that the search's result is printed before it. */
   const search: { status?: PeerStatus; stopped?: Extract<PeerEvent, { event: 'stopped' }> } = {}
   const releases = [
     () => presenter.close(),
@@ -133,7 +133,10 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
   }
 }
 
-/** Choosing the winner takes time, so a peer that was told to stop only says how; and so does one that joined, such as each on a launcher's hosts. */
+/**
+ * Writes the result of a search that reached its goal. Choosing the winner takes time, so a peer that was interrupted only prints the
+ * command for it. So does a peer that joined, such as a launched one.
+ */
 async function endSearch(
   folder: string,
   settings: PeerSettings,
@@ -153,7 +156,7 @@ async function live(daemon: ReturnType<CreateDaemon>, until: Until, leaving: Abo
     await daemon.start(leaving)
   } catch (error) {
     if (!leaving.aborted) throw error
-    // For the event that says so.
+    // This emits the `stopped` event.
     await daemon.stop('interrupted')
     return DONE
   }
@@ -162,18 +165,21 @@ async function live(daemon: ReturnType<CreateDaemon>, until: Until, leaving: Abo
   else leaving.addEventListener('abort', leave, { once: true })
   if (detach) await daemon.handOver?.()
   const { reason } = await daemon.finished
-  // A limit is reached; who stops the daemon, by a signal or a command, has what was asked for.
+  // UNSOLVED applies only if a limit was reached before the goal. A stop by signal or command is what the user asked for.
   return (until.kind === 'solved' || until.kind === 'success') && reason.startsWith('reached ') ? UNSOLVED : DONE
 }
 
-/** null: it carries nothing that an address does not. Also where output is piped, because peers are run under nohup and tee. */
+/**
+ * The invite token for the line to paste, or null if it carries no more than an address. It is printed even if the output is piped, because
+ * peers are often run under nohup and tee.
+ */
 function tokenToPaste({ invitation = null }: PeerDaemon): string | null {
   if (invitation === null) return null
   const { secret, swarmKey } = decodeInvitation(invitation)
   return secret === undefined && swarmKey === null ? null : invitation
 }
 
-/** null: it does not run yet, or no longer. */
+/** The daemon's status, or null if it is not running. */
 function statusOf(daemon: PeerDaemon): PeerStatus | null {
   try {
     return daemon.status()

@@ -1,9 +1,9 @@
-/** What to say of a flag that a command does not have: how the same is written here, or which flag is most like it. */
+/** The message for a flag that a command does not have: the equivalent setting in Grapevine, or the most similar flag. */
 import type { Command } from 'commander'
 import { settingMeant } from '../settings/elsewhere.ts'
 import { nearest } from '../util/nearest.ts'
 
-/** `flag`: as given, without its value. */
+/** `flag` is the flag as typed, without its value. */
 export function unknownFlag(command: Command, flag: string): string {
   return `There is no flag ${flag}${command.parent === null ? '' : ` of ${command.name()}`}; ${advice(command, flag)}`
 }

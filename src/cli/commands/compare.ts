@@ -6,7 +6,7 @@ import { type AddCommand, examples, givenFlags } from '../command.ts'
 import { DONE } from '../exit.ts'
 import { addHelpAll, collected } from '../peer-options.ts'
 
-/** `a,b`: there may be several values, with commas between them. */
+/** A placeholder `<a,b>` marks a flag that takes several comma-separated values. */
 const FLAGS: readonly [string, string][] = [
   ['--env <id>', 'environment, as for `start`: ./my-env.ts'],
   ['--peers <a,b>', 'numbers of peers (1,2,4)'],
@@ -44,7 +44,7 @@ const FLAGS: readonly [string, string][] = [
   ['--json', 'results as JSON lines on stdout'],
 ]
 
-/** What `--help` shows. */
+/** The flags that `--help` shows. */
 const COMMON = [
   ...['--env', '--peers', '--algo', '--strategy', '--partner', '--share-experience'],
   ...['--set', '--vary', '--seeds', '--until', '--csv', '--svg', '--help-all'],
@@ -59,7 +59,7 @@ export const addCompare: AddCommand = (program, { io }, finish) => {
     if (REPEATABLE.includes(option.long ?? '')) option.argParser(collected)
     command.addOption(option)
   }
-  // One run, in this process: what the command starts for each.
+  // Runs one simulation in this process. `compare` starts a child process with this flag for each run.
   command.addOption(new Option('--cell <json>').hideHelp())
   addHelpAll(command, COMMON)
   command.addHelpText(

@@ -8,24 +8,27 @@ import { DONE } from '../exit.ts'
 
 const SHELLS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const
 
-/** What may follow a flag that takes a value. Files follow where none of the words is meant, as in `--env ./my-env.ts`, and flags that are not here. */
+/**
+ * The words that complete each flag's value. An empty list completes nothing. Files are completed for flags that are not listed, and for a
+ * value that starts like a path, as in `--env ./my-env.ts`.
+ */
 type Values = Readonly<Record<string, readonly string[]>>
 
-/** What a flag's help calls the names of files. */
+/** Matches the placeholders in a flag's help that stand for a path. */
 const FILES = /<(file|folder|module)>/
 
 export async function knownValues(program: Command): Promise<Values> {
   const { wordsOf } = await import('../../settings/flags.ts')
   const ofTable = Object.entries(FLAGS).map(([name, row]) => [`--${name}`, wordsOf(row)] as const)
   const options = program.commands.flatMap((command) => command.options)
-  // A number or a name is nobody's file.
+  // Flags that take a number or a name must not complete file names.
   const others = options.filter(({ required, flags, hidden }) => required && !hidden && !FILES.test(flags))
   return {
     ...Object.fromEntries(others.map(({ long }) => [long!, []])),
     ...Object.fromEntries(ofTable.filter(([, words]) => words.length > 0)),
     '--format': ['safetensors', 'onnx', 'tfjs'],
     '--of': ['best', 'self', 'mean', 'swarm'],
-    // All three shells run this when the word is completed.
+    // All three shells run this command at completion time.
     '--run': ['$(grapevine runs 2>/dev/null | grep -Eo "^[0-9a-f]+")'],
     '--mode': ['lockstep', 'free'],
     '--learning': ['on', 'off'],

@@ -1,4 +1,4 @@
-/** `grapevine envs`: what can be learned here, and what is wrong with a task of one's own, or deserves a word before somebody trains on it. */
+/** `grapevine envs`: lists the built-in environments. With `--check`, it reports a custom environment's problems and gives advice. */
 
 import type { FileChoice } from '../../envs/files/used.ts'
 import { rounded } from '../../envs/module/advice.ts'
@@ -47,7 +47,7 @@ export const addEnvs: AddCommand = (program, { io }, finish) => {
   })
 }
 
-/** What `--set` changes in an environment. */
+/** The lines that list the environments' options for `--set`. */
 function optionLines(known: readonly Pick<EnvironmentSpec, 'id' | 'options'>[]): readonly string[] {
   const rows = known.flatMap(({ id, options = {} }) =>
     Object.entries(options).map(([name, { initial, meaning }]) => [id, `env.${name}=${initial}`, meaning]),
@@ -59,7 +59,10 @@ function optionLines(known: readonly Pick<EnvironmentSpec, 'id' | 'options'>[]):
   ]
 }
 
-/** A line for each problem; where there is none, what random actions led to, its files, what deserves a word, and the command to train with. */
+/**
+ * Checks an environment and prints one line per problem. If there are none, prints the results of random actions, the environment's files,
+ * advice, and the command to train on it.
+ */
 async function checkTask(
   env: string,
   { set: sets, include, exclude }: Given,
@@ -98,7 +101,7 @@ async function checkTask(
   print(`${id} keeps the contract: train on it with ${flagWords({ env }).join(' ')}`)
   if (seen !== undefined) print(seenLine(seen, players === 2))
   for (const word of advice) print(`Note: ${word}`)
-  // The first line has named the only file.
+  // A single file needs no list, because the first line has already named it.
   if (files.length > 1 || include.length + exclude.length > 0)
     print(`Peers compare these files (--include and --exclude correct the list): ${files.join(', ') || 'none'}.`)
   print(`  ${command}`)

@@ -66,7 +66,7 @@ export const addExport: AddCommand = (program, { io }, finish) => {
       swarm?.policy ??
       (await savedPolicy(at, of, choice, io.err).catch(async (error: unknown) => {
         if (!(error instanceof GrapevineError && error.code === 'program_learns') || chosen !== 'safetensors') throw error
-        // Such a run has no policy that can be run here, and parameters all the same.
+        // A training loop's run has no policy that Grapevine can run, but its parameters can still be exported.
         const { exportParameters } = await import('../../platform/node/program/export.ts')
         const { task, ...rest } = await exportParameters(at.path, of as WhichReplica, out, at.run)
         const told = {
@@ -93,7 +93,7 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     const engine = needed
       ? await (await import('../../platform/node/modules/own-network.ts')).registerSavedNetwork(facts.network, network ?? null)
       : null
-    // An export holds all that another format needs, so it is converted without its environment.
+    // An exported policy holds all that another format needs, so it is converted without loading its environment.
     const here = swarm ?? (policy.checkpoint !== null || of === 'mean' ? await reportedPlay(policy, choice, io.err) : null)
     const { evaluation: ofMean, lacking } = await withProgress(io.err, (progress) =>
       exportPolicy(policy, chosen, out, { engine, played: of === 'mean' ? here!.played : null, episodes, progress }),

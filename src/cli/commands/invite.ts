@@ -1,4 +1,4 @@
-/** `grapevine invite`: one word with which others join the run of a data folder. */
+/** `grapevine invite`: prints the invite token with which others join the run of a data folder. */
 import { askDaemon } from '../../platform/node/control.ts'
 import { findDaemon } from '../../platform/node/data-folder.ts'
 import { lockHolder } from '../../platform/node/lock.ts'
@@ -27,7 +27,7 @@ export const addInvite: AddCommand = (program, { io }, finish) => {
   })
 }
 
-/** Without its daemon the folder still knows others of its run. */
+/** Builds a token without a running daemon, from the addresses of other peers that the folder has stored. */
 async function fromFolder(folder: string, withKey: boolean): Promise<string> {
   const storage = folderStorage(folder)
   const stored = await storedRun(storage)

@@ -1,4 +1,4 @@
-/** `grapevine join ADDR...`: takes part in a run that others train. */
+/** `grapevine join ADDR...`: joins a run that other peers are training. */
 import { availableCores } from '../../platform/node/cores.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { addPeerOptions, type PeerFlags, peerFlags } from '../peer-options.ts'
@@ -12,14 +12,17 @@ export const addJoin: AddCommand = (program, context, finish) => {
   command.addHelpText('after', examples('grapevine join /ip4/127.0.0.1/tcp/4001/p2p/12D3KooW...', 'grapevine join 192.168.1.5:4001 --lan'))
   command.action(async () => {
     const flags = peerFlags(command)
-    // It loads and ranks its kernels while this thread loads the daemon and connects.
+    // The learner thread loads and benchmarks its kernels while this thread loads the daemon and connects.
     if (mayStartLearner(flags)) (await import('../../platform/node/learner/watched-thread.ts')).raiseAhead()
     const { launch } = await import('../launch.ts')
     finish(await launch('join', flags, context))
   })
 }
 
-/** A thread inherits its priority and Python's template when it starts, and a program needs none; a settings file may name any of these. */
+/**
+ * Whether the learner thread can start before the settings are resolved. It cannot with `nice` or `env`, because a thread inherits its
+ * priority and the Python template process at its start. A training loop needs no such thread, and a settings file may set any of these.
+ */
 function mayStartLearner({ dryRun, config, settings: { nice, env, program } }: PeerFlags): boolean {
   return !dryRun && config === null && (nice ?? env ?? program) === undefined && availableCores() > 1
 }

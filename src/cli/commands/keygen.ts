@@ -1,4 +1,4 @@
-/** `grapevine keygen`: makes the key of a private swarm. A peer with the file may enter; without it a peer cannot even speak to the others. */
+/** `grapevine keygen`: creates the key of a private swarm. Only peers that have the key file can connect to the swarm's peers. */
 import { systemRandom } from '../../platform/node/random.ts'
 import { writeNewFile } from '../../platform/node/system/new-file.ts'
 import { encodeSwarmKey } from '../../store/formats/swarm-key.ts'
@@ -30,7 +30,7 @@ export const addKeygen: AddCommand = (program, { io }, finish) => {
   })
 }
 
-/** Never overwrites another key: its swarm would be lost. */
+/** Writes the key file. It never overwrites an existing one, because access to that key's swarm would be lost. */
 async function writeNew(path: string, bytes: Uint8Array): ReturnType<typeof writeNewFile> {
   try {
     return await writeNewFile(path, bytes, true)

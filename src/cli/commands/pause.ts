@@ -1,4 +1,4 @@
-/** `grapevine pause` and `grapevine resume`: a running daemon stops learning for a while; it goes on averaging and serving others. */
+/** `grapevine pause` and `grapevine resume`. A paused daemon does not train, but keeps averaging and serving other peers. */
 import { askDaemon } from '../../platform/node/control.ts'
 import { findDaemon } from '../../platform/node/data-folder.ts'
 import { type AddCommand, examples } from '../command.ts'

@@ -1,4 +1,4 @@
-/** `grapevine peers`: lists the peers that the daemon of a data folder knows; keeps peers out and lets them in again. */
+/** `grapevine peers`: lists the peers that a data folder's daemon knows, and bans or unbans them. */
 
 import { type PeerRow, peersText } from '../../observe/terminal/peers-text.ts'
 import { systemClock } from '../../platform/node/clock.ts'

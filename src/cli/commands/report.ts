@@ -1,4 +1,4 @@
-/** `grapevine report PATH...`: writes a page about one run, or several, that needs nothing else and can be mailed. */
+/** `grapevine report PATH...`: writes a self-contained HTML page about one or several runs, which can be mailed. */
 import { open } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { harmless, plural } from '../../observe/format.ts'
@@ -14,7 +14,7 @@ import { addEnvironmentOptions, environmentChoice, namedRuns, RUN_MEANS, saveNow
 import type { RunAt } from '../runs/choice.ts'
 
 const DEFAULT_OUT = 'report.html'
-/** Bytes of a page in which its mark must stand. */
+/** The number of bytes at the start of an existing file that are searched for the report's generator tag. */
 const MARK_BYTES = 1_024
 
 interface Flags {
@@ -26,7 +26,7 @@ interface Flags {
   readonly json?: boolean
 }
 
-/** A page, and what the command prints of it: lines for a person, or one object. */
+/** A finished page, and what the command prints about it: `about` and `notes` as text, or `facts` as JSON. */
 interface Made {
   readonly html: string
   readonly about: string
@@ -114,14 +114,14 @@ function factsOf({ replica: { run, steps }, record, missing }: RunReport) {
   return { run, steps, points: Math.max(record?.curves.points.length ?? 0, record?.returns.points.length ?? 0), missing }
 }
 
-/** A file that is no report of ours is not overwritten. */
+/** Throws unless `out` is missing, empty or an earlier report. Other files are never overwritten. */
 async function requireReplaceable(out: string, mark: string): Promise<void> {
   const before = await beginningOf(out)
   if (before === null || before === '' || before.includes(`content="${mark}"`)) return
   throw new GrapevineError('usage', 'local', `${resolve(out)} is there already and is no report; name another file with --out.`)
 }
 
-/** null: there is no such file. */
+/** The first MARK_BYTES bytes of a file, or null if it does not exist. */
 async function beginningOf(path: string): Promise<string | null> {
   try {
     const file = await open(path, 'r')

@@ -5,7 +5,7 @@ import { addHelpAll, optionOf } from '../peer-options.ts'
 
 const { server: _, 'init-from': __, demonstrations: ___, ...OF_RUN } = RUN_FLAGS
 
-/** The flags that it shares with `start`. */
+/** The flags that `simulate` shares with `start`. */
 const SHARED: Readonly<Record<string, Flag>> = {
   ...OF_RUN,
   seed: { ...RUN_FLAGS.seed, help: 'seed of all random draws', default: 1 },
@@ -35,7 +35,7 @@ const FLAGS: readonly [string, string][] = [
   ['--json', 'events as JSON lines on stdout, the summary last'],
 ]
 
-/** What `--help` shows. */
+/** The flags that `--help` shows. */
 const COMMON = [
   '--nodes',
   '--rounds',
@@ -51,7 +51,7 @@ const COMMON = [
   '--help-all',
 ]
 
-/** They say how this command prints and are no settings of the simulation. */
+/** The flags that control this command's output, and are not settings of the simulation. */
 const OF_THE_LINE = ['json', 'verbose', 'report', 'http', 'help-all']
 
 export const addSimulate: AddCommand = (program, { io, version }, finish) => {

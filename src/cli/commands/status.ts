@@ -1,4 +1,4 @@
-/** `grapevine status`: how the daemon of a data folder stands; with --watch, again every second until Ctrl-C. */
+/** `grapevine status`: shows the status of a data folder's daemon. With --watch, it refreshes every second until Ctrl-C. */
 
 import type { PeerStatus } from '../../observe/events.ts'
 import { statusText } from '../../observe/terminal/status-text.ts'
@@ -46,10 +46,10 @@ function once(io: Io, json: boolean): (status: PeerStatus) => void {
   return (status) => io.out.write(json ? `${JSON.stringify(status)}\n` : `${statusText(status).join('\n')}\n`)
 }
 
-/** Up and clear what was below, so that nothing flickers. */
+/** Moves the cursor to the top left and clears from there, so that the screen does not flicker. */
 const HOME = '\u001b[H\u001b[J'
 
-/** A screen on a terminal; a line for a program or a file. */
+/** Returns a printer for `--watch`: a full screen on a terminal, and otherwise one line per status. */
 function watcher(io: Io, json: boolean): (status: PeerStatus) => void {
   const watch = new Watch()
   return (status) => {
@@ -59,7 +59,7 @@ function watcher(io: Io, json: boolean): (status: PeerStatus) => void {
   }
 }
 
-/** Until the user leaves or the daemon does. */
+/** Shows the status every WATCH_PERIOD_MS, until the user interrupts or the daemon exits. */
 export async function keepAsking(ask: () => Promise<PeerStatus>, show: (status: PeerStatus) => void, io: Io, clock: Clock): Promise<void> {
   const leaving = new AbortController()
   const release = io.onLeave(() => leaving.abort())

@@ -1,4 +1,7 @@
-/** `grapevine stop`: asks the daemon of a data folder to leave and waits until it is gone; with --all, the peers that it launched too. */
+/**
+ * `grapevine stop`: asks the daemon of a data folder to stop, and waits until it has exited. With --all, it also stops the peers that the
+ * daemon launched.
+ */
 import type { HostEvent } from '../../observe/events.ts'
 import { harmless } from '../../observe/format.ts'
 import { stopDaemon } from '../../platform/node/control.ts'

@@ -1,6 +1,6 @@
 /**
- * Results of long work in a file, a line of JSON each, so that the same command later makes only those that are missing. The file only grows; a line
- * that was cut short by a crash stays in it and counts for nothing.
+ * Stores the results of long work in a file, one JSON line each, so that repeating the command computes only the missing ones. The file is
+ * append-only. A line that a crash cut short stays in the file and is ignored.
  */
 import { appendFileSync, readFileSync, statSync } from 'node:fs'
 import { tooLarge } from '../../platform/node/bounded-file.ts'
@@ -10,10 +10,13 @@ import { MAX_RESULTS_BYTES } from '../limits.ts'
 export class Kept<Result extends object> {
   readonly all: Result[] = []
   readonly #file: string | undefined
-  /** What ends a line that was cut short. */
+  /** A line break to write before the next result, if the file's last line was cut short. */
   #before = ''
 
-  /** `file`: undefined keeps them in memory. Throws `usage` where `isResult` says that the file holds something else, or it cannot be written. */
+  /**
+   * If `file` is undefined, results are kept only in memory. Throws `usage` if the file cannot be written, or if `isResult` rejects one of
+   * its entries.
+   */
   constructor(file: string | undefined, isResult: (value: object) => boolean = () => true) {
     this.#file = file
     if (file === undefined) return
@@ -24,7 +27,7 @@ export class Kept<Result extends object> {
       this.all = resultsIn<Result>(text)
       if (!this.all.every(isResult)) throw new Error('it holds something else')
       if (text !== '' && !text.endsWith('\n')) this.#before = '\n'
-      // Whether it can be written is known before hours of work.
+      // Check now that the file is writable, not after hours of work.
       appendFileSync(file, '')
     } catch (error) {
       throw new GrapevineError('usage', 'local', `Results cannot be kept in ${file}: ${messageOf(error)}; name another file.`)
@@ -42,7 +45,7 @@ function resultsIn<Result>(text: string): Result[] {
   return text.split('\n').flatMap((line) => {
     if (line === '') return []
     try {
-      // A list of them on one line is read as well.
+      // A line may also hold a list of results.
       return JSON.parse(line) as Result | Result[]
     } catch {
       if (line.startsWith('{"')) return []

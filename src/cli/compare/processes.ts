@@ -1,4 +1,7 @@
-/** Runs of a comparison in processes of their own, so many at a time: `grapevine compare --cell JSON` prints the result of one. */
+/**
+ * Runs the simulations of a comparison in child processes, a limited number at a time. Each child is `grapevine compare --cell JSON`, which
+ * prints one result.
+ */
 
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -7,16 +10,18 @@ import { type Cell, type CellResult, nameOf } from '../../sim/compare/cell.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { ownFile } from '../../util/own-files.ts'
 
-/** Beside this file in the source tree and in the built package. */
+/** The path of the `grapevine` command, in the source tree and in the built package. */
 const LAUNCHER = fileURLToPath(ownFile('cli/grapevine.cjs'))
 
 export interface Told {
   done(result: CellResult): void
-  /** The others go on. */
+  /** Called for a run that failed. The other runs continue. */
   failed(error: GrapevineError): void
 }
 
-/** Resolves when all have been told of, or, where `signal` is aborted, when those under way have ended. */
+/**
+ * Resolves when every run has been reported to `told`. If `signal` aborts, it kills the running ones and resolves when they have exited.
+ */
 export async function runInProcesses(cells: readonly Cell[], jobs: number, told: Told, signal: AbortSignal): Promise<void> {
   const waiting = [...cells]
   const worker = async () => {
@@ -31,7 +36,7 @@ export async function runInProcesses(cells: readonly Cell[], jobs: number, told:
   await Promise.all(Array.from({ length: Math.min(jobs, cells.length) }, worker))
 }
 
-/** null: it was ended. */
+/** Runs one simulation in a child process. Resolves with null if `signal` aborted it. */
 function inProcess(cell: Cell, signal: AbortSignal): Promise<CellResult | GrapevineError | null> {
   const child = spawn(process.execPath, [LAUNCHER, 'compare', '--cell', nameOf(cell)], { stdio: ['ignore', 'pipe', 'pipe'] })
   const end = () => child.kill()
@@ -54,7 +59,7 @@ function inProcess(cell: Cell, signal: AbortSignal): Promise<CellResult | Grapev
   })
 }
 
-/** Characters of what a run that failed said last. */
+/** The number of characters kept from the end of a failed run's stderr. */
 const MAX_TOLD = 4_000
 
 function failure({ nodes, seed }: Cell, why: string): GrapevineError {

@@ -1,6 +1,6 @@
 /**
- * `grapevine compare` at work: checks every run of the grid before the first, makes those that are missing, and keeps each result as it comes. A signal
- * ends the runs under way; the same command later goes on with them.
+ * The work of `grapevine compare`. It validates every run of the grid before starting any, runs those that have no stored result, and
+ * stores each result as it arrives. A signal kills the runs in progress, and the same command repeats them later.
  */
 import { appendFile, writeFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
@@ -33,7 +33,7 @@ const DEFAULT_ENVIRONMENT = 'CartPole-v1'
 const MAX_JOBS = 1_024
 const REACHED = ', which every run of the fewest peers reached'
 
-/** `command`: as it was typed. */
+/** `command` is the command line as the user typed it. */
 export async function compare(given: Given, command: string, { io }: Pick<Context, 'io'>): Promise<number> {
   const jobs = wholeNumber(given.jobs ?? availableParallelism(), 1, MAX_JOBS)
   if ('fault' in jobs) throw usage(`--jobs ${jobs.fault}.`)
@@ -95,7 +95,10 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
   return code
 }
 
-/** Every way to average once. What cannot be is left out where something else remains; what is wrong by itself is thrown. */
+/**
+ * Validates each distinct configuration once. Impossible combinations are left out, unless no run with several peers would remain. A
+ * setting that is invalid by itself throws.
+ */
 function check(grid: readonly Cell[], environment: string) {
   const verdicts = new Map<string, GrapevineError | null>()
   let threshold: number | null = null
@@ -130,7 +133,9 @@ function told(result: CellResult): string {
   return `${plural(cell.nodes, 'peer')}, seed ${cell.seed}: ${end} steps of each`
 }
 
-/** What files hold is a part of each run, so that a changed one makes others. */
+/**
+ * Replaces file names by the files' contents. The contents are part of each run's identity, so editing a file invalidates stored results.
+ */
 async function withFiles(given: Given, note: GraphNote): Promise<Given> {
   const rules = given.partner === undefined ? undefined : String(given.partner).split(',')
   const partner = rules === undefined ? undefined : await Promise.all(rules.map((rule) => readPartnerGraph(rule, note)))
@@ -141,7 +146,7 @@ async function withFiles(given: Given, note: GraphNote): Promise<Given> {
   return { ...given, partner: partner?.join(), scenario }
 }
 
-/** Whether it can be written is known before hours of work. */
+/** Checks now that the file is writable, not after hours of work. */
 async function requireWritable(path: string, flag: string): Promise<void> {
   await appendFile(path, '').catch((error: unknown) => {
     throw usage(`Cannot write ${path} (${flag}): ${messageOf(error)}.`)

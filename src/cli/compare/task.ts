@@ -1,11 +1,11 @@
-/** Runs of a comparison in this process: their task is registered here first, where it is one of the user's own. */
+/** Plans or runs one simulation of a comparison in this process, after registering its environment if that is a custom one. */
 
 import { namedSource } from '../../envs/source.ts'
 import { loadOwnModule } from '../../platform/node/modules/own-module.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
 import { type Cell, type CellPlan, type CellResult, planCell, runCell } from '../../sim/compare/cell.ts'
 
-/** Throws GrapevineError where there is no such thing. */
+/** Throws a GrapevineError if the environment or the settings are invalid. */
 export async function planHere(cell: Cell): Promise<CellPlan> {
   return planCell(cell, await environmentOf(cell))
 }

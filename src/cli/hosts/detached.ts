@@ -1,4 +1,4 @@
-/** What `start --detach` says when it returns. */
+/** The text that `start --detach` prints before it exits. */
 import type { PeerStatus } from '../../observe/events.ts'
 import { harmless, plural } from '../../observe/format.ts'
 import type { HostRow } from '../../ports/hosts.ts'

@@ -8,7 +8,7 @@ import type { Raised } from '../../ports/hosts.ts'
 import { kindOf } from '../../util/thrown.ts'
 import type { Io } from '../io.ts'
 
-/** Milliseconds between two lines of progress: a week's log has 1 MB. */
+/** The interval between progress lines, in milliseconds. A week's log then has 1 MB. */
 const PROGRESS_MS = 60_000
 
 /** A listener for the daemon's events, which does nothing unless the peer was launched. */

@@ -1,4 +1,7 @@
-/** Prints the logs of launched peers. With several, each line begins with its peer's name. Following ends when all of them have. */
+/**
+ * Prints the logs of launched peers. If there are several, each line begins with its peer's name. `--follow` ends when all the peers have
+ * ended.
+ */
 import { setTimeout as wait } from 'node:timers/promises'
 import type { AskedHost } from '../../launch/asking/asked-host.ts'
 import { ASK_PERIOD_MS, LOG_TAIL_BYTES } from '../../launch/asking/limits.ts'
@@ -14,7 +17,7 @@ import type { RunAt } from '../runs/choice.ts'
 import { hostsOf, lackOf, tellProblems } from './whole-run.ts'
 
 export interface LogsRequest {
-  /** A peer's name or id, or a host's name; absent: all. */
+  /** A peer's name or id, or a host's name. Undefined means all peers. */
   readonly wanted: string | undefined
   readonly follow: boolean
   readonly json: boolean
@@ -27,7 +30,7 @@ export async function showLogs(at: RunAt, request: LogsRequest, io: Io, signal: 
   const none = `${at.path} holds no run that was started with --hosts, and other peers print to their own terminal; name a launcher's folder with --data-dir.`
   if (run === null) throw new GrapevineError('usage', 'local', none)
   const isMeant = (host: AskedHost) => wanted === undefined || host.known.host.name === wanted || peersOf(host, wanted).length > 0
-  // The folder may not know the names of its peers yet.
+  // Ask the hosts, because the folder may not have stored the peers' names yet.
   if (!run.hosts.some(isMeant)) tellProblems(await run.ask(), io)
   const hosts = run.hosts.filter(isMeant)
   if (hosts.length === 0) {

@@ -1,4 +1,7 @@
-/** A listed run with what its hosts say: it runs while any peer does, and has the steps and the return of the peer that came furthest. */
+/**
+ * Adds the hosts' answers to a listed run. The run counts as running if any peer is, and gets the highest step count and return of any
+ * peer.
+ */
 import { messageOf } from '../../util/errors.ts'
 import type { Io } from '../io.ts'
 import type { ListedRun } from '../runs/listing.ts'

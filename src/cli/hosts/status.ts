@@ -17,7 +17,7 @@ import { shortRun } from '../runs/texts.ts'
 import { lackOf, tellProblems } from './whole-run.ts'
 
 interface Flags {
-  /** As it was typed. */
+  /** The data folder as the user typed it. */
   readonly dataDir?: string
   readonly watch?: boolean
   readonly json?: boolean
@@ -30,7 +30,10 @@ export async function showWithDaemon(run: RunHosts, live: PeerStatus, { json }: 
   show(hosts, json ? live : [...statusText(live), ...(more.length === 0 ? [] : ['', ...more])], io)
 }
 
-/** With `watch`, until no peer runs. Throws `no_daemon` for a run whose launcher trained and which was stopped everywhere, as for any stopped run. */
+/**
+ * Shows the hosts' status; with `watch`, repeatedly until no peer runs. If the launcher itself trained and the run is stopped everywhere,
+ * throws `no_daemon`, as for any stopped run.
+ */
 export async function showWithoutDaemon(run: RunHosts, folder: string, { dataDir = folder, watch, json }: Flags, io: Io): Promise<void> {
   const [own] = (await listRuns([folder])).runs
   const isOver = own?.steps !== 0 && (await HostRecord.load(folder)).hosts.length === 0
@@ -71,7 +74,7 @@ function factsOf(own: ListedRun | undefined, hosts: readonly HostStanding[]) {
   return { run, name, environment, algorithm, launcher: false, state: stateOf(hosts), swarm }
 }
 
-/** `answer`: lines, or the fields of a JSON object. */
+/** `answer` is either lines of text, or the fields of a JSON object. */
 function show(hosts: readonly HostStanding[], answer: string[] | object, io: Io): void {
   const lack = lackOf(hosts)
   tellProblems(hosts, io)

@@ -1,4 +1,6 @@
-/** How a command that takes a data folder comes to speak of the whole run. For a folder without hosts, the code of ssh is not loaded. */
+/**
+ * Lets a command that takes a data folder cover the whole run, including its hosts. The ssh code is not loaded for a folder without hosts.
+ */
 import { stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import type { RunHosts } from '../../launch/asking/run-hosts.ts'
@@ -14,7 +16,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import { type Io, sshOptions } from '../io.ts'
 import type { RunAt } from '../runs/choice.ts'
 
-/** null: the run has no hosts. */
+/** The run's hosts, or null if it has none. */
 export async function hostsOf({ path, run }: RunAt, io: Io, signal?: AbortSignal): Promise<RunHosts | null> {
   if (!hasLaunched(path)) return null
   const [{ RunHosts }, { Ssh }] = await Promise.all([import('../../launch/asking/run-hosts.ts'), import('../../launch/ssh.ts')])
@@ -22,7 +24,7 @@ export async function hostsOf({ path, run }: RunAt, io: Io, signal?: AbortSignal
   return found.hosts.length === 0 ? null : found
 }
 
-/** The status of the folder's daemon; null: none answers for this run. */
+/** The status of the folder's daemon, or null if no daemon of this run answers. */
 export async function liveStatusOf({ path, run }: RunAt): Promise<PeerStatus | null> {
   const status = (await askDaemon(resolve(path), 'status').catch(() => null)) as PeerStatus | null
   return status?.run.startsWith(run) ? status : null
@@ -30,11 +32,14 @@ export async function liveStatusOf({ path, run }: RunAt): Promise<PeerStatus | n
 
 export interface FetchedHosts {
   readonly hosts: readonly HostStanding[]
-  /** Ids of the peers whose results in the folder are up to date, each with whether they were fetched just now. */
+  /** The ids of the peers whose results in the folder are up to date. The value says whether they were fetched just now. */
   readonly current: ReadonlyMap<string, boolean>
 }
 
-/** Brings the hosts' results into the data folder, and names those that fail on stderr. A launcher that trains stands for the hosts that it hears. */
+/**
+ * Fetches the hosts' results into the data folder, and reports failing hosts on stderr. Hosts that are connected to a launcher that itself
+ * trains are skipped.
+ */
 export async function fetchHosts(at: RunAt, io: Io): Promise<FetchedHosts> {
   const run = await hostsOf(at, io)
   if (run === null) return { hosts: [], current: new Map() }
@@ -49,13 +54,16 @@ export function tellProblems(hosts: readonly HostStanding[], io: Pick<Io, 'err'>
   for (const { host, problem } of missingOf(hosts)) io.err.write(`grapevine: ${harmless(`host ${host}: ${problem}`)}\n`)
 }
 
-/** What a result adds where it lacks hosts: a field of its JSON, and its last line. */
+/** What to add to a result if some hosts are missing: a field for its JSON, and a last line for its text. */
 export function lackOf(hosts: readonly HostStanding[] = []): { readonly json: object; readonly text: string } {
   const missingHosts = missingOf(hosts).map(({ host, problem, ageSeconds }) => ({ host, problem, ageSeconds }))
   return missingHosts.length === 0 ? { json: {}, text: '' } : { json: { missingHosts }, text: `${missingLines(hosts)[0]}\n` }
 }
 
-/** The folder that was named, else the default one with a daemon, else the one whose hosts train, else the last with hosts. Throws as `findDaemon`. */
+/**
+ * The folder that a command means: the named one, else the default folder with a running daemon, else the one whose hosts are training,
+ * else the most recent one with hosts. Throws as `findDaemon` does.
+ */
 export async function runFolder(named: string | null, io: Io): Promise<string> {
   try {
     return await findDaemon(named)

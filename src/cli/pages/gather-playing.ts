@@ -36,16 +36,19 @@ import {
 import { hinted } from '../policies/saved.ts'
 import type { RunAt } from '../runs/choice.ts'
 
-/** Each earlier stage: the share of the run's steps that it means, and how far from that a kept policy may be. */
+/** The earlier stages: each one's position as a share of the run's steps, and how far from that position a stored policy may be. */
 const EARLIER = [
   { stage: 'Beginning', share: 0, within: 0.1 },
   { stage: 'Middle', share: 0.5, within: 0.3 },
 ] as const
 
-/** Where nothing can be done about it. */
+/** The error codes about which the user can do nothing, so no advice is printed. */
 const FINAL_CODES = ['no_picture', 'program_learns', 'no_checkpoint', 'bad_checkpoint']
 
-/** `network`: the value of `--network`. `advice`: the sentence on why nothing is shown, where the user can change that. */
+/**
+ * `network` is the value of `--network`. In the result, `advice` says why animations are missing if the user can fix that, and is otherwise
+ * null.
+ */
 export async function gatherPlaying(
   { path, run }: RunAt,
   choice: EnvironmentChoice,
@@ -83,7 +86,10 @@ function reasonOf(error: unknown): string {
   return messageOf(error).replace('; leave out --gif', '').replace('This policy cannot be played yet: its', 'Its')
 }
 
-/** From the run's snapshots, and its checkpoints where they are missing, as in folders of earlier versions. */
+/**
+ * The policies for the earlier stages, from the run's snapshots. Folders of earlier versions have no snapshots, so their checkpoints are
+ * used.
+ */
 async function earlierPolicies(path: string, last: SavedPolicy, choice: EnvironmentChoice) {
   const { run, steps } = last.facts
   const storage = folderStorage(resolve(path))
@@ -102,7 +108,7 @@ async function earlierPolicies(path: string, last: SavedPolicy, choice: Environm
 function filmOf(stage: Film['stage'], policy: SavedPolicy, engine: Engine): Film {
   let deadlineMs: number | undefined
   const isLate = () => {
-    // From the first frame on: creating an environment may take longer than playing it.
+    // Start the clock at the first frame, because creating an environment may take longer than playing it.
     deadlineMs ??= systemClock.now() + MAX_FILM_PLAY_MS
     return systemClock.now() > deadlineMs
   }
@@ -120,7 +126,7 @@ function filmOf(stage: Film['stage'], policy: SavedPolicy, engine: Engine): Film
   return { stage, trainedSteps: policy.facts.steps, episode, gif: boundedGif([...new Set([...frames.points, final!])], lastsMs) }
 }
 
-/** Frames are left out until it fits; the last one, which shows how the episode ended, stays. */
+/** Encodes the GIF, dropping frames until it fits in MAX_FILM_BYTES. The last frame, which shows how the episode ended, is always kept. */
 function boundedGif(frames: readonly Uint8Array[], lastsMs: number): Uint8Array {
   const gif = encodeGif(frames, FILM_WIDTH, FILM_HEIGHT, Math.max(GIF_FRAME_MS, lastsMs / frames.length))
   const every = Math.ceil(gif.length / MAX_FILM_BYTES)

@@ -1,6 +1,6 @@
 /**
- * Gathers what a report tells from a path: a data folder (of a running peer, too) with the record and the checkpoints of one of its runs, one
- * checkpoint, or an exported policy. Missing parts are named in `missing`.
+ * Gathers the contents of a report from a path. The path may be a data folder (even of a running peer) with a run's record and checkpoints,
+ * a single checkpoint, or an exported policy. Parts that are unavailable are listed in `missing`.
  */
 
 import { stat } from 'node:fs/promises'
@@ -90,7 +90,10 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
   }
 }
 
-/** The record to show, with the return curves of all peers. It is that of a `host`'s peer where the launcher made under half of its steps. */
+/**
+ * The record to show, with the return curves of all peers added. If the launcher made under half the steps of the furthest launched peer,
+ * that peer's record is used, and the peer is returned as `host`.
+ */
 function withHostCurves(own: RunRecord | null, hosts: readonly PeerRecord[]): { record: RunRecord | null; host: PeerRecord | null } {
   const stepsOf = (record: RunRecord | null) => record?.curves.points.at(-1)?.steps ?? 0
   const [host, ...others] = hosts.toSorted((a, b) => stepsOf(b.record) - stepsOf(a.record))
@@ -121,7 +124,7 @@ function told(name: string, { problem, checkpoint, size }: ReadCheckpoint): Repo
   return { name: basename(name), best: basename(name).startsWith('best-'), problem, facts: checkpoint?.facts ?? null, bytes: size }
 }
 
-/** A checkpoint names its run itself; only exports need to be read for it. */
+/** Gathers a report from one file, which is either an exported policy or a checkpoint. */
 async function ofFile(path: string): Promise<Gathered> {
   const bytes = await readTensorFile(path)
   const alone = { running: false, record: null, settings: null }
@@ -177,7 +180,7 @@ function naming(manifest: unknown): { title: string; name: string | null } {
   return { title: `${task ?? 'a run'} with ${learner}`, name: name === task ? null : (name ?? null) }
 }
 
-/** A page that is mailed does not show the path of the user's home. */
+/** Replaces the user's home folder with `~` in all strings, so that a mailed page does not reveal it. */
 function withoutHome<T>(value: T): T {
   return JSON.parse(JSON.stringify(value), (_, inner) => (typeof inner === 'string' ? withTilde(inner) : inner))
 }

@@ -1,4 +1,4 @@
-/** Where a page that stands alone is written to; what goes wrong there is told with the flag that named the file. */
+/** Writes a self-contained page to a file. Errors name the flag that gave the path. */
 import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { GrapevineError, messageOf } from '../../util/errors.ts'

@@ -1,4 +1,4 @@
-/** Reads what a page that stands alone is made of: the files of its kind, those of all such pages, and the plotting library's. */
+/** Reads the files that a self-contained page embeds: those of its kind, those common to all pages, and the plotting library's. */
 
 import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
@@ -6,7 +6,7 @@ import { plotsFile } from '../../observe/plots-file.ts'
 import type { PageParts } from '../../observe/reports/self-contained.ts'
 import { ownFile } from '../../util/own-files.ts'
 
-/** `kind`: the folder of `observe` with its style and script. */
+/** `kind` is the folder in observe/reports that has the page's style and script. */
 export async function pageParts(kind: 'simulation-page' | 'report-page'): Promise<PageParts> {
   const text = (url: URL) => readFile(fileURLToPath(url), 'utf8')
   const [style, script, ownStyle, ownScript, plotScript, plotStyle] = await Promise.all([

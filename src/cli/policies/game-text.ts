@@ -1,12 +1,12 @@
-/** The results of an evaluation in a game, for a person. */
+/** Terminal text for the results of an evaluation in a game. */
 import type { GameResults, Outcomes } from '../../learn/evaluate/results.ts'
 import { count, mean, percent } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
 
-/** Distinct games up to which an evaluation has only repeated itself: one for each seat and first mover. */
+/** An evaluation with at most this many distinct games has only repeated itself: one game for each combination of seat and first mover. */
 const REPEATED_GAMES = 4
 
-/** Lines of a table: each seat, and both together with the mean return `overall`; then the exploitability, where it is known. */
+/** A table with a row for each seat and one for both, whose mean return is `overall`. The exploitability follows if it is known. */
 export function seatLines(games: GameResults, overall: number): string[] {
   const row = (label: string, { wins, draws, losses }: Outcomes, returned: number | null) => {
     const all = wins + draws + losses
@@ -18,7 +18,7 @@ export function seatLines(games: GameResults, overall: number): string[] {
   return [...lines, ...exact].map((line) => `  ${line}`)
 }
 
-/** A warning where the games were copies of a few; null where they were not. */
+/** A warning if the games were repeats of only a few, or else null. */
 export function repeatedText({ distinctGames }: GameResults, episodes: number): string | null {
   if (distinctGames > REPEATED_GAMES || episodes <= 2 * distinctGames) return null
   return `Only ${distinctGames} of the ${count(episodes)} games differ, because both players always make the same moves; sample the policy's actions, or choose an opponent that varies its moves.`

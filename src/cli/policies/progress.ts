@@ -1,18 +1,24 @@
-/** How far a long evaluation is, on stderr: a line that updates on a terminal and is erased at the end, and a line now and then elsewhere. */
+/**
+ * Shows the progress of a long evaluation on stderr. On a terminal it is one line that updates and is erased at the end; elsewhere a line
+ * is printed now and then.
+ */
 import type { EvaluationProgress } from '../../learn/evaluate/evaluate.ts'
 import { count, duration, harmless, plural } from '../../observe/format.ts'
 import type { Output } from '../io.ts'
 import { LIVE_PERIOD_MS } from '../limits.ts'
 
-/** A shorter evaluation ends before anybody wonders. */
+/** The delay before progress is shown on a terminal, in milliseconds. A shorter evaluation needs none. */
 const TERMINAL_DELAY_MS = 1_000
 
-/** Between the lines of a log or a notebook, where they stay. */
+/** The interval between progress lines in a log or a notebook, where they are not erased, in milliseconds. */
 const LOG_PERIOD_MS = 10_000
 
 const CLEAR_LINE = '\r\u001b[2K'
 
-/** An evaluation blocks its thread, so the clock is read at each step. `now` is for tests. */
+/**
+ * Runs `work` with a progress callback. An evaluation blocks its thread, so the callback reads the clock instead of using a timer. `now` is
+ * for tests.
+ */
 export async function withProgress<T>(
   err: Output,
   work: (progress: EvaluationProgress) => T | Promise<T>,

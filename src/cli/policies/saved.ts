@@ -22,7 +22,7 @@ export function addSavedArguments(command: Command): Command {
   return addEnvironmentOptions(command).addOption(new Option('--of <replica>', 'of a data folder: best, self, mean or swarm (best)'))
 }
 
-/** What playing a policy may need. */
+/** Adds the options that playing a policy may need. */
 export function addEnvironmentOptions(command: Command): Command {
   return command
     .option('--env <module>', 'its custom environment, or another one with the same spaces')
@@ -34,7 +34,7 @@ export function addEnvironmentOptions(command: Command): Command {
     .option('--network <module>', 'the module of its network, if that is a custom model')
 }
 
-/** What the paths and `--run` of `command` mean: at least one run. Throws as `chosenRuns` does. */
+/** Resolves the paths and `--run` values of `command` to at least one run. Throws as `chosenRuns` does. */
 export async function namedRuns(
   command: string,
   paths: string | readonly string[] | undefined,
@@ -47,12 +47,12 @@ export async function namedRuns(
   throw new GrapevineError('usage', 'local', `${command} needs <path>: ${PATH_MEANS}; or --run with a run that grapevine runs lists.`)
 }
 
-/** What `--of` is where it is not given: the result of a search is the best of all its members. */
+/** The default of `--of`. It is `swarm` for a search, whose result is the best of all candidates, and otherwise `best`. */
 export async function usualReplica({ path, run }: RunAt): Promise<string> {
   return (await isSearchFolder(path, run)) ? 'swarm' : 'best'
 }
 
-/** A running daemon saves what it has learned since its last checkpoint. Reports on `err` one that does not answer. */
+/** Asks the folder's daemon, if one runs, to write a checkpoint now. A daemon that does not answer is reported on `err`. */
 export async function saveNow(path: string, err: Pick<Output, 'write'>): Promise<void> {
   const { askDaemon } = await import('../../platform/node/control.ts')
   await askDaemon(path, 'checkpoint').catch((error: unknown) => {
@@ -61,7 +61,9 @@ export async function saveNow(path: string, err: Pick<Output, 'write'>): Promise
   })
 }
 
-/** What `--env` and `--set` say; a module is registered. Throws what loading it throws. */
+/**
+ * Resolves `--env` and `--set` into a choice of environment, and registers a custom module. Passes on the errors of loading that module.
+ */
 export async function environmentChoice(
   env: string | undefined,
   set: readonly string[] | undefined,
@@ -79,8 +81,8 @@ export async function environmentChoice(
 }
 
 /**
- * Reports on `err` newer checkpoints that were passed over, and a daemon that does not answer. Throws `usage` where `of` is none of the replicas, and
- * what loading throws.
+ * Loads a saved policy. Damaged newer checkpoints and a daemon that does not answer are reported on `err`. Throws `usage` if `of` is not a
+ * known replica, and passes on the errors of loading.
  */
 export async function savedPolicy(
   { path, run }: RunAt,
@@ -99,7 +101,7 @@ export async function savedPolicy(
   return policy
 }
 
-/** `policy` as it is played here. Reports on `err` how that differs from training. */
+/** Returns `policy` with the environment that it will play in here, and reports on `err` how that differs from training. */
 export async function reportedPlay(
   policy: SavedPolicy,
   choice: EnvironmentChoice,
@@ -112,7 +114,10 @@ export async function reportedPlay(
   return here
 }
 
-/** Does `work`. Where it fails because an environment is not known here, the error says how to name it. `path`: of the policy or its folder. */
+/**
+ * Runs `work`. If it fails because an environment is unknown here, the error also says how to name that environment. `path` is the policy's
+ * file or folder.
+ */
 export async function hinted<T>(work: () => T | Promise<T>, path?: string): Promise<T> {
   try {
     return await work()
@@ -133,7 +138,7 @@ export async function hinted<T>(work: () => T | Promise<T>, path?: string): Prom
   }
 }
 
-/** A file is named only where it exists. */
+/** The flags with which to name the environment. A Python file's path is suggested only if that file exists. */
 function naming(unnamed: GrapevineError, path: string | undefined): string {
   const flags = namingFlags(unnamed, path === undefined ? [] : [path, dirname(dirname(path))])
   const env = String(flags.env)
@@ -145,7 +150,7 @@ function naming(unnamed: GrapevineError, path: string | undefined): string {
   })
 }
 
-/** A whole number from a flag; throws `usage`. */
+/** Parses a flag's value as an integer in [min, max]. Throws `usage`. */
 export function wholeFlag(typed: string, text: string, min: number, max: number): number {
   const value = Number(text)
   if (/^\d+$/.test(text) && value >= min && value <= max) return value

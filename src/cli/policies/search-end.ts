@@ -1,4 +1,7 @@
-/** The result of a search on the command line: what `export` adds for one, and what `start` writes into the data folder when one has reached its end. */
+/**
+ * The result of a search on the command line: the settings file that `export` adds, and what `start` writes into the data folder when a
+ * search ends.
+ */
 import { mkdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { writeSettings } from '../../daemon/search-result.ts'
@@ -20,24 +23,25 @@ import type { Io, Output } from '../io.ts'
 import { withProgram } from '../program-words.ts'
 import { bestOfSwarm, type ReportedBest } from './swarm-best.ts'
 
-/** As `--json` gives it. */
+/** The winning settings, as `--json` prints them. */
 export interface FoundSettings {
-  /** The path of the file. */
+  /** The path of the settings file. */
   readonly settings: string
   readonly values: SearchValues
 }
 
-/** Beside the exported policy at `out`, of a winner that is a member. */
+/** Writes the winning candidate's settings beside the exported policy at `out`. */
 export async function settingsBeside(out: string, { manifest, policy }: ReportedBest, here: NamedHere): Promise<FoundSettings> {
   const { id, version } = manifest.environment
-  // Another environment that the members played in is not the one that they learned in.
+  // Keep `--env` only if the run's own environment is custom. Otherwise it named an environment for evaluation, not the one that the
+  // candidates trained in.
   const isCustom = sourceOf(id).joinFlag === '--env' || isOwnTask(id, version)
   const env = !isCustom || here.env === undefined ? undefined : namedSource(here.env)?.kind === 'python-id' ? here.env : resolve(here.env)
   const named = { env, network: here.network && resolve(here.network), options: readArguments(here.options) }
   return { settings: await writeSettings(out, manifest, policy, named), values: policy.searchMember!.values }
 }
 
-/** `program`: the words that start this program. */
+/** `program` is the shell command that starts this program. */
 export function settingsLines({ settings, values }: FoundSettings, program: string): string {
   const found = Object.entries(values).map(([name, value]) => `${name}=${value}`)
   const again = withProgram(`to train with them: ${commandLine(['start'], { config: settings })}`, program)
@@ -50,10 +54,13 @@ export interface SearchResult extends FoundSettings {
   readonly policy: string
 }
 
-/** Of the search in `folder`, whose peer had these `settings` and has just stopped. It goes into a new folder in there. Throws what `export` does. */
+/**
+ * Chooses the winner of the search in `folder`, whose peer had these `settings` and has just stopped. Writes its policy and settings into a
+ * new subfolder. Throws as `export` does.
+ */
 export async function concludeSearch(folder: string, settings: PeerSettings, err: Output, isQuiet = true): Promise<SearchResult> {
   const { modules, networkModule, environmentOptions: read } = settings
-  // As `--set` gives them, since they are read as Python's literals once more.
+  // Convert the options back to their `--set` form, because they will be parsed as Python literals again.
   const inPython = modules.some(({ file }) => namedSource(file)?.inPython)
   const options = environmentOptions(environmentSet(read, inPython) as Assigned, false)
   const network = networkModule?.file
@@ -80,7 +87,7 @@ interface Shown {
   readonly program: string
 }
 
-/** Writes and shows the result. Where that fails the run is done all the same, and a warning ends with the `advice` how to get it. */
+/** Writes and prints the result. If that fails, the run still counts as done, and a warning ends with `advice` on how to get the result. */
 export async function showResult(folder: string, settings: PeerSettings, advice: string, options: Shown, io: Io): Promise<void> {
   const { json, quiet, program } = options
   if (!json && !quiet) io.out.write('choosing the best member on fresh episodes\n')
@@ -95,12 +102,12 @@ export async function showResult(folder: string, settings: PeerSettings, advice:
   }
 }
 
-/** `NAME-1` in `parent`, or the first of the following numbers that is free. */
+/** Creates the folder `NAME-1` in `parent`, or the one with the next free number. */
 async function newFolder(parent: string, name: string): Promise<string> {
   try {
     for (let number = 1; ; number++) {
       const path = join(parent, `${name}-${number}`)
-      // It names what it made, and nothing where the folder was there.
+      // A recursive mkdir returns undefined if the folder already existed.
       if ((await mkdir(path, { recursive: true })) !== undefined) return path
     }
   } catch (error) {

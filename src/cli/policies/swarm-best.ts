@@ -1,4 +1,4 @@
-/** `--of swarm`: fetches the policies of trusted peers, lets them play (daemon/swarm-best.ts), and says how each did. */
+/** `--of swarm`: fetches the trusted peers' policies, evaluates them (daemon/swarm-best.ts), and reports how each did. */
 
 import { stat } from 'node:fs/promises'
 import { choosingPlay } from '../../daemon/search-result.ts'
@@ -23,10 +23,10 @@ import { hinted, reportedPlay, savedPolicy } from './saved.ts'
 
 export interface ReportedBest extends SwarmBest {
   readonly manifest: Manifest
-  /** Those whose policies did not all come just now, over ssh or from the peers themselves. */
+  /** The hosts from which not all policies were fetched just now, either over ssh or from the peers themselves. */
   readonly hosts: FetchedHosts['hosts']
   readonly differences: readonly string[]
-  /** `peers` for a person, in lines. */
+  /** `peers` as a text table. */
   readonly table: string
 }
 
@@ -34,19 +34,22 @@ interface SwarmRequest {
   readonly choice: EnvironmentChoice
   /** The value of `--network`. */
   readonly network: string | null
-  /** From the folder's own policy, as it is played here. Absent: as suits the members of a search. */
+  /**
+   * Returns the evaluation options, given the folder's own policy as it is played here. If absent, the options for a search's candidates
+   * are used.
+   */
   readonly how?: ((played: PolicyFile) => Promise<PolicyPlay>) | undefined
-  /** The folder's peer has just stopped, and took the others' policies as it did. */
+  /** True if the folder's peer has just stopped, and fetched the other peers' policies while stopping. */
   readonly isFresh?: true
   /** What was fetched over ssh. */
   readonly hosts?: FetchedHosts | undefined
-  /** In place of the number that `how` has. */
+  /** Overrides the number of episodes that `how` returns. */
   readonly episodes?: number | undefined
-  /** Shows no progress. */
+  /** If true, no progress is shown. */
   readonly isQuiet?: boolean
 }
 
-/** Throws `usage` unless `at` is in a data folder, and what loading and playing its own policy throws. */
+/** Throws `usage` if `at` is not a data folder, and passes on the errors of loading and playing the folder's own policy. */
 export async function bestOfSwarm(
   at: RunAt,
   { choice, network, how, isFresh, hosts, episodes, isQuiet }: SwarmRequest,

@@ -1,11 +1,11 @@
 /**
- * `start --attached`: the daemon of one call of `grapevine.train`, whose side is python/grapevine/_training/train.py.
+ * `start --attached`: the daemon for one call of `grapevine.train`. The Python side is python/grapevine/_training/train.py.
  *
- *   1. The first line of stdin is the request. The end of stdin, also where Python was killed, counts as Ctrl-C.
- *   2. stdout has the events of `--json`, and these: `steps`, if settings give them; `ready`, once; `progress`, with the status, as often as a terminal's line changes; `line`, for
- *      what a terminal would print.
- *   3. The last checkpoint and the best one are exported to `exports/` under their own names, so that Python loads their policies without starting the
- *      environment again. Of a search, the best member takes the place of the last checkpoint.
+ * 1. The first line of stdin is the request. The end of stdin counts as Ctrl-C, which also covers Python being killed.
+ * 2. stdout carries the events of `--json`, and four more: `steps` if the settings supply a step count, `ready` once, `progress` with the
+ *    status every LIVE_PERIOD_MS, and `line` for text that a terminal would print.
+ * 3. The last and the best checkpoint are exported to `exports/` under their own names, so that Python can load their policies without
+ *    starting the environment again. In a search, the best candidate replaces the last checkpoint.
  */
 
 import { readdir, rm } from 'node:fs/promises'
@@ -51,7 +51,7 @@ export async function trainAttached({ io, version }: Context): Promise<number> {
   }
 }
 
-/** Whatever ends the daemon does so once, and as Ctrl-C does: no peer that it launched outlives the call. */
+/** An Io in which the end of stdin and every signal count as a single Ctrl-C, so that no launched peer outlives the call. */
 function leavingWith(hungUp: Promise<null>, io: Io): Io {
   return {
     ...io,
@@ -99,7 +99,7 @@ async function train(request: TrainRequest, context: Context): Promise<number> {
   return code
 }
 
-/** The best of all members of a search, however it was ended. Says where its settings are. */
+/** The best candidate of a search, however the search ended. Also tells Python where that candidate's settings were written. */
 async function winnerOf(folder: string, settings: PeerSettings, io: Io, say: (message: object) => void): Promise<SavedPolicy> {
   const { concludeSearch, resultLines } = await import('../policies/search-end.ts')
   const result = await concludeSearch(folder, settings, io.err)
@@ -107,15 +107,15 @@ async function winnerOf(folder: string, settings: PeerSettings, io: Io, say: (me
   return result.best.policy
 }
 
-/** Of the environment that a joiner named; null: it is a module, whose id the run decides. */
+/** The id of the environment that a joiner named, or null for a TypeScript module, whose id the run decides. */
 function namedId({ env }: TrainRequest, { modules: [module] }: PeerSettings): string | null {
   if (module === undefined) return env
   return namedSource(env)?.inPython ? nameTask(module) : null
 }
 
-/** Says what Python shows of a daemon, until that has stopped. */
+/** Sends Python the events that it displays, until the daemon has stopped. */
 class Reporter {
-  /** null: the daemon has not come to its run. */
+  /** The data folder, or null until the daemon has its run. */
   folder: string | null = null
   searches = false
   refusal: GrapevineError | null = null
@@ -199,7 +199,9 @@ class Reporter {
   }
 }
 
-/** Replaces the one before. Without it Python runs `export`, which reports what is wrong. */
+/**
+ * Exports the last and the best policy, and removes earlier exports. If this fails, Python runs `export` itself, which reports the error.
+ */
 async function keepExport(folder: string, { set, keywords }: TrainRequest, winner: SavedPolicy | null): Promise<void> {
   const [{ loadSavedPolicy }, { exportPolicy }] = await Promise.all([
     import('../../policies/files/saved-policy.ts'),
@@ -216,7 +218,7 @@ async function keepExport(folder: string, { set, keywords }: TrainRequest, winne
       { engine: null, played: null },
     )
     const earlier = (await readdir(join(folder, EXPORTS))).filter((other) => other !== name && /^\d+-[0-9a-f]+\.safetensors$/.test(other))
-    // One that a program has open is removed with the next export.
+    // A file that another program has open may not be removable. The next export tries again.
     await Promise.allSettled(earlier.map((other) => rm(join(folder, EXPORTS, other))))
     const best = await loadSavedPolicy(folder, 'own best', choice)
     if (basename(best.from).startsWith('best-'))

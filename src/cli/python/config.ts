@@ -18,7 +18,10 @@ export async function readTrainConfig(path: string, env: string, beside: Omit<Be
   return { path, flags, set: earlyAssignments([set]) }
 }
 
-/** What only the call can say, because Python creates the folder and evaluates in the environment. `options`: of the call's environment. */
+/**
+ * Faults for settings that only the call may give and the file may not, because Python creates the folder and evaluates in the environment.
+ * `options` are those of the call's environment.
+ */
 export function configFaults({ path, flags, set }: TrainConfig, options: readonly string[], hasFolder: boolean): Fault[] {
   const own = earlyAssignments([options])
   const isMissing = (name: string) => name.startsWith(ENVIRONMENT_PREFIX) && name !== 'env.trialEpisodes' && !(name in own)

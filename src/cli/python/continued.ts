@@ -1,4 +1,4 @@
-/** The run in the data folder that a call of `grapevine.train` continues, and whether the call means that run. */
+/** Finds the run in the data folder that a call of `grapevine.train` continues, and checks that the call's settings match that run. */
 
 import { isDeepStrictEqual } from 'node:util'
 import { DEFAULT_OPPONENT } from '../../learn/evaluate/opponents.ts'
@@ -24,7 +24,7 @@ import { seededRandom } from '../../util/random.ts'
 import { decodeManifest, type Manifest, requireOwn } from '../../wire/manifest.ts'
 import type { Continued, TrainRequest } from './request.ts'
 
-/** null: the call creates or joins a run. Throws `bad_checkpoint`. */
+/** The run to continue, or null if the call creates or joins a new one. Throws `bad_checkpoint`. */
 export async function continuedRun({ dataDir, join, keywords }: TrainRequest): Promise<Continued | null> {
   if (keywords.init_from != null) return null
   const stored = await loadCheckpoint(folderStorage(dataDir), dataDir).catch((error: unknown) => {
@@ -38,7 +38,7 @@ export async function continuedRun({ dataDir, join, keywords }: TrainRequest): P
   return { manifest, steps, totalSteps: Math.max(heard, savedScheduleSteps(stored.state)), runMs: savedRunMs(stored.state) }
 }
 
-/** A warning where the learning rate has fallen to its final value, since a run's schedules cannot change; null: it has not. */
+/** A warning if the learning rate has already reached its final value, or else null. A run's schedules cannot be changed later. */
 export function endedSchedule({ manifest: { algorithm }, steps, totalSteps, runMs = 0 }: Continued): string | null {
   const { learningRate, finalLearningRate = learningRate } = algorithm.hyperparameters
   const { horizonSteps, horizonCounts, horizonSeconds } = algorithm
@@ -51,7 +51,7 @@ export function endedSchedule({ manifest: { algorithm }, steps, totalSteps, runM
   return `This run's learning rate fell from ${learningRate} to ${finalLearningRate} ${when}, and stays there. To train in several calls, give the first ${remedy} of all; init_from= begins a new schedule with what was learned.`
 }
 
-/** `--continue` takes the run as it is, whatever the flags say. A call that says otherwise is refused instead: throws `usage`. */
+/** Throws `usage` if the call's settings differ from those of the stored run. `--continue` alone would silently ignore such settings. */
 export function requireSameRun({ manifest }: Continued, newRun: NewRun, settings: PeerSettings): void {
   const differences = fewestDifferences(newRun, manifest.algorithm.id, (described) => differencesOf(manifest, described, settings))
   if (differences.length === 0) return
@@ -85,7 +85,7 @@ function differencesOf(manifest: Manifest, newRun: NewRun, settings: PeerSetting
   }
   const given = Object.entries(underOurNames(algorithm.id, newRun.asked.sets, undefined, algorithm.hyperparameters))
   const { asked } = newRun
-  // The default space lies around values that a later call need not repeat.
+  // The default search space depends on values that a later call need not repeat, so `search=True` matches any stored space.
   const isAsStored = asked.given.search === undefined || (asked.given.search === true && manifest.search !== undefined)
   const values = differing([
     ['search', searchText(manifest.search), searchText(isAsStored ? manifest.search : newRun.search)],
@@ -93,7 +93,7 @@ function differencesOf(manifest: Manifest, newRun: NewRun, settings: PeerSetting
     ...given.filter(([name]) => Object.hasOwn(theirs, name)).map(([name, value]) => [snakeCase(name), theirs[name], value] as const),
   ])
   if (!given.some(([name]) => TASK_ASSIGNMENTS.includes(name))) return values
-  // What the call leaves open is as stored, whatever the defaults are now.
+  // Settings that the call leaves open take their stored values, not today's defaults.
   const planned = planRun({ ...newRun, source: manifest }, seededRandom(0, 'nonce'), manifest.averaging.partner, settings)
   const [here, there] = [planned, manifest].map(({ network, wrappers }) => JSON.parse(JSON.stringify([network, wrappers])))
   return isDeepStrictEqual(here, there) ? values : [...values, 'the network or its wrappers differ']

@@ -1,6 +1,7 @@
 /**
- * A call of `grapevine.train` in Python as the flags of `start` or `join`. A keyword is a flag or what `--set` takes, in snake_case, and `steps`
- * counts from the run that the data folder holds. Pure; values are judged by the settings, like those of flags.
+ * Translates a call of `grapevine.train` in Python into the flags of `start` or `join`. Each keyword is the snake_case name of a flag or a
+ * `--set` value, and `steps` counts on from the run in the data folder. These functions are pure; the values are validated later, like
+ * those of flags.
  */
 
 import { namedSource } from '../../envs/source.ts'
@@ -22,28 +23,28 @@ import type { Manifest } from '../../wire/manifest.ts'
 import type { PeerFlags } from '../peer-options.ts'
 import { configFaults, type TrainConfig } from './config.ts'
 
-/** As python/grapevine/_training/train.py writes it. */
+/** The request, as python/grapevine/_training/train.py writes it. */
 export interface TrainRequest {
-  /** The values of `--env`, and of `--set` for its options. */
+  /** The value of `--env`. `set` has the `--set` values for the environment's options. */
   readonly env: string
   readonly set: readonly string[]
-  /** The environment's own, where `env` does not bring it. */
+  /** The environment's reward threshold, if loading `env` would not provide it. */
   readonly threshold: number | null
   readonly dataDir: string
-  /** More steps of this peer. */
+  /** The number of further steps for this peer. */
   readonly steps: number | null
-  /** More steps of all trusted peers together. */
+  /** The number of further steps for all trusted peers together. */
   readonly totalSteps?: number | null
-  /** More minutes. */
+  /** The number of further minutes. */
   readonly minutes?: number | null
   readonly join: readonly string[] | null
   /** The path of a settings file. */
   readonly config?: string | null
-  /** The id from which a wrapped environment was made. */
+  /** The Gymnasium id from which a wrapped environment was created. */
   readonly registeredId?: string | null
-  /** The user chose `dataDir`. */
+  /** True if the user chose `dataDir`. */
   readonly hasFolder?: boolean
-  /** No argument ends the run, so its settings must. */
+  /** True if no argument ends the run, so the settings file must. */
   readonly needsEnd?: boolean
   readonly keywords: Readonly<Record<string, unknown>>
 }
@@ -52,13 +53,13 @@ export interface TrainRequest {
 export interface Continued {
   readonly manifest: Manifest
   readonly steps: number
-  /** Of all trusted peers. */
+  /** The steps of all trusted peers so far. */
   readonly totalSteps: number
-  /** The run's time; 0 or absent where its schedules do not follow the clock. */
+  /** The run's time so far in milliseconds. It is 0 or absent if the run's schedules do not follow the clock. */
   readonly runMs?: number
 }
 
-/** Of `train` itself, so that a misspelt one is recognised. */
+/** The parameters of `train` itself, listed so that a misspelt one can be recognised. */
 const PARAMETERS = [
   'steps',
   'total_steps',
@@ -73,10 +74,10 @@ const PARAMETERS = [
   'verbose',
 ]
 
-/** The first two have fields of their own in a request. */
+/** The flags that are not keywords of `train`. `env` and `data-dir` have their own fields in the request. */
 const NO_KEYWORDS = ['env', 'data-dir', ...NOT_IN_TRAIN]
 
-/** What Stable-Baselines3 and CleanRL take beside hyperparameters. */
+/** Advice for arguments of Stable-Baselines3 and CleanRL that are not hyperparameters. */
 const INSTEAD: Readonly<Record<string, string>> = {
   total_timesteps: 'write steps=',
   timesteps: 'write steps=',
@@ -88,16 +89,16 @@ const INSTEAD: Readonly<Record<string, string>> = {
 
 export interface Call {
   readonly flags: PeerFlags
-  /** Keywords that the run decides, since it is joined. */
+  /** The keywords that are ignored because the call joins a run, which decides them. */
   readonly ignored: readonly string[]
-  /** The request's, or else `n_timesteps`. */
+  /** The request's `steps`, or else `n_timesteps` from the settings. */
   readonly steps: number | null
 }
 
 export function callOf(request: TrainRequest, continued: Continued | null, config: TrainConfig | null = null): Call {
   const { env, join, totalSteps = null, dataDir, threshold } = request
   const { settings, assigned, faults, ignored } = sorted(request)
-  // The file's goal stays beside the call's steps.
+  // A goal in the settings file (`solved` or `success`) still applies together with the call's step limit.
   const goal = settings.until ?? (/solved|success/.test(String(config?.flags.until)) ? config?.flags.until : undefined)
   const { goals, minutes } = apartFromMinutes(goal, request.minutes ?? null)
   const set = { ...config?.set, ...earlyAssignments([assigned]) }
@@ -123,7 +124,7 @@ export function callOf(request: TrainRequest, continued: Continued | null, confi
   const defaults = {
     ...(join === null ? { algo: continued?.manifest.algorithm.id } : {}),
     threshold: threshold ?? undefined,
-    // The next call learns on from this one's replay buffer.
+    // Save the replay buffer, so that the next call can continue with it.
     'checkpoint-replay': true,
   }
   const all = {
@@ -140,7 +141,7 @@ export function callOf(request: TrainRequest, continued: Continued | null, confi
   return { flags: { ...line, registeredId: request.registeredId, settings: flagsOf(all) }, ignored, steps }
 }
 
-/** Takes `minutes=M` out of `until`, unless the call has its own. What is no valid number stays, and the settings refuse it. */
+/** Takes `minutes=M` out of `until`, unless the call gives `minutes` itself. An invalid number is left in, for the settings to refuse. */
 function apartFromMinutes(until: unknown, given: number | null): { readonly goals: readonly unknown[]; readonly minutes: number | null } {
   if (typeof until !== 'string') return { goals: until === undefined ? [] : [until], minutes: given }
   const parts = until.split(',').map((part) => part.trim())
@@ -148,7 +149,10 @@ function apartFromMinutes(until: unknown, given: number | null): { readonly goal
   return { goals: parts.filter((part) => part !== timed), minutes: timed === undefined ? given : asNumber(timed.split('=')[1]) }
 }
 
-/** `--until` counts from the run's start if it lasts at least as long as the schedules, and from now otherwise. */
+/**
+ * The value of `--until minutes` that trains for `more` minutes. That flag counts from the run's start if it covers the schedules'
+ * duration, and otherwise from now.
+ */
 function minutesOfRun(more: number, continued: Continued | null): number {
   const inAll = more + Number(((continued?.runMs ?? 0) / 60_000).toFixed(3))
   return secondsOf(inAll) >= (continued?.manifest.algorithm.horizonSeconds ?? 0) ? inAll : more
@@ -162,7 +166,7 @@ function sorted({ keywords, join }: TrainRequest) {
   const flags = SETTING_NAMES.filter((name) => !NO_KEYWORDS.includes(name))
   const hyperparameters = [...ALGORITHMS.flatMap(namesOf), 'policy_kwargs']
   for (const [typed, value] of Object.entries(keywords)) {
-    // As in `lambda_`.
+    // Drop a trailing underscore, as in `lambda_`.
     const keyword = snakeCase(typed).replace(/_$/, '')
     const flag = flags.find((name) => name === keyword.replaceAll('_', '-'))
     const name = hyperparameters.includes(keyword) ? keyword : EXTRA_ASSIGNMENTS.find((extra) => snakeCase(extra) === keyword)
@@ -175,7 +179,7 @@ function sorted({ keywords, join }: TrainRequest) {
   return { settings, assigned, faults, ignored }
 }
 
-/** Of an algorithm's hyperparameters, in every library, with those that are refused with a reason. */
+/** All names of an algorithm's hyperparameters: ours and other libraries', including those that are refused with an explanation. */
 function namesOf(algorithm: string): string[] {
   const { hyperparameters } = algorithmNamed(algorithm)
   const known = Object.entries(hyperparameters).flatMap(([name, { sb3, cleanRl }]) => [sb3 ?? [], cleanRl ?? [], snakeCase(name)].flat())

@@ -1,4 +1,4 @@
-/** What a path and `--run` mean together. Fails with `usage`; where a run is unknown or ambiguous, the message lists the candidates. */
+/** Resolves paths and `--run` values to runs. Fails with `usage`; for an unknown or ambiguous run, the message lists the candidates. */
 import { plural } from '../../observe/format.ts'
 import { withTilde } from '../../platform/node/data-folder.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
@@ -12,11 +12,14 @@ import { problemLine, runTable, shortRun } from './texts.ts'
 /** A data folder, a checkpoint or an export. */
 export interface RunAt {
   readonly path: string
-  /** The id of one run of the data folder; empty: the one that was saved last. */
+  /** The id of one of the data folder's runs. If empty, the most recently saved run is meant. */
   readonly run: string
 }
 
-/** One for each of `wanted`, from `paths` or else the default folders, and one for each path in which none of them lies. */
+/**
+ * Returns one run for each of `wanted`, found in `paths` or else in the default folders. Each of `paths` that holds none of them adds its
+ * latest run.
+ */
 export async function chosenRuns(paths: readonly string[], wanted: readonly string[], err: Pick<Output, 'write'>): Promise<RunAt[]> {
   if (wanted.length === 0) return paths.map((path) => ({ path, run: '' }))
   const listing = await listRuns(paths)
@@ -29,7 +32,10 @@ export async function chosenRuns(paths: readonly string[], wanted: readonly stri
   return [...found.map(({ folder, run }) => ({ path: folder, run })), ...unused]
 }
 
-/** A name that matches in full comes before the beginning of an id. Of several folders with the run, its creator's is taken. */
+/**
+ * Finds the run that `word` names. An exact name takes precedence over an id prefix. If several folders hold the run, the creator's is
+ * chosen.
+ */
 function oneRun(word: string, listing: Listing, paths: readonly string[], err: Pick<Output, 'write'>): ListedRun {
   if (word === '') throw usage("--run needs a run's name or the first digits of its id; grapevine runs lists them.")
   const named = listing.runs.filter(({ name }) => name === word)

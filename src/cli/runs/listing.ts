@@ -1,6 +1,6 @@
 /**
- * The runs that data folders hold. Only the headers of checkpoints are read, so a listing takes no longer for large networks. Nothing is written, no
- * daemon is asked, and nothing rejects: what cannot be read is a problem of its folder or run, in a clause.
+ * Lists the runs in data folders. Only the checkpoints' headers are read, so large networks do not slow the listing down. It writes
+ * nothing, asks no daemon, and never rejects: a folder or run that cannot be read is listed as a problem.
  */
 
 import { readdir, stat } from 'node:fs/promises'
@@ -18,45 +18,48 @@ import { algorithmOf, decodeManifest, type RunManifest, taskOf } from '../../wir
 
 /** One run in one folder; a run with several peers on this machine is listed for each. */
 export interface ListedRun {
-  /** Its id in hex. */
+  /** The run id in hex. */
   readonly run: string
   readonly name: string
   readonly environment: string
   readonly algorithm: string
-  /** When it was last saved, in ISO 8601. */
+  /** When the run was last saved, in ISO 8601. */
   readonly date: string
-  /** Of this folder's peer. */
+  /** The steps of this folder's peer. */
   readonly steps: number
-  /** Of the policy that `eval` takes; null: no episode has ended. */
+  /** The return of the policy that `eval` would use, or null if no episode has ended. */
   readonly bestReturn: number | null
   readonly running: boolean
-  /** This folder's peer did not create it. */
+  /** True if this folder's peer joined the run instead of creating it. */
   readonly joined: boolean
-  /** Absolute. */
+  /** The folder's absolute path. */
   readonly folder: string
-  /** Only where they were asked: hosts/runs.ts. */
+  /** Present only if the hosts were queried (see ../hosts/runs.ts). */
   readonly hosts?: readonly HostStanding[]
 }
 
 export interface Problem {
   readonly folder: string
-  /** The first digits of the id of the run that cannot be read; null: the folder cannot. */
+  /** The id prefix of the run that cannot be read, or null if the whole folder cannot be read. */
   readonly run: string | null
   readonly problem: string
 }
 
 export interface Listing {
-  /** The latest first. */
+  /** The runs, most recent first. */
   readonly runs: readonly ListedRun[]
   readonly problems: readonly Problem[]
 }
 
-/** Where data folders are made unless one is named, by the command line and by Python's `train`. */
+/** The folder in which the command line and Python's `train` create data folders by default. */
 export function defaultPlace(): string {
   return join(homeFolder(), '.grapevine')
 }
 
-/** `paths`: data folders, or folders of such; none: the default ones, where it is no problem that there is nothing. */
+/**
+ * `paths` are data folders, or folders that contain data folders. If there are none, the default place is listed, and finding nothing there
+ * is not a problem.
+ */
 export async function listRuns(paths: readonly string[]): Promise<Listing> {
   const places = paths.length === 0 ? [defaultPlace()] : paths.map((path) => resolve(path))
   const runs: ListedRun[] = []
@@ -86,7 +89,10 @@ async function dataFoldersAt(place: string): Promise<string[]> {
   return inside.filter((_, i) => verdicts[i])
 }
 
-/** Other tools have folders of checkpoints too, so the files' names decide. One that cannot be listed counts, and is reported later. */
+/**
+ * Decides by the files' names, because other tools also have checkpoint folders. A folder that cannot be listed counts as a data folder, so
+ * that its error is reported later.
+ */
 async function isDataFolder(path: string): Promise<boolean> {
   const storage = folderStorage(path)
   try {
@@ -102,7 +108,7 @@ async function whyNoRun(place: string): Promise<string> {
   return found.isDirectory() ? 'it holds no run' : 'it is a file, not a data folder'
 }
 
-/** The run that was saved last comes first; a daemon saves its run when it starts. */
+/** Lists a folder's runs, most recently saved first. Only that first run can be running, because a daemon saves its run when it starts. */
 async function runsIn(folder: string): Promise<(ListedRun | Problem)[]> {
   const storage = folderStorage(folder)
   const [saved, records, held] = await Promise.all([listCheckpoints(storage), listRecords(storage), isHeld(folder)])
@@ -120,7 +126,10 @@ async function runsIn(folder: string): Promise<(ListedRun | Problem)[]> {
   return found
 }
 
-/** `names`: of the run's checkpoints, newest first. Throws what is wrong with the oldest where none can be read. */
+/**
+ * Summarises a run from its newest readable checkpoint. The third argument lists the checkpoints, newest first. If none can be read, throws
+ * the error of the oldest.
+ */
 async function summary(folder: string, run: string, [name, ...older]: readonly string[]): Promise<ListedRun> {
   if (name === undefined) throw new Error('it has not been saved yet, or its checkpoints were removed')
   let newest: CheckpointHeader
@@ -154,7 +163,7 @@ async function headerAt(path: string, run: string): Promise<CheckpointHeader> {
   return header
 }
 
-/** Its last checkpoint may be a minute old, and its record two seconds. */
+/** Updates a running run from its record, which is at most two seconds old. Its last checkpoint may be a minute old. */
 async function whileRunning(listed: ListedRun, record: string | undefined): Promise<ListedRun> {
   const { RunRecord } = await import('../../observe/reports/run-record.ts')
   const bytes =

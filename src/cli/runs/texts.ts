@@ -1,4 +1,4 @@
-/** Listed runs for a person. */
+/** Terminal text for listed runs. */
 import { count, date, harmless, mean } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
 import { withTilde } from '../../platform/node/data-folder.ts'
@@ -9,7 +9,7 @@ export function shortRun(run: string): string {
   return run.slice(0, SHOWN_RUN_DIGITS)
 }
 
-/** A run without a name of its own is named after its environment, which is shown once. */
+/** The table of runs. A run's name defaults to its environment, and is then shown as a dash. */
 export function runTable(runs: readonly ListedRun[]): string[] {
   const rows = runs.map(({ run, name, environment, algorithm, steps, bestReturn, running, folder, date: saved, hosts }) => [
     shortRun(run),

@@ -1,6 +1,6 @@
 /**
- * Runs one simulation in the foreground: JSON lines for a program, a bar that moves on a terminal, a plain line every 5 s elsewhere, a table at
- * the end. A signal ends it after the round under way; the summary then tells of the rounds that were made.
+ * Runs one simulation in the foreground. It prints JSON lines for a program, a progress bar on a terminal, or a plain line every 5 s
+ * elsewhere, and a table at the end. A signal ends it after the current round, and the summary then covers the completed rounds.
  */
 
 import { plural } from '../../observe/format.ts'
@@ -30,9 +30,9 @@ import type { WatchedSimulation, watchSimulation } from './watched-simulation.ts
 export interface PrintOptions {
   readonly json: boolean
   readonly verbose: boolean
-  /** Where the page goes; null: no page. */
+  /** The path of the HTML report, or null for none. */
   readonly report: string | null
-  /** Where a page shows it live; null: nowhere. */
+  /** The address of a live dashboard, or null for none. */
   readonly http: string | null
 }
 
@@ -52,7 +52,7 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
     page?.goOn()
   }
   const announce = (opened: PageOpened) => io.out.write(json ? listeningLine(opened) : pageLines(opened, io))
-  // Only a page needs the server.
+  // The HTTP server is imported only if a dashboard was requested.
   const page = address === null ? null : (await import('./watched-simulation.ts')).watchSimulation(settings, address, leave, announce)
   let signals = 0
   const release = io.onLeave(() => {
@@ -99,7 +99,7 @@ async function pageText(report: SimulationReport, { all }: SearchHistory): Promi
     : simulatedSearchPage(report, all, await pageParts('report-page'))
 }
 
-/** null where none was given, or it is wrong: then `faults` says so. */
+/** Parses `--http`. Returns null if it was not given or is invalid, and in the latter case adds to `faults`. */
 function pageAddress(given: string | null, faults: Fault[]): { readonly host: string; readonly port: number } | null {
   if (given === null) return null
   const read = readHttp(given)
@@ -110,7 +110,7 @@ function pageAddress(given: string | null, faults: Fault[]): { readonly host: st
 
 type PageOpened = Parameters<Parameters<typeof watchSimulation>[3]>[0]
 
-/** In the form of a daemon. A simulated peer cannot be dialled. */
+/** A `listening` event like a daemon's. It has no addresses, because a simulated peer cannot be dialled. */
 function listeningLine({ url, peer, run }: PageOpened): string {
   return `${JSON.stringify({ event: 'listening', addresses: [], peer, run, http: url })}\n`
 }
@@ -143,7 +143,7 @@ function attackersNoticed({ hostile, nodes }: SimulateSettings) {
   }
 }
 
-/** A bar that moves on a terminal, a plain line now and then elsewhere. */
+/** Returns a hook that shows a progress bar on a terminal, and elsewhere prints a plain line now and then. */
 function progressShown(settings: SimulateSettings, io: Io, startedAtMs: number): NonNullable<SimulationHooks['onRound']> {
   let shownAtMs = startedAtMs
   const { dim } = paint(io.out.isTerminal && (io.env.NO_COLOR ?? '') === '')

@@ -1,4 +1,4 @@
-/** The dashboard of a simulation: it shows the creator and its swarm while rounds go by, and lets a person hold or end them. */
+/** The dashboard of a simulation. It shows the run's creator and its swarm live, and lets the user pause or end the simulation. */
 
 import { newToken } from '../../observe/dashboard/guard.ts'
 import { serveDashboard } from '../../observe/dashboard/server.ts'
@@ -10,18 +10,18 @@ import { WatchedSwarm } from '../../sim/watched.ts'
 import { LIVE_PERIOD_MS } from '../limits.ts'
 
 export interface WatchedSimulation {
-  /** To be merged with the caller's own hooks: each hook here calls none of the others. */
+  /** The hooks for the simulation, which the caller must merge with its own. */
   readonly hooks: Required<Pick<SimulationHooks, 'onSwarm' | 'onEvent' | 'onFault' | 'onRound' | 'held'>>
-  /** No longer held, because the end was asked for. */
+  /** Ends a pause, so that the simulation can stop as requested. */
   goOn(): void
-  /** The rounds are over; the page keeps what it shows. */
+  /** Marks the simulation as finished. The dashboard keeps showing its data. */
   end(rounds: number): void
   close(): Promise<void>
 }
 
 /**
- * `opened` is told where the page is and what its buttons ask for, once the swarm stands. Throws GrapevineError `http_address`, through the
- * hook `held`, where nothing can listen.
+ * `opened` is called with the dashboard's URL and token once the swarm is set up. If the server cannot listen, the hook `held` throws
+ * GrapevineError `http_address`.
  */
 export function watchSimulation(
   settings: SimulateSettings,

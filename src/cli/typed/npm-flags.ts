@@ -1,6 +1,6 @@
 /**
- * Flags that npm took for its own, because no `--` came before them: it was forgotten, or PowerShell dropped it on the way to npm.ps1. npm leaves them
- * in variables. Without them `npm start -- --resume` would create a new run.
+ * Recovers flags that npm consumed because no `--` preceded them. The user may have forgotten it, or PowerShell dropped it on the way to
+ * npm.ps1. npm leaves such flags in environment variables. Without this, `npm start -- --resume` in PowerShell would create a new run.
  */
 import type { Command, Option } from 'commander'
 import { GrapevineError } from '../../util/errors.ts'
@@ -8,16 +8,16 @@ import { isThroughNpm, type Variables } from '../../util/shell/user-shell.ts'
 
 /** The scripts of package.json that start this program. */
 const SCRIPTS = ['start', 'grapevine']
-/** People set this for npm itself. */
+/** Flags that are not recovered, because people set them for npm itself. */
 const NPMS_OWN = ['--include']
-/** What npm writes for a flag that it saw alone. */
+/** The value that npm stores for a flag without a value. */
 const NO_VALUE = 'true'
-/** Between the values of a flag that was repeated. */
+/** The separator that npm puts between the values of a repeated flag. */
 const BETWEEN_VALUES = '\n\n'
 
 /**
- * `argv` with those flags. Removes their variables from `env`, so that the peers and simulations that this process starts do not take them as well.
- * Throws `usage` where npm has parted a flag from its value.
+ * Returns `argv` with the flags that npm consumed. Removes their variables from `env`, so that child processes do not pick them up too.
+ * Throws `usage` if npm has separated a flag from its value.
  */
 export function takeNpmFlags(argv: readonly string[], program: Command, env: Record<string, string | undefined>): readonly string[] {
   const [name, ...rest] = argv
@@ -27,7 +27,7 @@ export function takeNpmFlags(argv: readonly string[], program: Command, env: Rec
   const isGiven = ({ long }: Option) => rest.some((word) => word.split('=')[0] === long)
   const taken = options
     .flatMap((option) => (isGiven(option) ? [] : valuesOf(option, env).map((value) => ({ option, value }))))
-    // Last what may take the next word: `--resume FOLDER`.
+    // Put flags with an optional value last, so that they can take the next word, as in `--resume FOLDER`.
     .sort((a, b) => Number(a.option.optional) - Number(b.option.optional))
   for (const variable of [...options.map(variableOf), 'npm_config_long']) delete env[variable]
   const parted = taken.filter(({ option, value }) => option.required && value === NO_VALUE).map(({ option }) => option.long)
@@ -38,12 +38,12 @@ export function takeNpmFlags(argv: readonly string[], program: Command, env: Rec
   return [name!, ...taken.map(({ option, value }) => (value === NO_VALUE ? option.long! : `${option.long}=${value}`)), ...rest]
 }
 
-/** One for each time that npm has seen the flag. */
+/** The values of an option that npm consumed, one per occurrence. */
 function valuesOf(option: Option, env: Variables): string[] {
-  // npm reads it as its own -l -a -n.
+  // npm parses `--lan` as its own short flags -l -a -n.
   if (option.long === '--lan' && env.npm_config_long === 'true' && env.npm_config_all === 'true') return [NO_VALUE]
   const value = env[variableOf(option)]
-  // npm writes false as nothing.
+  // npm stores false as an empty string.
   if (option.negate) return value === '' ? [NO_VALUE] : []
   return value === NO_VALUE || (value && (option.required || option.optional)) ? value.split(BETWEEN_VALUES) : []
 }

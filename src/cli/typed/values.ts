@@ -1,16 +1,20 @@
 /**
- * Paths and addresses as they were meant, whichever shell passed them on. cmd and Windows PowerShell leave `~` as it is, and so does sh after `=`; Git
- * Bash takes a multiaddr for a path. What a flag or argument takes is read from its placeholder in the help.
+ * Repairs paths and addresses that a shell has passed on differently than the user meant. cmd and Windows PowerShell do not expand `~`, nor
+ * does sh after `=`. Git Bash converts a multiaddr as if it were a path. The placeholder in the help tells which kind of value a flag or
+ * argument takes.
  */
 import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
 import { homeFolder } from '../../platform/node/data-folder.ts'
 
-/** Placeholders, and the flags whose placeholder names something else that a path may stand for. */
+/** Matches the placeholders of paths, and the flags that also accept a path although their placeholder says otherwise. */
 const TAKES_PATH = /[<[|](file|folder|module|path)\b|^--(env|check|partner) /
 const TAKES_ADDRESS = /[<[]addr(ess)?\b/
 
-/** `C:/Program Files/Git/ip4/HOST/tcp/PORT`; with the colons of IPv6 it becomes a list of paths, with backslashes and semicolons. */
+/**
+ * Matches a multiaddr that Git Bash has converted, such as `C:/Program Files/Git/ip4/HOST/tcp/PORT`. An IPv6 address, with its colons,
+ * becomes a list of paths with backslashes and semicolons.
+ */
 const CONVERTED_ADDRESS = /^[a-z]:(?:\/.*?)??(\/(?:ip[46]|dns[46]?)\/[^/]+(?:\/tcp\b.*)?)$/i
 
 /** Changes what commander has parsed for `command`, before its action reads it. */
@@ -31,9 +35,10 @@ export function restoreValues(command: Command, platform: string): void {
   command.processedArgs = restored(term, command.processedArgs) as unknown[]
 }
 
-/** A folder that is really named `~` keeps its name: releases made such. */
+/** Expands a leading `~`, unless a path with that literal name exists. Earlier releases created such folders. */
 function meantPath(typed: string, platform: string): string {
-  // cmd and PowerShell 5.1 make a quote of the backslash that completion puts at the end of "a folder\". No name on Windows has one.
+  // Drop a trailing quote, which no Windows file name can contain. cmd and PowerShell 5.1 produce it from the final backslash that
+  // completion adds to "a folder\".
   const text = platform === 'win32' ? typed.replace(/^([^"]+)"$/, '$1') : typed
   const [, prefix = '', path = ''] = /^(graph:)?(.*)$/s.exec(text)!
   const isInHome = (platform === 'win32' ? /^~([/\\]|$)/ : /^~(\/|$)/).test(path)
