@@ -11,7 +11,7 @@ import { underOurNames } from './hyperparameters.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
 import { canSearch } from './search/choice.ts'
 
-/** `sets`: the hyperparameters of each source, under the names that were typed. */
+/** `sets` holds the hyperparameters from each source, under the names that the user typed. */
 export function chooseAlgorithm(
   environment: string,
   { algo, preset = DEFAULT_PRESET, search }: Pick<GivenSettings, 'algo' | 'preset' | 'search'>,
@@ -20,12 +20,12 @@ export function chooseAlgorithm(
 ): { readonly algorithm: string; readonly reason: AlgorithmReason } {
   const isClassic = preset === CLASSIC_PRESET
   const usual = isClassic ? classicAlgorithm(environment) : bestAlgorithm(environment)
-  // A2C comes first where released command lines meant it.
+  // With the classic preset, A2C is tried first, because it was the default of earlier releases.
   const others = isClassic && !search ? [FIRST_DEFAULT_ALGORITHM, DEFAULT_ALGORITHM] : [DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM]
   const able = [usual, ...others].filter(
     (id) => (!game || algorithmNamed(id).games) && presetNames(id, environment).includes(preset) && canSearch(id, search),
   )
-  // Where none accepts the values, one that knows the names gives the more useful error.
+  // If no algorithm accepts the values, one that knows their names gives the more useful error.
   const algorithm = algo ?? able.find((id) => accepts(id, sets)) ?? able.find((id) => knows(id, sets)) ?? able[0] ?? usual
   if (algorithm !== usual) return { algorithm, reason: algo === undefined ? 'settings' : 'given' }
   return { algorithm, reason: isClassic ? 'classic' : hasPreset(usual, environment) ? 'best_result' : 'general' }

@@ -1,4 +1,6 @@
-/** Other runs that the same command creates: where the environment is slow, from a policy of SAC, and in earlier releases. */
+/**
+ * The other runs that the same command can create: with a slow environment, from a SAC policy, and under the defaults of earlier releases.
+ */
 
 import { algorithmNamed, FEWEST_STEPS_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { CLASSIC_PRESET } from '../learn/presets.ts'
@@ -12,19 +14,22 @@ import type { GivenSettings } from './flags.ts'
 import { givenHindsight, obstacleText, wrapperObstacle } from './hindsight-choice.ts'
 import { type NewRun, proposeRun } from './new-run.ts'
 
-/** The run with SAC in place of the general default; null: something that was given rules that out. */
+/** The run with SAC instead of the general default, or null if the user's settings rule that out. */
 export function forSlowSteps(newRun: NewRun): NewRun | null {
   const { deterministic, 'init-from': initFrom } = newRun.asked.given
   return deterministic || initFrom !== undefined ? null : withSac(newRun, 'slow_steps')
 }
 
-/** A policy of SAC, which its user may never have asked for, continues with SAC where the settings allow it. */
+/**
+ * Switches the run to SAC if its initial policy was trained by SAC and the settings allow it. The user may never have asked for SAC
+ * explicitly.
+ */
 export function forPolicy(newRun: NewRun, { own, heads }: NetworkSpec): NewRun {
   const isOfSac = own === undefined && heads.some(({ name }) => name === 'logStd')
   return (isOfSac && withSac(newRun, 'policy')) || newRun
 }
 
-/** The run without hindsight replay, where the policy that it starts from rules that out. Throws `hindsight` if it was asked for. */
+/** Turns hindsight replay off if the run's initial policy rules it out. Throws `hindsight` if the user asked for it. */
 export function forGoalPolicy(newRun: NewRun, source: Architecture): NewRun {
   if (newRun.reason !== 'goals') return newRun
   const isOffPolicy = source.network.heads.some(({ name }) => name === 'logStd' || name === 'advantage')
@@ -39,7 +44,7 @@ export function forGoalPolicy(newRun: NewRun, source: Architecture): NewRun {
   return { ...forPolicy(other, source.network), hindsightWarning: obstacleText('off', obstacle) }
 }
 
-/** Null unless hindsight replay was chosen by default. */
+/** The run without hindsight replay, or null unless hindsight replay was chosen by default. */
 function withoutHindsight(newRun: NewRun): NewRun | null {
   const { sets } = newRun.asked
   if (newRun.reason !== 'goals' || givenHindsight(newRun.asked) !== undefined) return null
@@ -58,8 +63,9 @@ function withSac(newRun: NewRun, reason: NewRun['reason']): NewRun | null {
 }
 
 /**
- * How an existing run differs from what a command describes. Empty if the command creates that run here, on a faster or slower machine, or with
- * the defaults of earlier releases; else the differences from the closest of these that has the run's `algorithm`.
+ * Lists how an existing run differs from what a command describes. The list is empty if the command would create that run here, on a faster
+ * or slower machine, or with the defaults of earlier releases. Otherwise it has the differences from the closest of those runs that uses
+ * `algorithm`.
  */
 export function fewestDifferences(newRun: NewRun, algorithm: string, differences: (described: NewRun) => string[]): string[] {
   const found = differences(newRun)
@@ -72,7 +78,7 @@ export function fewestDifferences(newRun: NewRun, algorithm: string, differences
   return alike.sort((one, other) => one.length - other.length)[0] ?? found
 }
 
-/** As if `flags` had been given too; null: that would be refused. */
+/** The run that the command would create with `flags` added, or null if that would be refused. */
 function proposedWith({ asked, seed, survey, network }: NewRun, flags: GivenSettings): NewRun | null {
   const faults = new Faults([])
   const { newRun } = proposeRun({ ...asked, given: { ...asked.given, ...flags } }, seed, faults)

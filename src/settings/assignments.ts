@@ -1,4 +1,4 @@
-/** What `--set` assigned, by name: numbers within their bounds. A fault that is found is added, and the value is undefined then. */
+/** Reads the values of `--set`. A reader that finds an invalid value adds a fault, and returns undefined or the default. */
 
 import { hasIndex } from '../envs/indexed.ts'
 import { LOCAL_OPTIONS, readArguments } from '../envs/python/tasks/arguments.ts'
@@ -13,7 +13,7 @@ import type { Read } from './values.ts'
 
 export type Assigned = Readonly<Record<string, HyperValue>>
 
-/** What one source gave as `set`, or what is wrong with it. It stands in for the text, so that all that need it share one parse. */
+/** The parsed `set` of one source, or its fault. It replaces the raw text, so that the text is parsed only once. */
 class ParsedSet {
   readonly read: Read<Assigned>
 
@@ -32,7 +32,7 @@ export function readSet(set: unknown): Read<Assigned> {
   return set instanceof ParsedSet ? set.read : readAssignments(set)
 }
 
-/** Names that are this peer's own choice, also in a run that others created. */
+/** The `--set` names that are local to this peer, and so are also allowed when it joins a run. */
 export const OWN_ASSIGNMENTS = ['addEnvironments', 'averageGradients', 'minPeriodMs', 'checkpointSeconds', 'maxStepsPerSecond']
 
 export function wholeAssignment(name: string, assigned: Assigned, min: number, max: number, faults: Faults): number | undefined {
@@ -42,13 +42,13 @@ export function wholeAssignment(name: string, assigned: Assigned, min: number, m
   return undefined
 }
 
-/** Of a switch that is on by default. */
+/** Reads a switch that is on by default. */
 export function isOn(name: string, { [name]: value = true }: Assigned, faults: Faults): boolean {
   if (typeof value !== 'boolean') faults.add('usage', `${assignedName(name)} must be true or false, not ${JSON.stringify(value)}`)
   return value !== false
 }
 
-/** The sizes of a rollout that this peer must not adapt to its machine. `given`: names of hyperparameters. */
+/** The rollout sizes that this peer must not adapt to its machine. `given` lists the hyperparameters that the user set. */
 export function keptSizes(assigned: Assigned, given: readonly string[], faults: Faults): Chosen[] {
   const addEnvironments = isOn('addEnvironments', assigned, faults)
   return (['environments', 'rolloutLength'] as const).filter((name) => given.includes(name) || !addEnvironments)
@@ -61,35 +61,39 @@ export function assignedBetween(name: string, assigned: Assigned, min: number, m
   return undefined
 }
 
-/** Of names with --set that are the environment's. */
+/** The prefix of the `--set` names that are options of the environment. */
 export const ENVIRONMENT_PREFIX = 'env.'
 
-/** `--set env.length=0.4..0.9`: drawn anew for each episode. */
+/** Parses a range such as `--set env.length=0.4..0.9`, from which a value is drawn for each episode. */
 function rangeIn(value: HyperValue | undefined): Range | null {
   return typeof value === 'string' ? readRange(value) : null
 }
 
-/** `--set env.length=1`: what the environment is made with. `inPython`: text may be written as Python has it, such as None. */
+/**
+ * The options with which the environment is created, from values such as `--set env.length=1`. With `inPython`, text is parsed as Python
+ * literals, such as None.
+ */
 export function environmentOptions(assigned: Assigned, inPython: boolean): Readonly<Record<string, unknown>> {
   const ours = Object.entries(assigned).filter(([name]) => name.startsWith(ENVIRONMENT_PREFIX))
   const options = Object.fromEntries(ours.map(([name, value]) => [name.slice(ENVIRONMENT_PREFIX.length), rangeIn(value) ?? value]))
   return inPython ? readArguments(options) : options
 }
 
-/** The same before anything else is judged, for a look at single episodes. */
+/** The environment's options before the settings are validated, without trials, for checks that play single episodes. */
 export function earlyOptions(sets: readonly unknown[]): Readonly<Record<string, unknown>> {
   return withoutTrials(environmentOptions(earlyAssignments(sets), true))
 }
 
-/** `sets`: what `--set` was given, in the order in which later ones win. What cannot be read is left out, and reported elsewhere. */
+/** Merges the `set` values of several sources; later ones win. A source that cannot be parsed is left out here, and reported elsewhere. */
 export function earlyAssignments(sets: readonly unknown[]): Assigned {
   const read = sets.map((set) => (set === undefined ? null : readSet(set)))
   return Object.assign({}, ...read.map((one) => (one !== null && 'value' in one ? one.value : {})))
 }
 
 /**
- * Whether who joins or resumes a run may say this: what is local, a range and an `{index+N}` of its own. `namesTask`: they named its task in Python, whose arguments
- * everybody gives, and which are compared.
+ * Whether a peer that joins or resumes a run may set `name`. That holds for local settings, and for environment options that are a range or
+ * contain `{index+N}`. With `namesTask` (the user named the run's Python environment), all environment options are allowed, because every
+ * peer gives them and they are compared.
  */
 export function isOwnAssignment(name: string, assigned: Assigned, namesTask: boolean): boolean {
   if (OWN_ASSIGNMENTS.includes(name)) return true

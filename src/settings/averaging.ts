@@ -14,29 +14,29 @@ import { FLAGS, RUN_FLAGS } from './flag-table.ts'
 import type { GivenSettings } from './flags.ts'
 import { withoutAveraging } from './search/choice.ts'
 
-/** How the peers of a new run average, and what it is called. */
+/** How the peers of a new run average, and the run's seed and name. */
 export interface AveragingChoice {
   readonly strategy: string
   /** The expected number of peers, if given. */
   readonly expect?: number
   readonly codec: string
   readonly robust: string
-  /** null: the strategy's own. */
+  /** The partner rule, or null for the strategy's default. */
   readonly partner: string | null
-  /** Of the strategy `server`: the peer that all others exchange with; null: the creator. */
+  /** With the strategy `server`, the peer with which all others exchange. Null means the creator. */
   readonly server: string | null
   readonly period: number
-  /** Relative consensus distance that peers keep by changing their periods; null: the period stays. */
+  /** The relative consensus distance that peers maintain by adapting their periods. If null, the period is fixed. */
   readonly periodTarget: number | null
-  /** How the learning rate rises with the number of peers; null: not at all. */
+  /** How the learning rate rises with the number of peers. If null, it does not. */
   readonly rate: RateRule | null
-  /** How many times smaller rollouts and batches get at most as the swarm grows; absent: they stay. */
+  /** The largest factor by which rollouts and batches shrink as the swarm grows. If absent, they do not shrink. */
   readonly shrink?: number | undefined
   readonly outer: OuterSettings
-  /** The preset's `shrink`, which some ways of cooperating take; absent where one was given. */
+  /** The preset's `shrink`, which some ways of cooperating use. Absent if the user set `shrink`. */
   readonly presetShrink?: number | undefined
   readonly cooperation: CooperationRequest
-  /** What a mix does to the optimiser's moments: nothing when absent. */
+  /** What an averaging step does to the optimiser's moments. If absent, they are left alone. */
   readonly moments?: MomentsPolicy
   readonly seed: number
   readonly name: string
@@ -45,28 +45,31 @@ export interface AveragingChoice {
 /** With most algorithms, eight peers tolerate twice the learning rate. */
 export const DEFAULT_RATE_CAP = 2
 
-/** Beyond these no swarm has been measured: a larger number is a mistyped one. */
+/** The largest `rateFrom` and `rateCap`. No swarm has been measured beyond these, so a larger number is probably a typo. */
 const MAX_RATE_PEERS = 1_000
 const MAX_RATE_CAP = 64
-/** A larger divisor leaves nothing of a rollout. */
+/** The largest `shrink`. A larger divisor would leave nothing of a rollout. */
 const MAX_SHRINK = 64
 
-/** What helped a little in measurements at a period of 20 updates; 0.9 often broke them. */
+/** The default outer momentum. It helped a little in measurements at a period of 20 updates, whereas 0.9 often broke training. */
 const DEFAULT_OUTER_MOMENTUM = 0.5
 
-/** With `--deterministic` the same command gives the same run, so the seed cannot be drawn. */
+/** The default seed with `--deterministic`. The same command must give the same run, so the seed cannot be random. */
 const DETERMINISTIC_SEED = 1
 
-/** Partner rules that `broadcast` does not have. */
+/** The partner rules that need the strategy `pairwise`, because `broadcast` does not support them. */
 const RULES_OF_PAIRS: readonly string[] = ['random', 'matching', 'exponential', 'groups']
 
-/** What the run has where nothing else is given. `target`: of --period auto. */
+/** The run's defaults for averaging. `target` is the consensus distance for `--period auto`. */
 interface AveragingDefaults extends Pick<AveragingChoice, 'strategy' | 'period' | 'rate' | 'name'> {
   readonly target: number
   readonly shrink: number
 }
 
-/** A typed default is no choice. `ofRun`: defaults that depend on the run. The environment stays, since a training loop has none by default. */
+/**
+ * Removes the settings that equal their defaults, because giving a default must change nothing. `ofRun` has the defaults that depend on the
+ * run. `env` is kept, because a training loop has no default environment.
+ */
 export function withoutDefaults(given: GivenSettings, ofRun: Readonly<Record<string, unknown>> = {}): GivenSettings {
   const isDefault = (name: string, value: unknown) => name !== 'env' && (value === FLAGS[name]?.default || value === ofRun[name])
   return Object.fromEntries(Object.entries(given).filter(([name, value]) => !isDefault(name, value)))
@@ -113,13 +116,13 @@ export function averagingChoice(
   }
 }
 
-/** The strategy that a given partner or robust rule needs, whatever the size of the model; null: none in particular. */
+/** The strategy that the given partner rule or robust rule requires, whatever the model's size. Returns null if any strategy will do. */
 function strategyNeeded({ partner, robust }: GivenSettings): string | null {
   if (partner === 'all' || robust === 'median' || robust === 'trimmed') return 'broadcast'
   return partner !== undefined && RULES_OF_PAIRS.includes(partner) ? 'pairwise' : null
 }
 
-/** The preset's, changed by --set; `rateRule=none` removes it, and `rateFrom` or `rateCap` alone turns it on. */
+/** The preset's learning rate rule, changed by --set. `rateRule=none` removes it, and `rateFrom` or `rateCap` alone turns it on. */
 function rateRule(assigned: Assigned, preset: RateRule | null, faults: Faults): RateRule | null {
   const from = assignedBetween('rateFrom', assigned, 1, MAX_RATE_PEERS, faults)
   const cap = assignedBetween('rateCap', assigned, 1, MAX_RATE_CAP, faults)

@@ -1,4 +1,4 @@
-/** What was chosen for a new run, and why, as `start`, `--dry-run` and `train` say it. */
+/** Explains what was chosen for a new run and why, for `start`, `--dry-run` and `train`. */
 
 import { DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { DEFAULT_PRESET, hasPreset } from '../learn/presets.ts'

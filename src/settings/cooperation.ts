@@ -12,7 +12,10 @@ import type { GivenSettings } from './flags.ts'
 
 const AVERAGING_FLAGS = ['strategy', 'partner', 'server', 'period', 'codec', 'robust', 'moments', 'outer'] as const
 
-/** `given` holds no default values. `changed`: other averaging settings that differ from theirs. `task` null: the user's training loop. */
+/**
+ * `given` must hold no default values. `changed` lists other averaging settings that differ from their defaults. `task` is null for a
+ * user's training loop.
+ */
 export function cooperationRequest(
   given: GivenSettings,
   changed: readonly string[],
@@ -20,11 +23,11 @@ export function cooperationRequest(
   faults: Faults,
 ): CooperationRequest {
   if (given.outer === 'rounds') checkRounds(given, task?.algorithm, faults)
-  // A preset such as `swarm` is tuned for its own averaging; the general ones are not.
+  // A preset such as `swarm` is tuned for its own averaging, so it counts as a change. The general presets do not.
   const preset = [undefined, CLASSIC_PRESET, MODERN_PRESET].includes(given.preset) ? [] : ['preset']
   const request = {
     search: Boolean(given.search),
-    // Where it is not the default, `auto` asks for what it always has.
+    // `given` holds `auto` only if that is not the default. It then keeps its meaning from earlier releases, `adaptive`.
     share: given['share-experience'] === 'auto' ? 'adaptive' : (given['share-experience'] ?? 'auto'),
     sharesByDefault: defaultShare(task) === 'auto',
     outer: given.outer ?? 'auto',

@@ -1,6 +1,7 @@
 /**
- * The section `derived` of what `--dry-run` prints: values that follow from other settings or from the machine, and that nobody gave. When the print
- * is read as a settings file (printed.ts), a value that still equals its entry here is derived again, and one that was edited counts as given.
+ * The section `derived` in the output of `--dry-run`: values that the user did not give, and that follow from other settings or from the
+ * machine. If that output is used as a settings file (printed.ts), a value that still equals its entry here is derived again, and an edited
+ * one counts as given.
  */
 
 import { schedulesOf } from '../learn/algorithms/finals.ts'
@@ -13,25 +14,25 @@ import { readSearch, spaceText } from './search/read.ts'
 import type { PeerSettings } from './settings.ts'
 
 export interface Derived {
-  /** From a swarm key, an allow-list, or addresses on this machine only. */
+  /** Set if trust follows from a swarm key, an allow-list, or loopback-only addresses. */
   readonly trust?: true
-  /** The default of this machine. */
+  /** The default number of cores on this machine. */
   readonly cores?: number
-  /** What `auto` came to on this machine. */
+  /** `actors` and `threads` are the values that `auto` gave on this machine. */
   readonly actors?: number
   readonly threads?: number
   /** First and final values of the schedules whose final value follows the first. */
   readonly schedules?: Assigned
-  /** Of a preset that adapts: what follows the budget and the other hyperparameters. */
+  /** With an adaptive preset, the hyperparameters that follow from the budget and the other hyperparameters. */
   readonly fitted?: Assigned
-  /** The algorithm's default space, around the run's values. */
+  /** The algorithm's default search space, centred on the run's values. */
   readonly search?: string
 }
 
 /** What the settings were resolved from. */
 export interface Sources {
   readonly flags: Readonly<Record<string, unknown>>
-  /** `scaled`: final values among its `values` that are derived. */
+  /** The settings file, if any. `scaled` names the schedules' final values in it that were derived. */
   readonly file: { readonly values: unknown; readonly scaled: readonly string[] } | null
 }
 

@@ -1,9 +1,9 @@
-/** Settings under the names that they have in other programs, so that a message can say how the same is written here. */
+/** The names that settings have in other programs, so that an error message can suggest Grapevine's equivalent. */
 import { bareName, hyperparameterMeant } from '../learn/other-names.ts'
 
 const STEPS = ['step', 'steps', 'maxsteps', 'totalsteps', 'timesteps', 'totaltimesteps']
 
-/** By bare names. */
+/** `names` are in the normalised form of `bareName`. */
 const ELSEWHERE: readonly { readonly names: readonly string[]; readonly here: string; readonly value: string }[] = [
   { names: STEPS, here: 'until', value: 'steps=N' },
   { names: STEPS, here: 'rounds', value: 'N' },
@@ -15,7 +15,7 @@ const ELSEWHERE: readonly { readonly names: readonly string[]; readonly here: st
   { names: ['attack', 'attackers'], here: 'hostile', value: 'PEERS:KIND' },
 ]
 
-/** What `word` means among the settings that are `known`, and what its value looks like; null: nothing that is known of. */
+/** The setting among `known` that `word` probably means, and the form of its value. Returns null if there is no such setting. */
 export function settingMeant(word: string, known: readonly string[]): { readonly name: string; readonly value: string } | null {
   const bare = bareName(word)
   const found = ELSEWHERE.find(({ names, here }) => names.includes(bare) && known.includes(here))

@@ -1,15 +1,15 @@
-/** What is wrong with settings: each fault a sentence of its own, all of them told at once. */
+/** Collects the problems with settings, each as its own sentence, so that all of them can be reported at once. */
 import { GrapevineError } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'
 
 export interface Fault {
   readonly code: string
   readonly message: string
-  /** Settings that are not known because of it, so that what depends on them is not judged as well. */
+  /** The settings whose values are unknown because of this fault. Checks that depend on them are skipped. */
   readonly fields?: readonly string[]
 }
 
-/** All that is wrong, in the order found. */
+/** The faults, in the order in which they were found. */
 export class Faults {
   readonly #list: Fault[] = []
   readonly #names = new Set<string>()
@@ -23,12 +23,12 @@ export class Faults {
     this.#told = new Set(this.#names)
   }
 
-  /** Did the caller find out about this field? */
+  /** Whether one of the faults passed to the constructor already covers this field. */
   wasTold(name: string): boolean {
     return this.#told.has(name)
   }
 
-  /** `name`: the field, so that what depends on it is not judged as well. */
+  /** Adds a fault. `name` marks that field as invalid, so that checks which depend on it can be skipped. */
   add(code: string, message: string, name?: string): void {
     this.#list.push({ code, message: /[.?]$/.test(message) ? message : `${message}.` })
     if (name !== undefined) this.#names.add(name)
@@ -42,7 +42,7 @@ export class Faults {
     return this.#names.has(name)
   }
 
-  /** Takes a GrapevineError of `work` as a fault. */
+  /** Runs `work`. If it throws a GrapevineError, adds that as a fault and returns undefined. */
   try<T>(work: () => T): T | undefined {
     try {
       return work()
@@ -61,13 +61,16 @@ export class Faults {
   }
 }
 
-/** How a sentence ends that refuses `word`. */
+/** The end of a sentence that refuses `word`: the nearest choice, or the list of all choices. */
 export function hint(word: string, choices: readonly string[]): string {
   const [close] = nearest(word, choices, 1)
   return close === undefined ? `there are ${choices.join(', ')}` : `did you mean ${close}?`
 }
 
-/** Adds an error to `faults`, so that it is told with all others; what is `given` all the same is still judged, the other `fields` are not. */
+/**
+ * Returns a `catch` handler that adds a GrapevineError to `faults`, to be reported with the others. It marks `fields` as unknown, except
+ * those in `given`, which are still validated.
+ */
 export function told(faults: Fault[], fields: readonly string[], given: Readonly<Record<string, unknown>> = {}) {
   return (error: unknown): null => {
     if (!(error instanceof GrapevineError)) throw error

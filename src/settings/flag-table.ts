@@ -9,7 +9,7 @@ import { flag } from '../util/advice.ts'
 import { MAX_CORES, MAX_EXPECTED_PEERS, MAX_NICENESS, MAX_PERIOD_UPDATES, MAX_SEED, MAX_WAIT_FOR_PEERS } from './limits.ts'
 
 export interface Flag {
-  /** The value's placeholder in the help; a switch has none. */
+  /** The value's placeholder in the help. A switch has none. */
   readonly value?: string
   /** The name of a reader in flags.ts, a range of whole numbers, or a list of words with their name in messages. */
   readonly type:
@@ -17,27 +17,29 @@ export interface Flag {
     | { readonly min: number; readonly max: number; readonly or?: 'auto' }
     | { readonly noun: string; readonly words: readonly string[] }
   readonly help: string
-  /** As the reader returns it. Without one, a setting is false for a switch, empty for a list, and otherwise null. */
+  /**
+   * The default, in the form that the reader returns. Without one, a setting is false for a switch, empty for a list, and otherwise null.
+   */
   readonly default?: string | number
   /** Describes a default that depends on the machine or on other settings. */
   readonly otherwise?: string
-  /** Whether the peers of `--hosts` get it: unchanged, or as `launch` adapts it to each host. */
+  /** Whether the peers of `--hosts` inherit the flag: unchanged (true), or as `launch` adapts it to each host. */
   readonly inherited?: true | 'adapted'
-  /** Its field in `PeerSettings`, if that is not its name in camel case. */
+  /** The flag's field in `PeerSettings`, if that is not its name in camel case. */
   readonly setting?: string
-  /** `resolveSettings` combines it with other flags instead of copying its value. */
+  /** True if `resolveSettings` combines this flag with others instead of copying its value. */
   readonly combined?: true
   readonly startOnly?: true
   /** For tests and for programs that start a daemon: never shown or suggested. */
   readonly hidden?: true
 }
 
-/** The kernels split no batch into more parts. */
+/** The largest value of `--threads`. The kernels split no batch into more parts than this. */
 export const MAX_THREADS = usefulThreads(Number.MAX_SAFE_INTEGER)
 
 type Flags = Readonly<Record<string, Flag>>
 
-/** The run's creator decides these; `join` and `--resume` refuse them. */
+/** The flags that the run's creator decides. `join` and `--resume` refuse them. */
 export const RUN_FLAGS = {
   env: { value: '<id>', type: 'environment', help: 'one of `grapevine envs`, or ./my-env.ts', default: 'CartPole-v1' },
   algo: { value: '<id>', type: 'algorithm', help: 'algorithm', otherwise: 'chosen for the environment' },
@@ -69,7 +71,7 @@ export const RUN_FLAGS = {
   name: { value: '<text>', type: 'name', help: 'name of the run' },
 } as const satisfies Flags
 
-/** Each peer has its own. */
+/** The flags that each peer sets for itself. */
 export const LOCAL_FLAGS = {
   rendezvous: {
     value: '<addr>',
@@ -213,7 +215,10 @@ export function settingOf(name: string): string {
   return FLAGS[name]?.setting ?? name.replace(/-./g, (letters) => letters[1]!.toUpperCase())
 }
 
-/** The local flags that are not `combined`, as fields of `PeerSettings`: the given value, or the default. `CopiedSettings` is its exact type. */
+/**
+ * The local flags that are not `combined`, as fields of `PeerSettings` with the given value or the default. The result's exact type is
+ * `CopiedSettings`.
+ */
 export function copiedSettings(given: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   const unset = ({ type }: Flag) => (type === 'switch' ? false : LISTS.includes(type) ? [] : null)
   const rows = Object.entries<Flag>(LOCAL_FLAGS).filter(([, row]) => !row.combined)

@@ -33,7 +33,7 @@ import { readSearch } from './search/read.ts'
 import { strategyNames } from './strategy-names.ts'
 import { chosen, field, oneOf, type Read, readNumber, shown, unknown, wholeNumber } from './values.ts'
 
-/** The environment that is named without its version, as in `cartpole`, where there is only one of that name. */
+/** Finds an environment that is named without its version, as in `cartpole`, if only one has that name. */
 function withoutVersion(name: string, ids: readonly string[]): string | undefined {
   const [found, ...others] = ids.filter((id) => chosen(name, [id.replace(/-v\d+$/, '')]) !== undefined)
   return others.length === 0 ? found : undefined
@@ -62,7 +62,7 @@ function text(expected: string, accepts = (value: string) => value !== '') {
     typeof value === 'string' && accepts(value) ? { value } : { fault: `must be ${expected}, not ${shown(value)}` }
 }
 
-/** The types that a row can name. */
+/** The reader for each type name in the flag table. */
 const READERS = {
   switch: yesOrNo,
   number: readNumber,

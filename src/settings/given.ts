@@ -1,4 +1,7 @@
-/** What a person gave, by flags or in a file: the names that are known and belong there, with values that the schema takes. */
+/**
+ * Reads the settings that the user gave by flags or in a file. It keeps those whose names are known and allowed there, and whose values the
+ * schema accepts.
+ */
 
 import { flag } from '../util/advice.ts'
 import { settingMeant } from './elsewhere.ts'
@@ -18,7 +21,7 @@ export function flagsOf(values: object): Record<string, unknown> {
   )
 }
 
-/** Reads the flags, or the file at `path`. What is wrong goes to `faults`, the rest is returned. */
+/** Reads flags, or the values of the settings file at `path`. Invalid settings are added to `faults`, and the valid ones are returned. */
 export function readGiven(values: unknown, command: 'start' | 'join', path: string | null, faults: Faults): GivenSettings {
   if (values === null || typeof values !== 'object' || Array.isArray(values)) {
     faults.add('usage', `The settings in ${path} must be a map of names to values, such as "env: ${DEFAULT_ENVIRONMENT}"`)

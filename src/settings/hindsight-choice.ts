@@ -1,6 +1,7 @@
 /**
- * Whether a new run uses hindsight replay, and with which algorithm. It does wherever it can, unless `hindsight` is false. Where a goal-conditioned
- * environment cannot have it, that is an error if it was asked for, and otherwise a warning, since earlier releases trained such runs.
+ * Decides whether a new run uses hindsight replay, and with which algorithm. It is used wherever possible, unless `hindsight` is false. If
+ * a goal-conditioned environment cannot use it, that is an error if the user asked for it. Otherwise it is only a warning, because earlier
+ * releases trained such runs.
  */
 import { goalsOf, makeVectorEnv } from '../envs/registry.ts'
 import { hasTrials } from '../envs/trials/option.ts'
@@ -14,7 +15,7 @@ import type { Asked } from './asked.ts'
 import { Faults } from './faults.ts'
 import { HER_BUFFER } from './sb3/conversions.ts'
 
-/** The run that `asked` describes; with hindsight replay if an algorithm is named for it. */
+/** Proposes the run that the user's settings describe. It uses hindsight replay if `hindsightAlgorithm` is given. */
 type Propose<Run = Task> = (faults: Faults, hindsightAlgorithm?: string) => Run
 
 export function withHindsight<Run extends Task>(
@@ -34,7 +35,7 @@ export function withHindsight<Run extends Task>(
   if (outcome === undefined || (outcome === null && hindsight !== true)) return propose(faults)
   const { algorithm, obstacle } = outcome ?? { obstacle: NO_GOALS }
   if (obstacle === null) return propose(faults, algorithm)
-  // Where no algorithm accepts the settings, the faults of the one for goals are the useful ones.
+  // If the settings are invalid either way, report the faults of the hindsight algorithm, which are the more useful ones.
   if (algorithm !== undefined && (hindsight === true || !isAccepted(propose))) return propose(faults, algorithm)
   if (hindsight === true) faults.add('hindsight', obstacleText('not possible', obstacle))
   return { ...propose(faults), hindsightWarning: obstacleText('off', obstacle) }
@@ -44,14 +45,17 @@ export function obstacleText(outcome: 'off' | 'not possible', obstacle: string):
   return `Hindsight replay is ${outcome}: ${obstacle}. Change that, or give ${assignment('hindsight', false)} to train without it.`
 }
 
-/** Under our name or Stable-Baselines3's; undefined: not given. */
+/** The user's setting for hindsight replay, under our name or Stable-Baselines3's. Undefined if it was not given. */
 export function givenHindsight({ sets }: Pick<Asked, 'sets'>): unknown {
   return sets.map((set) => (set.replay_buffer_class === HER_BUFFER ? true : set.hindsight)).findLast((value) => value !== undefined)
 }
 
 const NO_GOALS = 'it needs a single agent, achieved_goal and desired_goal in a Dict observation, and the method compute_reward'
 
-/** `algorithm`: absent where the obstacle is not one of its own faults. Null: the environment has no goals. */
+/**
+ * Checks whether hindsight replay is possible. Returns null if the environment has no goals. In the result, `algorithm` is set if there is
+ * no obstacle, or if the obstacle is that this algorithm refuses the settings.
+ */
 function attempt(
   { given }: Asked,
   propose: Propose,
@@ -81,7 +85,10 @@ function isAccepted(propose: Propose, algorithm?: string): boolean {
   return faults.count === 0
 }
 
-/** The replay buffer must hold goals and rewards as the environment gave them. */
+/**
+ * Describes a wrapper that rules out hindsight replay, or returns null. The replay buffer must hold goals and rewards as the environment
+ * gave them.
+ */
 export function wrapperObstacle(run: Task): string | null {
   const space = spacesOf(run.environment, run.environmentOptions).observationSpace
   const changing = planTask(run).wrappers.find(
@@ -90,7 +97,7 @@ export function wrapperObstacle(run: Task): string | null {
       (id === 'normaliseRewards' && !options.deferred) ||
       (id === 'normaliseObservations' && algorithmNamed(run.algorithm).normalisation !== 'deferred') ||
       (id === 'grid' && /goal$/i.test(space.parts?.[Number(options.part)]?.name ?? '')) ||
-      // Beside an image, only the image is stacked.
+      // If the observation contains an image, only the image is stacked, so the goals are unchanged.
       (id === 'frameStack' && !hasPicture(space)),
   )
   return changing === undefined ? null : `the wrapper ${changing.id} changes goals or rewards before they are stored`

@@ -1,4 +1,4 @@
-/** Where the schedules of a new run end, and whose steps count towards that. */
+/** A new run's horizon: where its schedules end, and whose steps count towards that. */
 
 import { CLASSIC_PRESET } from '../learn/presets.ts'
 import type { Horizon } from '../ports/learner-settings.ts'
@@ -9,7 +9,7 @@ import type { Faults } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
 import { linearFrom, timestepsIn } from './sb3/entry.ts'
 
-/** The horizon that ends with the run; undefined: it has no fixed number of steps. */
+/** The horizon that ends at the run's step limit, or undefined if the run has none. */
 export function horizonAtEnd({ until }: GivenSettings, assigned: Assigned): Horizon | undefined {
   if (until?.kind === 'total') return { horizonSteps: until.total, horizonCounts: 'total' }
   const steps = until?.kind === 'steps' ? until.steps : timestepsIn(assigned)
@@ -22,14 +22,14 @@ export function secondsOf(minutes: number): number {
 }
 
 /**
- * The horizon of a run whose schedules end when it does: at its steps, at its minutes, at the first of both, or never. A search and the classic preset
- * count steps alone. `presetSteps` stands in where no steps are given.
+ * The horizon for schedules that end with the run: at its step limit, at its time limit, at the first of both, or never. A search and the
+ * classic preset use only steps. `presetSteps` is used if no step limit is given.
  */
 export function horizonOfRun(given: GivenSettings, assigned: Assigned, presetSteps: number): Horizon {
   const { until, deterministic, search, preset } = given
   const end = horizonAtEnd(given, assigned)
   if (search || preset === CLASSIC_PRESET || 'n_timesteps' in assigned) return end ?? { horizonSteps: presetSteps }
-  // A limit beside a goal is no budget.
+  // A time limit that only backs up a goal (`solved` or `success`) is not a budget.
   const minutes = deterministic || until?.kind === 'solved' || until?.kind === 'success' ? undefined : until?.minutes
   if (minutes !== undefined) return { horizonSteps: presetSteps, ...end, horizonSeconds: secondsOf(minutes) }
   return end ?? { horizonSteps: presetSteps, horizonOpen: true }
@@ -42,7 +42,10 @@ export function endsWithRun(set: Assigned): boolean {
   )
 }
 
-/** What was set, over `usual`. A `horizonSteps` that is set alone counts the steps that the replica has learned from. */
+/**
+ * The horizon `usual`, overridden by the user's `--set` values. If `horizonSteps` is set without `horizonCounts`, it counts the steps that
+ * the replica has learned from.
+ */
 export function chosenHorizon(usual: Horizon, assigned: Assigned, given: GivenSettings, faults: Faults): Horizon {
   const isSearch = Boolean(given.search)
   const steps = wholeAssignment('horizonSteps', assigned, 1, Number.MAX_SAFE_INTEGER, faults)
@@ -63,7 +66,7 @@ export function chosenHorizon(usual: Horizon, assigned: Assigned, given: GivenSe
   }
 }
 
-/** `horizonSeconds` or `horizonOpen`, as set or else as `usual` has them. */
+/** `horizonSeconds` or `horizonOpen`, from the user's `--set` values or else from `usual`. */
 function beyondSteps(
   usual: Partial<Horizon>,
   { horizonCounts }: Horizon,

@@ -1,11 +1,11 @@
-/** What is wrong with the hyperparameters that a user gave, which are under our names already. */
+/** Validates the hyperparameters that the user gave, after they have been translated to our names. */
 import { hyperparameterFaults, hyperparameterRules, replacementOf } from '../learn/hyperparameters.ts'
 import { hyperparameterMeant } from '../learn/other-names.ts'
 import { assignedName, spelled } from '../util/advice.ts'
 import type { Assigned } from './assignments.ts'
 import { type Faults, hint } from './faults.ts'
 
-/** Refuses a value that was changed from the default and the preset, and that another hyperparameter leaves without effect. */
+/** Refuses a value that differs from the default and the preset but has no effect, because another hyperparameter replaces it. */
 export function checkEffects(algorithm: string, own: Assigned, all: Assigned, preset: Assigned, faults: Faults): void {
   for (const [name, value] of Object.entries(own)) {
     const other = replacementOf(algorithm, name, all)
@@ -14,7 +14,7 @@ export function checkEffects(algorithm: string, own: Assigned, all: Assigned, pr
   }
 }
 
-/** Whether all of `own` are valid. `extra`: what else `--set` takes, for hints. */
+/** Whether all of `own` are valid. `extra` lists the other names that `--set` accepts, for suggestions. */
 export function checkHyperparameters(algorithm: string, own: Assigned, extra: readonly string[], faults: Faults): boolean {
   const before = faults.count
   const names = [...Object.keys(hyperparameterRules(algorithm)), ...extra]

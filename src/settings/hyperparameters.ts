@@ -21,23 +21,24 @@ const CONVERSION_PASSES = 3
 
 interface Context {
   readonly algorithm: string
-  /** All sources together, under the typed names and, as far as they are known, ours. */
+  /** The values of all sources together, under the typed names and, as far as they are translated yet, under ours. */
   readonly given: Assigned
   readonly preset: Assigned
-  /** A number given under their name has no schedule, as in Stable-Baselines3. */
+  /** If true, a plain number means a constant value without a schedule, as in Stable-Baselines3. */
   readonly isConstant: boolean
 }
 
-/** What is wrong, and the settings without an equivalent, each with what to use instead. */
+/** The faults found, and the settings that have no equivalent, each with advice on what to use instead. */
 interface Refused {
   readonly faults: string[]
   readonly lacking: Map<string, string>
 }
 
 /**
- * Translates Stable-Baselines3's, rl-zoo3's and CleanRL's settings, and ours in snake_case, so that a manifest holds ours only. Later `sets` override
- * earlier ones under any name. All that has no equivalent is one fault; two names of one hyperparameter with different values in one set are another.
- * Without `faults`, these are left out silently. `preset`: the hyperparameters that apply where none is given.
+ * Translates the settings of Stable-Baselines3, rl-zoo3 and CleanRL, and ours in snake_case, so that a manifest holds only our names. Later
+ * `sets` override earlier ones under any name. All settings without an equivalent are reported as one fault. It is also a fault if one set
+ * gives a hyperparameter different values under two names. Without `faults`, such settings are dropped silently. `preset` holds the
+ * hyperparameters that apply if none is given.
  */
 export function underOurNames(
   algorithm: string,
@@ -67,7 +68,7 @@ export function underOurNames(
   return ours
 }
 
-/** A sentence with the places of those of `names` that come from the settings file, which is the first of `sets`; empty: none does. */
+/** A sentence that gives the lines of those `names` that come from the settings file, which is the first set. Empty if none does. */
 function whereToDelete(names: readonly string[], [inFile = {}, ...later]: readonly Assigned[], origin: Origin | undefined): string {
   const lines = origin?.lines ?? {}
   const members = membersOf(inFile.policy_kwargs ?? null) ?? {}
@@ -109,7 +110,7 @@ function theirName(typed: string): string {
   return typed.replaceAll('-', '_')
 }
 
-/** A name that is no hyperparameter stays. */
+/** Translates one setting to our name and value. A name that is not a hyperparameter is unchanged. */
 function renamed(algorithm: string, typed: string, given: HyperValue): Assigned {
   const rules = algorithmNamed(algorithm).hyperparameters
   const theirs = Object.hasOwn(rules, typed) ? null : theirName(typed)
@@ -123,16 +124,16 @@ function renamed(algorithm: string, typed: string, given: HyperValue): Assigned 
   return { [name]: Object.hasOwn(values, String(given)) ? values[String(given)]! : given }
 }
 
-/** Of a run's steps, so that a short run shows learning too. */
+/** The largest share of a run's steps that may pass before the first update, so that a short run also learns. */
 const MOST_SHARE_BEFORE_UPDATES = 0.1
 
-/** A preset for a run that ends after `steps`: a long wait for the first update shrinks with it, down to the usual one. */
+/** Adapts a preset to a run of `steps` steps, by reducing a large `learningStarts`, but not below its default. */
 export function startingInTime(preset: Assigned, steps: number | undefined): Assigned {
   const most = Math.max(OFF_POLICY.learningStarts.initial, Math.floor((steps ?? Number.POSITIVE_INFINITY) * MOST_SHARE_BEFORE_UPDATES))
   return Number(preset.learningStarts) > most ? { ...preset, learningStarts: most } : preset
 }
 
-/** `preset` without the values that would take the effect of a `given` hyperparameter away. */
+/** `preset` without the values that would override a `given` hyperparameter. */
 export function yieldingTo(algorithm: string, given: Assigned, preset: Assigned): Assigned {
   const rules = algorithmNamed(algorithm).hyperparameters
   const replacing = Object.keys(given).flatMap((name) => rules[name]?.replacedBy ?? [])

@@ -1,4 +1,6 @@
-/** What follows `join`: addresses, an invitation, or several of them, which must then be of one run. Every fault is a sentence of its own. */
+/**
+ * Parses the arguments of `join`: addresses and invite tokens, which must all be for one run. Each problem is returned as its own fault.
+ */
 import { toString as encodeText } from 'uint8arrays/to-string'
 import { multiaddrOf, readAddress } from '../util/addresses/address.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -8,11 +10,11 @@ import { MAX_ADDRESSES_GIVEN } from './limits.ts'
 export interface JoinTarget {
   /** Multiaddrs, each once. */
   readonly addresses: readonly string[]
-  /** Hex; null unless an invitation named it. */
+  /** The run id in hex, or null unless an invite token named it. */
   readonly runId: string | null
-  /** The key that an invitation carried. */
+  /** The swarm key from an invite token. */
   readonly swarmKey: { readonly hex: string } | null
-  /** The run's secret that an invitation carried, hex. */
+  /** The run's secret from an invite token, in hex. */
   readonly secret: string | null
   readonly faults: readonly { readonly code: string; readonly message: string }[]
 }

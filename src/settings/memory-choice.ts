@@ -1,4 +1,4 @@
-/** What a network with a memory (`--set memory`, or that of trials) cannot go with. */
+/** The settings that conflict with a recurrent layer, which `--set memory` or trials add. */
 
 import { DEFAULT_ENGINE, ENGINES } from '../engines/capabilities.ts'
 import { algorithmNamed, algorithmsWith } from '../learn/algorithms/registry.ts'
@@ -7,7 +7,7 @@ import { assignment, flag } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 import type { GivenSettings } from './flags.ts'
 
-/** One sentence each. */
+/** Returns one sentence per conflict. */
 export function memoryFaults(algorithm: string, choices: TaskChoices, given: GivenSettings, trials: boolean): readonly string[] {
   if (!hasMemory(choices))
     return trials

@@ -1,4 +1,7 @@
-/** What `start` proposes for a new run: what was given and set, over the preset of algorithm and environment. The manifest is made of it. */
+/**
+ * Proposes a new run for `start`: the user's flags and `--set` values, applied over the preset for the algorithm and environment. The
+ * manifest is built from the proposal.
+ */
 
 import { OTHER_CONSENSUS_LEVELS } from '../average/limits.ts'
 import { consensusLevels } from '../average/period.ts'
@@ -46,30 +49,30 @@ import { taskChoices } from './task-choices.ts'
 
 /** What `start` chooses for a new run; everything else comes from the preset of the algorithm and environment. */
 export interface NewRun extends Omit<Task, 'horizonSteps'>, AveragingChoice, Horizon {
-  /** For alternatives.ts. */
+  /** The user's input, kept so that alternatives.ts can propose other runs from it. */
   readonly asked: Asked
   readonly reason: AlgorithmReason
-  /** Its preset does: the hyperparameters that nobody gave are final only after `planTask`. */
+  /** True if the preset is adaptive. The hyperparameters that the user did not give are then final only after `planTask`. */
   readonly adapts?: true
-  /** Of a game: whom its returns are against; absent: the default. */
+  /** In a game, the opponent against which returns are measured. Absent for the default opponent. */
   readonly opponent?: string
   /** Why a goal-conditioned environment gets no hindsight replay, as a sentence. */
   readonly hindsightWarning?: string
-  /** Null: timing failed; absent: not timed. */
+  /** The measured times of the task. Null if timing failed, and absent if it was not timed. */
   readonly times?: TaskTimes | null
 }
 
-/** The same for a run that the user's training loop trains. */
+/** A proposed run that the user's training loop trains. */
 export interface NewProgramRun extends AveragingChoice {
   readonly program: ProgramSpec
 }
 
-/** How many times shorter the rollouts of a program get at most: as those of our own PPO. */
+/** The default `shrink` for a training loop: the largest factor by which its rollouts get shorter. It matches that of our own PPO. */
 const PROGRAM_SHRINK = 8
 
 export const DEFAULT_ENVIRONMENT = RUN_FLAGS.env.default
 
-/** What `--set` takes beside hyperparameters: other settings of the run, and local ones. */
+/** The names that `--set` accepts besides hyperparameters: other settings of the run, and local ones. */
 const RATE_ASSIGNMENTS = ['rateRule', 'rateFrom', 'rateCap']
 const AVERAGING_ASSIGNMENTS = ['outerLearningRate', 'outerMomentum', 'consensusTarget', ...RATE_ASSIGNMENTS]
 export const EXTRA_ASSIGNMENTS = [
@@ -101,7 +104,7 @@ interface Proposal {
   readonly environment: string
   readonly options: Task['environmentOptions']
   readonly randomSeed: number
-  /** The algorithm of a run with hindsight replay. */
+  /** The algorithm to use with hindsight replay, or undefined for a run without it. */
   readonly forGoals: string | undefined
 }
 
@@ -202,12 +205,13 @@ function proposeFor(
   const canTry = base !== undefined && !sourceOf(environment).inPython && !((game || trials) && unsupported.length > 0)
   if ((Object.keys(choices).length > 0 || definition.actions !== 'any') && canTry) faults.try(() => planTask(task))
   const searched = isValid && given.search
-  // A task that nobody tuned has no horizon of its own, and a search spreads its selections over the steps that it has.
+  // The schedules end with the run if the user's settings tie them to it, if the task has no tuned preset with its own horizon, or in a
+  // search, which spreads its selections over the run's steps.
   const isScheduled =
     sets.some(endsWithRun) || Object.entries(own).some(([name, value]) => value !== null && definition.hyperparameters[name]?.endsWithRun)
   const horizonSteps = base?.horizonSteps ?? 1
   const ofRun = isUntuned || searched || isScheduled ? horizonOfRun(given, assigned, horizonSteps) : { horizonSteps }
-  // A schedule that the user describes, such as lin_3e-4, keeps its end where the run has none.
+  // A schedule that the user describes, such as lin_3e-4, needs an end, so it uses the preset's horizon if the run has no limit.
   const horizon = chosenHorizon(isScheduled && ofRun.horizonOpen ? { horizonSteps } : ofRun, assigned, given, faults)
   const centre = searched && isUntuned ? searchCentre({ ...task, ...horizon }, base, faults) : hyperparameters
   const search = searched ? chosenSpace(algorithm, centre, searched, EXTRA_ASSIGNMENTS, faults) : undefined
@@ -215,7 +219,7 @@ function proposeFor(
     strategy: base?.swarm?.strategy ?? 'auto',
     period: (base?.period ?? 1) * (share === 0 ? 1 : SHARING_PERIOD_TIMES),
     target: consensusLevels(algorithm).target,
-    // Peers that pool rollouts all make the updates of one.
+    // Peers that share all their rollouts each make the same updates as one learner, so their learning rate is not scaled.
     rate: sharesAll(share) ? null : (base?.swarm?.rate ?? null),
     shrink: 1,
     name: environment,
@@ -238,7 +242,10 @@ function proposeFor(
   }
 }
 
-/** The values that default search ranges lie around. Without a preset, continuous actions get no entropy bonus, so typing that 0 widens no range. */
+/**
+ * The values on which the default search ranges are centred. Without a preset, continuous actions get no entropy bonus by default, so
+ * explicitly setting it to 0 must not widen a range.
+ */
 function searchCentre(task: Task, general: Preset, faults: Faults): Assigned {
   const planned = (one: Task) => (faults.count > 0 ? undefined : faults.try(() => planTask(one).hyperparameters))
   const values = (general.adapts && planned(task)) || task.hyperparameters
@@ -253,7 +260,7 @@ export function hyperparametersIn(set: Assigned): Assigned {
   )
 }
 
-/** What was chosen for a game in turns and cannot play one, a sentence each. */
+/** One sentence for each setting that cannot be used in a turn-based game. */
 function gameChoiceFaults(algorithm: string, choices: TaskChoices, { actors }: GivenSettings): readonly string[] {
   const { wrappers = [], frameStack = 1 } = choices
   const ids = [...wrappers.map(({ id }) => id), ...(frameStack > 1 ? ['frameStack'] : [])]
@@ -293,7 +300,7 @@ export function proposeProgramRun(
   return { program: { ...averagingChoice(given, assigned, null, randomSeed, faults, defaults), program } }
 }
 
-/** Checks them by creating the environment, unless that would start Python only for this. */
+/** Validates the environment's options by creating it, unless that would start Python only for this check. */
 function checkOptions(environment: string, options: Readonly<Record<string, unknown>>, faults: Faults): void {
   const { inPython, kind } = sourceOf(environment)
   if (hasTrials(options) && kind === 'program') {

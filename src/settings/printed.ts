@@ -1,7 +1,8 @@
 /**
- * What `--dry-run` prints, as a settings file: `grapevine start ... --dry-run > run.yaml`, then `start --config run.yaml`. Values may be
- * edited, and are validated like any other setting. What the user did not give (defaults that follow other settings, and the
- * section `derived`) is left out and derived again, so that the file grants nothing and flags beside it have their whole effect.
+ * Reads the output of `--dry-run` as a settings file: `grapevine start ... --dry-run > run.yaml`, then `start --config run.yaml`. Values
+ * may be edited, and are validated like any other setting. Whatever the user did not give (defaults that follow other settings, and the
+ * section `derived`) is dropped and derived again. So the file grants no permissions by itself, and flags given with it have their full
+ * effect.
  */
 
 import { isPlainAveraging, type OuterSettings } from '../average/outer.ts'
@@ -24,7 +25,10 @@ import { defaultEngine, defaultListen } from './settings.ts'
 
 type Map = Readonly<Record<string, unknown>>
 
-/** Any other settings file is returned unchanged. `assigned`, `search`: what `--set` and `--search` give on the command line. */
+/**
+ * Converts the output of `--dry-run` to ordinary settings; any other settings file is returned unchanged. `assigned` and `search` are the
+ * command line's `--set` and `--search`.
+ */
 export function settingsIn(values: unknown, assigned: Assigned = {}, search?: unknown): unknown {
   if (!isMap(values) || !isMap(values.settings)) return values
   const { manifest, settings, runDigits, resume } = values
@@ -32,7 +36,7 @@ export function settingsIn(values: unknown, assigned: Assigned = {}, search?: un
     ? withSearch(newRunOf(withShapeOf(manifest, assigned), settings, mapOf(values.derived)), values, search)
     : { set: { addEnvironments: listOf(settings.chosen).includes('environments') ? false : undefined } }
   const local = localOf(asGiven(settings, values), !isMap(manifest) || isInPython(manifest))
-  // The printed way of counting belongs to the printed horizon.
+  // A new `horizonSteps` also discards the other printed horizon settings, which belonged to the old value.
   const counting = 'horizonSteps' in assigned ? { horizonCounts: undefined, horizonSeconds: undefined, horizonOpen: undefined } : {}
   const set = without(undefined, {
     ...newRun.set,
@@ -52,7 +56,7 @@ export function scaledIn(values: unknown, assigned: Assigned): Assigned {
   if (algorithm === undefined) return {}
   const printed = mapOf(hyperparameters) as Assigned
   const given = underOurNames(algorithm, [assigned])
-  // Release 6a90513 does not say what was given.
+  // The output of release 6a90513 has no `derived` section, so it does not say which values the user gave.
   const schedules = derived === undefined ? printed : (mapOf(mapOf(derived).schedules) as Assigned)
   const following = schedulesOf(algorithm).filter(
     ([first, final]) => typeof schedules[first] === 'number' && typeof schedules[final] === 'number' && schedules[final] === printed[final],
@@ -60,7 +64,7 @@ export function scaledIn(values: unknown, assigned: Assigned): Assigned {
   return scaledFinals(algorithm, schedules, Object.fromEntries(following.map(([first]) => [first, given[first] ?? printed[first] ?? null])))
 }
 
-/** The printed settings without those that nobody gave. */
+/** The printed settings without those that the user did not give. */
 function asGiven(settings: Map, { derived: listed, join }: Map): Map {
   const { listen, mdns, engine, networkModule, modules, trust, cores, actors, threads } = settings
   const derived = listed === undefined ? { trust: isTrustExplained(settings, join) } : mapOf(listed)
@@ -78,12 +82,12 @@ function asGiven(settings: Map, { derived: listed, join }: Map): Map {
   }
 }
 
-/** For output without the section `derived`: whether its peers are trusted without `--trust`. */
+/** Whether the settings would trust all peers even without `--trust`. Used for output that has no `derived` section. */
 function isTrustExplained({ swarmKey, allow, listen }: Map, join: unknown): boolean {
   return (swarmKey ?? allow ?? null) !== null || [...listOf(listen), ...listOf(join)].every((address) => isLoopback(String(address)))
 }
 
-/** The printed network would win over `--set layers`, `convolutions` and `memory`, so it gives way to them. */
+/** Lets `--set layers`, `convolutions` and `memory` change the printed network, which would otherwise override them. */
 function withShapeOf(manifest: Map, assigned: Assigned): Map {
   if (hasOtherLayers(assigned)) return { ...manifest, network: undefined }
   return 'memory' in assigned ? { ...manifest, network: { ...mapOf(manifest.network), memory: assigned.memory } } : manifest
@@ -112,7 +116,7 @@ function newRunOf(manifest: Map, settings: Map, { fitted }: Map) {
   const unshared = algo === undefined ? undefined : 'none'
   const base = fitted !== undefined ? MODERN_PRESET : presetOf(manifest)?.adapts ? CLASSIC_PRESET : undefined
   const { environments, rolloutLength } = presetOf(manifest, base)?.hyperparameters ?? {}
-  // A peer may run more environments where nobody chose the sizes of a rollout.
+  // Drop rollout sizes that equal their defaults. A peer may add environments only if the user did not choose those sizes.
   const defaults: Map = { environments, ...(fitted === undefined ? { rolloutLength } : mapOf(fitted)) }
   const printed = Object.entries({ ...addedDefaults(algo), ...mapOf(hyperparameters) })
   const given = printed.filter(([key, value]) => value !== defaults[key] || listOf(settings.chosen).includes(key))
@@ -147,14 +151,17 @@ function withSearch(newRun: Map & { readonly set: Map }, { manifest, derived }: 
   return { ...others(newRun), strategy, search, set: others(newRun.set) }
 }
 
-/** What a manifest means where it does not name these hyperparameters; a preset must not fill them in. */
+/**
+ * The values of hyperparameters that were added in later releases, as a manifest that omits them means them. A preset must not fill these
+ * in.
+ */
 function addedDefaults(id: unknown): Map {
   const known = ALGORITHMS.find((name) => name === id)
   const rules = known === undefined ? [] : Object.entries(hyperparameterRules(known))
   return Object.fromEntries(rules.filter(([, { added }]) => added).map(([name, { initial }]) => [name, initial]))
 }
 
-/** With all its hyperparameters; undefined: an edit named an algorithm that does not have it. */
+/** The preset `name` with all its hyperparameters. Undefined if the file was edited to name an algorithm that lacks this preset. */
 function presetOf({ algorithm, environment }: Map, name = DEFAULT_PRESET): Preset | undefined {
   const known = ALGORITHMS.find((one) => one === mapOf(algorithm).id)
   const { id, players } = mapOf(environment)
@@ -163,7 +170,7 @@ function presetOf({ algorithm, environment }: Map, name = DEFAULT_PRESET): Prese
   return { ...found, hyperparameters: resolveHyperparameters(known, found.hyperparameters) }
 }
 
-/** The inverse of a type's reader. Null or undefined: not given. */
+/** The inverse of a flag type's reader. Null or undefined means that the flag was not given. */
 function asTyped(type: Flag['type'], value: unknown): unknown {
   const { host, port, kind, rate, steps, total, minutes } = mapOf(value)
   if (type === 'size') return typeof value === 'number' ? `${value / 1_048_576}MiB` : null
@@ -202,7 +209,10 @@ function isInPython({ environment }: Map): boolean {
   return sourceOf(String(mapOf(environment).id)).inPython
 }
 
-/** As `--set env.NAME=VALUE` takes them. `inPython`: text is read as a literal of Python's where it is one. */
+/**
+ * Environment options in the form that `--set env.NAME=VALUE` accepts. With `inPython`, a value that would not read back unchanged is
+ * written as a literal.
+ */
 export function environmentSet(options: unknown, inPython: boolean): Map {
   const typed = (value: unknown): unknown => {
     if (isRange(value))
@@ -213,7 +223,7 @@ export function environmentSet(options: unknown, inPython: boolean): Map {
   return Object.fromEntries(Object.entries(mapOf(options)).map(([name, value]) => [`env.${name}`, typed(value)]))
 }
 
-/** What `readLiteral` reads as `value`. */
+/** The literal that `readLiteral` parses to `value`. */
 function literalOf(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(literalOf)}]`
   if (isMap(value)) return `{${Object.entries(value).map((entry) => entry.map(literalOf).join(':'))}}`

@@ -1,4 +1,4 @@
-/** The values that a peer's settings have forms of their own for: sizes, shares, names, addresses, ends, assignments. */
+/** Readers for setting values that have their own syntax: sizes, shares, names, addresses, `--until` and `--set`. */
 
 import * as z from 'zod'
 import { isGraph, nameOfGraph } from '../average/partners/graph.ts'
@@ -24,20 +24,20 @@ import { asNumber, oneOf, type Read, shown, unknown, wholeNumber } from './value
 
 const MAX_PORT = 65_535
 
-/** In its one form. */
+/** Reads a codec's name, and returns it in canonical form. */
 export function readCodec(value: unknown): Read<string> {
   const choice = typeof value === 'string' ? readCodecName(value) : null
   return choice === null ? { fault: unknown('codec', value, CODEC_FORMS) } : { value: choice.name }
 }
 
-/** Also as text, which is how other programs write a settings file. */
+/** Reads a boolean. Text such as "yes" is accepted, because other programs write settings files that way. */
 export function yesOrNo(value: unknown): Read<boolean> {
   const word = String(value).toLowerCase()
   if (['true', 'yes', 'on'].includes(word)) return { value: true }
   return ['false', 'no', 'off'].includes(word) ? { value: false } : { fault: `must be true or false, not ${shown(value)}` }
 }
 
-/** Bytes of a text such as 2GiB or 512MiB. */
+/** Reads a size such as 2GiB or 512MiB, in bytes. */
 export function readMemory(value: unknown): Read<number> {
   const [, amount, unit] = typeof value === 'string' ? (/^(\d+(?:\.\d+)?) ?([MG])i?B$/i.exec(value) ?? []) : []
   const bytes = Math.floor(Number(amount) * (unit?.toUpperCase() === 'G' ? 1_073_741_824 : 1_048_576))
@@ -47,7 +47,7 @@ export function readMemory(value: unknown): Read<number> {
   }
 }
 
-/** `all` is 1. */
+/** Reads `--share-experience`. `all` becomes 1. */
 export function readShare(value: unknown): Read<number | 'auto' | 'adaptive' | 'none'> {
   if (value === 'auto' || value === 'adaptive' || value === 'none') return { value }
   const share = value === 'all' ? 1 : asNumber(value)
@@ -55,7 +55,7 @@ export function readShare(value: unknown): Read<number | 'auto' | 'adaptive' | '
   return { fault: `must be a number above 0 and at most ${MAX_FOREIGN_SHARE}, all, adaptive, auto or none, not ${shown(value)}` }
 }
 
-/** Files of graphs are read by the command line, which puts their edges in their place. */
+/** Reads a partner rule. A graph must be written out as edges; the command line has already replaced a graph file by its edges. */
 export function readPartner(value: unknown): Read<string> {
   if (!isGraph(value)) return oneOf('partner rule', value, PARTNER_RULES)
   const read = readGraph(value.slice('graph:'.length).replaceAll(' ', '\n'))
@@ -71,9 +71,10 @@ export function readPaths(value: unknown): Read<readonly string[]> {
 }
 
 export function readName(value: unknown): Read<string> {
-  // What YAML made of it may be other than what was written: 007, 1e3.
+  // Refuse numbers, because YAML may have changed what was written, as with 007 or 1e3.
   if (typeof value === 'number') return { fault: `must be text, and this is the number ${value}; write it in quotes` }
-  // A message cannot show these; it shows a control character as a space.
+  // Name an invisible character by its code, because a message cannot show it. Control characters are excluded, since they are shown as
+  // spaces.
   const unprintable = typeof value === 'string' ? /(?!\p{Cc})\p{C}/u.exec(value)?.[0].codePointAt(0) : undefined
   if (unprintable !== undefined) {
     const code = `U+${unprintable.toString(16).toUpperCase().padStart(4, '0')}`
@@ -88,7 +89,7 @@ function address(text: unknown, use: AddressUse): Read<string> {
   if (typeof text !== 'string') return { fault: `must be an address, not ${shown(text)}`, code: 'malformed' }
   const verdict = readAddress(text, use)
   if ('fault' in verdict) return { fault: `has no valid address in ${shown(text)}: ${verdict.fault}`, code: 'malformed' }
-  // No socket listens on a name.
+  // A socket cannot listen on a host name, so replace localhost with its address.
   return { value: multiaddrOf(verdict).replace(use === 'listen' ? /^\/dns\/localhost\// : /^$/, '/ip4/127.0.0.1/') }
 }
 
@@ -102,7 +103,10 @@ export function addresses(value: unknown, use: AddressUse): Read<readonly string
   return bad ?? { value: read.flatMap((result) => ('value' in result ? [result.value] : [])) }
 }
 
-/** What is told others must lead to this machine, and an address of all interfaces leads each to itself. */
+/**
+ * Refuses a wildcard address such as 0.0.0.0. An announced address must lead to this machine, and a wildcard would lead each peer to
+ * itself.
+ */
 export function ofOneHost(read: Read<readonly string[]>): Read<readonly string[]> {
   const all = 'value' in read ? read.value.find((text) => /^\/(ip4\/0\.0\.0\.0|ip6\/[0:]+)\//.test(text)) : undefined
   if (all === undefined) return read
@@ -117,7 +121,10 @@ export function readMetrics(value: unknown): Read<readonly MetricFile[]> {
   return bad ?? { value: [...new Set(read.flatMap((result) => ('value' in result ? [result.value] : [])))] }
 }
 
-/** ADDR:PORT, the address as digits, because names may lead elsewhere tomorrow; `localhost`, or a port alone, is this machine only. */
+/**
+ * Reads ADDR:PORT. The address must be an IP address, because a host name could later resolve elsewhere. `localhost`, or a port alone,
+ * means loopback.
+ */
 export function readHttp(value: unknown): Read<{ readonly host: string; readonly port: number }> {
   const full = String(value).replace(/^(?:localhost:)?(?=\d{1,5}$)/i, '127.0.0.1:')
   const [, v6, v4, port] = /^(?:\[([\da-f:.]+)\]|(\d+(?:\.\d+){3})):(\d{1,5})$/i.exec(full) ?? []
@@ -136,7 +143,10 @@ export type UntilGiven =
   | { readonly kind: 'total'; readonly total: number; readonly minutes?: number }
   | { readonly kind: 'minutes'; readonly minutes: number }
 
-/** One goal, or several of which the first to be reached ends the run: solved,steps=1M or steps=1M,minutes=30. Of limits in repeated flags the last counts. */
+/**
+ * Reads one condition, or several of which the first to be met ends the run, as in solved,steps=1M or steps=1M,minutes=30. If the flag is
+ * repeated, the last limit wins.
+ */
 export function readUntil(value: unknown): Read<UntilGiven> {
   const values: readonly unknown[] = Array.isArray(value) ? value : [value]
   const given = values.flatMap((one) => (typeof one === 'string' ? one.split(',') : [one]))
@@ -174,7 +184,10 @@ function readGoal(value: unknown): Read<UntilGiven> {
   return { fault: `minutes must be a number above 0 and at most ${MAX_UNTIL_MINUTES}, not ${shown(amount)}` }
 }
 
-/** What `--set` says of a task's wrappers and network (task-choices.ts): in a file lists and maps, which travel as their JSON. */
+/**
+ * The `--set` names for a task's wrappers and network (task-choices.ts). In a file their values may be lists and maps, which are passed on
+ * as JSON.
+ */
 export const TASK_ASSIGNMENTS = [
   'wrappers',
   'frameStack',
@@ -200,7 +213,10 @@ export function flatValue(value: HyperValue | object): HyperValue {
   return typeof value === 'object' && value !== null ? JSON.stringify(value) : value
 }
 
-/** KEY=VALUE texts (flags) or a map (a file). Numbers, true, false and null are taken as such, in quotes as well; everything else is text. */
+/**
+ * Reads KEY=VALUE texts (from flags) or a map (from a file). Numbers, true, false and null are parsed even if quoted, and everything else
+ * stays text.
+ */
 export function readAssignments(value: unknown): Read<Readonly<Record<string, HyperValue>>> {
   const pairs = Array.isArray(value)
     ? value.map(splitAssignment)
@@ -217,7 +233,7 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
     if (!Array.isArray(pair)) return { fault: `must be KEY=VALUE, not ${shown(pair)}` }
     const [key, written] = pair
     const isNested = TASK_ASSIGNMENTS.includes(key) || NESTED.test(key)
-    // An environment's options are read by its own rules.
+    // Python's True, False and None are translated here, except in environment options, which have their own rules.
     const word = key.startsWith('env.') ? undefined : PYTHON_WORDS.get(written)
     const given = typeof written === 'string' ? plainValue(word ?? written) : isNested ? flatValue(written) : written
     if (
@@ -226,13 +242,16 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
     ) {
       return { fault: `takes finite numbers, text, true, false or null for ${key}, not ${shown(given)}` }
     }
-    // It is an option of every environment.
+    // `trialEpisodes` is stored as an environment option, although it is written without the prefix.
     assignments.push([key === TRIAL_EPISODES ? `env.${key}` : key, given as HyperValue])
   }
   return { value: Object.fromEntries(assignments) }
 }
 
-/** Whether a value has more than `levels` of maps and lists, or of brackets in a text that begins with one. A value that contains itself has. */
+/**
+ * Whether a value nests more than `levels` of maps and lists, or of brackets in a text that begins with one. A value that contains itself
+ * is too deep.
+ */
 function isTooDeep(value: unknown, levels: number): boolean {
   if (typeof value === 'object' && value !== null) return levels === 0 || Object.values(value).some((one) => isTooDeep(one, levels - 1))
   if (typeof value !== 'string' || !/^\s*[[({]/.test(value)) return false
@@ -252,7 +271,7 @@ function withEnvKwargs(pair: unknown): unknown[] {
   return Object.entries(options ?? {}).map(([name, value]) => [`env.${name}`, flatValue(value)])
 }
 
-/** The text itself where it is no assignment. */
+/** Splits KEY=VALUE into a pair. Anything else is returned unchanged. */
 function splitAssignment(text: unknown): [string, HyperValue] | unknown {
   const [, key, value] = typeof text === 'string' ? (/^([^=]+)=(.*)$/s.exec(text) ?? []) : []
   if (key === undefined || value === undefined) return text

@@ -1,4 +1,7 @@
-/** Which run a daemon takes part in: a new one, the one that lies in the data folder, or that of others, which decides what its creator chose. */
+/**
+ * Decides which run a daemon takes part in: a new one, one stored in the data folder, or one that it joins, whose creator has chosen the
+ * run's settings.
+ */
 
 import { namedSource } from '../envs/source.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
@@ -12,15 +15,15 @@ import type { JoinTarget } from './join-words.ts'
 import { type NewProgramRun, type NewRun, proposeProgramRun, proposeRun } from './new-run.ts'
 
 /**
- * A new run to create, one in a data folder to go on with (the last, or the one whose id begins with `runDigits`), or addresses of a run to join; an
- * invitation names the run's id as well, and may carry its secret (hex), which nothing may print.
+ * A run to create, to resume or to join. A resumed run is the data folder's last, or the one whose id begins with `runDigits`. For a join,
+ * an invite token also gives the run id, and may give the run's secret in hex, which must never be printed.
  */
 export type RunChoice =
   | ProposedRun
   | { readonly resume: true; readonly runDigits?: string }
   | { readonly join: readonly string[]; readonly runId?: string; readonly secret?: string; readonly proposed?: ProposedRun }
 
-/** A run to create. A joiner has one at a rendezvous, where it would have created it had it come first. */
+/** A run to create. A joiner at a rendezvous has one too: the run that it would have created had it arrived first. */
 export type ProposedRun = { readonly newRun: NewRun } | { readonly program: NewProgramRun }
 
 export function chooseRun(
@@ -52,7 +55,7 @@ export function chooseRun(
   return program == null ? proposeRun(asked, randomSeed, faults) : proposeProgramRun(program.spec, given, assigned, randomSeed, faults)
 }
 
-/** Whether this is the beginning of a run's id, as messages and the names of its checkpoints have it; a folder of such a name is written ./NAME. */
+/** Whether `text` is a prefix of a run id, as in messages and checkpoint names. A folder with such a name must be written as ./NAME. */
 export function isRunDigits(text: string): boolean {
   return /^[0-9a-f]{8,64}$/.test(text)
 }
@@ -73,7 +76,7 @@ function resume(given: GivenSettings, assigned: Assigned, namesTask: boolean, fa
   return { resume: true }
 }
 
-/** `what` happens to a run that decides everything but what is this peer's own. */
+/** Adds a fault for each `--set` value that the existing run decides. `what` completes "the run that ...", such as "you join". */
 function refuseForeign(assigned: Assigned, what: string, namesTask: boolean, faults: Faults): void {
   for (const name of Object.keys(assigned)) {
     if (isOwnAssignment(name, assigned, namesTask)) continue

@@ -40,28 +40,31 @@ export type Until = UntilGiven | { readonly kind: 'forever' }
 
 /** Most local flags have a field through flag-table.ts. The fields below need more than one flag's value. */
 export interface PeerSettings extends CopiedSettings {
-  /** With `continues`, it applies only if the data folder holds no run. */
+  /** The run to create, resume or join. With `continues`, it applies only if the data folder holds no run. */
   readonly run: RunChoice
   /** Custom environments, for the learner's thread. */
   readonly modules: readonly OwnModule[]
-  /** As given on this machine. For an existing run, only those that may differ between machines or must be repeated. */
+  /**
+   * The environment's options as given on this machine. For an existing run, these are only the ones that may differ between machines or
+   * must be repeated.
+   */
   readonly environmentOptions: Readonly<Record<string, unknown>>
   /** The module that builds a custom model. */
   readonly networkModule: OwnModule | null
-  /** The user's training loop; null: a built-in learner trains. */
+  /** The user's training loop, or null if a built-in learner trains. */
   readonly program: ProgramOffer | null
   /** Where the peers of a scheduler's job meet. */
   readonly rendezvous?: Rendezvous
   readonly peerName?: string
-  /** Absent: the first that works here. */
+  /** The TensorFlow.js backend. If absent, the first that works on this machine is used. */
   readonly backend?: BackendName
   readonly hosts?: readonly Host[]
-  /** The file of the packages that hosts install. */
+  /** The requirements file that hosts install. */
   readonly requirements?: string
   readonly cores: number
   /** The counts that the user gave, which the machine's plan must not change. */
   readonly chosen: readonly Chosen[]
-  /** Engine threads; an upper limit unless `chosen`. */
+  /** The number of engine threads. It is only an upper limit unless `chosen` lists it. */
   readonly threads: number
   readonly actors: number
   /** A file, or the key itself in hex from an invite token. */
@@ -70,16 +73,16 @@ export interface PeerSettings extends CopiedSettings {
   readonly trustGiven?: true
   readonly until: Until
   readonly minPeriodMs: number
-  /** Absent: it does where that pays. */
+  /** False turns gradient averaging off. If absent, the peer averages gradients where that pays. */
   readonly averageGradients?: false
-  /** null: no limit. */
+  /** The limit on environment steps per second, or null for none. */
   readonly maxStepsPerSecond: number | null
   readonly checkpointMs: number
-  /** The file with a new run's initial weights; null: they are drawn from its seed. */
+  /** The file with a new run's initial weights. If null, they are drawn from the run's seed. */
   readonly initFrom: string | null
   /** The file or Minari dataset from which a new run's policy is cloned. */
   readonly demonstrations?: string
-  /** The most that a run may need here; checked before joining. */
+  /** The most memory that a run may need on this peer, in bytes. It is checked before joining. */
   readonly maxMemoryBytes: number
   /** The flags as they were typed, for the commands that this peer suggests. */
   readonly typed?: Flags
@@ -94,17 +97,17 @@ export interface SettingsSources {
   /** The flags as they were typed, where the caller has resolved some of `flags`. */
   readonly typed?: Readonly<Record<string, unknown>>
   readonly file: (Origin & { readonly values: unknown }) | null
-  /** Registered by the caller already. */
+  /** The custom environments that the caller has already registered. */
   readonly modules?: readonly OwnModule[]
-  /** Read by the caller already, from where `network` says. */
+  /** The module that `network` names, which the caller has already read. */
   readonly networkModule?: OwnModule | null
-  /** Read by the caller already, from where `program` says. */
+  /** The training loop's description that `program` names, which the caller has already read. */
   readonly program?: ProgramOffer | null
   /** Faults that the caller has already found. */
   readonly faults?: readonly Fault[]
-  /** Cores that this process may use, from which the default of `--cores` follows; absent: one. */
+  /** The cores that this process may use, from which the default of `--cores` is derived. One if absent. */
   readonly cores?: number
-  /** Of the process, for `--rendezvous auto`. */
+  /** The process's environment variables, for `--rendezvous auto` and a scheduler's ranks. */
   readonly variables?: Variables
   /** The seed of a new run for which none is given. */
   readonly randomSeed: number
@@ -132,7 +135,10 @@ export function defaultCores(available: number): number {
   return Math.min(available, Math.max(2, available - 1))
 }
 
-/** `auto` is every core but the learner's, or none with `--deterministic`, because actor threads are not reproducible. */
+/**
+ * The number of actor threads. `auto` gives one per core except the learner's, or none with `--deterministic`, because actor threads are
+ * not reproducible.
+ */
 function actorCount({ actors, deterministic }: GivenSettings, cores: number): number | 'not deterministic' {
   if (actors === 'auto') return deterministic === true ? 0 : Math.max(0, cores - 1)
   return deterministic === true && actors !== undefined && actors > 0 ? 'not deterministic' : (actors ?? 0)
@@ -144,8 +150,9 @@ function engineThreads({ threads }: GivenSettings, actors: number, cores: number
 }
 
 /**
- * Throws one GrapevineError for all faults: its message has a line for each, `data.faults` lists them with their codes (`usage`, `malformed`,
- * `unknown_environment`, `unknown_algorithm`, `unknown_preset`, `hyperparameter`), and its own code is theirs when they agree, else `usage`.
+ * Resolves all sources into settings. It throws one GrapevineError for all faults, whose message has a line for each. `data.faults` lists
+ * them with their codes (such as `usage`, `malformed`, `unknown_environment`, `unknown_algorithm`, `unknown_preset` or `hyperparameter`).
+ * The error's own code is their common code, or `usage` if they differ.
  */
 export function resolveSettings(sources: SettingsSources): PeerSettings {
   const faults = new Faults(sources.faults ?? [])
@@ -165,7 +172,6 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const checkpointSeconds = wholeAssignment('checkpointSeconds', assigned, 1, MAX_CHECKPOINT_SECONDS, faults) ?? DEFAULT_CHECKPOINT_SECONDS
   const sizes = keptSizes(assigned, ('newRun' in run && run.newRun.given) || [], faults)
   const maxStepsPerSecond = wholeAssignment('maxStepsPerSecond', assigned, 1, MAX_STEPS_PER_SECOND, faults) ?? null
-  // Actor threads are of no use to an observer, and cannot run a custom model.
   const isAgents = (sources.modules ?? []).some(({ file: module }) => namedSource(module)?.kind === 'program')
   const hosts = given.hosts?.map((host) => (given.cores === undefined ? host : { cores: given.cores, ...host }))
   if (hosts !== undefined) refuseWithHosts(sources.command, given, isAgents || (sources.program != null && !sources.program.script), faults)
@@ -174,6 +180,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const available = sources.cores ?? 1
   const share = coresOfRank(available, sources.variables ?? {})
   const cores = given.cores ?? (beside === undefined ? (share ?? defaultCores(available)) : coresOfEach(share ?? available, beside + 1))
+  // Actor threads are of no use to an observer or to agents, and cannot run a custom model.
   const threadCores = (given.observe === true && hosts === undefined) || given.network !== undefined || isAgents ? 1 : cores
   const actors = actorCount(given, threadCores)
   if (actors === 'not deterministic')
@@ -212,7 +219,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       'usage',
       `${flag('search')} needs an environment that can be played at any time, and agents step theirs themselves; leave it out.`,
     )
-  // A launcher passes the flags about learning on to its hosts.
+  // An observing launcher accepts the flags about learning, because it passes them on to its hosts.
   if (given.observe === true && hosts === undefined) refuseLearning(sources.command, given, faults)
   if (sources.program != null) refuseOwnLearner(given, assigned, faults)
   const rendezvous = sources.command === 'start' ? rendezvousOf(given, sources.variables ?? {}, faults) : null
@@ -231,7 +238,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       ...(copiedSettings(given) as CopiedSettings),
       run,
       modules: sources.modules ?? [],
-      // Without a new run's defaults, because a resumed run may not have them.
+      // These exclude a new run's defaults, because a resumed run may not have them.
       environmentOptions: environmentOptions(assigned, !('newRun' in run) || sourceOf(run.newRun.environment).inPython),
       networkModule: sources.networkModule ?? null,
       program: sources.program ?? null,
@@ -286,7 +293,7 @@ function refuseLearning(command: 'start' | 'join', given: GivenSettings, faults:
   }
 }
 
-/** Flags that only the built-in learners support, each with advice for the user's training loop. */
+/** The flags that only the built-in learners support, each with advice for the user's training loop. */
 const OF_OWN_LEARNERS: Readonly<Record<string, string>> = {
   'eval-every': 'evaluate there, and pass the returns on',
   until: 'end your loop there',
@@ -314,7 +321,10 @@ function refuseOwnLearner(given: GivenSettings, assigned: Assigned, faults: Faul
     faults.add('usage', `${flag(name)} is for the built-in learners, and your training loop trains this run: ${instead}.`)
 }
 
-/** The order in which releases print the settings, so that saved `--dry-run` files compare line by line. New fields follow and need no entry. */
+/**
+ * The order in which releases print the settings, so that saved `--dry-run` files can be compared line by line. New fields are printed
+ * after these, and need no entry.
+ */
 const PRINTED_ORDER = `continues modules environmentOptions include exclude networkModule program dataDir peerName rendezvous hosts listen announce
   mdns browsers engine deterministic cores chosen threads actors allowPython swarmKey allow strictQuotas trust trustGiven relay upnp nice metrics
   http until threshold evalEvery minPeriodMs maxStepsPerSecond checkpointMs initFrom observe checkpointReplay maxMemoryBytes memoryLimitBytes`

@@ -1,4 +1,4 @@
-/** Names of strategies that a manifest may carry; what each does stands in peer/averaging/strategies. */
+/** The names of the averaging strategies that a manifest may use. They are implemented in peer/averaging/strategies. */
 
 const names = ['broadcast', 'pairwise', 'push-sum', 'server', 'none']
 

@@ -1,18 +1,18 @@
 /**
- * What `--set` says of a task's wrappers and network. On the command line all of it is text:
+ * Reads the `--set` values for a task's wrappers and network. On the command line they are all text:
  *
- *   wrappers=normaliseObservations,frameStack:frames=4    innermost first; none
- *   frameStack=4                                          observations shown at once
- *   layers=128,128                                        units of the dense layers; none
- *   criticLayers=256,256                                  the critic's, which then shares none with the actor
- *   normalize=true                                        observations and rewards; or VecNormalize's arguments
+ *   wrappers=normaliseObservations,frameStack:frames=4    innermost first, or none
+ *   frameStack=4                                          the number of stacked observations
+ *   layers=128,128                                        the units of the dense layers, or none
+ *   criticLayers=256,256                                  the critic's layers; it then shares none with the actor
+ *   normalize=true                                        normalise observations and rewards; or VecNormalize's arguments
  *   convolutions=16x8/4,32x4/2,256                        filters x kernel / stride, then dense layers
- *   memory=64                                             units of a gated recurrent unit behind them
- *   activation=relu                                       of the dense layers
- *   logStdInit=-1                                         log standard deviation of continuous actions at the start
+ *   memory=64                                             the units of a GRU after those layers
+ *   activation=relu                                       the activation of the dense layers
+ *   logStdInit=-1                                         the initial log standard deviation of continuous actions
  *
- * In a settings file they may be lists as well, also those that grapevine start --dry-run prints: of wrappers as { id, options }, of layers as { kind, ... }; and
- * `network` may be the whole network that it prints.
+ * In a settings file they may also be lists, including those that `grapevine start --dry-run` prints: wrappers as { id, options }, and
+ * layers as { kind, ... }. `network` may be the whole printed network.
  */
 
 import * as z from 'zod'
@@ -75,7 +75,7 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
   }
 }
 
-/** A list that a file had, which comes as its JSON; null: it is none. */
+/** Parses a list from a settings file, which arrives as JSON. Returns null if `value` is not a list. */
 function listIn(value: HyperValue): readonly unknown[] | null {
   const parsed = parsedJson(value)
   return Array.isArray(parsed) ? parsed : null
@@ -90,7 +90,7 @@ function parsedJson(value: HyperValue): unknown {
   }
 }
 
-/** The words of a text with commas between them; of "none" no word. */
+/** Splits a comma-separated text. "none" gives an empty list. */
 function wordsOf(value: HyperValue): readonly string[] {
   const text = String(value).trim()
   return text === NONE ? [] : text.split(',').map((word) => word.trim())
@@ -102,7 +102,7 @@ function readWrappers(value: HyperValue): TaskChoices['wrappers'] | null {
   return wrapperList.safeParse(uses.map((use) => (typeof use === 'string' ? readWrapper(use) : use))).data ?? null
 }
 
-/** `frameStack:frames=4` */
+/** Reads one wrapper, such as `frameStack:frames=4`. */
 function readWrapper(word: string): { readonly id: string; readonly options: object } | null {
   const [id = '', ...given] = word.split(':')
   const options = given.map((option) => option.split('='))
@@ -121,7 +121,7 @@ function readConvolutions(value: HyperValue): readonly LayerSpec[] | null {
   return read.success && read.data.length > 0 ? read.data : null
 }
 
-/** `32x4/2`, or `256` for a dense layer. */
+/** Reads one layer: a convolution such as `32x4/2`, or a dense layer such as `256`. */
 function readConvolution(word: string): LayerSpec | null {
   const [, filters, kernel, stride = '1'] = /^(\d+)x(\d+)(?:\/(\d+))?$/.exec(word) ?? []
   if (filters !== undefined)
@@ -129,7 +129,7 @@ function readConvolution(word: string): LayerSpec | null {
   return /^\d+$/.test(word) ? { kind: 'dense', units: Number(word), activation: 'relu' } : null
 }
 
-/** Also as PyTorch names it: `nn.ReLU`. */
+/** Reads an activation's name. PyTorch's names, such as `nn.ReLU`, are accepted too. */
 export function readActivation(value: HyperValue): Activation | null {
   const name = String(value).split('.').at(-1)!.toLowerCase()
   return (['tanh', 'relu', 'silu'] as const).find((known) => known === name) ?? null

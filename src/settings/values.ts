@@ -1,13 +1,13 @@
 /**
- * How the value of a setting is read: it is the value, or what is wrong with it, as the rest of a sentence that begins with the name of the flag or
- * field. A simulation's options are read so, too.
+ * Helpers for reading the values of settings and of a simulation's options. A reader returns the value or a fault, which is the rest of a
+ * sentence that begins with the name of the flag or field.
  */
 import * as z from 'zod'
 import { nearest } from '../util/nearest.ts'
 
 export type Read<T> = { readonly value: T } | { readonly fault: string; readonly code?: string }
 
-/** As a part of a schema that a person may leave out. */
+/** Turns a reader into an optional field of a zod schema. */
 export function field<T>(read: (value: unknown) => Read<T>) {
   return z
     .unknown()
@@ -31,7 +31,7 @@ export function unknown(kind: string, value: unknown, choices: readonly string[]
   return `names no ${kind} known here: ${shown(value)}; ${hint}`
 }
 
-/** The choice that `value` writes, whatever its capitals, hyphens and underscores. */
+/** The choice that matches `value`, ignoring case, hyphens and underscores. */
 export function chosen<const T extends string>(value: unknown, choices: readonly T[]): T | undefined {
   const bare = (text: string) => text.toLowerCase().replace(/[-_]/g, '')
   return choices.find((id) => id === value) ?? (typeof value === 'string' ? choices.find((id) => bare(id) === bare(value)) : undefined)
@@ -54,7 +54,7 @@ export function readNumber(value: unknown): Read<number> {
   return Number.isFinite(number) ? { value: number } : { fault: `must be a number, not ${shown(value)}` }
 }
 
-/** Also as people say it: 100k, 1.5M. */
+/** Reads an integer in [min, max]. Suffixes are accepted, as in 100k or 1.5M. */
 export function wholeNumber(value: unknown, min: number, max: number, instead = ''): Read<number> {
   const number = asNumber(typeof value === 'string' ? value.replace(/k$/i, 'e3').replace(/m$/i, 'e6') : value)
   if (Number.isSafeInteger(number) && number >= min && number <= max) return { value: number }

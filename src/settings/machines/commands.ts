@@ -13,7 +13,7 @@ import { commandLine, type Flags, flagWords } from '../../util/shell/command.ts'
 import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import type { PeerSettings } from '../settings.ts'
 
-/** Of a run's id in the name of a file: as many as `--resume` takes at least. */
+/** The number of digits of the run id in a file name: the fewest that `--resume` accepts. */
 const NAMING_DIGITS = 8
 
 type Task = Pick<Manifest, 'environment' | 'algorithm'>
@@ -21,7 +21,7 @@ type Task = Pick<Manifest, 'environment' | 'algorithm'>
 export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmentOptions' | 'include' | 'exclude' | 'networkModule'> &
   Pick<PeerSettings, 'dataDir' | 'listen' | 'mdns' | 'swarmKey' | 'allow' | 'trust' | 'trustGiven' | 'typed' | 'hosts'>
 
-/** What follows the address or invite token, on any machine that has the same files. Quoted. */
+/** The quoted flags that follow the address or invite token in a join command. They work on any machine that has the same files. */
 export function joinFlags(settings: CommandSettings, environment: string): string[] {
   const { modules } = settings
   return flagWords({
@@ -31,20 +31,20 @@ export function joinFlags(settings: CommandSettings, environment: string): strin
   })
 }
 
-/** What a joiner repeats beside its environment. */
+/** The flags that a joiner must repeat, apart from those for the environment. */
 export function admissionFlags(settings: CommandSettings): Flags {
   const { swarmKey, typed } = settings
   return {
     ...accessFlags(settings),
-    // A key that came in an invite token is passed on in one.
+    // A key that came from an invite token is passed on in the token, not as a flag.
     ...(swarmKey !== null && 'hex' in swarmKey ? { 'swarm-key': undefined } : {}),
     'max-memory': typed?.['max-memory'],
   }
 }
 
-/** Resumes the last run of `folder`, or the one with these digits. */
+/** The command that resumes the last run of `folder`, or the run whose id begins with `digits`. */
 export function resumeCommand(settings: CommandSettings, folder: string, manifest: RunManifest | null, digits?: string): string {
-  // A call resumes only the last run of its folder.
+  // A Python call can resume only the last run of its folder.
   if (caller() !== 'shell' && digits === undefined) return flag('data-dir', folder)
   const environment = manifest?.environment ?? null
   const isGiven = settings.modules.some(({ version }) => version === environment?.version)
@@ -53,7 +53,7 @@ export function resumeCommand(settings: CommandSettings, folder: string, manifes
   return commandLine(['start'], { resume: digits ?? true, 'data-dir': folder, ...files, ...ownAccessFlags(settings) })
 }
 
-/** Exports the policy of the search in `folder`, under a name that no other run's has. */
+/** The command that exports the policy of the search in `folder`, to a file name that is unique to the run. */
 export function exportCommand(
   settings: CommandSettings,
   folder: string,
@@ -63,7 +63,10 @@ export function exportCommand(
   return commandLine(['export', folder], { out: `search-${run.slice(0, NAMING_DIGITS)}.safetensors`, env, set, network })
 }
 
-/** Creates a run like this one that begins with the weights in `folder`. A launcher keeps its folder, and so replaces the run on its hosts. */
+/**
+ * The command that creates a run like this one, starting from the weights in `folder`. A launcher keeps its folder, and so replaces the run
+ * on its hosts.
+ */
 export function successorCommand(settings: CommandSettings, manifest: Manifest, folder: string, more: Flags = {}): string {
   const folders = { 'init-from': folder, demonstrations: undefined, 'data-dir': nextFolder(settings, folder) }
   return caller() === 'train' ? flagsText({ ...more, ...folders }) : similarRun(settings, manifest, { ...more, ...folders })
@@ -90,7 +93,7 @@ function similarRun(settings: CommandSettings, { environment, algorithm }: Task,
   const { env = environment.id, ...files } = environmentFlags(settings, environment.id)
   return commandLine(['start'], {
     ...{ env, algo: algorithm.id, ...files, ...ownAccessFlags(settings), ...typed },
-    // A peer that joined or resumed was not told the run's arguments.
+    // A peer that joined or resumed was not given the environment's options on its command line, so take them from the manifest.
     ...{ set: withSets(settings, setsOfOptions(environment.options, !('newRun' in settings.run))), ...more },
   })
 }
@@ -98,7 +101,7 @@ function similarRun(settings: CommandSettings, { environment, algorithm }: Task,
 /** Advice to repeat this peer's command with `flags`. An invite token is not repeated. */
 export function againWith(settings: CommandSettings, flags: Flags): string {
   const { run, typed, dataDir } = settings
-  // The file of a custom environment may be a pickle, which stands for a class that the call names.
+  // A `.py` path may be a pickled class from the call, so show a placeholder instead.
   if (caller() === 'train')
     return `call train with \`${flagsText(String(flags.env).endsWith('.py') ? { ...flags, env: 'MODULE' } : flags)}\``
   if ('join' in run && run.runId !== undefined) return `add \`${flagWords(flags).join(' ')}\` to the same command`
@@ -107,13 +110,13 @@ export function againWith(settings: CommandSettings, flags: Flags): string {
   return `\`${commandLine(command, { ...typed, resume, 'data-dir': dataDir ?? undefined, ...flags, set: withSets(settings, flags.set) })}\``
 }
 
-/** What was typed with `--set`, and those of `more` that name something else. */
+/** The typed `--set` values, plus those of `more` whose names were not typed. */
 function withSets({ typed }: CommandSettings, more: Flags[string]): string[] {
   const [given, added] = [typed?.set, more].map((sets) => [sets ?? []].flat().map(String)) as [string[], string[]]
   return [...given, ...added.filter((set) => !given.some((own) => own.split('=')[0] === set.split('=')[0]))]
 }
 
-/** What names the code that no run passes on. */
+/** The flags that name the user's own code, which a run never sends to other peers. */
 export function environmentFlags(
   { modules, networkModule, environmentOptions, include, exclude, typed }: CommandSettings,
   id: string,
@@ -124,7 +127,7 @@ export function environmentFlags(
   return { env: typed?.env ?? modules.map(({ file }) => file), set, network, include, exclude }
 }
 
-/** Who can reach a peer, and whom it lets in and trusts. Without them a private run would be open. */
+/** The flags that decide who can reach a peer, and whom it admits and trusts. Without them, a private run would be open. */
 function accessFlags({ listen, mdns, swarmKey, allow, trust, trustGiven }: CommandSettings): Flags {
   const lan = !listen.every(isLoopback)
   return {
@@ -136,7 +139,7 @@ function accessFlags({ listen, mdns, swarmKey, allow, trust, trustGiven }: Comma
   }
 }
 
-/** On this machine the addresses that were given still hold. */
+/** Like `accessFlags`, for a command on this same machine, where the typed addresses are still valid. */
 export function ownAccessFlags(settings: CommandSettings): Flags {
   const { listen, announce, lan, 'no-mdns': noMdns } = settings.typed ?? {}
   return { ...accessFlags(settings), ...(listen === undefined ? {} : { listen, lan, 'no-mdns': noMdns }), announce }

@@ -8,13 +8,13 @@ import { MAX_CORES, MAX_PEERS_PER_HOST } from '../limits.ts'
 import { type Read, shown, wholeNumber } from '../values.ts'
 
 export interface Host {
-  /** As ssh takes it. */
+  /** The host's name, as ssh accepts it. */
   readonly name: string
   readonly peers: number
-  /** Commands on that host; absent: `env.python`, and the first Node that is found. */
+  /** The Python and Node commands on that host. The defaults are `env.python` and the first Node that is found. */
   readonly python?: string
   readonly node?: string
-  /** Of each of its peers; absent: they divide the host's. */
+  /** The cores for each of the host's peers. By default they share the host's cores equally. */
   readonly cores?: number
 }
 
@@ -34,17 +34,20 @@ export function isLocal({ name }: Pick<Host, 'name'>): boolean {
   return name === LOCALHOST
 }
 
-/** Whether some are other machines: the launcher then listens on the network, unless `--listen` says otherwise, and closes its swarm with a key. */
+/**
+ * Whether any host is another machine. The launcher then listens on the network, unless `--listen` says otherwise, and protects its swarm
+ * with a key.
+ */
 export function hasRemote(hosts: readonly Host[] = []): boolean {
   return !hosts.every(isLocal)
 }
 
-/** Of each of `peers` that share a machine. */
+/** The cores for each of `peers` peers that share a machine. */
 export function coresOfEach(available: number, peers: number): number {
   return Math.max(1, Math.floor(available / peers))
 }
 
-/** What cannot go with hosts. `isDriven`: a program steps the environment or learns. */
+/** Adds a fault for each setting that conflicts with hosts. `isDriven` is true if a user's program steps the environment or trains. */
 export function refuseWithHosts(
   command: 'start' | 'join',
   given: Readonly<Partial<Record<'allow' | 'rendezvous' | 'observe' | 'strategy' | 'server', unknown>>>,
@@ -71,7 +74,7 @@ export function refuseWithHosts(
     faults.add('usage', `${flag('hosts')} starts Grapevine on each host, and cannot start your program; start it on each machine yourself.`)
 }
 
-/** Text with commas between the entries, or a list of such texts and of maps. */
+/** Reads comma-separated entries, or a list of such texts and of maps. */
 export function readHosts(value: unknown): Read<readonly Host[]> {
   const entries = [value].flat().flatMap((one: unknown) => (typeof one === 'string' ? one.split(',') : [one]))
   const hosts = new Map<string, Host>()
@@ -116,7 +119,7 @@ function readCommand(value: unknown): Read<string> {
 
 function fieldsOf(text: string): Record<string, unknown> {
   const [target = '', ...rest] = text.split(/\s+(?=\w+=)/)
-  // The colons of a bare IPv6 address, and the port of an ssh:// address, count no peers.
+  // The colons of a bare IPv6 address, and the port of an ssh:// address, do not introduce a number of peers.
   const [, name = target, peers] = /^(ssh:\/\/.*:\d+|[^:]*|[^:]*\[.*\]):([^:/]*)$/.exec(target) ?? []
   const fields = rest.map((field) => /^(\w+)=(["']?)(.*)\2$/s.exec(field)!).map(([, key, , value]) => [key, value])
   return { ...Object.fromEntries(fields), name: name.replace(/^([^:]*)\[(.*:.*)\]$/, '$1$2'), peers }

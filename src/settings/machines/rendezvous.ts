@@ -9,11 +9,11 @@ export interface Rendezvous {
   /** A name or an IP address. */
   readonly host: string
   readonly port: number
-  /** The same as a multiaddr. */
+  /** The host and port as a multiaddr. */
   readonly address: string
   /** Whether the peers must listen beyond this machine to reach each other. */
   readonly lan: boolean
-  /** Whether the run's seed was given. One that was drawn differs between the processes and is not compared. */
+  /** Whether the user gave the run's seed. A random seed differs between the processes, and so is not compared. */
   readonly seeded: boolean
 }
 
@@ -23,7 +23,7 @@ export type Variables = Readonly<Record<string, string | undefined>>
 const FIRST_AUTO_PORT = 20_000
 const AUTO_PORTS = 10_000
 
-/** null: none was asked for, or a fault was added. */
+/** Returns null if no rendezvous was requested, or if it is invalid, in which case a fault is added. */
 export function rendezvousOf(given: GivenSettings, variables: Variables, faults: Faults): Rendezvous | null {
   if (given.rendezvous === undefined) return null
   const refuse = (why: string) => {
@@ -45,7 +45,7 @@ export function rendezvousOf(given: GivenSettings, variables: Variables, faults:
   return { host: host!, port: Number(port), address: read.target, seeded: given.seed !== undefined, lan }
 }
 
-/** HOST:PORT of the first machine of this job; null outside of one. */
+/** HOST:PORT of the first machine of the scheduler's job, or null outside a job. */
 function scheduled(variables: Variables): string | null {
   const { MASTER_ADDR, MASTER_PORT, SLURM_JOB_ID, JOB_COMPLETION_INDEX, HOSTNAME } = variables
   const port = FIRST_AUTO_PORT + ((Number(SLURM_JOB_ID) || 0) % AUTO_PORTS)
@@ -53,12 +53,12 @@ function scheduled(variables: Variables): string | null {
   if (MASTER_ADDR) return `${MASTER_ADDR.includes(':') ? `[${MASTER_ADDR}]` : MASTER_ADDR}:${MASTER_PORT ? Number(MASTER_PORT) + 1 : port}`
   const nodes = variables.SLURM_STEP_NODELIST || variables.SLURM_JOB_NODELIST || variables.SLURM_NODELIST
   if (nodes) return `${firstNode(nodes)}:${port}`
-  // The pods of an indexed Job are called JOB-INDEX, and found through a headless Service of the Job's name.
+  // The pods of a Kubernetes indexed Job are named JOB-INDEX, and are found through a headless Service with the Job's name.
   const job = JOB_COMPLETION_INDEX ? /^(.+)-\d+$/.exec(HOSTNAME ?? '')?.[1] : undefined
   return job === undefined ? null : `${job}-0.${job}:${port}`
 }
 
-/** Of a SLURM host list, such as `gpu[03-05,7],cpu1`. */
+/** The first node of a SLURM host list such as `gpu[03-05,7],cpu1`. */
 function firstNode(list: string): string {
   return list.replace(/\[(\d+)[^\]]*\]/g, '$1').split(',')[0]!
 }

@@ -1,4 +1,4 @@
-/** The settings of Stable-Baselines3 and rl-zoo3 that are more than another name of a hyperparameter. */
+/** The settings of Stable-Baselines3 and rl-zoo3 that need a conversion, and not just a rename. */
 
 import { type Conversions, only } from '../../learn/algorithms/conversions.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
@@ -18,7 +18,7 @@ const HER_KWARGS: Readonly<Record<string, unknown>> = {
   online_sampling: true,
 }
 
-/** Of every algorithm. */
+/** The conversions that apply to every algorithm. */
 export const COMMON_CONVERSIONS: Conversions = [
   {
     names: ['policy'],
@@ -77,7 +77,7 @@ export const COMMON_CONVERSIONS: Conversions = [
   { names: ['callback', 'monitor_kwargs'], about: 'grapevine.train takes callback=, and numbers in info become metrics' },
 ]
 
-/** The algorithm's own come first, and win. */
+/** All conversions for an algorithm. Its own come first, and so take precedence. */
 export function conversionsOf(algorithm: string): Conversions {
   const { conversions = [], sb3: { critic } = { critic: 'vf' } } = algorithmNamed(algorithm)
   const about = `it takes a list of units such as [64, 64]${critic === undefined ? '' : `, or dict(pi=[...], ${critic}=[...])`}`

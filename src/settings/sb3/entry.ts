@@ -13,14 +13,17 @@ export function isEntry(set: object): boolean {
   return 'policy' in set && 'n_timesteps' in set
 }
 
-/** Under Stable-Baselines3's names. learn/defaults/entry.ts has the defaults that are no arguments of the algorithm. */
+/** Stable-Baselines3's defaults, under its own names. learn/defaults/entry.ts has the defaults that are not arguments of the algorithm. */
 export function entryDefaults(algorithm: string, { policy }: Assigned): Assigned {
   const { sb3 } = algorithmNamed(algorithm)
   const layers = sb3 !== undefined && policy !== 'CnnPolicy' && { net_arch: JSON.stringify(sb3.layers), activation_fn: sb3.activation }
   return { ...sb3?.defaults, normalize: false, frame_stack: 1, ...layers }
 }
 
-/** With the classic preset, a run turns on nothing by itself, such as hindsight replay. */
+/**
+ * The flags that an entry implies: the default algorithm, and the classic preset, with which a run turns nothing on by itself, such as
+ * hindsight replay.
+ */
 export function entryFlags(given: GivenSettings, sets: readonly Assigned[]): GivenSettings {
   if (!sets.some(isEntry)) return given
   return { algo: DEFAULT_ALGORITHM, ...given, ...(!namesPreset(given) && { preset: CLASSIC_PRESET }) }
@@ -35,19 +38,19 @@ function namesPreset({ preset = DEFAULT_PRESET }: GivenSettings): boolean {
   return preset !== DEFAULT_PRESET
 }
 
-/** The start of a schedule that falls to 0 at the end of the run, as in `lin_3e-4`; null: the value is none. */
+/** The initial value of a schedule that falls to 0 at the end of the run, as in `lin_3e-4`. Returns null for any other value. */
 export function linearFrom(value: unknown): number | null {
   const start = asNumber(/^lin_(.+)$/.exec(String(value))?.[1])
   return Number.isFinite(start) ? start : null
 }
 
-/** Undefined: not given, or no valid number. */
+/** The value of `n_timesteps`, or undefined if it is missing or invalid. */
 export function timestepsIn({ n_timesteps }: Assigned): number | undefined {
   const read = wholeNumber(n_timesteps, 1, Number.MAX_SAFE_INTEGER)
   return 'value' in read ? read.value : undefined
 }
 
-/** `n_timesteps` ends a run for which `until` has no limit. */
+/** Adds `n_timesteps` as the step limit of a run for which `until` has no limit. */
 export function untilTimesteps(until: GivenSettings['until'], assigned: Assigned): GivenSettings['until'] {
   const steps = timestepsIn(assigned)
   if (steps === undefined) return until

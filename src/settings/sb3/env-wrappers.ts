@@ -8,7 +8,7 @@ export interface Equivalent {
   /** Innermost first. */
   readonly wrappers?: readonly WrapperUse[]
   readonly frameStack?: number
-  /** The environment must be an Atari game with Grapevine's preprocessing. */
+  /** If set, the environment must be an Atari game with Grapevine's preprocessing. */
   readonly isAtari?: true
 }
 
@@ -17,10 +17,10 @@ const share = z.number().min(0).max(1)
 const wrapper = (id: string, options: WrapperUse['options']): Equivalent => ({ wrappers: [{ id, options }] })
 const usually = (value: string | number | boolean) => z.literal(value).optional()
 
-/** For a wrapper that does what Grapevine always does. */
+/** The schema for a wrapper whose effect Grapevine always has, so it needs no equivalent. */
 const ALWAYS = z.strictObject({}).transform((): Equivalent => ({}))
 
-/** By the name of the class: the keyword arguments that are accepted, and what they come to. */
+/** For each wrapper class, the keyword arguments that are accepted and their equivalent in Grapevine. */
 const CLASSES: Readonly<Record<string, z.ZodType<Equivalent>>> = {
   AtariWrapper: z
     .strictObject({
@@ -55,10 +55,13 @@ const CLASSES: Readonly<Record<string, z.ZodType<Equivalent>>> = {
 
 export const WRAPPER_CLASSES = Object.keys(CLASSES)
 
-/** A class of the same name in another package may do anything. */
+/** Matches only classes of Gymnasium, Gym and Stable-Baselines3. A class with the same name in another package could do anything. */
 const KNOWN_CLASS = /^(?:gymnasium|gym|stable_baselines3)\.(?:\w+\.)*(\w+)$/
 
-/** Of a class's path, a map from it to keyword arguments, or a list of these. `lacking`: the paths that have no equivalent with their arguments. */
+/**
+ * Reads a class path, a map from class paths to keyword arguments, or a list of these. In the result, `lacking` lists the classes that have
+ * no equivalent with the given arguments.
+ */
 export function readEnvWrappers(value: HyperValue): Equivalent & { readonly lacking: readonly string[] } {
   const read = value === null ? [] : readKeywords(String(value))
   const uses = [read]

@@ -4,7 +4,7 @@ import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { Assigned } from '../assignments.ts'
 import { flatValue } from '../readers.ts'
 
-/** The members of a dictionary, nested ones as JSON; null: it is none. */
+/** Parses a Python dictionary into its entries, with nested values as JSON. Returns null if `value` is not a dictionary. */
 export function membersOf(value: HyperValue): Assigned | null {
   const read = readKeywords(String(value))
   if (read === null) return {}
@@ -12,11 +12,14 @@ export function membersOf(value: HyperValue): Assigned | null {
   return Object.fromEntries(Object.entries(read).map(([name, member]) => [name, flatValue(member)]))
 }
 
-/** `critic`: the key of the critic's layers, if the algorithm has one. Null: it has another form, such as shared layers before separate ones. */
+/**
+ * Converts `net_arch`. `critic` is the key of the critic's layers, if the algorithm has a critic. Returns null for an unsupported form,
+ * such as shared layers before separate ones.
+ */
 export function layersOf(netArch: HyperValue, critic: string | undefined): Assigned | null {
   const read = readKeywords(/^\d[\d, ]*$/.test(String(netArch)) ? `[${netArch}]` : String(netArch))
   if (read === null) return {}
-  // Before version 1.8, the dictionary was written inside a list.
+  // Before Stable-Baselines3 1.8, the dictionary was written inside a list.
   const given = Array.isArray(read) && read.length === 1 && typeof read[0] === 'object' ? read[0] : read
   if (critic === undefined) return isUnits(given) ? { layers: JSON.stringify(given) } : null
   if (typeof given !== 'object' || given === null) return null

@@ -9,18 +9,18 @@ import { hint } from '../faults.ts'
 import { SETTING_NAMES } from '../flags.ts'
 import { chosen } from '../values.ts'
 
-/** What was given beside the file. */
+/** The settings that the user gave in addition to the file. */
 export interface Beside {
   readonly env?: unknown
   readonly algo?: unknown
-  /** The id from which a wrapped environment was made. */
+  /** The Gymnasium id from which a wrapped environment was created. */
   readonly registeredId?: unknown
 }
 
 export interface TakenEntry {
-  /** Its key in the file. */
+  /** The entry's key in the file. */
   readonly id: string
-  /** The environment's name, where the entry has another. */
+  /** The environment's name, if the entry is for a different name. */
   readonly insteadOf?: string
 }
 
@@ -28,8 +28,8 @@ export interface TakenEntry {
 const LACKED = /(?<![a-z\d])(tqc|td3|ddpg|trpo|cross[-_]?q|qr[-_]?dqn|ars|droq)(?![a-z\d])/
 
 /**
- * The values as our settings files have them; those of any other file are returned unchanged. Throws `config` where no entry suits the environment,
- * or where the file is for an algorithm that Grapevine lacks.
+ * Converts an rl-zoo3 file's values to our settings; the values of any other file are returned unchanged. Throws `config` if no entry suits
+ * the environment, or if the file is for an algorithm that Grapevine lacks.
  */
 export function fromZoo(values: unknown, path: string, beside: Beside): { readonly values: unknown; readonly entry?: TakenEntry } {
   if (hasZooNames(values)) return { values: settingsOf(values, path, beside) }
@@ -37,7 +37,7 @@ export function fromZoo(values: unknown, path: string, beside: Beside): { readon
   const ids = Object.keys(entries).filter((id) => !SETTING_NAMES.includes(id) && hasZooNames(entries[id]))
   if (ids.length === 0) return { values }
   const others = Object.fromEntries(Object.entries(entries).filter(([name]) => !ids.includes(name)))
-  // An algorithm that is lacking matters more than an entry that is.
+  // Check the algorithm first, because a missing algorithm matters more than a missing entry.
   if (!ids.some((id) => 'algo' in Object(entries[id]))) algorithmOf(path, beside.algo ?? others.algo)
   const env = beside.env ?? others.env
   const entry = entryOf(env, beside.registeredId, ids)
@@ -50,14 +50,17 @@ function hasZooNames(value: unknown): value is object {
   return typeof value === 'object' && value !== null && ('policy' in value || 'n_timesteps' in value)
 }
 
-/** The entry of the environment's id, else that of another version of the id, of all Atari games, or the default one. */
+/**
+ * Chooses the entry for the environment's id. The fallbacks are another version of that id, `atari` for an Atari game, `default`, and the
+ * file's only entry.
+ */
 function entryOf(env: unknown, registeredId: unknown, ids: readonly string[]): TakenEntry {
   const only = ids.length === 1 ? ids[0] : undefined
   if (typeof env !== 'string') {
     if (only !== undefined) return { id: only }
     throw new GrapevineError('config', 'local', `it has ${ids.length} entries; choose one with ${flag('env')}`)
   }
-  // Python writes an environment that it pickles into a file with the name of its id, or of its class and "-env".
+  // Python names a pickled environment's file after its id, or after its class followed by "-env".
   const own = /\.\w+$/.test(env) ? stemOf(env).replace(/-env$/, '') : env.replace(/^gym:(?:[\w.]+:)?/, '')
   const name = typeof registeredId === 'string' ? registeredId : own
   const names = [own, name, env.replace(/^gym:/, ''), stemOf(env)]

@@ -1,4 +1,6 @@
-/** What `--search` makes of a new run: its space, and no averaging. What it excludes is a fault. */
+/**
+ * Applies `--search` to a new run: it chooses the search space and turns averaging off. Settings that conflict with a search are faults.
+ */
 
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { hyperparameterMeant } from '../../learn/other-names.ts'
@@ -11,7 +13,7 @@ import type { GivenSettings } from '../flags.ts'
 import { underOurNames } from '../hyperparameters.ts'
 import type { NamedRanges } from './read.ts'
 
-/** What says how peers average or share, with the values that mean that they do not. */
+/** The flags about averaging and sharing, each with the values that a search accepts because they have no effect. */
 const OF_AVERAGING: Readonly<Record<string, readonly unknown[]>> = {
   strategy: ['none'],
   expect: [],
@@ -58,14 +60,14 @@ export function withoutAveraging(given: GivenSettings, assigned: Assigned, fault
   }
 }
 
-/** Whether it can vary all that was asked for, which may be nothing. */
+/** Whether the algorithm can search all the requested hyperparameters. True if no search was requested. */
 export function canSearch(algorithm: string, asked: GivenSettings['search']): boolean {
   if (!asked) return true
   const names = asked === true ? [] : asked.map(({ name }) => ourName(algorithm, name))
   return algorithmNamed(algorithm).search !== undefined && names.every((name) => searchable(algorithm).includes(name))
 }
 
-/** `fixed`: names of `--set` that are no hyperparameters. */
+/** The search space for a new run. `fixed` lists the `--set` names that are not hyperparameters. */
 export function chosenSpace(
   algorithm: string,
   hyperparameters: Assigned,
@@ -97,7 +99,7 @@ export function chosenSpace(
   return space
 }
 
-/** Python writes `lambda_`. */
+/** Our name for a typed hyperparameter name. A trailing underscore is dropped, because Python writes `lambda_`. */
 function ourName(algorithm: string, typed: string): string {
   return Object.keys(underOurNames(algorithm, [{ [typed.replace(/_$/, '')]: 0 }]))[0] ?? typed
 }

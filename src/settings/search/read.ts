@@ -1,4 +1,4 @@
-/** The value of `--search` in the forms that a command line, a file and a program have for it. What its names mean is decided in choice.ts. */
+/** Parses the value of `--search` in the forms of the command line, a settings file and the library. choice.ts interprets the names. */
 import type { Ends } from '../../learn/search/ranges.ts'
 import type { SearchSpace } from '../../ports/search-space.ts'
 import { yesOrNo } from '../readers.ts'
@@ -9,7 +9,10 @@ export type NamedRanges = readonly { readonly name: string; readonly ends?: Ends
 
 const FORM = 'NAME=LOW..HIGH, such as learningRate=1e-5..1e-2'
 
-/** true: the algorithm's default space. Ranges are `a=1..2,b=3..4`, a list of such texts, or a map of names to `1..2` or [1, 2]. */
+/**
+ * In the result, true means the algorithm's default space. Ranges are written as `a=1..2,b=3..4`, as a list of such texts, or as a map from
+ * names to `1..2` or [1, 2].
+ */
 export function readSearch(value: unknown): Read<boolean | NamedRanges> {
   const said = yesOrNo(value)
   if ('value' in said) return said
@@ -25,13 +28,13 @@ export function readSearch(value: unknown): Read<boolean | NamedRanges> {
   return { value: ranges }
 }
 
-/** Of a value as it was given; one that is wrong counts as asking. */
+/** Whether a raw value of `--search` requests a search. An invalid value counts as a request. */
 export function asksForSearch(value: unknown): boolean {
   const said = yesOrNo(value ?? false)
   return !('value' in said) || said.value
 }
 
-/** As `readSearch` takes it, in the order of the names. */
+/** Formats a search space as `readSearch` accepts it, sorted by name. */
 export function spaceText(space: SearchSpace): string {
   return Object.entries(space)
     .map(([name, { low, high }]) => `${name}=${low}..${high}`)
@@ -39,7 +42,7 @@ export function spaceText(space: SearchSpace): string {
     .join(',')
 }
 
-/** A program's flags with their ranges as a command line has them. */
+/** Converts search ranges in a program's flags to their command-line text. */
 export function withSearchText(flags: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   const read = typeof flags.search === 'object' ? readSearch(flags.search) : null
   if (read === null || 'fault' in read || typeof read.value === 'boolean') return flags

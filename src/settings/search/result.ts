@@ -1,4 +1,6 @@
-/** What a search found, as the values of a settings file: a run of the same task with the winner's values, and no search. */
+/**
+ * The result of a search as the values of a settings file: a run of the same task with the winner's hyperparameters, and without a search.
+ */
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { scaledFinals } from '../../learn/algorithms/finals.ts'
@@ -8,7 +10,7 @@ import type { SearchValues } from '../../ports/search-space.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 import { environmentSet } from '../printed.ts'
 
-/** What a manifest does not hold, as this machine's user named it. */
+/** The settings that a manifest does not hold, as the user gave them on this machine. */
 export interface NamedHere {
   /** The file or Python id of a custom environment, and the module of a custom model. */
   readonly env?: string | undefined
@@ -16,12 +18,15 @@ export interface NamedHere {
   readonly options: Readonly<Record<string, unknown>>
 }
 
-/** It names every hyperparameter, the wrappers and the network, so that no later default changes it; but no seed, and nothing of averaging. */
+/**
+ * The settings name every hyperparameter, the wrappers and the network, so that later changes of defaults do not affect them. They include
+ * no seed and no averaging settings.
+ */
 export function foundSettings({ environment, algorithm, wrappers, network }: Manifest, values: SearchValues, here: NamedHere): object {
   const given = withDefaults(algorithmNamed(algorithm.id).hyperparameters, algorithm.hyperparameters)
   const found = { ...values, ...scaledFinals(algorithm.id, given, values) }
   const { inPython } = sourceOf(environment.id)
-  // A member's gamma also discounts in its normaliser of rewards.
+  // A candidate's gamma is also the discount of its reward normaliser.
   const withGamma = (wrapper: Manifest['wrappers'][number]) =>
     wrapper.id === 'normaliseRewards' && 'gamma' in values ? { ...wrapper, options: { ...wrapper.options, gamma: values.gamma } } : wrapper
   return {
@@ -29,7 +34,7 @@ export function foundSettings({ environment, algorithm, wrappers, network }: Man
     algo: algorithm.id,
     ...(network.own === undefined ? {} : { network: here.network }),
     set: {
-      // What was found comes first.
+      // `found` is spread twice, so that its keys come first and its values win.
       ...{ ...found, ...given, ...found, horizonSteps: algorithm.horizonSteps },
       ...environmentSet(inPython ? optionsHere(environment, here.options) : environment.options, inPython),
       ...(environment.opponent === undefined ? {} : { opponent: environment.opponent }),
