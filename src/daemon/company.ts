@@ -1,13 +1,13 @@
-/** Tells a person that a peer which should have others learns alone. A run that was created to be alone hears nothing. */
+/** Warns when a peer that should have partners is training alone. A run that never had other peers gets no warning. */
 import type { PeerEvent } from '../observe/events.ts'
 import type { Clock } from '../ports/clock.ts'
 import { commandLine } from '../util/shell/command.ts'
 import { ALONE_MS } from './limits.ts'
 
 interface CompanyOptions {
-  /** Others that learn and average. */
+  /** The number of other live peers that train and average. */
   readonly alive: () => number
-  /** Addresses of others that were known when this peer started. */
+  /** The number of other peers' addresses that were known when this peer started. */
   readonly known: number
   readonly dataDir: string
   readonly clock: Pick<Clock, 'after'>

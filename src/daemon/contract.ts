@@ -7,29 +7,32 @@ import type { HostRow } from '../ports/hosts.ts'
 import type { Log } from '../ports/log.ts'
 import type { Dashboard } from './dashboard.ts'
 
-/** One peer of a run as a program holds it. It starts once and stops once. */
+/** One peer of a run, as a program controls it. It can be started and stopped once. */
 export interface PeerDaemon {
-  /** Resolves when the peer learns (or holds, waiting for others); rejects with a GrapevineError that says why not, or with the reason of `signal`. */
+  /**
+   * Resolves when the peer is training, or is paused waiting for other peers. Rejects with a GrapevineError that says why it cannot start,
+   * or with the reason of `signal`.
+   */
   start(signal?: AbortSignal): Promise<void>
   stop(reason?: string): Promise<void>
   /** The returned function unsubscribes. */
   on(listener: (event: PeerEvent) => void): () => void
-  /** What happens from now on, for `for await`; ends when the peer has stopped. */
+  /** The events from now on, for `for await`. The iteration ends when the peer has stopped. */
   readonly events: AsyncIterable<PeerEvent>
   status(): PeerStatus
-  /** Settles once everything is undone: resolves when `until` was reached or `stop` was called, rejects when the learner failed for good. */
+  /** Settles once the peer has shut down. Resolves if `until` was reached or `stop` was called, and rejects if the peer failed. */
   readonly finished: Promise<{ readonly reason: string }>
   /** The folder in use; null before it is open. */
   readonly dataDir: string | null
-  /** The file there that `set_attr` writes, once there is a run. */
+  /** The name of the file in the data folder that `set_attr` writes. Available once there is a run. */
   readonly attributesName?: string | undefined
-  /** null without one. */
+  /** The dashboard, or null if there is none. */
   readonly dashboard: Dashboard | null
-  /** The link with which a browser takes part, with the key of a private swarm; absent or null: none can. */
+  /** The link that lets a browser join, including a private swarm's key. Absent or null if browsers cannot join. */
   readonly tabLink?: string | null
   /**
-   * The invite token, with the run's secret where this peer has it, and with a swarm key that came in a token: whoever joins with it is trusted.
-   * Absent or null: it does not run, or listens nowhere.
+   * The invite token. It includes the run's secret if this peer has it, so that whoever joins with it is trusted, and the swarm key if that
+   * came from a token. Absent or null if the peer is not running or not listening.
    */
   readonly invitation?: string | null
 }
@@ -40,12 +43,12 @@ export interface DaemonOverrides {
   readonly folder?: DataFolder | undefined
   /** The peers that the owner launches. */
   readonly launched?: () => readonly HostRow[]
-  /** To the user's program, where the owner has connected it. The owner then also follows its end, and closes it. */
+  /** The connection to the user's training loop, if the owner has opened it. The owner must then also watch for its end, and close it. */
   readonly link?: ProgramLink | undefined
-  /** Called in the place of `stop` when a goal is reached or a command asks for it. `all`: peers that were launched are meant too. */
+  /** Called instead of `stop` when a goal is reached or a command asks to stop. `all` is true if launched peers should stop too. */
   readonly end?: (reason: string, all: boolean) => void
   /** For a launcher: each launched peer makes this many steps beyond its own checkpoint, in place of the launcher's limit of steps. */
   readonly moreSteps?: number | undefined
-  /** Is given a function that adds the owner's own events to the run's record. */
+  /** Called with a function through which the owner can add its own events to the run's record. */
   readonly shown?: (record: (event: PeerEvent) => void) => void
 }

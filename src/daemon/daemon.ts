@@ -1,9 +1,9 @@
 /**
- * The daemon: a peer with sockets, threads and a data folder. With process/opening.ts, the only file that joins the peer's core to libp2p and Node.
+ * The daemon: a peer with sockets, threads and a data folder. This file and process/opening.ts connect the peer's core to libp2p and Node.
  *
- * `start` either leaves a running daemon or nothing at all: what it opened before a failure is closed again, in reverse order.
- * `stop` says goodbye, stops the threads, closes the sockets, releases the folder, within STOP_TIMEOUT_MS + STOP_GRACE_MS; idempotent. It may
- * come at any time: a start that goes on is given up. One start and one stop per daemon.
+ * `start` either leaves a running daemon or nothing at all: after a failure, it closes what it opened, in reverse order. `stop` notifies
+ * the other peers, stops the threads, closes the sockets and releases the folder, within STOP_TIMEOUT_MS + STOP_GRACE_MS. It is idempotent,
+ * and aborts a start that is in progress. A daemon can be started and stopped only once.
  */
 
 import { hostname } from 'node:os'
@@ -82,12 +82,12 @@ class Daemon implements PeerDaemon {
   #invite: (() => string) | null = null
   #peer: Peer | null = null
   #kernels: Pick<PeerStatus, 'kernels'> = {}
-  /** As the data folder had them at the start. */
+  /** The launched peers that the data folder listed at the start. */
   #launched: readonly HostRow[] = []
   #ports: Opened['ports'] | null = null
 
   readonly #emit = (event: PeerEvent) => {
-    // Once the folder is lost, every write fails; the error has said so.
+    // Once the folder is lost, every write fails. The error has already reported that, so drop the warnings.
     if (event.event === 'warning' && isFolderLost(this.#life.failure?.error)) return
     this.#listeners.tell(event)
   }
@@ -142,7 +142,7 @@ class Daemon implements PeerDaemon {
   }
 
   stop(reason = 'stopped'): Promise<void> {
-    // Short runs leave figures, too.
+    // Emit a last `stats` event, so that even a short run records its figures.
     if (this.#life.reason === null) this.#peer?.tellStats()
     return this.#life.stop(reason, () => {
       this.#listeners.tellLast({ event: 'stopped', reason, steps: this.#peer?.run.learner.progress().steps ?? 0 })
@@ -250,7 +250,7 @@ class Daemon implements PeerDaemon {
     const policies = await keepPolicies({ peer, ports, secret, keeper }, name, settings.swarmKey)
     this.#life.closers.push(() => keeper.giveUp())
     this.#life.closers.push(async () => {
-      // The state of a learner that diverged or crashed is not saved. Saving and the goodbye do not wait for each other: time is short.
+      // The state of a learner that diverged or crashed is not saved. Saving and leaving the swarm run in parallel, because time is short.
       const isWell = this.#life.failure === null || learnerIsWell(this.#life.failure.error)
       await Promise.all([keeper.end(isWell), policies.stop(), peer.stop()])
     })
@@ -281,7 +281,7 @@ class Daemon implements PeerDaemon {
       this.#emit({ event: 'joined', run: run.id, from: joined.from, version: joined.version, digest: joined.digest })
     }
     if (cloned !== null) this.#emit(cloned)
-    // Nobody can join a run that its creator could not bring back after a power cut.
+    // Save before anyone can join, so that the creator can resume the run after a power cut.
     if (!run.joined) await keeper.checkpoint()
     this.#life.closers.push(await keepSnapshots(peer, keeper, ports))
     signal.throwIfAborted()
@@ -293,7 +293,7 @@ class Daemon implements PeerDaemon {
     this.#life.closers.push(watchUntil(settings.until, systemClock, peer, keeper, { ...ends, warn: this.#warn }))
   }
 
-  /** Returns the link for the `listening` event, without the key of a private swarm. */
+  /** Lets browsers join. Returns the link for the `listening` event, without a private swarm's key. */
   #openTabs(tabs: Tabs | null, door: Doorkeeper, swarmKey: Uint8Array | null): { readonly browsers?: string } {
     if (tabs === null) return {}
     tabs.open(door.peer.run.id)
@@ -302,7 +302,7 @@ class Daemon implements PeerDaemon {
     return browsers === null ? {} : { browsers }
   }
 
-  /** What a report of the run will show. */
+  /** Starts recording the run for `grapevine report`. */
   async #beginRecord({ run }: Peer, storage: Storage, incarnation: number): Promise<void> {
     const { peer, version } = this.status()
     await this.#record.begin({

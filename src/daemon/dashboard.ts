@@ -1,15 +1,18 @@
-/** The dashboard of one daemon, and the token that its commands need: it lies beside the key, for this user only, and is gone when the daemon is. */
+/**
+ * A daemon's dashboard, and the token that its commands need. The token is stored in the data folder, readable only by this user, and is
+ * removed when the daemon stops.
+ */
 import type { Observed } from '../observe/dashboard/source.ts'
 import type { Storage } from '../ports/storage.ts'
 import type { Closers } from './process/closers.ts'
 
-/** Where it is, and what its commands need. */
+/** The dashboard's URL, and the token for its commands. */
 export interface Dashboard {
   readonly url: string
   readonly token: string
 }
 
-/** In the data folder. */
+/** The name of the token's file in the data folder. */
 const TOKEN_FILE = 'http-token'
 
 export async function openDashboard(

@@ -1,6 +1,7 @@
 /**
- * `--demonstrations` in a daemon. The creator of a run checks them before its learner is built, clones the policy before anybody can join, and
- * keeps a copy in its data folder, from which an off-policy learner gets them again after a resume. Fails with `demonstrations`.
+ * `--demonstrations` in a daemon. The creator of a run validates them before its learner is built, and trains the initial policy by
+ * behaviour cloning before anyone can join. It keeps a copy in its data folder, which an off-policy learner reloads after a resume. Fails
+ * with `demonstrations`.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
@@ -27,7 +28,7 @@ import { byCaller, flag } from '../util/advice.ts'
 import { equalBytes } from '../util/bytes.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 
-/** Without a time limit, an episode of the cloned policy is cut at so many times the longest demonstration. */
+/** If the environment has no time limit, the cloned policy's episodes are truncated at this multiple of the longest demonstration. */
 const LONGEST_EPISODE_TIMES = 10
 
 const copyName = (run: string) => `demonstrations/${digitsOf(run)}.npz`
@@ -48,14 +49,14 @@ interface Checked {
 
 export class Demonstrations {
   readonly #context: Context
-  /** Of a new run, until it is cloned. */
+  /** A new run's validated demonstrations, until `clone` has used them. */
   #pending: Checked | null = null
 
   constructor(context: Context) {
     this.#context = context
   }
 
-  /** As `PeerPorts.withDemonstrations`. */
+  /** Implements `PeerPorts.withDemonstrations`. */
   readonly forLearner = async (settings: LearnerSettings, run: string | null): Promise<LearnerSettings> => {
     const source = this.#context.settings.demonstrations
     const replays = Number(settings.algorithm.hyperparameters.demonstrationShare) > 0
@@ -80,13 +81,13 @@ export class Demonstrations {
     } catch (error) {
       this.#context.signal.throwIfAborted()
       if (error instanceof GrapevineError) throw error
-      // Python's own come through a temporary file.
+      // Name no file for `grapevine.train`, which passes its demonstrations through a temporary one.
       const where = source === undefined ? ` in ${copyName(run!)} of the data folder` : byCaller({ shell: ` in ${source}`, train: '' })
       throw new GrapevineError('demonstrations', 'local', `Cannot learn from the demonstrations${where}: ${messageOf(error)}.`)
     }
   }
 
-  /** Gives a new run's learner the cloned policy. Returns what to report of it; null: there was nothing to clone. */
+  /** Gives a new run's learner the cloned policy. Returns the `cloned` event, or null if there were no demonstrations. */
   async clone({ id, learner }: Run): Promise<PeerEvent | null> {
     const checked = this.#pending
     if (checked === null) return null
@@ -107,7 +108,7 @@ export class Demonstrations {
     return { event: 'cloned', episodes: episodes.length, steps: stepsOf(episodes), demonstrated, returnMean, message }
   }
 
-  /** Those with which an existing run was created. */
+  /** The demonstrations with which an existing run was created. Throws if `given` differs from them. */
   async #kept(run: string, given: Uint8Array | null): Promise<Uint8Array | null> {
     const kept = await this.#context.ports.storage.read(copyName(run))
     if (given !== null && (kept === null || !equalBytes(kept, given))) {
@@ -124,7 +125,7 @@ export class Demonstrations {
     return kept
   }
 
-  /** In this thread, which has nothing else to do yet. */
+  /** Runs behaviour cloning in this thread, which has nothing else to do yet. */
   async #fit(checked: Checked, initial: Float32Array): Promise<Replica> {
     const [{ clonePolicy }, { createEngine }] = await Promise.all([
       import('../learn/demonstrations/clone.ts'),
@@ -145,7 +146,7 @@ export class Demonstrations {
     }
   }
 
-  /** The greedy return; null where the environment fails, for example because it allows no further instances. */
+  /** The cloned policy's greedy return. Returns null if the environment fails, for example because it allows no further instances. */
   async #evaluate({ settings, episodes }: Checked, replica: Replica): Promise<number | null> {
     const { ports, signal, warn } = this.#context
     const { id, options } = settings.environment
@@ -168,7 +169,7 @@ export class Demonstrations {
   }
 }
 
-/** Of the learner's environment. Throws where its episodes cannot be demonstrated. */
+/** The spaces of the learner's environment. Throws if that kind of environment does not support demonstrations. */
 export function spacesOf({ environment: { id, options }, wrappers }: LearnerSettings): Spaces {
   const one = sourceOf(id).kind === 'program' || hasTrials(options) ? null : makeVectorEnv(id, 1, options)
   one?.close()
@@ -184,7 +185,7 @@ export function spacesOf({ environment: { id, options }, wrappers }: LearnerSett
   return { observationSpace, actionSpace, masked: actionMasks !== undefined, stored: storedSpaces?.[0], timeLimit }
 }
 
-/** The settings of an off-policy learner that keeps these in its batches. */
+/** Adds the demonstrations to an off-policy learner's settings, so that it includes them in its batches. */
 export function withReplayed(settings: LearnerSettings, episodes: readonly Demonstration[], spaces: Spaces): LearnerSettings {
   const { id, normalisation } = algorithmNamed(settings.algorithm.id)
   if (spaces.masked && episodes[0]!.masks === null)

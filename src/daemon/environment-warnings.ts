@@ -1,4 +1,4 @@
-/** What a person should hear of a custom environment when a run starts: what would otherwise spoil the run without any error. */
+/** Warns, when a run starts, about properties of a custom environment that would spoil the run without causing an error. */
 
 import { isFar } from '../envs/module/bounds.ts'
 import { farOutsideText, identicalEpisodesText, seedingHint, sharedStateText, unsavedTexts } from '../envs/module/findings.ts'

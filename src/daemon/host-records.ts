@@ -9,7 +9,7 @@ export interface PeerRecord {
   readonly id: string
   readonly name: string | undefined
   readonly record: RunRecord
-  /** Of its machine, against this one. */
+  /** How far the peer's clock is ahead of this machine's, in seconds. */
   readonly clockAheadSeconds: number
 }
 
@@ -22,7 +22,10 @@ export async function loadHostRecords(storage: Storage, run: string): Promise<Pe
   return records
 }
 
-/** A record's time stands still between its lives. Its last life is extended by as long as the others trained without it. */
+/**
+ * Adds the return curves of `others` to the record `into`, on that record's time axis. That axis does not advance between daemon starts,
+ * but it continues past the end of the last one for as long as the others kept training.
+ */
 export function addCurves(into: Pick<PeerRecord, 'record' | 'clockAheadSeconds'>, others: readonly PeerRecord[]): void {
   const { lives, peers } = into.record
   if (lives.length === 0) return
@@ -43,7 +46,7 @@ export function addCurves(into: Pick<PeerRecord, 'record' | 'clockAheadSeconds'>
   }
 }
 
-/** `self`: the id of the record's peer. */
+/** The record's curves in the form that the dashboard shows. `self` is the id of the record's peer. */
 export function pastOf({ seconds, curves, returns, peers }: RunRecord, self: string): Past {
   const own = returns.points.map((point) => [point.seconds, point.steps, point.returnMean] as const)
   return { seconds, points: [...curves.points], returns: [...(own.length === 0 ? [] : [{ id: self, points: own }]), ...peers.all] }

@@ -1,4 +1,4 @@
-/** Before a run is planned, it learns the network and the wrappers of the policy that `--init-from` names. */
+/** Adapts a new run, before it is planned, to the network and wrappers of the policy that `--init-from` names. */
 
 import { ENGINES } from '../engines/capabilities.ts'
 import { takesTurns } from '../envs/registry.ts'
@@ -10,7 +10,7 @@ export async function withInitialPolicy(settings: PeerSettings): Promise<PeerSet
   const { run, initFrom, engine, networkModule } = settings
   if (initFrom === null || !('newRun' in run) || run.newRun.source !== undefined) return settings
   const { readInitialWeights } = await import('../policies/files/initial-weights.ts')
-  // A file that cannot be read is reported when the run is created; a run that continues does not need it.
+  // An unreadable file is reported later, when the run is created. A run that is continued does not need the file.
   const source = (await readInitialWeights(initFrom).catch(() => null))?.architecture
   if (source === undefined) return settings
   const newRun = forGoalPolicy(forPolicy(run.newRun, source.network), source)

@@ -20,7 +20,7 @@ export async function openControl(running: Running, keys: Keys, policies: Policy
   const { peer, ports, keeper, settings, status, end } = running
   const commands = controlCommands(running, keys, {
     status,
-    // The answer goes out first; the asker then waits for the folder's lock to be free.
+    // Delay the stop so that the answer is sent first. The client then waits for the folder's lock to be released.
     stop: (all) => void systemClock.after(10, () => end('asked to stop', all)),
     meet: (address) => meet(peer.run, ports, address),
     checkpoint: () => keeper.checkpoint(),
@@ -47,7 +47,7 @@ export function writeMetrics({ peer, ports, settings, closers, on, warn }: Runni
   closers.push(on((event) => files.take(event)))
 }
 
-/** null: the settings ask for none. */
+/** Serves the dashboard. Returns null if the settings turn it off. */
 export async function serveDashboard(running: Running, past: Past | undefined): Promise<Dashboard | null> {
   const { peer, ports, keeper, settings, status, on, end } = running
   if (settings.http === null) return null

@@ -1,4 +1,4 @@
-/** What a person should hear of the learner's threads, engine and returns. */
+/** Warnings about the learner's threads, engine and returns. */
 
 import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import { EPISODE_WINDOW } from '../learn/limits.ts'
@@ -14,13 +14,13 @@ import { algorithmOf } from '../wire/manifest.ts'
 import { COMPARABLE_EPSILONS } from './limits.ts'
 import { oddReturns, type ReturnHistory, withReadings } from './odd-returns.ts'
 
-/** Causes that are told; an environment whose messages all differ has one cause in truth. */
+/** The number of distinct causes that are reported. If an environment's messages all differ, they most likely have one cause. */
 const MAX_CAUSES = 20
 
 /**
- * Tells that an algorithm has no use for actor threads, and of the crashes and hangs after which one of them, or an environment, was replaced: each cause
- * when it is new, and their number whenever it is ten times as large. `actors`: how many threads this peer was told to use. Also reports what hindsight
- * replay finds wrong with the rewards. The returned function ends the watch.
+ * Warns if the algorithm does not use the requested actor threads (`actors`), and when an actor or environment is replaced after a crash or
+ * hang. Each new cause is reported, and the total again whenever it has grown tenfold. Also reports problems that hindsight replay finds
+ * with the rewards. The returned function stops the watch.
  */
 export function watchActors(
   { learner, manifest, environment }: Pick<Run, 'learner' | 'manifest'> & Partial<Pick<Run, 'environment'>>,
@@ -28,7 +28,7 @@ export function watchActors(
   emit: (event: PeerEvent) => void,
 ): () => void {
   const id = algorithmOf(manifest)
-  // Then they are the workers of a module.
+  // For such a module, `--actors` sets the number of its worker threads, so it does have an effect.
   const areWorkers = environment?.inThreads !== undefined && environment.makeVector === undefined
   if (actors > 0 && !areWorkers && findAlgorithm(id)?.loadActor === undefined) {
     const message = `${id} steps its environments in the learner's own thread; ${flag('actors', actors)} changes nothing.`
@@ -71,15 +71,16 @@ interface Compared {
 }
 
 /**
- * Warns once for each peer, this one included, whose returns differ from all others' by far more than chance. For trusted peers only: others may
- * report what they like. The returned function ends the watch.
+ * Warns once about each peer, including this one, whose returns differ from all others' by far more than chance. Only trusted peers are
+ * compared, because others can report anything. The returned function stops the watch.
  */
 export function watchReturns({ learner, manifest }: Pick<Run, 'learner' | 'manifest'>, { status, on, emit, clock }: Compared): () => void {
   const settings = manifest.algorithm?.hyperparameters ?? {}
   const hasEpsilons = 'epsilonBase' in settings
-  // Such peers act with different policies.
+  // Returns are not comparable if the peers do not average, or if each has too few exploration rates.
   if (manifest.averaging.strategy === 'none' || (hasEpsilons && Number(settings.environments) < COMPARABLE_EPSILONS)) return () => undefined
-  // With epsilons only the third of the environments that explores least counts.
+  // With one epsilon per environment, only the third of the environments that explores least counts towards the mean return, so a window
+  // takes three times the episodes.
   const episodes = (hasEpsilons ? 3 : 1) * EPISODE_WINDOW
   const randomSteps = Number(settings.learningStarts ?? 0)
   const warned = new Set<string>()
@@ -98,7 +99,7 @@ export function watchReturns({ learner, manifest }: Pick<Run, 'learner' | 'manif
     )
     history = withReadings(history, new Map(readings), episodes * lengthMean)
     for (const { peer, theirs, others } of oddReturns(history)) {
-      // Of two peers each differs from the other.
+      // With two peers, each differs from the other, so warn only about the other one.
       if (warned.has(peer) || (peer === own.peer && history.size === 2)) continue
       warned.add(peer)
       const [who, rest] =
@@ -112,8 +113,8 @@ export function watchReturns({ learner, manifest }: Pick<Run, 'learner' | 'manif
 }
 
 /**
- * Tells that a learner which goes on from a checkpoint has lost its replay memory, and when it will learn again: one that is resumed more often than
- * that never does.
+ * Warns that a learner resumed from a checkpoint has an empty replay buffer, and says when it will learn again. A learner that is always
+ * resumed before that point never learns.
  */
 export function warnOfReplay({ learner, manifest }: Run, emit: (event: PeerEvent) => void): void {
   const { steps, statistics } = learner.progress()
@@ -123,7 +124,7 @@ export function warnOfReplay({ learner, manifest }: Run, emit: (event: PeerEvent
   emit({ event: 'warning', code: 'replay_empty', message })
 }
 
-/** Warns where another backend or the deterministic kernels stand in for the fast ones: results stay right, updates are slower. */
+/** Warns if another backend or the deterministic kernels replace the fast ones. Results are still correct, but updates are slower. */
 export function warnOfEngine({ learner }: { readonly learner: Learner }, deterministic: boolean, emit: (event: PeerEvent) => void): void {
   const { engine, engineFallback } = learner.describe()
   if (engineFallback !== undefined) emit({ event: 'warning', code: 'backend_broken', message: engineFallback })

@@ -1,94 +1,124 @@
-/** Limits of one process: its start, its end, what it keeps and tells: each with its unit and the reason for its value. */
+/** The limits of a daemon's start, shutdown, buffers and warnings, each with its unit and the reason for its value. */
 
-/** Leaving: goodbye, workers, flush, one after the other; the rest of the 2 s that Ctrl-C may take is for the process to end. */
+/**
+ * The time for the ordered shutdown (leaving the swarm, stopping workers, flushing files), in milliseconds. The rest of the 2 s allowed
+ * after Ctrl-C is for the process to exit.
+ */
 export const STOP_TIMEOUT_MS = 1_500
 
-/** What hangs until then may hang on: everything after it is undone at once, within this time. */
+/**
+ * The extra time after STOP_TIMEOUT_MS, in milliseconds. A step that hangs is no longer waited for, and all remaining steps run at once.
+ */
 export const STOP_GRACE_MS = 250
 
-/** A peer that knows others and hears none of them for this long learns alone: after a power cut machines take about a minute to come back. */
+/**
+ * A peer that knows of others warns after this many milliseconds without hearing any of them. After a power cut, machines take about a
+ * minute to come back.
+ */
 export const ALONE_MS = 60_000
 
-/** Reaching a peer that a person named; the command line waits for an answer a second longer. */
+/** The timeout of `grapevine meet`, in milliseconds. The command line waits one second longer for its answer. */
 export const MEET_MS = 4_000
 
-/** Longest ban with an end, in seconds: ten years; beyond, one without an end is meant. */
+/** The longest temporary ban, in seconds: ten years. For longer, use a permanent ban. */
 export const MAX_BAN_SECONDS = 315_360_000
 
-/** Cause of a ban, in characters: one line. */
+/** The longest reason for a ban, in characters: one line. */
 export const MAX_BAN_WHY = 200
 
-/** Characters at the end of a peer id that name it: 58^6 is forty billion. */
+/** The shortest suffix that can name a peer id, in characters. 58^6 is about forty billion. */
 export const MIN_PEER_SUFFIX = 6
 
-/** Events that wait until the run they belong to is known: warnings of a start, of which there are a few. */
+/** The number of events that are buffered until their run is known. These are warnings during the start, of which there are few. */
 export const MAX_EARLY_EVENTS = 256
 
-/** Events of a peer that wait for a program to read them: hours of a swarm that averages once a second. */
+/** The number of events that may wait for a program to read them: hours of a swarm that averages once a second. */
 export const MAX_UNREAD_EVENTS = 10_000
 
-/** Steps without the end of an episode after which a run whose episodes nothing limits is told of: long games take a thousand in each of eight environments. */
+/**
+ * A run without a time limit gets a warning after this many steps without a finished episode. Long games take a thousand steps in each of
+ * eight environments.
+ */
 export const ENDLESS_STEPS = 10_000
 
 /** When a run counts as not learning, and what is suggested then. */
 export const NOT_LEARNING = {
-  /** A run of fewer steps only tries whether things work. */
+  /** A run with fewer steps is only a smoke test, and is not judged. */
   leastSteps: 2_000,
-  /** Fewer equal returns may be chance. */
+  /** With fewer episodes, equal returns may be chance. */
   leastEpisodes: 8,
   /** A run is judged from this share of its budget on, or from `mostSteps` if that is sooner. */
   budgetShare: 0.5,
   mostSteps: 200_000,
-  /** Share of continuous actions; an untrained policy has a third at the bounds of [-1, 1]. */
+  /** The share of continuous actions at their bounds that counts as saturated. An untrained policy has a third at the bounds of [-1, 1]. */
   atBounds: 0.75,
-  /** Nats: one of two actions is taken 99 times in 100. */
+  /** The entropy below which a discrete policy counts as collapsed, in nats. At this value, one of two actions is taken 99 times in 100. */
   entropy: 0.05,
-  /** Of a continuous policy: a hundredth of the range [-1, 1]. */
+  /** The standard deviation below which a continuous policy counts as collapsed: a hundredth of the range [-1, 1]. */
   std: 0.02,
-  /** Stable-Baselines3's default for PPO and SAC. */
+  /** The highest learning rate that is suggested: Stable-Baselines3's default for PPO and SAC. */
   safeLearningRate: 0.0003,
-  /** Steps: few enough for episodes to end in a short run. */
+  /** The suggested time limit in steps, short enough for episodes to end in a short run. */
   timeLimit: 200,
 } as const
 
-/** Milliseconds between two looks at what the line carries, and the share of what there is to send below which it is too slow for the run. */
+/**
+ * The connection's throughput is checked every LINE_CHECK_MS milliseconds. It counts as too slow if it carries less than LINE_SHARE_BORNE
+ * of the bytes that the run wants to send.
+ */
 export const LINE_CHECK_MS = 10_000
 export const LINE_SHARE_BORNE = 0.75
 
-/** Of a request for the page of tabs: headers in bytes, and how long they may take to come. */
+/**
+ * Limits on a browser's HTTP request at the swarm's port: the size of its headers in bytes, and the time for it to arrive in milliseconds.
+ */
 export const MAX_TAB_HEADER_BYTES = 8_192
 export const TAB_REQUEST_MS = 10_000
 
-/** Of one message of a tab, in bytes: what libp2p writes in one turn is a piece of a snapshot. */
+/** The largest WebSocket message from a tab, in bytes. libp2p writes at most a piece of a snapshot at a time. */
 export const MAX_TAB_MESSAGE_BYTES = 16_777_216
 
-/** Windows of 100 episodes in a row in which a peer's returns must lie apart from all others': three differences are the least that show chance. */
+/**
+ * The number of consecutive 100-episode windows in which a peer's returns must differ from all others'. Four windows give three
+ * differences, the fewest from which the noise can be estimated.
+ */
 export const ODD_RETURN_WINDOWS = 4
 
-/** How far apart, in standard deviations of a window's mean, and as a share of the returns: replicas that average differ a little, and steadily. */
+/**
+ * How far a peer's returns must be from the others', both in standard deviations of a window's mean and as a share of the returns. The
+ * share is needed because replicas that average always differ a little.
+ */
 export const ODD_RETURN_DEVIATIONS = 5
 export const ODD_RETURN_SHARE = 0.1
 
-/** Windows that are kept of each peer: enough to compare it with one that is fifty times slower. */
+/** The number of windows kept per peer: enough to compare it with a peer that is fifty times slower. */
 export const RETURN_HISTORY_WINDOWS = 256
 
-/** Environments of a peer with an epsilon for each, below which peers explore too differently for their returns to be compared. */
+/** With one epsilon per environment, peers with fewer environments than this explore too differently for their returns to be compared. */
 export const COMPARABLE_EPSILONS = 8
 
 /** How long a peer waits for the creator at `--rendezvous`: a scheduler may still be pulling its image. */
 export const RENDEZVOUS_MS = 900_000
 
-/** Processes of one job start within seconds of each other, so a longer wait is reported. */
+/**
+ * A wait at the rendezvous is reported after this many milliseconds. The processes of one job normally start within seconds of each other.
+ */
 export const RENDEZVOUS_PATIENCE_MS = 15_000
 
-/** Between two attempts: short beside the start of a peer. */
+/** The interval between attempts at the rendezvous, in milliseconds. It is short compared with a peer's start. */
 export const RENDEZVOUS_POLL_MS = 250
 
-/** For one attempt, where a firewall drops it. */
+/** The timeout of one connection attempt at the rendezvous, in milliseconds, in case a firewall drops it. */
 export const RENDEZVOUS_CONNECT_MS = 3_000
 
-/** A listener that answers no greeting for this long is reported: with the start of a peer, within 10 s. */
+/**
+ * A listener at the rendezvous that does not answer as a peer for this many milliseconds is reported. Together with a peer's start, that is
+ * within 10 s.
+ */
 export const RENDEZVOUS_SILENCE_MS = 4_000
 
-/** Milliseconds between two snapshots for reports at least: steps double quickly at first, and a run of one second still has a middle. */
+/**
+ * The shortest interval between snapshots for reports, in milliseconds. Steps double quickly at first, but a run of one second should still
+ * get a middle snapshot.
+ */
 export const SNAPSHOT_REST_MS = 100

@@ -1,4 +1,4 @@
-/** What a person should hear of a line that is slower than the run. */
+/** Warns if the network connection is too slow for the run. */
 
 import type { PeerEvent } from '../observe/events.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -6,7 +6,9 @@ import type { Network } from '../ports/network.ts'
 import { flag } from '../util/advice.ts'
 import { LINE_CHECK_MS, LINE_SHARE_BORNE } from './limits.ts'
 
-/** Tells once, as soon as it is measured, what there is to send in an hour and what the line carries of it. The returned function ends the watch. */
+/**
+ * Warns once, with the bytes per hour that the run wants to send and that the connection carries. The returned function stops the watch.
+ */
 export function watchLine(network: Pick<Network, 'load'>, clock: Clock, emit: (event: PeerEvent) => void): () => void {
   let cancel = () => {}
   const look = () => {

@@ -1,4 +1,7 @@
-/** The listeners to a peer's events. Where one throws, that is logged and the others are still called; after the last event none is called any more. */
+/**
+ * The listeners to a peer's events. If one throws, the error is logged and the others are still called. After `tellLast`, no listener is
+ * called again.
+ */
 
 import type { PeerEvent } from '../observe/events.ts'
 import type { Log } from '../ports/log.ts'
@@ -20,7 +23,10 @@ export class Listeners {
     return () => this.#listeners.delete(listener)
   }
 
-  /** All that is told from now on; ends after the last event. MAX_UNREAD_EVENTS wait to be read, and what comes then is lost. */
+  /**
+   * A stream of all further events, which ends after the last one. At most MAX_UNREAD_EVENTS are buffered, and events beyond that are
+   * dropped.
+   */
   stream(): ReadableStream<PeerEvent> {
     let leave = () => {}
     const start = (controller: ReadableStreamDefaultController<PeerEvent>) => {

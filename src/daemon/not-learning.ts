@@ -14,7 +14,10 @@ import type { Running } from './running.ts'
 export interface Situation {
   readonly until: Until
   readonly elapsedMs: number
-  /** Whether returns can be judged: one policy that began untrained, in no game. A trained one is flat and certain with good reason. */
+  /**
+   * True if the run trains one policy from scratch, and not in a game. Only then are its returns judged, because a trained policy has good
+   * reason for flat returns and low entropy.
+   */
   readonly fromScratch: boolean
   readonly hasTimeLimit: boolean
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
@@ -22,18 +25,18 @@ export interface Situation {
 
 interface LearningWarning {
   readonly code: 'no_episodes' | 'no_reward' | 'actions_at_bounds' | 'entropy_collapsed'
-  /** Continues with the command, if there is something to set. */
+  /** The message. If `set` is present, the command that applies it is appended. */
   readonly text: string
   readonly set?: Readonly<Record<string, number>>
 }
 
-/** null: the run is healthy, or it is too early to say. */
+/** Returns null if the run is healthy, or if it is too early to say. */
 export function diagnose(progress: Progress, situation: Situation): LearningWarning | null {
   const { steps, episodes, signs, statistics, returnMean } = progress
   if (steps < NOT_LEARNING.leastSteps || progress.solved !== null) return null
   const spent = budgetSpent(progress, situation)
   if (episodes === 0) return withoutEpisodes(steps, spent, situation)
-  // After a resume the signs lack the first episodes.
+  // After a resume, `signs` does not cover the earlier episodes, so the run is not judged.
   if (!situation.fromScratch || signs?.episodes !== episodes || episodes < NOT_LEARNING.leastEpisodes) return null
   if (progress.updates === 0 || (spent < NOT_LEARNING.budgetShare && steps < NOT_LEARNING.mostSteps)) return null
   const { hyperparameters } = situation
@@ -51,7 +54,7 @@ export function diagnose(progress: Progress, situation: Situation): LearningWarn
   }
   const { 'train/std': std, 'train/entropy_loss': loss = Number.NEGATIVE_INFINITY } = statistics
   const isCertain = std === undefined ? -loss < NOT_LEARNING.entropy : std < NOT_LEARNING.std
-  // The other algorithms hold their exploration at a set level.
+  // Algorithms without an entropy coefficient keep their exploration at a set level, so this advice does not apply.
   if (!isCertain || !('entropyCoefficient' in hyperparameters)) return null
   const text = `${flat}, and the policy's entropy is gone, so it no longer explores. The learning rate is probably too high, or the entropy bonus too low`
   return { code: 'entropy_collapsed', text, set: { learningRate, ...moreExploration(hyperparameters) } }
@@ -65,7 +68,7 @@ function withoutEpisodes(steps: number, spent: number, { hasTimeLimit }: Situati
   return { code: 'no_episodes', text, set: { 'env.maxEpisodeSteps': NOT_LEARNING.timeLimit } }
 }
 
-/** Share of the limit that is nearest; 0 without one. */
+/** The share of the budget that is spent, for the limit that is closest to being reached. It is 0 if there is no limit. */
 function budgetSpent({ steps, totalSteps = steps }: Progress, { until, elapsedMs }: Situation): number {
   const limits = { steps: Infinity, total: Infinity, minutes: Infinity, ...until }
   return Math.max(steps / limits.steps, totalSteps / limits.total, elapsedMs / 60_000 / limits.minutes)

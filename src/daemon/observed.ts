@@ -1,4 +1,4 @@
-/** A peer as the dashboard sees it: how it stands, what it may be asked for. Secrets stay behind. */
+/** Presents a peer to the dashboard: its status and its commands. Secrets are left out. */
 import { consensusLevels } from '../average/period.ts'
 import { sourceOf } from '../envs/source.ts'
 import type { Observed } from '../observe/dashboard/source.ts'
@@ -15,19 +15,19 @@ import { isLoopback } from '../util/addresses/address.ts'
 import { invitation } from './control/inviting.ts'
 import { banPeer, type Doorkeeper } from './control/keeping-out.ts'
 
-/** Settings of such names never leave the process. */
+/** Settings whose names match this are never shown. */
 const SECRET = /key|secret|token/i
 
-/** Why a peer that was banned from the page is. */
+/** The reason recorded for a ban from the dashboard. */
 const BANNED_HERE = 'banned from the dashboard'
 
-/** What the daemon around the peer adds. */
+/** The parts of the daemon that the dashboard needs besides the peer. */
 export interface Surroundings {
   status(): PeerStatus
   on(listener: (event: PeerEvent) => void): () => void
   stop(): void
   checkpoint(): Promise<void>
-  /** Those of its learner; null: a training loop trains the run. */
+  /** The learner's settings, or null if a user's training loop trains the run. */
   readonly learner: LearnerSettings | null
 }
 
@@ -44,10 +44,10 @@ export function observedPeer(door: Doorkeeper, ports: PeerPorts, settings: PeerS
     },
     invitation: () => {
       const addresses = ports.network.addresses()
-      // Never with the run's secret or the key of a private swarm: everyone who sees the page would have them.
+      // Never include the run's secret or a private swarm's key, because everyone who sees the page would get them.
       const word = addresses.length === 0 ? null : invitation(door, false, null)
       if (word === null) return null
-      // Programs join from within, and this is how the one in Python writes it.
+      // A training loop joins through its own code, so show the Python keyword.
       const line = manifest.program ? `join="${word}"` : ['grapevine join', word, ...joinFlags(settings, manifest.environment.id)].join(' ')
       return { line, word, beyondThisMachine: !addresses.every(isLoopback) }
     },

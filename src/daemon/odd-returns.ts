@@ -1,6 +1,7 @@
 /**
- * Whether one peer's returns differ from all others' by far more than chance. Peers that average act with nearly the same policy, so its environment
- * is then likely another one. Pure functions of the mean returns that peers report; chance is how much those vary from window to window.
+ * Detects a peer whose returns differ from all others' by far more than chance. Peers that average have nearly the same policy, so that
+ * peer's environment is probably different. These are pure functions of the peers' reported mean returns. Chance is estimated from how
+ * those vary between windows.
  */
 import { ODD_RETURN_DEVIATIONS, ODD_RETURN_SHARE, ODD_RETURN_WINDOWS, RETURN_HISTORY_WINDOWS } from './limits.ts'
 
@@ -11,7 +12,7 @@ export interface ReturnReading {
   readonly returnMean: number
 }
 
-/** By peer, oldest first; the readings of one peer share no episodes. */
+/** The readings of each peer, oldest first. No two readings of one peer cover the same episode. */
 export type ReturnHistory = ReadonlyMap<string, readonly ReturnReading[]>
 
 export interface OddReturns {
@@ -20,11 +21,14 @@ export interface OddReturns {
   readonly others: number
 }
 
-/** The history after `readings` of the peers that learn now. `windowSteps`: steps in which all episodes behind a mean return are replaced. */
+/**
+ * Returns the history updated with `readings` of the peers that are training now. `windowSteps` is the number of steps after which a mean
+ * return covers only new episodes.
+ */
 export function withReadings(history: ReturnHistory, readings: ReadonlyMap<string, ReturnReading>, windowSteps: number): ReturnHistory {
   const next = (before: readonly ReturnReading[], reading: ReturnReading) => {
     const last = before.at(-1)
-    // Fewer steps than before: it has started again.
+    // Fewer steps than before mean that the peer has restarted.
     if (last === undefined || reading.steps < last.steps) return [reading]
     return reading.steps - last.steps < windowSteps ? before : [...before, reading].slice(-RETURN_HISTORY_WINDOWS)
   }
@@ -32,8 +36,9 @@ export function withReadings(history: ReturnHistory, readings: ReadonlyMap<strin
 }
 
 /**
- * The peers whose last windows all lie far to one side of everything that the others reported meanwhile. A peer's first reading only marks where its
- * windows begin, so a newcomer is neither judged nor a judge; a slow peer is compared with the whole time that its windows took.
+ * The peers whose last windows all lie far above or far below everything that the others reported in the same time. A peer's first reading
+ * only marks the start of its windows, so a newcomer is not compared yet. A slow peer is compared with the others over the whole time that
+ * its windows took.
  */
 export function oddReturns(history: ReturnHistory): OddReturns[] {
   const settled = [...history].filter(([, readings]) => readings.length > ODD_RETURN_WINDOWS)
@@ -53,7 +58,7 @@ export function oddReturns(history: ReturnHistory): OddReturns[] {
   })
 }
 
-/** The mean returns that cover the time since `sinceMs`; null where the readings do not, up to `untilMs`. */
+/** A peer's mean returns that cover the time from `sinceMs` on. Returns null if its readings do not span `sinceMs` to `untilMs`. */
 function meanwhile(readings: readonly ReturnReading[], sinceMs: number, untilMs: number): number[] | null {
   const first = readings.findLastIndex(({ atMs }) => atMs <= sinceMs)
   if (first === -1 || readings.at(-1)!.atMs < untilMs) return null

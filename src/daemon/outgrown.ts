@@ -1,4 +1,4 @@
-/** Tells a person that more peers take part in a run than its way of averaging is for, and how to create its successor. */
+/** Warns if a run has more peers than its averaging strategy is suited for, and says how to create a successor run. */
 
 import { MOST_BROADCAST_PEERS, MOST_PEERS_WITHOUT_GROUPS } from '../average/limits.ts'
 import type { PeerEvent } from '../observe/events.ts'
@@ -9,9 +9,9 @@ import type { RunManifest } from '../wire/manifest.ts'
 
 export interface SizeOptions {
   readonly manifest: RunManifest
-  /** Others that learn and average. */
+  /** The number of other live peers that train and average. */
   readonly alive: () => number
-  /** Of this peer: what it learned is in there. */
+  /** This peer's data folder, which holds the weights for a successor run. */
   readonly dataDir: string
   readonly settings: CommandSettings
   readonly on: (listener: (event: PeerEvent) => void) => () => void
@@ -33,7 +33,7 @@ export function watchSize(options: SizeOptions): () => void {
   return release
 }
 
-/** What so many peers cost; null: the run bears them. */
+/** Describes the cost of having this many peers, or returns null if the run's strategy can handle them. */
 function costOf({ strategy, partner, stretch }: RunManifest['averaging'], peers: number): string | null {
   if (strategy === 'broadcast' && partner === 'all') {
     if (peers <= MOST_BROADCAST_PEERS) return null
@@ -46,7 +46,10 @@ function costOf({ strategy, partner, stretch }: RunManifest['averaging'], peers:
   return `its partners are for ${MOST_PEERS_WITHOUT_GROUPS} at most: a peer that is gone is counted on for ${seconds} s more`
 }
 
-/** Twice as many are expected, because a run that grew goes on growing. */
+/**
+ * Advice on creating a run for `expect` peers. The caller passes twice the current number, because a run that has grown tends to keep
+ * growing.
+ */
 function successor({ manifest, dataDir, settings }: SizeOptions, expect: number): string {
   if (manifest.program) return `A run that your training loop creates with ${flag('expect', expect)} is for as many.`
   return `To continue from these weights in a run for more peers: ${successorCommand(settings, manifest, dataDir, { expect: `${expect}` })}`

@@ -1,7 +1,7 @@
 /**
- * Writes the record of a run into the data folder while the daemon lives: what `grapevine report` shows. Lines are appended as things happen
- * and the file is written anew when it has grown. What cannot be written (a full disk) is told once, does not end the run, and is made good by writing
- * the whole record at a later standing. Nothing here ever rejects.
+ * Writes a run's record into the data folder while the daemon runs, for `grapevine report`. Lines are appended as things happen, and the
+ * file is rewritten compactly when it has grown. A write failure, such as a full disk, is reported once and does not end the run; the whole
+ * record is written again with a later status. Nothing here rejects.
  */
 
 import type { Past } from '../observe/dashboard/history.ts'
@@ -22,36 +22,36 @@ export interface RecordKeeperOptions {
   readonly warn: (code: string, message: string) => void
 }
 
-/** What a peer tells once it has a run. */
+/** The data that a peer provides once it has a run. */
 export interface RecordSource {
   readonly storage: Storage
   readonly run: RecordedRun
   readonly incarnation: number
   readonly steps: number
   status(): PeerStatus
-  /** Calls the listener at least every second while it learns. The returned function unsubscribes. */
+  /** Calls the listener at least every second while the peer trains. The returned function unsubscribes. */
   onProgress(listener: (steps: number, returnMean: number | null) => void): () => void
   /** Named training statistics of the last update. */
   statistics(): Readonly<Record<string, number>>
 }
 
 export class RecordKeeper {
-  /** The run before this start, where hosts took part in it. */
+  /** The run's curves from before this start. Set only if hosts took part in the run. */
   past: Past | undefined
   readonly #options: RecordKeeperOptions
   #startedAtMs = 0
   #storage: Storage | null = null
-  /** Until the run is known. */
+  /** The events that are buffered until the run is known, and null afterwards. */
   #early: { readonly event: PeerEvent; readonly atMs: number }[] | null = []
   #source: RecordSource | null = null
   #record = new RunRecord()
   #name = ''
-  /** Seconds of the lives before. */
+  /** The seconds of uptime from earlier starts. */
   #before = 0
   #pending = ''
   #grown = 0
   #stats = 0
-  /** The file lacks lines: it is written whole at the next standing. */
+  /** True if the file is missing lines, so the next write must rewrite it completely. */
   #behind = false
   #told = false
   #writing: Promise<void> | null = null
@@ -61,7 +61,7 @@ export class RecordKeeper {
     this.#options = options
   }
 
-  /** Goes on with the record of the run, or begins it. */
+  /** Loads and continues the run's record, or starts a new one. */
   async begin(source: RecordSource): Promise<void> {
     const { clock } = this.#options
     const { storage } = source
@@ -102,7 +102,7 @@ export class RecordKeeper {
     else if (this.#early.length < MAX_EARLY_EVENTS) this.#early.push({ event, atMs: nowMs })
   }
 
-  /** `log`, whose warnings and errors are recorded too. */
+  /** Wraps `log` so that its warnings and errors are recorded too. */
   following(log: Log): Log {
     const recorded =
       (level: 'warn' | 'error'): Log['warn'] =>
@@ -114,7 +114,7 @@ export class RecordKeeper {
     return { debug: log.debug.bind(log), info: log.info.bind(log), warn: recorded('warn'), error: recorded('error') }
   }
 
-  /** The last lines: why it ended (null: that is not known), and how the peer stood. Resolves when they are written, or could not be. */
+  /** Records the stop reason (null if unknown) and the final status. Resolves when they are written or the write has failed. */
   async end(reason: string | null): Promise<void> {
     const source = this.#source
     if (source === null) return
@@ -151,11 +151,11 @@ export class RecordKeeper {
     this.#pending += this.#record.takePeers(status.peers, seconds)
     const stands = this.#stats++ % STANDING_EVERY_STATS === 0
     if (stands) this.#pending += this.#record.stand(status, seconds)
-    // While the disk is full, only now and then.
+    // After a failed write, retry only when a status is recorded.
     if (!this.#behind || stands) this.#write()
   }
 
-  /** One write at a time; what comes meanwhile goes with the next. */
+  /** Starts a write unless one is in progress. Lines that arrive meanwhile go out with the next write. */
   #write(): void {
     if (this.#writing !== null) return
     const whole = this.#behind || this.#grown > MAX_RECORD_GROWTH_BYTES

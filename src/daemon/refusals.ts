@@ -1,4 +1,7 @@
-/** What would refuse a start, found without opening the data folder: a launcher checks this before it stops the one that it replaces. */
+/**
+ * Finds the errors that would refuse a start, without locking the data folder. A launcher checks this before it stops the launcher that it
+ * replaces.
+ */
 import { layout } from '../engines/layout/layout.ts'
 import { inheritedWeights } from '../learn/defaults/inherited.ts'
 import { requireFits } from '../learn/footprint.ts'
@@ -18,7 +21,7 @@ import { swarmKeyOf } from './control/access-files.ts'
 import { withInitialPolicy } from './initial-policy.ts'
 import { listenError, tcpOf } from './process/free-port.ts'
 
-/** `folder` holds a run. Throws what the daemon would. */
+/** `folder` must hold a run. Throws the error that starting the daemon would throw. */
 export async function requireStartable(settings: PeerSettings, folder: string): Promise<void> {
   const { run, continues, initFrom } = await withInitialPolicy(settings)
   await swarmKeyOf(settings.swarmKey)

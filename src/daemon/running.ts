@@ -1,4 +1,4 @@
-/** What the parts of a daemon get once its peer exists. Each part pushes to `closers` what undoes it. */
+/** What the parts of a daemon receive once its peer exists. Each part pushes its clean-up step to `closers`. */
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import type { Keeper } from '../peer/keeper.ts'
 import type { PeerPorts } from '../peer/run/run.ts'
@@ -16,6 +16,6 @@ export interface Running extends Doorkeeper {
   readonly on: (listener: (event: PeerEvent) => void) => () => void
   readonly emit: (event: PeerEvent) => void
   readonly warn: (code: string, message: string) => void
-  /** Stops the daemon. `all`: the peers that it launched too. */
+  /** Stops the daemon. With `all`, the launched peers are stopped too. */
   readonly end: (reason: string, all: boolean) => void
 }

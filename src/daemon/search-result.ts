@@ -1,4 +1,4 @@
-/** The result of a search: how its members are compared, and the settings file of the one that won. No file of the user's is replaced here. */
+/** The result of a search: how its candidates are compared, and the winner's settings file. No existing file is overwritten. */
 import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { Document, isCollection } from 'yaml'
@@ -11,17 +11,20 @@ import { digitsOf } from '../store/numbered-files.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import type { Manifest } from '../wire/manifest.ts'
 
-/** Episodes that each member plays: ten tell good from bad, and a hundred is what `eval` takes. */
+/** The bounds on the episodes that each candidate plays. Ten separate good from bad, and a hundred is the default of `eval`. */
 const LEAST_EPISODES = 10
 const MOST_EPISODES = 100
 
-/** Share of the peer's training steps that choosing the winner may take, between those bounds: a slow environment would else play for hours. */
+/**
+ * Choosing the winner may play this share of the peer's training episodes, within LEAST_EPISODES and MOST_EPISODES per candidate. A slow
+ * environment would otherwise play for hours.
+ */
 const CHOOSING_SHARE = 0.5
 
-/** Of episodes on which no member learned or was scored. */
+/** The seed for choosing the winner. It gives episodes on which no candidate trained or was scored. */
 const CHOOSING_SEED = 1
 
-/** How all members that a folder knows are played. */
+/** The evaluation options for comparing all candidates that a folder knows. */
 export function choosingPlay({ members, peers }: SwarmPolicies): EvaluationOptions {
   const players = peers.reduce((sum, { policies }) => sum + policies.length, members.length)
   const affordable = Math.floor((CHOOSING_SHARE * (members[0]?.checkpoint?.episodes ?? 0)) / Math.max(1, players))
@@ -29,8 +32,8 @@ export function choosingPlay({ members, peers }: SwarmPolicies): EvaluationOptio
 }
 
 /**
- * Writes the settings of `winner`, a member, beside its exported `policy`: as policy.settings.yaml, or under the next free number where that holds
- * something else. Returns the path. Fails with `storage`.
+ * Writes the settings of the candidate `winner` beside its exported `policy`, as policy.settings.yaml. If that file has other contents, the
+ * next free number is added to the name. Returns the path. Fails with `storage`.
  */
 export async function writeSettings(policy: string, manifest: Manifest, winner: SavedPolicy, here: NamedHere): Promise<string> {
   const text = settingsText(manifest, winner, here)

@@ -1,4 +1,7 @@
-/** Keeps the earlier policies that a report plays (store/snapshots.ts). One that fails is left out: a full disk is reported with the next checkpoint. */
+/**
+ * Saves the earlier policies that a report's animations play (store/snapshots.ts). A failed save is skipped, because the next checkpoint
+ * reports a full disk.
+ */
 import { sourceOf } from '../envs/source.ts'
 import type { Keeper } from '../peer/keeper.ts'
 import type { Peer } from '../peer/peer.ts'
@@ -9,7 +12,7 @@ import { actingState } from '../store/swarm-policies.ts'
 import { messageOf } from '../util/errors.ts'
 import { SNAPSHOT_REST_MS } from './limits.ts'
 
-/** Call it before the peer learns. The returned function ends it, and resolves when nothing is being written. */
+/** Call this before the peer starts training. The returned function stops it, and resolves when no write is in progress. */
 export async function keepSnapshots(
   peer: Pick<Peer, 'run' | 'recentSnapshot'>,
   keeper: Pick<Keeper, 'ofReplica'>,

@@ -1,4 +1,7 @@
-/** A custom environment is surveyed before a run is created, so that the run's algorithm and wrappers suit it and its creator hears what is wrong. */
+/**
+ * Surveys a custom environment before a run is created, so that the run's algorithm and wrappers suit it and the user is warned of
+ * problems.
+ */
 
 import { hasIndex } from '../envs/indexed.ts'
 import { type Survey, surveyEnvironment } from '../envs/module/survey.ts'
@@ -22,12 +25,15 @@ interface Settings extends Holder {
   readonly continues: boolean
 }
 
-/** Milliseconds of a step from which on a game's instances count as costly: PettingZoo's take a tenth, and one that asks a chess engine far more. */
+/**
+ * A game's instances count as costly if a step takes more than this many milliseconds. PettingZoo's games take a tenth of that, and one
+ * that calls a chess engine far more.
+ */
 const COSTLY_STEP_MS = 5
 
 /**
- * The same settings with the survey in their new run. Throws `environment_failed` where the run's instances cannot be created side by side; any
- * other failure is left to the learner, which survives more.
+ * Returns the settings with the survey added to their new run. Throws `environment_failed` if the run's instances cannot exist at the same
+ * time. Any other failure is left to the learner, which recovers from more faults.
  */
 export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
   const { newRun } = settings.run as { readonly newRun?: NewRun }
@@ -48,14 +54,14 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
     // A run that is continued may have fewer instances than this command would give a new one.
     if (error instanceof GrapevineError && error.data.besideOthers === true && !settings.continues) throw error
   }
-  // The same command must give the same deterministic run, however busy the machine is.
+  // A deterministic run ignores the measured time, so that the same command gives the same run however busy the machine is.
   const isCostly = hasIndex(options) || (!settings.deterministic && (survey?.stepMs ?? 0) > COSTLY_STEP_MS)
   const isFree = isCostly && !hasPreset(algorithm, id) && takesTurns(id, options)
   const surveyed = { ...(isFree ? withFewerInstances(newRun) : newRun), survey }
   return { ...settings, run: { newRun: withFewerSteps(surveyed, settings) ?? surveyed } }
 }
 
-/** The run with SAC, where that pays and fits into memory. */
+/** The run with SAC instead of the default algorithm, if steps are slow enough for that to pay and it fits into memory. Otherwise null. */
 function withFewerSteps(newRun: NewRun, holder: Holder): NewRun | null {
   const stepMs = newRun.survey?.stepMs ?? 0
   if (stepMs < SLOW_STEP_MS || newRun.reason !== 'general') return null
@@ -67,7 +73,10 @@ function withFewerSteps(newRun: NewRun, holder: Holder): NewRun | null {
   return whyTooLarge({ algorithm: { id: other.algorithm, hyperparameters }, network }, holder, defaultMemoryLimit()) === null ? other : null
 }
 
-/** A game has many instances by default; costly ones are as many as those of any other environment, with rollouts as large as before. Given values stay. */
+/**
+ * Reduces a costly game's many default instances to the number that other environments get, and lengthens the rollout to keep its total
+ * size. Values that the user gave are kept.
+ */
 function withFewerInstances(newRun: NewRun): NewRun {
   const { algorithm, environment, hyperparameters, given = [] } = newRun
   const environments = Number(preset(algorithm, environment).hyperparameters.environments)

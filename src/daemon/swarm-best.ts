@@ -1,6 +1,6 @@
 /**
- * The best policy that a data folder knows: its own and those that it keeps of trusted peers play the same episodes, and the highest mean return wins.
- * In a search every member of each peer plays.
+ * Finds the best policy that a data folder knows. Its own policy and those stored from trusted peers play the same episodes, and the
+ * highest mean return wins. In a search, every candidate of each peer plays.
  */
 import type { Engine } from '../engines/engine.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
@@ -14,41 +14,41 @@ import type { StatedEnvironment } from '../ports/files.ts'
 import type { InfoMetrics } from '../ports/info.ts'
 import type { SearchValues } from '../ports/search-space.ts'
 
-/** One peer, or one member of it, as `--json` gives it; the numbers are null where there is no policy of it. */
+/** The result of one peer or search candidate, as `--json` prints it. The numbers are null if its policy is unavailable. */
 export interface PeerResult extends InfoMetrics {
   readonly peer: string
   readonly name: string | null
-  /** `kept`: from an earlier fetch, `ageSeconds` ago. */
+  /** Where the policy came from. `kept` means an earlier fetch, `ageSeconds` ago. */
   readonly source: 'own' | 'fetched' | 'kept' | null
   readonly ageSeconds: number | null
-  /** Why it was not fetched now, or cannot be used. */
+  /** Why the policy was not fetched just now, or cannot be used. */
   readonly problem: string | null
   readonly version: number | null
   readonly mean: number | null
   readonly deviation: number | null
-  /** In a search: its number on its peer, the steps behind its weights, and the values that it last learned with. */
+  /** In a search: the candidate's number on its peer, the training steps of its weights, and its last hyperparameter values. */
   readonly member?: number
   readonly steps?: number
   readonly values?: SearchValues
 }
 
 export interface SwarmBest {
-  /** As it was trained, and as it is played here. */
+  /** `policy` has the environment that it was trained in, and `played` the one that it played in here. */
   readonly policy: SavedPolicy
   readonly played: SavedPolicy
   readonly evaluation: PolicyEvaluation
-  /** The best first. */
+  /** The results, best first. */
   readonly peers: readonly PeerResult[]
 }
 
 export interface Playing {
-  /** As it is here. */
+  /** The environment to play in on this machine. */
   readonly environment: StatedEnvironment
   readonly engine: Engine
   readonly how: PolicyPlay
 }
 
-/** `own`: the folder's policy, for which its members stand in a search. Throws what playing throws. */
+/** `own` is the folder's policy; in a search, the folder's candidates play instead. Passes on errors from playing. */
 export function playSwarm(own: SavedPolicy, kept: SwarmPolicies, fetched: Fetched, { environment, engine, how }: Playing): SwarmBest {
   const ofOwn = { peer: own.checkpoint!.peer, name: kept.name, source: 'own' as const, ageSeconds: null, problem: null }
   const entries = [

@@ -1,6 +1,7 @@
 /**
- * Brings the trusted peers' best policies in a data folder up to date (peer/policies). The folder's daemon does it where one runs; else this process
- * holds the folder for a moment, and dials the peers that it lists with the folder's identity, secret and swarm key. It listens on no port.
+ * Updates the trusted peers' best policies in a data folder (see peer/policies). If the folder's daemon is running, it does the work.
+ * Otherwise this process briefly locks the folder, and dials the listed peers with the folder's identity, secret and swarm key. It listens
+ * on no port.
  */
 import { resolve } from 'node:path'
 import type { PeerStatus } from '../observe/events.ts'
@@ -23,11 +24,11 @@ import { swarmKeyOf } from './control/access-files.ts'
 
 export interface SwarmFetch {
   readonly fetched: Fetched
-  /** Why no peer was asked, in a sentence; null: all were. */
+  /** Why no peer could be asked, or null if they were asked. */
   readonly failure: string | null
 }
 
-/** `run`: its id; empty: the one that was saved last. `current`: peers that need not be dialled. Never rejects. */
+/** `run` is the run id, or empty for the most recently saved run. `current` lists peers that need not be dialled. Never rejects. */
 export async function fetchSwarmPolicies(folder: string, run = '', current: readonly string[] = []): Promise<SwarmFetch> {
   try {
     if ((await lockHolder(resolve(folder))) === null) return { fetched: await visit(folder, run, current), failure: null }
@@ -39,7 +40,7 @@ export async function fetchSwarmPolicies(folder: string, run = '', current: read
   }
 }
 
-/** See control/policies.ts. */
+/** Asks the daemon to fetch, and repeats the request until the fetch is done (see control/policies.ts). */
 async function askToFetch(folder: string): Promise<Fetched> {
   for (let again = false; ; again = true) {
     const { fetched } = (await askDaemon(folder, 'policies', { again })) as { readonly fetched: Fetched | null }

@@ -1,7 +1,7 @@
 /**
- * Browsers at the port of the swarm: the page that makes a tab a peer, and the WebSocket over which that peer comes. The page is the same for everybody
- * and holds nothing of the run: what a tab needs to join stands in its link, behind the `#`, which browsers keep to themselves. A WebSocket is opened to
- * those alone who know which run this is, so that no other page can reach the swarm through a visitor's browser.
+ * Serves browsers on the swarm's port: the page that turns a tab into a peer, and the WebSocket over which that peer connects. The page is
+ * the same for everyone and contains nothing about the run. What a tab needs to join is in its link after the `#`, which browsers do not
+ * send. A WebSocket is accepted only from those who know the run id, so no other page can reach the swarm through a visitor's browser.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
@@ -25,14 +25,17 @@ const HEADERS: Readonly<Record<string, string>> = {
 }
 
 export interface Tabs {
-  /** For the swarm's port. */
+  /** Handles the HTTP connections that arrive on the swarm's port. */
   readonly door: WebDoor
-  /** The run that tabs may join from now on. */
+  /** Lets tabs join `run` from now on. */
   open(run: string): void
   close(): void
 }
 
-/** The link that makes a browser a peer. `swarmKey`: put into it; null: of a private swarm, it leads to a page that asks in vain. */
+/**
+ * The link that turns a browser tab into a peer. `swarmKey` is included in it; without the key, a link to a private swarm opens the page
+ * but cannot join.
+ */
 export function tabLink(door: Doorkeeper, swarmKey: Uint8Array | null): string | null {
   const addresses = door.network.addresses().filter((address) => address.startsWith('/ip4/'))
   const [best] = [...addresses].sort((a, b) => Number(isLoopback(a)) - Number(isLoopback(b)))
@@ -44,7 +47,7 @@ export function tabLink(door: Doorkeeper, swarmKey: Uint8Array | null): string |
 
 /** Throws GrapevineError `page_missing` where the page was never built. */
 export async function serveTabs(): Promise<Tabs> {
-  // Loaded here: most daemons take no browsers.
+  // Imported on demand, because most daemons do not serve browsers.
   const [files, { createServer }, { WebSocketServer }] = await Promise.all([readTabPage(), import('node:http'), import('ws')])
   const accepted = new WeakMap<Socket, (inside: Socket) => void>()
   const sockets = new Set<Socket>()

@@ -1,11 +1,17 @@
-/** What keeps a joiner from a peer that does run, on Windows and macOS. The joiner cannot know the other machine's system, so both are named. */
+/**
+ * Advice on the Windows and macOS settings that can block a joiner from a running peer. The joiner cannot know the other machine's system,
+ * so both are named.
+ */
 import { isThisMachine } from '../peer/joining/obtain.ts'
 import { GrapevineError } from '../util/errors.ts'
 
 export const BLOCKED_BY_SYSTEM =
   'If the other peer runs on Windows and its firewall prompt was cancelled, Node.js stays blocked there: allow it under "Allow an app through Windows Firewall". On macOS, the terminal or editor that starts a peer needs the permission "Local Network" (System Settings, Privacy & Security).'
 
-/** The error of a join at which nobody answered, with that advice. Any other stays as it is, and so does a closed port of this machine or an unknown name. */
+/**
+ * Adds BLOCKED_BY_SYSTEM to the error of a join that got no answer. Other errors are unchanged, as are those for a closed port on this
+ * machine or an unknown host name.
+ */
 export function withSystemAdvice(error: unknown): unknown {
   if (!(error instanceof GrapevineError) || error.data.unanswered !== true) return error
   const { address, cause } = error.data

@@ -10,7 +10,7 @@ import { watchLearning } from './not-learning.ts'
 import { watchSize } from './outgrown.ts'
 import type { Running } from './running.ts'
 
-/** As soon as the learner exists. */
+/** Starts the warnings about the learner. Call this as soon as the learner exists. */
 export function watchLearner(run: Run, { settings, closers, emit, warn }: Pick<Running, 'settings' | 'closers' | 'emit' | 'warn'>): void {
   closers.push(watchActors(run, settings.actors, emit))
   warnOfEngine(run, settings.deterministic, emit)
@@ -18,7 +18,7 @@ export function watchLearner(run: Run, { settings, closers, emit, warn }: Pick<R
   warnOfEnvironment(run, settings, warn)
 }
 
-/** Once the peer takes part. `known`: how many addresses of others it began with. */
+/** Starts the warnings that need a running peer. `known` is the number of other peers' addresses that it started with. */
 export function watchSwarm(running: Running, known: number): void {
   const { peer, ports, closers, emit } = running
   const watched = { ...running, known, manifest: peer.run.manifest, clock: ports.clock, alive: () => peer.alive }

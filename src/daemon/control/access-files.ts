@@ -1,6 +1,6 @@
 /**
- * The two files that say who may take part: the key of a private swarm, and a list of peer ids, one per line, `#` before a comment.
- * Both fail with a sentence that names the file: `swarm_key_file`, `allow_file`.
+ * Reads the two files that control who may join: a private swarm's key, and an allow-list with one peer id per line, in which `#` starts a
+ * comment. The errors `swarm_key_file` and `allow_file` name the file.
  */
 
 import { fromString as decodeText } from 'uint8arrays/from-string'
@@ -11,7 +11,7 @@ import { peerIdBytes } from '../../util/addresses/peer-id.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 
-/** The key itself or the file that holds it; null: the swarm has none. */
+/** Returns the swarm key, which is given as hex or as a file. Returns null if the swarm has none. */
 export async function swarmKeyOf(given: { readonly file: string } | { readonly hex: string } | null): Promise<Uint8Array | null> {
   if (given === null) return null
   return 'file' in given ? readSwarmKey(given.file) : decodeText(given.hex, 'base16')

@@ -1,11 +1,13 @@
 /**
- * Agents of other programs, over the daemon's local socket: each connection is one agent.
+ * Lets other programs act as agents over the daemon's control socket. Each connection is one agent.
  *
- *   -> {"command":"act","observation":[0.1,0.2]}               and with "reward" what the last action earned, with "mask" which choices are allowed
+ *   -> {"command":"act","observation":[0.1,0.2]}
  *   <- {"ok":true,"result":2}
- *   -> {"command":"end","reward":1}                            and with "truncated":true time was up, with "observation" what is seen at the end,
- *                                                              with "info" metrics such as {"is_success":true}
+ *   -> {"command":"end","reward":1}
  *   <- {"ok":true,"result":null}
+ *
+ * Both commands take "reward", the reward for the previous action. `act` also takes "mask", the action mask. `end` also takes "truncated"
+ * (true if a time limit ended the episode), "observation" (the final one) and "info" (metrics such as {"is_success":true}).
  */
 
 import { TellingAgent } from '../../platform/node/agents/agent.ts'
@@ -43,7 +45,7 @@ export function agentCommands(modules: readonly OwnModule[]): ControlHandlers {
   }
 }
 
-/** As JSON has it. */
+/** Converts the typed arrays in an action to plain arrays, for JSON. */
 function listed(action: unknown): unknown {
   if (ArrayBuffer.isView(action)) return Array.from(action as Float32Array)
   if (Array.isArray(action)) return action.map(listed)

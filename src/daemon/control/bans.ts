@@ -1,6 +1,6 @@
 /**
- * Which peers are kept out, why, and until when. A ban is in force as soon as `ban` is called and stored when its promise resolves; it ends by
- * itself at its time (wall clock: it outlives restarts) or with `lift`.
+ * The banned peers, with the reason and end of each ban. A ban takes effect as soon as `ban` is called, and is stored when its promise
+ * resolves. It ends with `lift`, or at its end time, which is wall-clock time so that it survives restarts.
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -27,12 +27,12 @@ export class Bans {
     return ban !== undefined && (ban.untilSeconds === null || this.#clock.unixSeconds() < ban.untilSeconds)
   }
 
-  /** Those in force. */
+  /** The bans that are in effect. */
   list(): readonly Ban[] {
     return [...this.#byPeer.values()].filter(({ peer }) => this.has(peer))
   }
 
-  /** `seconds` null: for good. An earlier ban of the same peer is replaced. */
+  /** Bans a peer for `seconds`, or permanently if that is null. This replaces any earlier ban of the peer. */
   async ban(peer: PeerId, why: string, seconds: number | null): Promise<Ban> {
     const sinceSeconds = this.#clock.unixSeconds()
     const ban: Ban = { peer, why, sinceSeconds, untilSeconds: seconds === null ? null : sinceSeconds + seconds }
@@ -42,7 +42,7 @@ export class Bans {
     return ban
   }
 
-  /** False when there was none. */
+  /** Lifts a ban. Resolves with false if the peer was not banned. */
   async lift(peer: PeerId): Promise<boolean> {
     const was = this.has(peer)
     this.#byPeer.delete(peer)
@@ -50,7 +50,7 @@ export class Bans {
     return was
   }
 
-  /** Those that are over are forgotten. */
+  /** Drops expired bans, and stores the rest. */
   async #save(): Promise<void> {
     for (const peer of [...this.#byPeer.keys()]) if (!this.has(peer)) this.#byPeer.delete(peer)
     await saveBans(this.#storage, this.list())

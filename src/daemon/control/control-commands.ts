@@ -1,23 +1,23 @@
-/** What the command line may ask of a running peer, by the names of its commands; requests are not judged yet. */
+/** The handlers of the control commands, by command name. Requests arrive unvalidated. */
 import type { PeerStatus } from '../../observe/events.ts'
 import { invitation } from './inviting.ts'
 import { banPeer, type Doorkeeper, listPeers, unbanPeer } from './keeping-out.ts'
 
 type Request = Readonly<Record<string, unknown>>
 
-/** What an invite token may carry; null: this peer has none. */
+/** The secrets that an invite token may carry. Each is null if this peer does not have it. */
 export interface Keys {
   readonly swarmKey: Uint8Array | null
   readonly secret: Uint8Array | null
 }
 
-/** What the daemon around the peer adds. */
+/** The parts of the daemon that the commands need besides the peer. */
 interface Daemon {
   readonly status: () => PeerStatus
-  /** `all`: with the peers that it launched. */
+  /** With `all`, the launched peers are stopped too. */
   readonly stop: (all: boolean) => void
   readonly meet: (address: unknown) => Promise<unknown>
-  /** Settles when it is written, or a warning has said why not. */
+  /** Resolves when the checkpoint is written, or a warning has said why not. */
   readonly checkpoint: () => Promise<void>
 }
 

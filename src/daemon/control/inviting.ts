@@ -1,4 +1,7 @@
-/** The word with which others join a running peer: the addresses under which it can be reached, then one each of two others, should it be gone. */
+/**
+ * Builds the invite token of a running peer. It lists the peer's own addresses, then one address each of two other peers in case this one
+ * is gone.
+ */
 
 import { isLoopback, peerOf, readAddress } from '../../util/addresses/address.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -6,10 +9,13 @@ import { encodeInvitation } from '../../wire/invitation.ts'
 import { MAX_INVITATION_ADDRESSES } from '../../wire/limits.ts'
 import type { Doorkeeper } from './keeping-out.ts'
 
-/** Other peers named beside the own. */
+/** The number of other peers that a token lists. */
 const OTHER_PEERS = 2
 
-/** `swarmKey` is put in only `withKey`. Without the run's `secret` it invites untrusted peers. Throws `no_swarm_key`. */
+/**
+ * `swarmKey` is included only if `withKey` is set. Without the run's `secret`, peers that join with the token are untrusted. Throws
+ * `no_swarm_key`.
+ */
 export function invitation(
   { peer, network }: Doorkeeper,
   withKey: boolean,
@@ -17,13 +23,13 @@ export function invitation(
   secret?: Uint8Array | null,
 ): string {
   if (withKey && swarmKey === null) throw new GrapevineError('no_swarm_key', 'local', 'This swarm has no key: leave out --with-key.')
-  // A joiner takes the replica of whichever answers first.
+  // List only trusted peers, because a joiner takes its replica from whichever peer answers first.
   const others = peer.addressBook().filter((address) => peer.trusted.may(peerOf(address) ?? '', 'give', 'requested replica'))
   const addresses = inviting(network.addresses(), others)
   return encodeInvitation({ run: peer.run.id, addresses, swarmKey: withKey ? swarmKey : null, secret: secret ?? undefined })
 }
 
-/** Loopback addresses are left out where there are others: they lead nowhere on another machine. */
+/** The addresses for the token. Loopback addresses are left out if there are others, because they are useless on another machine. */
 function inviting(own: readonly string[], known: readonly string[]): readonly string[] {
   const mine = reachable(own)
   const self = new Set(own.map(peerOf))

@@ -1,4 +1,4 @@
-/** What the commands about peers do to a running peer: list them, keep one out, let it in again. */
+/** The control commands about peers: list, ban and unban. */
 
 import type { PeerRow } from '../../observe/terminal/peers-text.ts'
 import type { Peer } from '../../peer/peer.ts'
@@ -54,7 +54,7 @@ export function listPeers({ peer, network, bans }: Doorkeeper): readonly PeerRow
   ]
 }
 
-/** Hangs up and keeps it out. `request` is not judged yet: `peer` (an id or its end), `why`, `seconds` or null. */
+/** Bans a peer and disconnects it. The unvalidated `request` has `peer` (an id or a suffix of one), `why`, and `seconds` (or null). */
 export async function banPeer(door: Doorkeeper, request: Readonly<Record<string, unknown>>): Promise<{ readonly peer: PeerId }> {
   const { why, seconds } = request
   const id = meant(door, request.peer)

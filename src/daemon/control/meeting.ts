@@ -1,4 +1,4 @@
-/** Introduces a running peer to another one of its run: both are connected then, and hear of each other's neighbours. */
+/** Connects a running peer to another peer of its run. Each then also learns of the other's neighbours. */
 import { requireSameRun } from '../../peer/joining/adopt.ts'
 import type { PeerPorts, Run } from '../../peer/run/run.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -6,7 +6,7 @@ import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { MEET_MS } from '../limits.ts'
 
-/** `address` is not judged yet. Fails as dialling does, or with `other_run`; a peer of another run is hung up on. */
+/** `address` is unvalidated. Fails with a dial error, or with `other_run` after disconnecting from a peer of another run. */
 export function meet(run: Run, ports: PeerPorts, address: unknown): Promise<{ readonly peer: PeerId }> {
   const { network, clock } = ports
   if (typeof address !== 'string') throw new GrapevineError('usage', 'local', 'No address was given.')

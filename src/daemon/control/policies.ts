@@ -8,12 +8,15 @@ import { loadRoster } from '../../store/swarm-policies.ts'
 import { within } from '../../util/deadline.ts'
 
 export interface PolicyKeeping {
-  /** A fetch may take longer than an answer: then `fetched` is null, and the asker asks `again`, which waits for the same fetch. */
+  /**
+   * If the download outlasts the request, `fetched` is null. The client then repeats the request with `again`, and waits for that same
+   * download.
+   */
   readonly command: (request: { readonly again?: unknown }) => Promise<{ readonly fetched: Fetched | null }>
   stop(): Promise<void>
 }
 
-/** Nothing is served or kept in the run of a training loop, whose policy nothing here can play. */
+/** Starts serving and storing best policies. A training loop's run does neither, because Grapevine cannot play its policy. */
 export async function keepPolicies(
   options: Omit<SwarmPoliciesOptions, 'roster'>,
   name: string,

@@ -1,6 +1,6 @@
 /**
- * What is to be undone of a start: the newest first, one call of `close` after the other, so that the order holds. A part that hangs or fails to close
- * does not keep the others from their turn: together they have STOP_TIMEOUT_MS, then STOP_GRACE_MS.
+ * The clean-up steps of a daemon. They run one at a time, newest first, and calls of `close` do not overlap. A step that hangs or fails
+ * does not block the others: together they have STOP_TIMEOUT_MS, and then STOP_GRACE_MS.
  */
 
 import type { Clock } from '../../ports/clock.ts'
@@ -26,7 +26,7 @@ export class Closers {
     this.#waiting.push(close)
   }
 
-  /** Undoes what was pushed until now; never rejects. */
+  /** Runs all steps that were pushed so far. Never rejects. */
   close(): Promise<void> {
     this.#closing = this.#closing.then(() => this.#undo())
     return this.#closing

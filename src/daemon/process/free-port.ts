@@ -1,10 +1,12 @@
 /** Which ports are free on this machine, and which ones a daemon holds. */
 import { createServer } from 'node:net'
 
-/** The port that a URL leaves out. */
+/** The port of a URL that names none. */
 const DEFAULT_HTTP_PORT = 80
 
-/** `listen`, with `port` in the place of port 0 where it is free on every host that is named: other peers know the port of the last start. */
+/**
+ * Replaces port 0 in `listen` with `port`, if that port is free on every listed host. Other peers still know the port of the last start.
+ */
 export async function withPort(listen: readonly string[], port: number | null): Promise<readonly string[]> {
   const hosts = listen.flatMap((address) => /^\/ip[46]\/([^/]+)\/tcp\/0$/.exec(address)?.[1] ?? [])
   if (port === null || hosts.length === 0) return listen
@@ -16,7 +18,7 @@ export async function isFree(host: string, port: number): Promise<boolean> {
   return (await listenError(host, port)) === null
 }
 
-/** The error with which listening on that address fails; null: it works. */
+/** The error that listening on this address gives, or null if listening works. */
 export function listenError(host: string, port: number): Promise<NodeJS.ErrnoException | null> {
   return new Promise((resolve) => {
     const server = createServer()
@@ -25,7 +27,7 @@ export function listenError(host: string, port: number): Promise<NodeJS.ErrnoExc
   })
 }
 
-/** Null for a multiaddress that names no IP address with a TCP port. */
+/** The host and port of a direct TCP multiaddr with an IP address, or null for any other multiaddr. */
 export function tcpOf(address: string): { readonly host: string; readonly port: number } | null {
   const [, host, port] = /^\/ip[46]\/([^/]+)\/tcp\/(\d+)/.exec(address) ?? []
   return host === undefined || address.includes('/p2p-circuit') ? null : { host, port: Number(port) }

@@ -1,6 +1,6 @@
 /**
- * The life of a daemon: one start, which leaves all that it opens or, where it fails, nothing; and one stop, which may come at any time and ends a start
- * that is still going on. What was opened is closed in reverse order, within STOP_TIMEOUT_MS + STOP_GRACE_MS.
+ * A daemon's lifecycle: one start and one stop. A start that fails closes everything that it opened. A stop may come at any time, and
+ * aborts a start in progress. Resources are closed in reverse order, within STOP_TIMEOUT_MS + STOP_GRACE_MS.
  */
 
 import type { Clock } from '../../ports/clock.ts'
@@ -11,16 +11,16 @@ import { STOP_TIMEOUT_MS } from '../limits.ts'
 import { Closers } from './closers.ts'
 
 export class Life {
-  /** Settles once everything is undone, also what a start that failed had opened; rejects with what failed for good. */
+  /** Settles once everything is closed, also after a failed start. Rejects with the error if the daemon failed. */
   readonly finished: Promise<{ readonly reason: string }>
   readonly closers: Closers
   readonly #clock: Clock
   readonly #finish: { resolve: (value: { reason: string }) => void; reject: (error: unknown) => void }
   #starting: Promise<void> | null = null
   #stopping: Promise<void> | null = null
-  /** Why it stops; null before. */
+  /** The reason for stopping, or null before `stop` is called. */
   #reason: string | null = null
-  /** Aborts when a start is to be given up. */
+  /** Aborts a start that is in progress. */
   readonly #leaving = new AbortController()
   #failure: { readonly error: unknown } | null = null
 
@@ -34,7 +34,10 @@ export class Life {
     this.finished.catch(() => undefined)
   }
 
-  /** `open` pushes to `closers` what undoes each of its steps. Rejects with `stopped` once `stop` was called: there is one life. */
+  /**
+   * Runs `open`, which must push a clean-up step to `closers` for each thing that it opens. Rejects with `stopped` if `stop` was called
+   * before.
+   */
   start(signal: AbortSignal, open: (leaving: AbortSignal) => Promise<void>): Promise<void> {
     if (this.#stopping !== null) {
       const message = 'This peer was stopped, and a peer starts only once: make another one with createPeer.'
@@ -44,14 +47,14 @@ export class Life {
     return this.#starting
   }
 
-  /** `onStopped` is called when all is undone, before `finished` settles. */
+  /** `onStopped` is called when everything is closed, before `finished` settles. */
   stop(reason: string, onStopped: () => void): Promise<void> {
     this.#reason ??= reason
     this.#stopping ??= this.#stop(reason, onStopped)
     return this.#stopping
   }
 
-  /** It cannot go on, because of `error`; the first one counts. */
+  /** Records a fatal error, with which `finished` will reject. Only the first one is kept. */
   fail(error: unknown): void {
     this.#failure ??= { error }
   }
@@ -72,9 +75,9 @@ export class Life {
       await open(this.#leaving.signal)
     } catch (error) {
       await this.closers.close()
-      // What broke because it was interrupted is no reason of its own.
+      // After an interruption, report the interruption and not the error that it caused.
       const reason = this.#leaving.signal.aborted ? this.#leaving.signal.reason : error
-      // A stop says itself how it ended.
+      // If a stop is in progress, it settles `finished` itself.
       if (this.#stopping === null) this.#finish.reject(reason)
       throw reason
     } finally {
@@ -82,7 +85,7 @@ export class Life {
     }
   }
 
-  /** Ends a start that is still going on: closing what it opened ends what it waits for. */
+  /** Aborts a start that is in progress. Closing what it has opened also ends whatever it is waiting for. */
   async #interrupt(reason: unknown): Promise<void> {
     this.#leaving.abort(reason)
     await this.closers.close()
@@ -91,7 +94,7 @@ export class Life {
   async #stop(reason: string, onStopped: () => void): Promise<void> {
     const deadlineMs = this.#clock.now() + STOP_TIMEOUT_MS
     await this.#interrupt(this.#failure?.error ?? new GrapevineError('stopped', 'local', 'This peer was stopped.'))
-    // Whatever a start opened meanwhile, it closes itself.
+    // Wait for the aborted start, which closes anything that it opened meanwhile.
     const started = this.#starting?.catch(() => undefined)
     if (started !== undefined) await within(this.#clock, deadlineMs - this.#clock.now(), started)
     onStopped()

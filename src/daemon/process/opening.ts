@@ -1,4 +1,4 @@
-/** What a daemon takes from its machine: the data folder, then sockets and threads. Each is handed to the closers as soon as it is open. */
+/** Opens a daemon's resources: the data folder, then sockets and threads. Each is registered with the closers as soon as it is open. */
 
 import type { PeerEvent } from '../../observe/events.ts'
 import type { PeerPorts } from '../../peer/run/run.ts'
@@ -24,7 +24,7 @@ import { withPort } from './free-port.ts'
 import type { Life } from './life.ts'
 import { outOfMemory } from './reasons-to-leave.ts'
 
-/** The daemon that opens them. */
+/** The daemon that opens the resources. */
 export interface Opener {
   readonly settings: PeerSettings
   readonly life: Life
@@ -39,13 +39,13 @@ export interface Opener {
 
 export interface Opened {
   readonly ports: PeerPorts & { readonly clock: PatientClock }
-  /** null: browsers cannot take part. */
+  /** Null unless browsers may join. */
   readonly tabs: Tabs | null
-  /** To the user's program; null without one. */
+  /** The connection to the user's training loop, or null if there is none. */
   readonly link: ProgramLink | null
 }
 
-/** The data folder, this daemon's alone from now on. */
+/** Opens and locks the data folder, or uses `held` if the caller has done so. */
 export async function openFolder({ settings, life, signal, warn, fail }: Opener, held?: DataFolder): Promise<DataFolder> {
   const { run, dataDir, rendezvous, continues } = settings
   signal.throwIfAborted()
@@ -58,7 +58,7 @@ export async function openFolder({ settings, life, signal, warn, fail }: Opener,
   return folder
 }
 
-/** The network listens, and a thread for the learner may begin to load. */
+/** Creates the peer's ports. On return the network is listening, and the learner thread may already be loading. */
 export async function openPorts(opener: Opener, storage: Storage, bans: Bans, swarmKey: Uint8Array | null): Promise<Opened> {
   const { settings, life, log, signal } = opener
   const { allow, run, announce, mdns, relay, upnp, program, threshold } = settings
@@ -68,7 +68,7 @@ export async function openPorts(opener: Opener, storage: Storage, bans: Bans, sw
   const allowed = allow === null ? null : await readAllowList(allow)
   const clock = patientClock()
   life.closers.push(() => clock.stop())
-  // It leaves before the system ends the process, which would lose more.
+  // Exit with a checkpoint before the system kills the process, which would lose more.
   const limitBytes = settings.memoryLimitBytes ?? defaultMemoryLimit()
   life.closers.push(watchMemory(limitBytes, (usedBytes) => opener.fail(outOfMemory(usedBytes, limitBytes), 'out of memory')))
   const admits = (peer: PeerId) => (allowed === null || allowed.has(peer)) && !bans.has(peer)
@@ -80,7 +80,7 @@ export async function openPorts(opener: Opener, storage: Storage, bans: Bans, sw
   const link = opener.link ?? (await reachProgram(opener))
   const workers = threadWorkers(
     link === null || program === null
-      ? // A joiner connects first, and on a busy machine a thread that loads would slow that down.
+      ? // A joiner connects first, because on a busy machine a loading thread would slow that down.
         { early: !('join' in run) }
       : { program: (spec) => new ProgramLearner(link, program, threshold, spec) },
   )
@@ -91,7 +91,7 @@ export async function openPorts(opener: Opener, storage: Storage, bans: Bans, sw
   return { ports: { network, clock, random, log, storage, workers }, tabs, link }
 }
 
-/** The program hears what happens here, and this peer leaves with it. */
+/** Connects to the user's training loop, if there is one. The loop gets this peer's events, and the peer stops when the loop ends. */
 async function reachProgram({ settings: { program }, life, on, stop }: Opener): Promise<ProgramLink | null> {
   if (program === null) return null
   const link = await ProgramLink.connect(program)

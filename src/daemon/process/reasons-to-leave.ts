@@ -1,4 +1,4 @@
-/** Why a daemon ends by itself: it has done what it was started for, or it cannot go on although its learner is well. */
+/** The reasons why a daemon stops by itself: it has reached its goal or limit, or it cannot continue although its learner is healthy. */
 
 import { isEnvironmentGivenUp } from '../../envs/singles/patience.ts'
 import type { Keeper } from '../../peer/keeper.ts'
@@ -12,7 +12,10 @@ import { type Ends, successWatch } from './success-goal.ts'
 
 const GIB = 1_073_741_824
 
-/** Between two looks at the run's clock, which jumps when another peer turns out to be further. */
+/**
+ * The interval between checks of the run's clock, in milliseconds. It is polled because it jumps forward when another peer's clock is
+ * ahead.
+ */
 const CLOCK_LOOK_MS = 1_000
 
 export function outOfMemory(usedBytes: number, limitBytes: number): GrapevineError {
@@ -21,7 +24,7 @@ export function outOfMemory(usedBytes: number, limitBytes: number): GrapevineErr
   return new GrapevineError('out_of_memory', 'local', message, { usedBytes, limitBytes })
 }
 
-/** Of two peers with one identity others hear the one that began later, so the earlier one leaves. */
+/** The error for the older of two peers with the same identity. It must exit, because other peers listen only to the newer one. */
 export function identityInUse(): GrapevineError {
   const message = `Another peer began later with the identity of this one, from a copy of its data folder: others hear only that one, and this one exits; give each a separate folder (${flag('data-dir')}).`
   return new GrapevineError('identity_in_use', 'local', message)
@@ -33,12 +36,15 @@ export function learnerIsWell(error: unknown): boolean {
   return error instanceof GrapevineError && ['out_of_memory', 'identity_in_use', 'no_success'].includes(error.code)
 }
 
-/** Another daemon has taken the data folder over. */
+/** Whether the error means that another daemon has taken over the data folder. */
 export function isFolderLost(error: unknown): boolean {
   return error instanceof GrapevineError && error.code === 'data_dir_lost'
 }
 
-/** Calls `stop` at the first that comes: the task is solved, a success rate is reached, some minutes are over, this peer or all together have made some steps. The returned function ends the watch. */
+/**
+ * Calls `stop` when the first condition of `until` is met: solved, a success rate, a number of minutes, or a number of steps of this peer
+ * or of all peers. The returned function stops the watch.
+ */
 export function watchUntil(until: Until, clock: Clock, peer: Peer, keeper: Keeper, { stop, ...others }: Ends): () => void {
   const { learner } = peer.run
   const { steps, total, minutes }: { readonly kind: string; readonly total?: number; readonly steps?: number; readonly minutes?: number } =
@@ -48,13 +54,13 @@ export function watchUntil(until: Until, clock: Clock, peer: Peer, keeper: Keepe
   if (until.kind === 'success') ends.push(learner.onProgress(successWatch(until.rate, learner.progress(), { stop, ...others })))
   if (minutes !== undefined) ends.push(watchMinutes(minutes, clock, peer, { stop, ...others }))
   const watchLimit = (isReached: () => boolean, reason: string) => {
-    // In the middle of the last rollout its update is still to come: the learner holds after it.
+    // Wait until the learner has paused, because the last rollout reaches the step limit before its update is made.
     const reached = () => learner.progress().holding && isReached()
     let isLeaving = false
     const leave = async () => {
       if (isLeaving) return
       isLeaving = true
-      // The evaluation of the last step belongs to it.
+      // Wait for the evaluation at the last step, which is still part of the run.
       await peer.evaluated()
       await keeper.saveReplay()
       stop(reason)
@@ -69,7 +75,10 @@ export function watchUntil(until: Until, clock: Clock, peer: Peer, keeper: Keepe
   }
 }
 
-/** Minutes count the run's time if its schedules follow the clock. Fewer minutes than the schedules have, and those of an observer, count from now. */
+/**
+ * Watches `--until minutes`. If the run's schedules follow the clock, the minutes count the run's time. They count from now otherwise, for
+ * an observer, and if they are fewer than the schedules' duration.
+ */
 function watchMinutes(minutes: number, clock: Clock, { run, runClock, observing }: Peer, { stop, warn }: Ends): () => void {
   const [limitMs, reason] = [minutes * 60_000, `reached ${minutes} minutes`]
   if (runClock === null || observing || secondsOf(minutes) < run.manifest.algorithm!.horizonSeconds!)

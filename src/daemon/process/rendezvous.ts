@@ -1,8 +1,7 @@
 /**
- * `--rendezvous`: decides whether this process creates the run or joins it. The one that can bind the address creates; the others wait until it
- * listens. The address is claimed by a UDP socket that reads nothing, because the TCP port is bound only much later, by libp2p.
- *
- * Fails with `timeout` where nobody has taken the address after RENDEZVOUS_MS, and with `cannot_join` where another program has it.
+ * `--rendezvous`: decides whether this process creates the run or joins it. The process that can bind the address creates the run, and the
+ * others wait until it listens. The address is claimed with a UDP socket that reads nothing, because libp2p binds the TCP port only much
+ * later. Fails with `timeout` if no process has taken the address after RENDEZVOUS_MS, and with `cannot_join` if another program uses it.
  */
 
 import { createSocket } from 'node:dgram'
@@ -22,13 +21,15 @@ import { isFree } from './free-port.ts'
 
 interface Meeting {
   readonly clock: Pick<Clock, 'now' | 'sleep'>
-  /** Gets what releases the address. */
+  /** Receives the clean-up step that releases the address. */
   readonly closers: Pick<Closers, 'push'>
   readonly warn: (code: string, message: string) => void
   readonly signal: AbortSignal
 }
 
-/** The settings of the creator, which listens at the address, or of a joiner. Without a rendezvous they stay as they are. */
+/**
+ * Returns the settings for the creator, which listens at the address, or for a joiner. Without a rendezvous, the settings are unchanged.
+ */
 export async function meetAtRendezvous(settings: PeerSettings, { clock, closers, warn, signal }: Meeting): Promise<PeerSettings> {
   const { rendezvous, run } = settings
   if (rendezvous === undefined) return settings
@@ -80,8 +81,8 @@ function otherPort(host: string): string {
 }
 
 /**
- * `taken`: the address is another machine's or another creator's, or its name is not known yet, as that of a pod which is still starting.
- * `occupied`: it is this machine's, and a program that has not claimed it uses the TCP port.
+ * Tries to claim the address. `taken`: it belongs to another machine or another creator, or its name does not resolve yet, as for a pod
+ * that is still starting. `occupied`: it belongs to this machine, but another program uses the TCP port.
  */
 async function claim({ host, port }: Rendezvous): Promise<{ readonly listen: string; release(): void } | 'taken' | 'occupied'> {
   const found = await lookup(host, { order: 'ipv4first' }).catch(() => null)
@@ -91,7 +92,8 @@ async function claim({ host, port }: Rendezvous): Promise<{ readonly listen: str
     socket.on('error', () => resolve(false))
     socket.bind({ address: found.address, port, exclusive: true }, () => resolve(true))
   })
-  // A machine may know its own name as a loopback address, while the others reach it by that name.
+  // For a host name, listen on all interfaces. A machine may resolve its own name to a loopback address, although others reach it by that
+  // name.
   const ip = isIP(host) !== 0 ? host : found.family === 6 ? '::' : '0.0.0.0'
   if (isBound && (await isFree(ip, port))) return { listen: `/ip${found.family}/${ip}/tcp/${port}`, release: () => void socket.close() }
   socket.close()
@@ -102,7 +104,7 @@ function answers({ host, port }: Rendezvous, signal: AbortSignal): Promise<boole
   return new Promise((resolve) => {
     const socket = connect({ host, port, signal, timeout: RENDEZVOUS_CONNECT_MS })
     const end = (answer: boolean) => () => {
-      // A connection to a port of this machine that nobody listens on can be given that very port, and meet itself.
+      // Detect a TCP self-connection: dialling an unused local port can pick that same port as the source, and connect to itself.
       const isItself = socket.localPort === port && socket.localAddress === socket.remoteAddress
       socket.destroy()
       resolve(answer && !isItself)

@@ -17,15 +17,18 @@ export interface Ends {
 
 type Seen = Pick<Progress, 'episodes' | 'successRate' | 'successes' | 'info'>
 
-/** Names from `info` that a message lists, for whoever has called the key otherwise. */
+/** The most `info` keys that a message lists, to help a user who has named the key differently. */
 const SHOWN_NAMES = 8
 
-/** Episodes of a window without the key that are not worth a warning: a fault of the environment costs one. */
+/** The number of episodes per window that may lack the key without a warning. Each fault of the environment causes one. */
 const MAX_QUIETLY_UNREPORTED = 5
 
 const REMEDY = `let the last step of every episode return an info with ${SUCCESS} true or false`
 
-/** What to call with each progress. Fails with `no_success` where a whole window of episodes after `start` never had the key. */
+/**
+ * Returns a progress listener that watches for the goal. It fails with `no_success` if none of a whole window of episodes after `start` had
+ * the key.
+ */
 export function successWatch(rate: number, start: Seen, ends: Ends): (progress: Seen) => void {
   let isReported = start.successes !== undefined
   let isOver = false
