@@ -64,7 +64,7 @@ export const CHECK_STAGE_MS = 90_000
 export const EVAL_EPISODES = 100
 export const EVAL_SEED = 1
 
-/** Digits of a run's id in a table, as `status` shows them: two runs of one machine never share 48 bits. */
+/** Digits of a run's id in a table, as `status` shows them. That is 48 bits, enough to tell the runs of one machine apart. */
 export const SHOWN_RUN_DIGITS = 12
 
 /** The most runs that an error message lists, so that it fits on one screen. */

@@ -1,4 +1,7 @@
-/** Gives `start` and `join` the flags of the table. Values are validated later, with the settings file, so that all faults are reported at once. */
+/**
+ * Adds the flags of the flag table to `start` and `join`. Their values are validated later, together with the settings file, so that all
+ * errors are reported at once.
+ */
 import { type Command, Option } from 'commander'
 import type { Fault } from '../settings/faults.ts'
 import { COMMAND_FLAGS, FLAGS, type Flag, REPEATABLE, RUN_FLAGS } from '../settings/flag-table.ts'

@@ -18,7 +18,7 @@ interface CompanyOptions {
 const WAY_OUT =
   'It keeps trying to reach them. Are they running, and connected to the network? If their addresses have changed, give it one that grapevine status shows there'
 
-/** Warns once for each time that this peer is alone for ALONE_MS; the returned function ends the watch. */
+/** Warns once whenever this peer has had no other peer for ALONE_MS. The returned function stops watching. */
 export function watchCompany({ alive, known, dataDir, clock, on, emit }: CompanyOptions): () => void {
   const meet = commandLine(['meet', 'ADDRESS'], { 'data-dir': dataDir })
   let cancel: (() => void) | null = null

@@ -1,4 +1,4 @@
-/** Which kernels compute a peer's networks, and what would enable the native ones, as `start` and `status` show it. */
+/** The texts with which `start` and `status` say which kernels compute a peer's networks, and how to enable the native ones. */
 import type { KernelBuild } from '../engines/wasm/kernels/load.ts'
 import type { NativeObstacle } from '../engines/wasm/kernels/native.ts'
 import type { KernelsInUse } from '../observe/events.ts'

@@ -41,13 +41,13 @@ export const MAX_UNREAD_EVENTS = 10_000
  */
 export const ENDLESS_STEPS = 10_000
 
-/** When a run counts as not learning, and what is suggested then. */
+/** The thresholds for the warning that a run is not learning, and the values that the warning suggests. */
 export const NOT_LEARNING = {
   /** A run with fewer steps is only a smoke test, and is not judged. */
   leastSteps: 2_000,
   /** With fewer episodes, equal returns may be chance. */
   leastEpisodes: 8,
-  /** A run is judged from this share of its budget on, or from `mostSteps` if that is sooner. */
+  /** A run is judged once it has used this share of its step budget, or `mostSteps` steps if that comes first. */
   budgetShare: 0.5,
   mostSteps: 200_000,
   /** The share of continuous actions at their bounds that counts as saturated. An untrained policy has a third at the bounds of [-1, 1]. */

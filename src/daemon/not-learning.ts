@@ -1,4 +1,4 @@
-/** Warns once that a run does not learn, with the likely cause and a command. `diagnose` decides, and is pure. */
+/** Warns once that a run does not learn, with the likely cause and a command to try. The pure function `diagnose` makes the decision. */
 
 import { resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { mean } from '../observe/format.ts'

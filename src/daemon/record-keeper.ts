@@ -128,7 +128,7 @@ export class RecordKeeper {
     await this.flush()
   }
 
-  /** Writes what came after `end`: warnings while the daemon shuts down. */
+  /** Writes the events that came after `end`, such as warnings while the daemon shuts down. */
   async flush(): Promise<void> {
     if (this.#storage === null) return
     await this.#writing

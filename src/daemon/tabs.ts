@@ -45,7 +45,7 @@ export function tabLink(door: Doorkeeper, swarmKey: Uint8Array | null): string |
   return `http://${host}:${port}/join#${word.slice(word.indexOf(':') + 1)}`
 }
 
-/** Throws GrapevineError `page_missing` where the page was never built. */
+/** Creates the server for browser tabs. Throws GrapevineError `page_missing` if their page was never built. */
 export async function serveTabs(): Promise<Tabs> {
   // Imported on demand, because most daemons do not serve browsers.
   const [files, { createServer }, { WebSocketServer }] = await Promise.all([readTabPage(), import('node:http'), import('ws')])

@@ -1,4 +1,4 @@
-/** The list of what a daemon warns of. Each warning has its own module. */
+/** Starts the watchers that produce a daemon's warnings. Each warning has its own module. */
 import type { Run } from '../peer/run/run.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { watchAbsurdValues } from './absurd-values.ts'

@@ -1,6 +1,7 @@
 /**
- * Optimiser steps over flat vectors in plain TypeScript: the reference for the kernels, and what the tfjs engine runs outside native TensorFlow.
- * Arithmetic is float64, rounded to float32 where a value is stored. All vectors of one call have the parameters' length.
+ * Optimiser steps over flat vectors in plain TypeScript. They are the reference for the kernels, and the tfjs engine uses them outside
+ * native TensorFlow. Arithmetic is float64, rounded to float32 where a value is stored. All vectors of one call have the parameters'
+ * length.
  */
 
 import type { MomentKind } from '../ports/replica.ts'
@@ -86,7 +87,10 @@ function rmsprop(spec: Of<'rmsprop'>, meanSquare: Float32Array, parameters: Floa
   }
 }
 
-/** p -= lr m^ / (sqrt(v^) + eps) with bias-corrected moments [Kingma and Ba 2014]; AdamW first shrinks p by lr weightDecay p [Loshchilov and Hutter 2017]. */
+/**
+ * p -= lr m^ / (sqrt(v^) + eps), with bias-corrected moments m^ and v^ [Kingma and Ba 2014].
+ * AdamW first shrinks p by lr weightDecay p [Loshchilov and Hutter 2017].
+ */
 function adam(
   spec: Of<'adam'> | Of<'adamw'>,
   first: Float32Array,

@@ -42,7 +42,7 @@ export class Channel {
     return answer.promise
   }
 
-  /** A call without an answer. */
+  /** Sends a call without waiting for an answer. */
   tell(call: string, ...args: readonly unknown[]): void {
     this.#send({ call, args })
   }

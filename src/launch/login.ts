@@ -95,7 +95,7 @@ export function stageIn(line: string): string | null {
   return line.startsWith(MARK) ? line.slice(MARK.length).trim() : null
 }
 
-/** The values of the stages with this word. */
+/** Returns the rest of each stage line that begins with `word`. */
 export function valuesOf(stages: readonly string[], word: string): string[] {
   return stages.filter((stage) => stage.startsWith(`${word} `)).map((stage) => stage.slice(word.length + 1))
 }

@@ -1,4 +1,7 @@
-/** `stop --all`: stops the daemon of a data folder and the peers that it launched, whether or not that daemon still runs. Their results are fetched. */
+/**
+ * `stop --all` stops the daemon of a data folder and the peers that it launched, whether or not that daemon still runs. It also fetches the
+ * results of those peers.
+ */
 
 import type { HostEvent } from '../observe/events.ts'
 import { stopDaemon } from '../platform/node/control.ts'

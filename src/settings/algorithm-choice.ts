@@ -1,4 +1,4 @@
-/** The algorithm of a new run, as far as settings decide it: the best one for the environment that accepts all that was given. */
+/** Chooses the algorithm of a new run from its settings: the best one for the environment among those that accept all given settings. */
 
 import { algorithmNamed, DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { type AlgorithmReason, bestAlgorithm, classicAlgorithm } from '../learn/defaults/algorithm.ts'

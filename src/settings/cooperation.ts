@@ -1,4 +1,4 @@
-/** Turns the settings of a new run into the request that `chooseCooperation` answers, and refuses what `--outer rounds` cannot go with. */
+/** Turns the settings of a new run into a request for `chooseCooperation`, and refuses settings that conflict with `--outer rounds`. */
 
 import type { CooperationRequest } from '../cooperation/types.ts'
 import { sourceOf } from '../envs/source.ts'

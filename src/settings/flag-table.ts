@@ -1,7 +1,7 @@
 /**
- * Every flag of `start` and `join`, in the order of the help. A row gives a flag its help, completion, settings-file key, Python keyword and
- * default; a local one also gets its field in `PeerSettings` and `--dry-run`. `node scripts/flags.ts` then updates the library's types and
- * docs/flags.md. This file is data only, because `--help` and the browser tab load it.
+ * Every flag of `start` and `join`, in the order of the help. A row defines a flag's help, completion, key in settings files, Python
+ * keyword and default. A local flag also gets its field in `PeerSettings` and `--dry-run`. After a change, `node scripts/flags.ts` updates
+ * the library's types and docs/flags.md. This file is data only, because `--help` and the browser tab load it.
  */
 import { BACKEND_NAMES, DEFAULT_ENGINE, ENGINE_NAMES, usefulThreads } from '../engines/capabilities.ts'
 import { MAX_ACTORS } from '../learn/limits.ts'

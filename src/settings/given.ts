@@ -10,7 +10,7 @@ import { COMMAND_FLAGS, FLAGS } from './flag-table.ts'
 import { type GivenSettings, NEW_RUN_NAMES, SETTING_NAMES, settingsSchema } from './flags.ts'
 import { DEFAULT_ENVIRONMENT } from './new-run.ts'
 
-/** Settings under the names of their flags: a program may write `dataDir` for `data-dir`, and `http: false` for `no-http: true`. */
+/** Renames settings to the names of their flags. A program may write `dataDir` for `data-dir`, and `http: false` for `no-http: true`. */
 export function flagsOf(values: object): Record<string, unknown> {
   const given = Object.entries(values).filter(([, value]) => value !== undefined)
   return Object.fromEntries(

@@ -1,6 +1,6 @@
 /**
- * From `--set` to the complete hyperparameters of a new run: other libraries' names become ours, and what was given goes over the preset and the
- * defaults. Their ranges are checked by learn/hyperparameters.ts.
+ * Turns the values of `--set` into the complete hyperparameters of a new run. Other libraries' names are translated to ours, and given
+ * values override the preset and the defaults. learn/hyperparameters.ts checks the ranges.
  */
 
 import { schedulesOf } from '../learn/algorithms/finals.ts'

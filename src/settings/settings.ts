@@ -1,8 +1,9 @@
 /**
- * Local settings of one daemon, resolved and frozen. What the swarm must agree on is in the manifest (`settings/new-run.ts` proposes one).
+ * The local settings of one daemon, resolved and frozen. Settings that the swarm must agree on are in the manifest instead, which
+ * settings/new-run.ts proposes.
  *
- * They come from flags and from a file, both read by one schema under the same names; a flag wins over the file, the file over the preset.
- * All faults are reported at once, each as a sentence that names the flag or field and what it may be.
+ * Local settings come from flags and from a file, both read by one schema under the same names. A flag overrides the file, and the file
+ * overrides the preset. All errors are reported at once, each as a sentence that names the flag or field and its allowed values.
  */
 
 import { DEFAULT_ENGINE, ENGINES, engineWith } from '../engines/capabilities.ts'
@@ -144,7 +145,10 @@ function actorCount({ actors, deterministic }: GivenSettings, cores: number): nu
   return deterministic === true && actors !== undefined && actors > 0 ? 'not deterministic' : (actors ?? 0)
 }
 
-/** By default, the cores that actor threads leave. The machine's plan starts only as many as the run's batches can use. */
+/**
+ * The number of engine threads, by default the cores that actor threads leave free. The machine's plan starts only as many of them as the
+ * run's batches can use.
+ */
 function engineThreads({ threads }: GivenSettings, actors: number, cores: number): number {
   return typeof threads === 'number' ? threads : Math.min(MAX_THREADS, Math.max(1, cores - actors))
 }

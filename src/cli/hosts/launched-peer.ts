@@ -1,4 +1,6 @@
-/** What a launched peer adds to its quiet log (start, end, progress, tracebacks), and the outcome that its host reports. */
+/**
+ * The lines that a launched peer adds to its otherwise quiet log (start, end, progress, tracebacks), and the outcome that its host reports.
+ */
 import type { PeerEvent } from '../../observe/events.ts'
 import { date, harmlessLines } from '../../observe/format.ts'
 import { eventLine, plainLine } from '../../observe/terminal/terminal.ts'

@@ -1,4 +1,7 @@
-/** `status` of a run with hosts: its daemon's status with what the hosts add, or without a daemon the hosts' own answers. */
+/**
+ * `status` for a run with hosts. It shows the daemon's status with the hosts' information added, or only the hosts' answers if no daemon
+ * runs.
+ */
 import { LOGIN_PERIOD_MS } from '../../launch/asking/limits.ts'
 import type { RunHosts } from '../../launch/asking/run-hosts.ts'
 import { HostRecord } from '../../launch/record.ts'

@@ -1,6 +1,7 @@
 /**
- * The animations of a report: the policy at the beginning, in the middle and at the end of its run. It is loaded and played as `eval --gif` does it,
- * so a custom environment runs only where the user has named it. Never rejects: what cannot be shown becomes a sentence.
+ * The animations of a report, which show the policy at the beginning, in the middle and at the end of its run. The policy is loaded and
+ * played as by `eval --gif`, so a custom environment runs only if the user has named it. Never rejects: an animation that cannot be made is
+ * replaced by a sentence.
  */
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'

@@ -1,4 +1,4 @@
-/** What the commands for saved policies share: their path, and which run and replica of a data folder is meant. */
+/** The arguments that the commands for saved policies share: the path, and the choice of a run and a replica within a data folder. */
 
 import { existsSync } from 'node:fs'
 import { basename, dirname } from 'node:path'

@@ -9,7 +9,7 @@ import { MAX_CANDIDATE_RUNS } from '../limits.ts'
 import { defaultPlace, type ListedRun, type Listing, listRuns } from './listing.ts'
 import { problemLine, runTable, shortRun } from './texts.ts'
 
-/** A data folder, a checkpoint or an export. */
+/** The location of a run: a data folder, a checkpoint or an exported policy. */
 export interface RunAt {
   readonly path: string
   /** The id of one of the data folder's runs. If empty, the most recently saved run is meant. */

@@ -81,7 +81,7 @@ export async function listRuns(paths: readonly string[]): Promise<Listing> {
   return { runs: runs.sort((a, b) => b.date.localeCompare(a.date)), problems }
 }
 
-/** `place` if it is a data folder, else those directly in it. */
+/** Returns `place` if it is a data folder, otherwise the data folders directly inside it. */
 async function dataFoldersAt(place: string): Promise<string[]> {
   if (await isDataFolder(place)) return [place]
   const inside = (await readdir(place).catch(() => [])).sort().map((name) => join(place, name))

@@ -1,4 +1,4 @@
-/** A daemon's part in `--of swarm`: it keeps its trusted peers' best policies, and fetches them when the command line asks. */
+/** The daemon's side of `--of swarm`. The daemon keeps its trusted peers' best policies, and fetches them when the command line asks. */
 import { resolve } from 'node:path'
 import type { Fetched } from '../../peer/policies/kept.ts'
 import { SwarmPolicies, type SwarmPoliciesOptions } from '../../peer/policies/policies.ts'

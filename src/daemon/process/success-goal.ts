@@ -1,6 +1,6 @@
 /**
- * `--until success=R`: reached when that share of the last EPISODE_WINDOW training episodes succeeded. An episode without `is_success` counts as a
- * failure here, or an environment that reports successes alone would reach every goal with its first.
+ * `--until success=R` is reached when the share R of the last EPISODE_WINDOW training episodes succeeded. An episode without `is_success`
+ * counts as a failure here. Otherwise an environment that reports only its successes would reach every goal with its first success.
  */
 
 import { SUCCESS } from '../../envs/infos/read.ts'

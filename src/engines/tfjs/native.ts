@@ -1,4 +1,7 @@
-/** Loads native TensorFlow, and runs those of its operations that TensorFlow.js does not offer: fused gradients, variables and optimiser steps. */
+/**
+ * Loads native TensorFlow, and runs those of its operations that TensorFlow.js does not offer: fused gradients, variables and optimiser
+ * steps.
+ */
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import util from 'node:util'

@@ -121,7 +121,10 @@ export class Matrices {
     return this.#ownedByThread(SPARSE_COPY_BYTES + (roundUp(this.#chunk, 64) * roundUp(stride, 64)) / 8)
   }
 
-  /** Byte offset in the image of the upper left corner of each place, the last one repeated up to a multiple of four. */
+  /**
+   * Builds the table of byte offsets, in the image, of the upper left corner of each kernel position. The last entry is repeated until
+   * their number is a multiple of four.
+   */
   placeOffsets({ input: [, width], output: [height, across], stride }: ConvLayer, channels: number): number {
     const places = height * across
     const address = this.#allocate(roundUp(places, 4) * 4)

@@ -1,10 +1,10 @@
 /**
- * How the wasm engine lays out an arena. canonical.ts converts between that and the canonical order.
+ * How the wasm engine lays out the tensors of an arena in memory. canonical.ts converts between this layout and the canonical order.
  *
- * A kernel [rows, columns] is packed in panels of eight columns, [columns / 8][panelRows][8]. Where a layer's input has padding (channels of a
- * convolution, units that are no multiple of 8), the kernel has rows of zeros there. Output layers on one input share a packed kernel, column by
- * column. Biases, gains and free vectors lie flat. Every tensor begins on a cache line; what is padding is zero and stays zero: its gradient is zero,
- * and every optimiser leaves a zero parameter with a zero gradient alone.
+ * A kernel (weight matrix) [rows, columns] is packed in panels of eight columns, [columns / 8][panelRows][8]. Where a layer's input has
+ * padding (channels of a convolution, units that are no multiple of 8), the kernel has rows of zeros. Output layers that have the same
+ * input share one packed kernel, column by column. Biases, gains and free vectors are stored flat. Every tensor begins on a cache line.
+ * Padding is zero and stays zero: its gradient is zero, and no optimiser changes a zero parameter that has a zero gradient.
  */
 import type { Slice } from '../../ports/model.ts'
 

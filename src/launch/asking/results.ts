@@ -1,6 +1,6 @@
 /**
- * Copies the results of one peer from its host into the launcher's data folder (store/hosts.ts). Nothing is written until all of them have arrived
- * and were checked, so a fetch that is interrupted replaces nothing.
+ * Copies the results of one peer from its host into the launcher's data folder (store/hosts.ts). Nothing is written until all files have
+ * arrived and were checked, so an interrupted fetch replaces nothing.
  */
 import { savedMembers } from '../../learn/search/saved.ts'
 import type { Storage } from '../../ports/storage.ts'

@@ -1,4 +1,4 @@
-/** What the user is told about a host's Python, packages and logins. */
+/** The warnings and advice for the user about a host's Python, packages and logins. */
 import { harmless } from '../../observe/format.ts'
 import { flag } from '../../util/advice.ts'
 

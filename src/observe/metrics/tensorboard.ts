@@ -1,8 +1,9 @@
 /**
- * Event files as TensorBoard reads them: a sequence of TFRecords, each an `Event` of protocol buffers. Pure: values to bytes.
+ * Encodes event files as TensorBoard reads them: a sequence of TFRecords, each an `Event` of protocol buffers. This file does no I/O.
  *
  * Record: length as uint64, its masked CRC-32C, the event, its masked CRC-32C; all little-endian.
- * Event: wall_time = 1 (double), step = 2 (int64), file_version = 3 (string), summary = 5; Summary: value = 1 (tag = 1, simple_value = 2 float).
+ * Event: wall_time = 1 (double), step = 2 (int64), file_version = 3 (string), summary = 5.
+ * Summary: value = 1 (tag = 1, simple_value = 2 float).
  */
 
 /** The first record of a file. */

@@ -1,4 +1,4 @@
-/** What the script of one run's report draws, as plain values: its charts, restarts, and when other peers were there. */
+/** The data that the script in a run's report draws, as plain values: the charts, the restarts, and when other peers were present. */
 import { count, peerLabel } from '../format.ts'
 import type { SearchView } from '../search/view.ts'
 import {

@@ -1,4 +1,7 @@
-/** A table as HTML, for reports and the dashboard. Every value goes through `escaped`, and no element has a `style`, which the dashboard forbids. */
+/**
+ * Renders a table as HTML, for reports and the dashboard. Every value goes through `escaped`. No element has a `style` attribute, because
+ * the dashboard forbids inline styles.
+ */
 import { count } from '../format.ts'
 import { MAX_RECORDED_EVENTS } from '../limits.ts'
 import { lineStyle } from './charts.ts'

@@ -3,7 +3,7 @@
 /** Up to this many addresses are all listed, because one address and the note about the rest would take as many lines. */
 const MAX_LISTED = 2
 
-/** The one most likely to work on another machine: not every network has IPv6. */
+/** The address most likely to work from another machine. IPv4 comes first because not every network has IPv6, and loopback comes last. */
 export function bestAddress(addresses: readonly string[]): string | undefined {
   const rank = (address: string) => (isLoopback(address) ? 2 : Number(address.startsWith('/ip6/')))
   return addresses.toSorted((a, b) => rank(a) - rank(b))[0]

@@ -1,6 +1,6 @@
 /**
- * A curve of a whole run in a few characters, in constant memory: when the line is full, every second point is dropped and later ones are taken half
- * as often.
+ * A sparkline draws the curve of a whole run in a few characters and in constant memory. When the line is full, every second point is
+ * dropped, and later points are taken half as often.
  */
 const LEVELS = '▁▂▃▄▅▆▇█'
 

@@ -66,8 +66,8 @@ export async function requireFolder(named: string | null): Promise<void> {
 }
 
 /**
- * The folder that `status` and `stop` mean: the one named, else the one default folder with a live daemon.
- * Fails with `no_daemon` when there is none and `several_daemons` when there are more.
+ * Finds the data folder for commands such as `status` and `stop`: the folder that was named, or else the only default folder with a live
+ * daemon. Fails with `no_daemon` if there is none, and with `several_daemons` if there is more than one.
  */
 export async function findDaemon(named: string | null, home = homeFolder()): Promise<string> {
   if (named !== null) return resolve(named)

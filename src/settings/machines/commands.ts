@@ -1,6 +1,7 @@
 /**
- * The commands that a peer suggests: to join its run, to resume it, and to create its successor. Each carries every flag that matters, with paths as
- * they were typed. For a caller in Python they are the keywords to change. None holds a secret, because messages become events.
+ * The commands that a peer suggests to its user: to join the run, to resume it, and to create its successor. Each command has every flag
+ * that matters, with paths as they were typed. A caller in Python is told which keywords to change instead. No command contains a secret,
+ * because messages are also recorded as events.
  */
 
 import { setsOfOptions } from '../../envs/python/tasks/arguments.ts'

@@ -1,6 +1,7 @@
 /**
- * The setting `hosts`: machines on which `start` launches peers. An entry is `[USER@]HOST[:PEERS] [python=PATH] [node=PATH] [cores=N]`, or a map
- * with these fields. Entries of one host add up, as in the node files of schedulers. A name is data for ssh; nothing is looked up here.
+ * The setting `hosts` lists the machines on which `start` launches peers. An entry is `[USER@]HOST[:PEERS] [python=PATH] [node=PATH]
+ * [cores=N]`, or a map with these fields. Entries of one host add up, as in the node files of schedulers. A host name is only passed on to
+ * ssh; it is not resolved here.
  */
 import { byCaller, flag } from '../../util/advice.ts'
 import type { Faults } from '../faults.ts'

@@ -19,7 +19,7 @@ export interface Rendezvous {
 
 export type Variables = Readonly<Record<string, string | undefined>>
 
-/** Ports that `auto` chooses from: above those of services, and below those that Linux gives to outgoing connections. */
+/** The range of ports that `auto` chooses from. It lies above the ports of common services, and below Linux's ephemeral ports. */
 const FIRST_AUTO_PORT = 20_000
 const AUTO_PORTS = 10_000
 

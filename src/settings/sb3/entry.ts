@@ -1,6 +1,6 @@
 /**
- * An entry of rl-zoo3: settings with both `policy` and `n_timesteps`. It was tuned on top of Stable-Baselines3's defaults, so those apply to what it
- * leaves out, and not a preset's values.
+ * Reads an entry of rl-zoo3, which is recognised by having both `policy` and `n_timesteps`. Such an entry was tuned on top of
+ * Stable-Baselines3's defaults, so those defaults, and not a preset's values, fill in what it leaves out.
  */
 import { algorithmNamed, DEFAULT_ALGORITHM } from '../../learn/algorithms/registry.ts'
 import { CLASSIC_PRESET, DEFAULT_PRESET } from '../../learn/presets.ts'

@@ -1,4 +1,7 @@
-/** rl-zoo3's `env_wrapper` and `vec_env_wrapper`. Settings name no code, so a class is only looked up in the tables of those that have an equivalent. */
+/**
+ * Translates rl-zoo3's `env_wrapper` and `vec_env_wrapper`. Settings never load code, so a class name is only looked up in the tables of
+ * the wrappers that have an equivalent here.
+ */
 import * as z from 'zod'
 import { readKeywords } from '../../envs/python/tasks/literals.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'

@@ -28,12 +28,12 @@ const OF_AVERAGING: Readonly<Record<string, readonly unknown[]>> = {
 }
 const ASSIGNED_OF_AVERAGING: Readonly<Record<string, readonly unknown[]>> = { rateRule: ['none'], rateFrom: [], rateCap: [], shrink: [1] }
 
-/** Whether `--search` has no use for this flag, or this name of `--set`. */
+/** Whether this flag, or this name of `--set`, is about averaging and so has no effect with `--search`. */
 export function isOfAveraging(name: string): boolean {
   return Object.hasOwn(OF_AVERAGING, name) || Object.hasOwn(ASSIGNED_OF_AVERAGING, name)
 }
 
-/** The settings of a search as those of a run whose peers neither average nor share. `given` holds no default values. */
+/** Adapts the settings of a search so that its peers neither average nor share experience. `given` must hold no default values. */
 export function withoutAveraging(given: GivenSettings, assigned: Assigned, faults: Faults): { given: GivenSettings; assigned: Assigned } {
   const excluded = (values: Readonly<Record<string, unknown>>, harmless: typeof OF_AVERAGING) =>
     Object.keys(harmless).filter((name) => values[name] !== undefined && !harmless[name]!.includes(values[name]))

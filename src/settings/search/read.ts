@@ -4,7 +4,7 @@ import type { SearchSpace } from '../../ports/search-space.ts'
 import { yesOrNo } from '../readers.ts'
 import { asNumber, type Read, shown } from '../values.ts'
 
-/** Names as they were typed. Without `ends`, a name stands for its default range. */
+/** The ranges of `--search`, under the names that the user typed. An entry without `ends` stands for that name's default range. */
 export type NamedRanges = readonly { readonly name: string; readonly ends?: Ends }[]
 
 const FORM = 'NAME=LOW..HIGH, such as learningRate=1e-5..1e-2'
@@ -63,7 +63,7 @@ function entriesOf(value: unknown): (readonly [string, unknown])[] | null {
 }
 
 function endsOf(written: unknown): Ends | null {
-  // With three dots it is not clear which end the third belongs to.
+  // Three dots are refused as ambiguous: `1...5` could be `1.` to `5`, or `1` to `.5`.
   const texts = typeof written === 'string' && !written.includes('...') ? written.split('..').map((end) => end.trim()) : written
   const ends = Array.isArray(texts) ? texts.map(asNumber) : []
   return ends.length === 2 && ends.every(Number.isFinite) ? [ends[0]!, ends[1]!] : null

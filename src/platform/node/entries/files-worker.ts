@@ -20,7 +20,7 @@ process.on('exit', () => {
   Atomics.notify(ended, 0)
 })
 
-// An environment that draws its first level must open the same one on every peer.
+// Math.random is seeded, so that an environment that picks its first level at random opens the same file on every peer.
 const random = seededRandom(0, 'files')
 Math.random = () => random.uint32() / 2 ** 32
 

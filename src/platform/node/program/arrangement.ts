@@ -1,6 +1,6 @@
 /**
- * How the vector that a program shares with its daemon maps to the vector of its run. The two differ where the program lists its tensors in another
- * order, or has buffers that the run was created without.
+ * Maps the parameter vector that a program shares with its daemon to the parameter vector of the run. The two differ if the program lists
+ * its tensors in another order, or has buffers that the run was created without.
  */
 
 import { programSlices } from '../../../engines/layout/slices.ts'

@@ -211,7 +211,7 @@ export class ProgramLearner implements Learner {
     return null
   }
 
-  /** A training loop has its own schedules and its own end. */
+  /** Does nothing, because a user's training loop has its own schedules and decides itself when it ends. */
   async setOthersSteps(): Promise<void> {}
 
   async setRunTime(): Promise<void> {}
@@ -357,7 +357,10 @@ export class ProgramLearner implements Learner {
   }
 }
 
-/** A variance may have fallen since the snapshot that a mix was computed from. Where the mixes would take it below zero, they are dropped. */
+/**
+ * A variance may have fallen since the snapshot from which a mix was computed. Where the mixes would make a variance negative, they are
+ * dropped.
+ */
 function keepPositive(variances: readonly Slice[], replica: Float32Array, pending: Float32Array): void {
   for (const { offset, length } of variances)
     for (let i = offset; i < offset + length; i++) {

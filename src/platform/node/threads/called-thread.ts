@@ -1,6 +1,6 @@
 /**
- * A thread whose entry calls `serveCalls`, and typed calls to its functions. Every call settles: with the result, with the GrapevineError that the
- * function threw, or with the owner's error for a `ThreadFailure`. Only open calls keep the process alive.
+ * A thread whose entry calls `serveCalls`, and typed calls to its functions. Every call settles: with the result, with the GrapevineError
+ * that the function threw, or with the owner's error for a `ThreadFailure`. Only pending calls keep the process alive.
  *
  *   const thread = new CalledThread<ComputeCalls>('compute-worker', { name: 'helper' }, toError)
  *   const digest = await thread.call('digest', [values])
@@ -19,7 +19,10 @@ import { restoredError } from './thread-errors.ts'
  */
 export type ThreadFailure = { readonly kind: 'threw'; readonly message: string } | { readonly kind: 'exited' | 'stalled' | 'ended' }
 
-/** A call fails once `progress`, read from shared memory every `pollMs`, has stayed the same for `limitMs`. Its thread runs on until it is ended. */
+/**
+ * A watchdog for a call. The call fails once `progress`, read from shared memory every `pollMs`, has stayed the same for `limitMs`. The
+ * thread keeps running until its owner ends it.
+ */
 interface Deadline {
   /** Returns null while the deadline should not apply. */
   readonly progress: () => number | string | null

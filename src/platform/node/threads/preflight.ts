@@ -18,7 +18,7 @@ import { CalledThread, type CallOptions } from './called-thread.ts'
 import { CALLS, PREFLIGHT_WORDS, type Preflight, STAGE, STAGES, type Stage, type SurveyJob } from './preflight-protocol.ts'
 import type { Calls } from './serve-calls.ts'
 
-/** What a preflight does with its thread. */
+/** The work that a preflight (a trial before training starts) does in its thread. */
 type Job<Api extends Calls, T> = (thread: CalledThread<Api>, watched: CallOptions) => Promise<T>
 
 const WHAT = {

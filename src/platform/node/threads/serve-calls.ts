@@ -1,4 +1,7 @@
-/** The thread's side of a `CalledThread`: answers each message by calling one of its functions. Arguments and results are structured-cloneable. */
+/**
+ * The worker's side of a `CalledThread`, which answers each message by calling one of the worker's functions. Arguments and results must be
+ * structured-cloneable.
+ */
 import { parentPort } from 'node:worker_threads'
 import { type PlainError, plainError } from './thread-errors.ts'
 

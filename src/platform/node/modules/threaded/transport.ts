@@ -1,6 +1,7 @@
 /**
- * The transport to threads, each of which imports a module and steps its share of the instances in order. Steps, faults and saved states equal those
- * of a single thread bit for bit, unless instances share state through the module. `close` ends the threads, and so does an exit without it.
+ * The transport to worker threads, each of which imports an environment module and steps its share of the instances in order. Steps, faults
+ * and saved states equal those of a single thread bit for bit, unless instances share state through the module. The threads end on `close`,
+ * or when the process exits.
  */
 import { besideOthers, hasIndex, withIndex } from '../../../../envs/indexed.ts'
 import type { Picture } from '../../../../envs/picture.ts'
@@ -17,7 +18,10 @@ import { GrapevineError } from '../../../../util/errors.ts'
 import { type Created, type FinalInfos, type Request, type SharedRows, sharedRows, sharedWords } from './protocol.ts'
 import { EnvironmentWorker } from './worker.ts'
 
-/** Milliseconds in one call after which a worker may be hanging: longer than most simulators take to reset, and a third of the hang limit. */
+/**
+ * Milliseconds in one call after which a worker is suspected of hanging. This is longer than most simulators take to reset, and a third of
+ * the hang limit.
+ */
 const OVERDUE_MS = 10_000
 
 /** A worker and the instances that it steps: from `from` up to but excluding `to`. */
