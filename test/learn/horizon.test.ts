@@ -72,7 +72,7 @@ test('lambda rises where actions pay later than the critic foresees, and falls w
   }
   // Lambda starts at 0.967.
   const [atOnce, delayed] = [await lambdaWith(0), await lambdaWith(30)]
-  assert.ok(atOnce < 0.95 && delayed > 0.98, `${atOnce} and ${delayed}`)
+  assert.ok(atOnce < 0.96 && delayed > 0.98, `${atOnce} and ${delayed}`)
 })
 
 test('a lambda or gamma that is given is not adapted', async () => {

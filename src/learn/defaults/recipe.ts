@@ -49,9 +49,23 @@ const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
 /** Budget from which dense layers are twice as wide, for observations of so many values. */
 const WIDE_FROM = { budget: 5_000_000, values: 16 }
 
-/** A grid of up to so many flags, most of which are 0, bears a higher learning rate than an image or a grid of codes. */
+/**
+ * The lowest lambda of games on grids, and of environments with so many continuous actions that their noise adds up in a long trace. Other
+ * environments keep the preset's: a slow effect can be too weak for the rollouts to show it, and still decide the policy.
+ */
+const SHORT_LAMBDA = 0.8
+const MANY_ACTIONS = 6
+
+/** A grid of up to so many flags, most of which are 0, bears a higher learning rate than an image or a grid of codes. Its games need more entropy. */
 const GRID_VALUES = 2_500
-const GRID = { learningRate: 0.0064, finalLearningRate: 0.000064, adaptiveKl: null, optimiserMomentum: 0.9 }
+const GRID = {
+  learningRate: 0.0064,
+  finalLearningRate: 0.000064,
+  lambda: SHORT_LAMBDA,
+  entropyCoefficient: 0.03,
+  adaptiveKl: null,
+  optimiserMomentum: 0.9,
+}
 const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, maxGradientNorm: 0.5, optimiserMomentum: 0.9 }
 
 /** While all episodes are equally long. Rewards are then centred, so that a discount near 1 adds little variance. */
@@ -79,6 +93,7 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset {
     adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.6)),
     ...(situation.hasPopArt && { endlessGamma: FIXED_LENGTH_GAMMA }),
     ...(!situation.isNormalised && actionSpace.kind === 'discrete' && { noveltyBonus: NOVELTY_BONUS }),
+    ...(actions >= MANY_ACTIONS && { lambda: SHORT_LAMBDA }),
     ...byObservation(situation),
     // A bonus would widen continuous actions for ever.
     ...(actionSpace.kind === 'box' && { entropyCoefficient: 0 }),

@@ -11,6 +11,7 @@ import type { Hyperparameters } from './hyperparameters.ts'
 import { Novelty, rarityOfRewards } from './novelty.ts'
 import type { PopArt } from './pop-art.ts'
 import type { PpoSamples } from './samples.ts'
+import { subtractShorter } from './trace-length.ts'
 
 export class Advantages {
   readonly #settings: Hyperparameters
@@ -45,7 +46,7 @@ export class Advantages {
     const { advantages, returns, tails, absent = null } = samples
     if (trace && tails) rollout.estimate(trace.testedLambda, tails, returns, popArt?.units)
     rollout.estimate(adaptation.lambda, advantages, returns, popArt?.units)
-    if (tails) for (let i = 0; i < tails.length; i++) tails[i]! -= advantages[i]!
+    if (tails) subtractShorter(tails, advantages, rollout.trajectory?.environments ?? 1)
     popArt?.count(returns, absent)
 
     const { returnMean, haveOneReturn } = this.#episodes

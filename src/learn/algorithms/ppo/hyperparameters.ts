@@ -110,7 +110,7 @@ export const HYPERPARAMETERS = {
     initial: false,
     added: true,
     about:
-      'lambda is only the first value; it moves between 0.8 and 0.99, and rises while actions have later effects that the critic does not foresee',
+      'the lambda in use moves between the given one and 0.99, and rises while actions have later effects that the critic does not foresee',
   },
   endlessGamma: {
     kind: 'optional',

@@ -11,12 +11,12 @@ import { exp } from '../../../util/maths.ts'
 import type { PolicyHead } from '../../networks/heads/head.ts'
 import type { Samples } from '../minibatches.ts'
 
-/** Steps of the trace, 1 / (1 - lambda). */
-const TRACE_STEPS = { least: 5, most: 100 }
+/** Steps of the trace, 1 / (1 - lambda). The trace starts long, since a new critic foresees nothing. */
+const TRACE_STEPS = { first: 30, most: 100 }
 /** Its change in one iteration. */
 const CHANGE = { longer: 1.1, shorter: 0.95 }
-/** The length of the trace whose tail is tested, over that of the one in use. */
-const TESTED_LENGTH = 3
+/** Steps of the trace whose tail is tested. A slow effect grows in proportion to this length, and the noise only with its root. */
+const TESTED_STEPS = 300
 /** The squared gradient over its variance, which is about 1 by chance, from which the tail counts as an effect. */
 const SIGNIFICANT = 2
 /** Share of the evidence that an iteration keeps. */
@@ -25,18 +25,21 @@ const EVIDENCE_DECAY = 0.9
 const COLUMNS = 16
 
 export class TraceLength {
+  /** The lambda of the longer trace. */
+  readonly testedLambda = 1 - 1 / TESTED_STEPS
   /** Of this learner's last iteration: the gradient of each column, and then the sum of the squares of all their terms. */
   readonly pending = new Float64Array(COLUMNS + 1)
   /** The same over recent iterations of all members, and then the steps of the trace. */
   readonly shared = new Float64Array(COLUMNS + 2)
+  readonly #leastSteps: number
   readonly #network: EngineNetwork
   readonly #policy: PolicyHead
   readonly #outputs: readonly string[]
   readonly #weights: Float32Array
 
-  /** `lambda`: of the first iteration. */
-  constructor(lambda: number, network: EngineNetwork, policy: PolicyHead, maxRows: number) {
-    this.shared[COLUMNS + 1] = within(1 / (1 - lambda))
+  constructor(leastLambda: number, network: EngineNetwork, policy: PolicyHead, maxRows: number) {
+    this.#leastSteps = 1 / (1 - leastLambda)
+    this.shared[COLUMNS + 1] = Math.max(this.#leastSteps, TRACE_STEPS.first)
     this.#network = network
     this.#policy = policy
     this.#outputs = network.outputs.map(({ name }) => name).filter((name) => name === 'logits' || name === 'mean')
@@ -45,11 +48,6 @@ export class TraceLength {
 
   get lambda(): number {
     return 1 - 1 / this.shared[COLUMNS + 1]!
-  }
-
-  /** The lambda of the longer trace. */
-  get testedLambda(): number {
-    return 1 - (1 - this.lambda) / TESTED_LENGTH
   }
 
   /** Needs the network's forward pass over the minibatch, and overwrites the gradients of its outputs. */
@@ -85,10 +83,19 @@ export class TraceLength {
     }
     shared[COLUMNS] = EVIDENCE_DECAY * EVIDENCE_DECAY * shared[COLUMNS]! + 1
     const steps = shared[COLUMNS + 1]! * (squares > SIGNIFICANT * shared[COLUMNS]! ? CHANGE.longer : CHANGE.shorter)
-    shared[COLUMNS + 1] = within(steps)
+    shared[COLUMNS + 1] = Math.max(this.#leastSteps, Math.min(TRACE_STEPS.most, steps))
   }
 }
 
-function within(steps: number): number {
-  return Math.min(TRACE_STEPS.most, Math.max(TRACE_STEPS.least, steps))
+/**
+ * Turns the advantages of the longer trace into tails, in place. All are [T, B]. Each tail loses the mean of its step over the environments: their
+ * episodes are often in the same phase, so they share most of the critic's error, which would hide what the actions cause.
+ */
+export function subtractShorter(longer: Float32Array, shorter: Float32Array, environments: number): void {
+  for (let from = 0; from < longer.length; from += environments) {
+    let sum = 0
+    for (let i = from; i < from + environments; i++) sum += longer[i]! - shorter[i]!
+    const shared = environments > 1 ? sum / environments : 0
+    for (let i = from; i < from + environments; i++) longer[i]! -= shorter[i]! + shared
+  }
 }
