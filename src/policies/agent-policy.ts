@@ -1,4 +1,7 @@
-/** A policy that agents with different spaces share, as one of them calls it. It is not in the small loader, which every page with a policy fetches. */
+/**
+ * Adapts a policy that agents with different spaces share to the spaces of one agent. This module is kept out of the small policy loader,
+ * which every web page with a policy downloads.
+ */
 
 import { ownAction, paddedMask, paddedObservation } from '../envs/agents/roles.ts'
 import { allowedFlags, maskLayout } from '../envs/module/masks.ts'
@@ -8,9 +11,9 @@ import { batched, requireChoices, requireContinuous } from './inside.ts'
 import { type ActOptions, type LookOptions, type Policy, warnOfMask } from './trained-policy.ts'
 
 /**
- * `policy` with the observations, masks and actions of one agent: its index in a TypeScript environment, or its name in PettingZoo. Where all agents
- * have the same spaces it is `policy` itself. Stacked frames and a GRU's state stay in `policy`, so such a one is loaded once for each agent.
- * Throws `usage` for an agent that took no part in training.
+ * Returns a view of `policy` with the observations, action masks and actions of one agent. `agent` is an index in a TypeScript environment,
+ * or a name in PettingZoo. If all agents have the same spaces, returns `policy` itself. Stacked frames and a GRU's state are kept in
+ * `policy`, so load a policy with such state once per agent. Throws `usage` for an agent that took no part in training.
  */
 export function forAgent(policy: Policy, agent: string | number): Policy {
   const { facts } = policy

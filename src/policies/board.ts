@@ -1,6 +1,6 @@
 /**
- * Connect Four between a person and a run's current policy. Nothing is kept of a game: each call replays its moves by the environment's rules, and the
- * policy answers with its greedy move. That is one forward pass in the caller's thread, so the learner is asked for nothing but a replica.
+ * Connect Four between a person and a run's current policy. No game state is kept: each call replays the given moves in the environment,
+ * and the policy answers with its greedy move. That costs one forward pass in the caller's thread; the learner only supplies a replica.
  */
 
 import { layout } from '../engines/layout/layout.ts'
@@ -17,13 +17,19 @@ import { type Policy, policyOf } from './trained-policy.ts'
 
 const GAME = 'ConnectFour-v0'
 
-/** Twenty times the default network. A move of a larger one would hold up the peer's messages for more than a few milliseconds. */
+/**
+ * The largest network, in parameters, that a person can play against: twenty times the default network. A forward pass of a larger one
+ * would delay the peer's messages by more than a few milliseconds.
+ */
 const BOARD_PARAMETERS_MAX = 2_000_000
 
 type Played = Pick<LearnerSettings, 'environment' | 'wrappers' | 'network' | 'algorithm'>
 type Current = Pick<Replica, 'parameters' | 'normalisers' | 'version'>
 
-/** Null: the run has no such board. The function throws `illegal_move`, and then nothing was played. */
+/**
+ * Returns a function that replays `moves` and adds the policy's reply, or null if the run is not the built-in Connect Four or its network
+ * is custom or too large. The function throws `illegal_move` without playing anything.
+ */
 export function boardOf(run: Played, replica: () => Promise<Current>): ((moves: readonly number[]) => Promise<BoardGame>) | null {
   const { environment, wrappers, network, algorithm } = run
   const isGame = environment.id === GAME && sourceOf(GAME).kind === 'builtin'
@@ -44,7 +50,7 @@ export function boardOf(run: Played, replica: () => Promise<Current>): ((moves: 
   }
 }
 
-/** `seen`: by the player to move. */
+/** Replays `moves` in a new game. `seen` is the observation and info of the player to move. */
 function replayed(moves: readonly number[]): Omit<BoardGame, 'version'> & { readonly seen: ResetResult } {
   const game = makeEnv(GAME)
   const cells = new Uint8Array(CELLS)

@@ -1,4 +1,4 @@
-/** Whole episodes of a trained policy in its environment, outside of training. */
+/** Evaluates a trained policy over whole episodes in its environment, outside of training. */
 
 import type { Engine } from '../engines/engine.ts'
 import { makeVectorEnv } from '../envs/registry.ts'
@@ -17,19 +17,19 @@ import type { Normaliser } from '../ports/replica.ts'
 import { Explainer } from './explain.ts'
 
 export interface PolicyPlay extends EvaluationOptions {
-  /** Of a game; absent: that of the policy's run. */
+  /** The opponent in a two-player game. Defaults to the opponent of the policy's run. */
   readonly opponent?: OpponentChoice | undefined
-  /** Copies of the environment that share the episodes; absent: as many as pay, and no more than in training. */
+  /** The number of environment copies that share the episodes. By default as many as are useful, and no more than in training. */
   readonly nEnvs?: number | undefined
 }
 
 export interface PlayedPolicy extends PolicyFile {
-  /** The time limit of training in steps, where it holds for an environment that differs. */
+  /** The time limit of training in steps. Set if that limit is still applied although the environment differs from that of training. */
   readonly keptLimit?: number
 }
 
 export interface PolicyEvaluation extends Evaluation {
-  /** Whether actions were drawn, rather than the likeliest taken, or those worth most. */
+  /** True if actions were sampled, false if they were greedy (the most probable action, or the highest Q value). */
   readonly sampled: boolean
   readonly nEnvs: number
 }
@@ -38,7 +38,7 @@ function copiesFor({ facts }: PolicyFile, { episodes, nEnvs }: PolicyPlay): numb
   return Math.min(episodes, nEnvs ?? instancesWithin(MAX_EVALUATION_ROWS, facts))
 }
 
-/** Throws GrapevineErrors of the registry, and `network_mismatch` where the environment is another than it was trained in. */
+/** Throws the environment registry's errors, and `network_mismatch` if the environment's spaces do not fit the policy. */
 export function evaluatePolicy(policy: PlayedPolicy, engine: Engine, options: PolicyPlay): PolicyEvaluation {
   const { environment, network } = policy.facts
   const rows = copiesFor(policy, options)
@@ -65,7 +65,7 @@ export function evaluatePolicy(policy: PlayedPolicy, engine: Engine, options: Po
   }
 }
 
-/** What it looks at, the most important first (see explain.ts). Throws as `evaluatePolicy` does. */
+/** The permutation importance of each observation part, most important first (see explain.ts). Throws like `evaluatePolicy`. */
 export function explainPolicy(policy: PolicyFile, engine: Engine, options: PolicyPlay): readonly Importance[] {
   const explainer = new Explainer(policy.facts, engine, copiesFor(policy, options), options.opponent)
   try {
@@ -84,12 +84,15 @@ export function replicaOf({ facts: { observe, wrappers }, parameters }: PolicyFi
   return { parameters, normalisers: placed(normalisers, wrappers) }
 }
 
-/** One sample of each is enough: mean and variance are all that is used. */
+/** Running moments with the given mean and variance. A count of 1 is enough, because evaluation reads only those two. */
 function momentsOf(mean: readonly number[], variance: readonly number[]) {
   return { count: 1, mean: Float64Array.from(mean), m2: Float64Array.from(variance) }
 }
 
-/** Normalisers of rewards have moments, too, which change nothing that a policy sees or its raw returns. */
+/**
+ * Orders the observation normalisers like `wrappers`, and inserts empty statistics for the other normalising wrappers. Reward statistics
+ * affect neither the policy's input nor its raw returns.
+ */
 function placed(normalisers: Normaliser[], wrappers: PolicyFile['facts']['wrappers']): Normaliser[] {
   const left = [...normalisers]
   return wrappers.flatMap(({ id }) => (id === 'normaliseObservations' ? left.shift()! : emptyNormalisers(id)))

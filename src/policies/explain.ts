@@ -1,6 +1,7 @@
 /**
- * What a policy looks at: the return that is lost when a part of its observations is shuffled, one part after another. (Permutation importance,
- * Breiman 2001, https://doi.org/10.1023/A:1010933404324.) A shuffled part has, at each step, the values of another step of an undisturbed evaluation.
+ * Measures which parts of the observation a policy relies on: the return that is lost when one part at a time is shuffled (permutation
+ * importance, Breiman 2001, https://doi.org/10.1023/A:1010933404324). At each step, the shuffled part takes its values from a random step
+ * of an undisturbed evaluation.
  */
 
 import type { Engine } from '../engines/engine.ts'
@@ -18,11 +19,14 @@ import { seededRandom } from '../util/random.ts'
 
 interface Part {
   readonly name: string
-  /** Where its values lie in a row. */
+  /** The indices of the part's values in a flat observation. */
   readonly columns: readonly number[]
 }
 
-/** Parts of an observation; of one that is of a piece its values, of a picture its channels. With more than MAX_EXPLAINED_PARTS neighbours go together. */
+/**
+ * Splits an observation into the parts to shuffle: its declared parts if it has several, otherwise its single values or an image's
+ * channels. If there are more than MAX_EXPLAINED_PARTS values or channels, neighbours are grouped.
+ */
 export function partsOf(space: BoxSpace, names: readonly string[] = []): readonly Part[] {
   const spans = spansOf(space)
   const range = (from: number, size: number, step = 1) => Array.from({ length: Math.ceil(size / step) }, (_, i) => from + i * step)
@@ -41,10 +45,10 @@ export function partsOf(space: BoxSpace, names: readonly string[] = []): readonl
 export class Explainer {
   readonly #parts: readonly Part[]
   readonly #evaluator: Evaluator
-  /** What is shuffled; null: nothing, and what is seen is remembered. */
+  /** The part being shuffled. Null during the undisturbed evaluation, which records the observations to draw from. */
   #hidden: Part | null = null
 
-  /** Throws GrapevineErrors of the registry and the wrappers, and `network_mismatch`. */
+  /** Throws the errors of the environment registry and the wrappers, and `network_mismatch`. */
   constructor(played: Played, engine: Engine, episodes: number, opponent?: OpponentChoice) {
     const { id, options } = played.environment
     const inner = makeVectorEnv(id, Math.min(episodes, MAX_EVALUATION_ROWS), options)
@@ -56,7 +60,7 @@ export class Explainer {
     )
   }
 
-  /** Plays `episodes` once as they are and once for each part, with a pause after each step. The part that matters most comes first. */
+  /** Evaluates once undisturbed and once per shuffled part, yielding after each step. Returns the most important part first. */
   *explain(replica: ActingReplica, options: EvaluationOptions): Generator<undefined, readonly Importance[]> {
     this.#hidden = null
     const whole = yield* this.#evaluator.play(replica, options)
@@ -83,7 +87,7 @@ export class Explainer {
     const pass = (observations: Float32Array, row: number) => {
       const at = row * width
       if (this.#hidden === null) {
-        // Every row that was seen has the same chance to be among those that stay.
+        // Reservoir sampling: every observation so far has the same chance of being kept.
         const place = seen < room ? seen : Math.floor(random.uniform() * (seen + 1))
         seen++
         if (place < room) remembered.set(observations.subarray(at, at + width), place * width)

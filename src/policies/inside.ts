@@ -6,16 +6,16 @@ import { exp, pow, tanh } from '../util/maths.ts'
 import { requireLength } from '../util/shapes.ts'
 import { choicesIn } from './observing.ts'
 
-/** One forward pass. */
+/** The inputs and outputs of one forward pass. */
 export interface Seen {
   readonly facts: PolicyFacts
   /** 1 for each discrete action that is allowed. */
   readonly mask: Uint8Array
-  /** As the environment gave it, flattened. */
+  /** The raw observation from the environment, flattened. */
   readonly observation: ArrayLike<number>
-  /** What the network read. */
+  /** The network's input, after normalising and stacking. */
   readonly input: Float32Array
-  /** Of SAC, where its file holds them. */
+  /** SAC's critics, if the policy file holds them. */
   readonly critics: ForwardPass | undefined
   output(name: string): Float32Array | null
 }
@@ -52,7 +52,7 @@ export function requireChoices(choices: readonly number[]): void {
   if (choices.length === 0) throw new GrapevineError('usage', 'local', 'Continuous actions have no probabilities; call meanAndStd.')
 }
 
-/** In the order of a flat mask. */
+/** The probability of each discrete action, in the order of a flat action mask. */
 export function probabilitiesIn({ facts, mask, output }: Seen): Float32Array {
   const choices = choicesIn(facts.action)
   requireChoices(choices)
@@ -90,13 +90,13 @@ export function gaussianIn({ facts: { action }, output }: Seen): MeanAndStd {
   return { mean, std }
 }
 
-/** In the units of the environment's rewards. Throws `usage` where the file does not hold it. */
+/** The critic's value, in the units of the environment's rewards. Throws `usage` if the policy file lacks the critics or the scale. */
 export function valueIn(seen: Seen): number {
   const q = learnedQ(seen)
   return inRewardUnits(seen, q === null ? (seen.output('value')?.[0] ?? softValue(seen)) : largest(q))
 }
 
-/** In the units of the environment's rewards. Throws `usage` unless the policy is a DQN. */
+/** The Q values, in the units of the environment's rewards. Throws `usage` unless the policy is a DQN. */
 export function qValuesIn(seen: Seen): Float32Array {
   const q = learnedQ(seen)
   if (q !== null) return Float32Array.from(q, (value) => inRewardUnits(seen, value))
@@ -104,7 +104,7 @@ export function qValuesIn(seen: Seen): Float32Array {
   throw new GrapevineError('usage', 'local', message)
 }
 
-/** Minus infinity for a forbidden action; null: the policy is no DQN. */
+/** The Q values in the network's units, with minus infinity for forbidden actions. Null if the policy is not a DQN. */
 function learnedQ({ mask, output }: Seen): number[] | null {
   const [value, advantages] = [output('value')?.[0], output('advantage')]
   const mean = advantages === null ? 0 : advantages.reduce((a, b) => a + b) / advantages.length
@@ -112,7 +112,7 @@ function learnedQ({ mask, output }: Seen): number[] | null {
   return q === null ? null : masked(q, mask)
 }
 
-/** Of SAC: the smaller of the two critics' Q values for the deterministic action. */
+/** SAC's value: the smaller of the two critics' Q values for the deterministic action. */
 function softValue({ input, critics, output }: Seen): number {
   if (critics === undefined) {
     const message =
@@ -131,14 +131,14 @@ function inRewardUnits({ facts: { rewardScale, valueOffset, wrappers }, observat
       'local',
       "This policy's file is of an earlier version, without the scale of its values; export it again.",
     )
-  // A forbidden action keeps its infinite Q value, although the scale is 0 while returns have not varied.
+  // A forbidden action must keep its infinite Q value. The scale is 0 until returns have varied, and would turn that value into NaN.
   if (!Number.isFinite(learned)) return learned
   return learned * (rewardScale ?? 1) + (valueOffset ? offsetAt(valueOffset, observation) : 0)
 }
 
 function offsetAt({ mean, centre, gamma, length, clock }: ValueOffset, observation: ArrayLike<number>): number {
   if (centre === 0) return mean
-  // Without a clock the critic cannot tell the steps of an episode apart, so half of them count as left.
+  // Without a step counter in the observation the critic cannot tell how many steps are left, so half an episode is assumed.
   const left = length === null ? null : clock === null ? (length + 1) / 2 : length - (observation[clock.index]! - clock.start) / clock.tick
   if (gamma === 1) return mean + centre * (left ?? 0)
   return mean + (centre * (1 - (left === null ? 0 : pow(gamma, left)))) / (1 - gamma)

@@ -1,4 +1,4 @@
-/** What happens to an observation before a trained policy's network sees it: as the wrappers did it in training, one observation at a time. */
+/** Preprocesses one observation at a time for a trained policy's network, exactly as the wrappers did in training. */
 
 import { product } from '../engines/layout/slices.ts'
 import { OUTCOME_SIZE } from '../envs/trials/feedback.ts'
@@ -9,24 +9,24 @@ import { requireLength } from '../util/shapes.ts'
 export interface Stage {
   readonly width: number
   apply(x: Float32Array): Float32Array
-  /** What it keeps of an episode, which begins with zeros. */
+  /** The stage's state within an episode. All zeros at the start of an episode. */
   readonly state?: Float32Array
 }
 
 type StageOf<K extends ObservationStage['kind']> = Extract<ObservationStage, { kind: K }>
 
-/** How many there are to choose from in each choice of an action. */
+/** The number of options in each discrete component of an action. Empty for continuous actions. */
 export function choicesIn(action: PolicyFacts['action']): readonly number[] {
   return action.kind === 'discrete' ? [action.n] : action.kind === 'composite' ? action.choices : []
 }
 
-/** Floats that the first stage takes: an observation and, in a trial, the feedback. */
+/** The number of floats that the first stage takes: the observation plus, in a trial, the last action, reward and episode flag. */
 export function observedWidth({ observationShape, trialEpisodes, action }: PolicyFacts): number {
   const feedback = choicesIn(action).reduce((sum, n) => sum + n, OUTCOME_SIZE + (action.kind === 'discrete' ? 0 : action.size))
   return product(observationShape) + (trialEpisodes === undefined ? 0 : feedback)
 }
 
-/** In the order in which they are applied; `width`: floats that the first takes. */
+/** Builds the stages in the order in which they are applied. `width` is the number of floats that the first stage takes. */
 export function stagesOf(observe: readonly ObservationStage[], width: number): readonly Stage[] {
   let wide = width
   return observe.map((stage) => {
@@ -37,7 +37,7 @@ export function stagesOf(observe: readonly ObservationStage[], width: number): r
   })
 }
 
-/** A stage that makes a copy, and lets `change` work on it. */
+/** A stage that copies its input and lets `change` modify the copy. */
 function copying(width: number, change: (values: Float32Array, source: Float32Array) => void): Stage {
   const out = new Float32Array(width)
   return {
@@ -50,7 +50,7 @@ function copying(width: number, change: (values: Float32Array, source: Float32Ar
   }
 }
 
-/** As the wrapper normaliseObservations. */
+/** Equivalent to the wrapper normaliseObservations. */
 function normalisation({ mean, variance, clip, epsilon, runs }: StageOf<'normalise'>, width: number): Stage {
   const spans = runs ?? [{ from: 0, size: width }]
   const count = spans.reduce((sum, { size }) => sum + size, 0)
@@ -65,7 +65,7 @@ function normalisation({ mean, variance, clip, epsilon, runs }: StageOf<'normali
   })
 }
 
-/** As the wrapper scalePictures. */
+/** Equivalent to the wrapper scalePictures. */
 function scaling({ pictures }: StageOf<'scale'>, width: number): Stage {
   return copying(width, (values) => {
     for (const { from, size, low, high } of pictures) {
@@ -75,7 +75,7 @@ function scaling({ pictures }: StageOf<'scale'>, width: number): Stage {
   })
 }
 
-/** As the wrapper frameStack: an episode begins with its first observation repeated. */
+/** Equivalent to the wrapper frameStack: an episode begins with its first observation repeated. */
 function stack(stage: StageOf<'stack'>, width: number): Stage {
   const runs = 'runs' in stage ? stage.runs : [{ ...stage, cells: width / stage.depth }]
   requireLength(
@@ -83,7 +83,7 @@ function stack(stage: StageOf<'stack'>, width: number): Stage {
     { length: width },
     runs.reduce((sum, { cells, depth }) => sum + cells * depth, 0),
   )
-  // A flag for an episode that has begun, then the frames.
+  // Element 0 is 1 once the episode has begun. The stacked frames follow.
   const state = new Float32Array(runs.reduce((sum, { cells, depth, frames }) => sum + cells * depth * frames, 1))
   const out = state.subarray(1)
   return {

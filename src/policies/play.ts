@@ -1,4 +1,4 @@
-/** One episode of a trained policy as images. */
+/** Renders one episode of a trained policy as images. */
 
 import type { Engine } from '../engines/engine.ts'
 import { type Picture, withAspect } from '../envs/picture.ts'
@@ -20,24 +20,26 @@ import { replicaOf } from './evaluate-policy.ts'
 export interface PlayOptions {
   readonly deterministic: boolean
   readonly seed: number
-  /** Of a game, in which the policy is player 0; absent: that of its run. */
+  /** The opponent in a two-player game, where the policy is player 0. Defaults to the opponent of the policy's run. */
   readonly opponent?: OpponentChoice | undefined
-  /** Pixels of one picture. */
+  /** The size of a frame in pixels. */
   readonly width: number
   readonly height: number
   readonly maxFrames: number
-  /** Asked after each frame: whether to end before the episode does. */
+  /** Called after each frame. Returning true stops the recording before the episode ends. */
   readonly isLate?: () => boolean
 }
 
-/** As far as it was played. */
+/** The result of an episode, up to the last step that was played. */
 export interface PlayedEpisode {
   readonly episodeReturn: number
   readonly steps: number
   readonly isOver: boolean
 }
 
-/** RGB bytes [height, width, 3], one for each step and one before the first. Throws `no_picture` where the environment does not render. */
+/**
+ * Yields RGB bytes [height, width, 3]: one frame after the reset and one per step. Throws `no_picture` if the environment does not render.
+ */
 export function* playPictures(
   policy: PolicyFile,
   engine: Engine,
@@ -51,9 +53,10 @@ export function* playPictures(
     if (single.render === undefined) throw new GrapevineError('no_picture', 'local', `Environment ${id} does not render; leave out --gif.`)
     let picture: Picture
     let ended: PlayedEpisode | null = null
-    // A vector resets within the step that ends an episode, so the image is taken inside that step.
+    // A vector environment resets within the step that ends an episode, so the frame is rendered inside that step, before the reset.
     const filmed = afterEachStep(single, () => (picture = single.render!()))
-    // Without a mask in `info`, all discrete actions are allowed. As a team, a lost life passes as it does in evaluation.
+    // Without a mask in `info`, all discrete actions are allowed. Outside trials the environment is wrapped as a team, so that losing a
+    // life does not end the episode, as in evaluation.
     const episodes = vectorOfSingles([filmed], () => choicesOf(single.actionSpace) > 0, !hasTrials(options))
     const vector = inTrials(episodes, id, options)
     runner = new EpisodeRunner(playedVector(policy.facts, vector, opponent), network, engine, (_, episodeReturn, steps) => {

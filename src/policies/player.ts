@@ -1,7 +1,8 @@
 /**
- * A policy that plays for a watcher, one step at a time: in an environment and on a random stream of its own, with frozen normalisers, so that
- * training does not notice. It samples its actions as training does; value-based policies take the best. Where several agents share a world,
- * what it thinks is the first one's, and the return is the mean over them. In a game it plays the fixed opponent. Knows neither time nor messages.
+ * Plays a policy for a viewer, one step at a time. The player has its own environment and random stream, and frozen normalisers, so
+ * training is not affected. Actions are sampled as in training; value-based policies act greedily. With several agents, the reported
+ * network outputs are the first agent's, and the return is the mean over the agents. In a game the policy plays the fixed opponent. This
+ * module handles neither timing nor messages.
  */
 
 import type { Engine } from '../engines/engine.ts'
@@ -24,20 +25,22 @@ export class Player {
   #version = 0
   #episode = 0
 
-  /** Takes over the environment: one world. Throws `network_mismatch` when the network's outputs do not fit its actions. */
+  /**
+   * Takes ownership of `environment`, which holds one instance. Throws `network_mismatch` if the network's outputs do not fit its actions.
+   */
   constructor(environment: PlayedVector, network: NetworkSpec, engine: Engine, random: Random) {
     this.#runner = new EpisodeRunner(environment, network, engine, () => this.#episode++)
     this.#random = random
     this.#runner.reset(random.uint32())
   }
 
-  /** The replica that plays from the next step on. */
+  /** Sets the replica that plays from the next step on. */
   load(replica: ActingReplica, version: number): void {
     this.#runner.load(replica)
     this.#version = version
   }
 
-  /** Looks, thinks, acts; returns what it saw before it acted. */
+  /** Plays one step. Returns the action, with the image and the network's outputs from before the action. */
   step(): PlayFrame {
     const runner = this.#runner
     const { match } = runner.environment
@@ -59,7 +62,7 @@ export class Player {
     this.#runner.dispose()
   }
 
-  /** An environment that cannot be drawn on this machine plays on unseen. */
+  /** Renders the environment. Returns null if it cannot be rendered on this machine, so that the episode continues without images. */
   #look(): Picture | null {
     try {
       return this.#runner.environment.render?.(0) ?? null
@@ -109,7 +112,7 @@ export class Player {
   }
 }
 
-/** Between the bounds of the action, and how far samples scatter there, where tanh is as steep as at the mean. */
+/** A squashed Gaussian's mean and deviation in the units of the action space. The deviation uses the slope of tanh at the mean. */
 function squashed({ low, high }: BoxSpace, mean: Float32Array, logStd: Float32Array): NonNullable<PlayFrame['gaussian']> {
   const actions = Array.from(mean, tanh)
   const half = actions.map((_, k) => (high[k]! - low[k]!) / 2)

@@ -1,4 +1,7 @@
-/** From a run's environment, wrappers and network to what a policy of it needs to act alone: the same pipeline as in training, as plain values. */
+/**
+ * Derives what a policy needs to act on its own from a run's environment, wrappers and network: the observation and action pipeline of
+ * training, as plain values.
+ */
 
 import { actingPart } from '../engines/layout/layout.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
@@ -26,7 +29,7 @@ export interface TrainedReplica {
   readonly wrappers: readonly WrapperUse[]
   readonly algorithm: string
   readonly network: NetworkSpec
-  /** Of the normalising wrappers, innermost first. */
+  /** The statistics of the normalising wrappers, innermost first. */
   readonly normalisers: readonly Normaliser[]
   readonly instances?: number
   readonly run: string
@@ -35,7 +38,7 @@ export interface TrainedReplica {
   readonly returnMean: number | null
 }
 
-/** Throws GrapevineErrors of the registry and the wrappers. */
+/** Throws the errors of the environment registry and the wrappers. */
 export function policyFacts(replica: TrainedReplica): PolicyFacts {
   const { environment, wrappers, normalisers } = replica
   const { id, options } = environment
@@ -99,7 +102,7 @@ function turnedImages(space: BoxSpace): Planes[] {
 function normalisation({ options }: WrapperUse, space: BoxSpace, moments: Moments | undefined): ObservationStage {
   const { clip = 10, epsilon = 1e-8 } = options as { clip?: number; epsilon?: number }
   const { count = 0, mean = [], m2 = [] } = moments ?? {}
-  // Before any sample: 0 and 1, as RunningMoments reads.
+  // Before the first sample, the mean is 0 and the variance is 1, as in RunningMoments.
   const variance = [...m2].map((value) => (count === 0 ? 1 : value / count))
   const spans = normalisedSpans(space).map(({ from, size }) => ({ from, size }))
   const runs = spans.length === 1 && spans[0]!.size === space.low.length ? {} : { runs: spans }
@@ -136,12 +139,12 @@ function clipping(space: Space): ActionStage {
 
 function rescaling({ options }: WrapperUse, space: Space): ActionStage {
   const { low: from = -1, high: to = 1 } = options as { low?: number; high?: number }
-  // Numbers without bounds are not moved.
+  // Unbounded action dimensions are not rescaled.
   const bounds = actionBounds(space).map((pair) => pair ?? [from, to])
   return { kind: 'rescale', from: [from, to], low: bounds.map(([low]) => low), high: bounds.map(([, high]) => high) }
 }
 
-/** Of the numbers of an action. */
+/** The bounds of an action's continuous dimensions. Empty for a discrete space. */
 function boundsOf(space: Space): Pick<BoxSpace, 'low' | 'high'> {
   return space.kind === 'discrete' ? { low: new Float32Array(0), high: new Float32Array(0) } : space
 }

@@ -1,4 +1,4 @@
-/** The critics of a SAC replica as a network of plain layers, which both loaders can run on one observation. */
+/** Converts the critics of a SAC replica to a network of plain layers, which both policy loaders can run on one observation. */
 
 import type { Layer } from '../engines/layout/layers.ts'
 import { layout } from '../engines/layout/layout.ts'
@@ -6,8 +6,8 @@ import type { LayerSpec, NetworkSpec, Slice } from '../ports/model.ts'
 import type { PolicyFile } from '../ports/policy.ts'
 
 /**
- * `parameters`: of the whole replica. `statistics`: as `savedCriticStatistics` gives them; batch normalisation is folded into the kernel and bias of
- * its layer. The result is empty where there are no critics, or their batch normalisation lacks statistics.
+ * `parameters` covers the whole replica, and `statistics` comes from `savedCriticStatistics`. Batch normalisation is folded into the kernel
+ * and bias of its layer. The result is empty if there are no critics, or if their batch normalisation has no statistics.
  */
 export function criticsOf(spec: NetworkSpec, parameters: Float32Array, statistics: Float32Array | null): Pick<PolicyFile, 'critics'> {
   const trained = layout(spec).critics
@@ -38,7 +38,7 @@ function withoutBatchNorm(layer: LayerSpec): LayerSpec {
   return layer.kind === 'dense' ? { kind: 'dense', units: layer.units, activation: layer.activation } : layer
 }
 
-/** In canonical order, without the gain of batch normalisation. */
+/** A layer's parameter slices in canonical order, without the gain of batch normalisation. */
 function plainSlices(layer: Layer): Slice[] {
   return [layer.kind === 'layerNorm' ? layer.gain : layer.kernel, layer.bias]
 }

@@ -1,5 +1,6 @@
 /**
- * A trained policy that acts alone, one observation at a time: what normalised, stacked, clipped and rescaled in training does so here, too.
+ * A trained policy that acts on one observation at a time, outside of training. It normalises and stacks observations, and clips and
+ * rescales actions, as the wrappers did in training.
  */
 
 import { product } from '../engines/layout/slices.ts'
@@ -17,32 +18,38 @@ import { choicesIn, observedWidth, type Stage, stagesOf } from './observing.ts'
 
 /** How an action is chosen. */
 export interface ActOptions {
-  /** The most probable action instead of a sample (default false). Value-based policies always take their best one. */
+  /** Takes the most probable action instead of a sample (default false). Value-based policies always act greedily. */
   readonly deterministic?: boolean
-  /** The same seed and observation give the same action; without one, samples go on from those before. */
+  /** The same seed and observation give the same action. Without a seed, sampling continues the current random stream. */
   readonly seed?: number
   /**
-   * Where not every choice is allowed: a flag for each, as the environment gives them (`info.actionMask`); one that is not allowed is never taken. Of an action
-   * of several choices the flags of the first come first, or each has a list of its own (null: all allowed). Where a choice allows nothing, its
-   * first value is taken.
+   * One flag per discrete action, as the environment gives them in `info.actionMask`. A forbidden action is never taken. If the action has
+   * several discrete components, either concatenate their flags or give one list per component (null allows all). A component that allows
+   * nothing takes its first value.
    */
   readonly actionMask?: ArrayLike<number | boolean> | readonly (ArrayLike<number | boolean> | null)[] | undefined
-  /** This observation is the first of an episode. It does what `reset` does, but within a trial the policy keeps its recurrent state. */
+  /** Marks the first observation of an episode. This acts like `reset`, except that within a trial the recurrent state is kept. */
   readonly episodeStart?: boolean
-  /** What the last action earned, also where it ended an episode. A policy with `trialEpisodes` needs it after its first action; others ignore it. */
+  /**
+   * The reward for the last action, even if that action ended an episode. A policy with `trialEpisodes` needs the reward after its first
+   * action; other policies ignore it.
+   */
   readonly reward?: number | undefined
 }
 
-/** Of `probabilities`, `meanAndStd`, `value` and `qValues`. */
+/** The options of `probabilities`, `meanAndStd`, `value` and `qValues`. */
 export type LookOptions = Pick<ActOptions, 'actionMask' | 'episodeStart' | 'reward'>
 
 /** A trained policy that plays one episode at a time. */
 export interface Policy {
-  /** What it was trained for, and how. */
+  /** The environment, spaces and settings that the policy was trained with. */
   readonly facts: PolicyFacts
-  /** `observation`: floats in the environment's shape. */
+  /** Chooses an action. `observation` is the environment's observation, flattened. */
   act(observation: ArrayLike<number>, options?: ActOptions): number | Float32Array
-  /** With which the next `act` would take each discrete action, in the order of a flat mask. Stacked frames and a recurrent state do not advance. */
+  /**
+   * The probability that the next `act` takes each discrete action, in the order of a flat action mask. Stacked frames and recurrent state
+   * do not advance.
+   */
   readonly probabilities: Batched<LookOptions, Float32Array>
   /** The Gaussian that continuous actions are drawn from: in the environment's units and before clipping, or for SAC before tanh. No state advances. */
   readonly meanAndStd: Batched<LookOptions, MeanAndStd>
@@ -51,37 +58,37 @@ export interface Policy {
    * of the deterministic action. No state advances.
    */
   readonly value: Batched<LookOptions, number>
-  /** Of DQN: the Q value of each action in the units of the rewards, and minus infinity for a forbidden one. No state advances. */
+  /** DQN only: each action's Q value in the units of the rewards, or minus infinity if the action is forbidden. No state advances. */
   readonly qValues: Batched<LookOptions, Float32Array>
-  /** An episode begins, or with `trialEpisodes` a trial: what was seen before is forgotten. */
+  /** Clears stacked frames and recurrent state. Call this at the start of an episode or, with `trialEpisodes`, of a trial. */
   reset(): void
 }
 
-/** As learners see it. */
+/** A policy that also exposes its last action in the form that learners need. */
 export interface TrainedPolicy extends Policy {
-  /** The last action as learners keep it: choices first, then numbers before they are brought to their bounds. */
+  /** The last action as learners store it: discrete components first, then continuous ones before clipping and rescaling. */
   readonly sampled: Float32Array
 }
 
-/** What is acted by; `q` is that of a model of one's own. */
+/** The network outputs that acting needs. Only custom models have `q`. */
 const ACTING_OUTPUTS = ['logits', 'mean', 'logStd', 'advantage', 'q']
 
-/** A forward pass of one observation: `output` is that of the last `run`, null where there is none of that name. */
+/** A forward pass on one observation. `output` returns a result of the last `run`, or null if there is no output of that name. */
 export interface Pass extends Pick<ForwardPass, 'run' | 'output'> {
-  /** As of ForwardPass; absent: it has none. */
+  /** The recurrent state, as in ForwardPass. Absent if the network is not recurrent. */
   readonly memory?: Float32Array | Float64Array
 }
 
 interface Acting {
-  /** What runs the network; absent: plain TypeScript. */
+  /** Runs the network. Defaults to the plain TypeScript implementation. */
   readonly pass?: Pass | undefined
-  /** What actions are drawn from. */
+  /** The random stream for sampling actions. */
   readonly random?: SeededRandom
-  /** The policy of the same run that has played the episode so far, whose frames and memory this one has. */
+  /** An earlier policy of the same run that has played the episode so far. Its stacked frames and recurrent state are copied. */
   readonly after?: TrainedPolicy | null
 }
 
-/** The policy of a file that was read. */
+/** Creates a policy from a decoded policy file. */
 export function policyOf(file: PolicyFile, { pass, random, after }: Acting = {}): TrainedPolicy {
   const made = new NetworkPolicy(
     file,
@@ -94,7 +101,7 @@ export function policyOf(file: PolicyFile, { pass, random, after }: Acting = {})
 
 const warned = new WeakSet<Policy>()
 
-/** Says, once for each policy, that it got no action mask. */
+/** Warns, once per policy, that the policy was called without an action mask. */
 export function warnOfMask(policy: Policy): void {
   if (warned.has(policy)) return
   warned.add(policy)
@@ -108,21 +115,21 @@ class NetworkPolicy implements TrainedPolicy {
   readonly facts: PolicyFacts
   readonly #forward: Pass
   readonly #stages: readonly Stage[]
-  /** An observation of `#width` numbers and, in a trial, the feedback. */
+  /** The current observation (`#width` values), followed in a trial by the last action, reward and episode flag. */
   readonly #observed: Float32Array
   readonly #width: number
   readonly #sampled: Float32Array
-  /** How many there are to choose from in each choice of an action. */
+  /** The number of options in each discrete component of an action. */
   readonly #choices: readonly number[]
   readonly #mask: Uint8Array
   readonly #chosen = new Int32Array(1)
   #random: SeededRandom
-  /** Of the last action. */
+  /** The discrete components of the last action. */
   #taken: readonly number[] = []
-  /** Episodes since the last reset in which it has acted. */
+  /** The number of episodes in which the policy has acted since the last reset. */
   #episodes = 0
   readonly #file: PolicyFile
-  /** A copy that computes the value too, and whose state may be overwritten. */
+  /** A scratch copy of this policy that computes all outputs, including the value, without advancing this policy's state. */
   #probe: NetworkPolicy | undefined
   #critics: ForwardPass | undefined
 
@@ -194,7 +201,7 @@ class NetworkPolicy implements TrainedPolicy {
     requireLength('observation', observation, this.#width)
     this.#observed.set(observation)
     for (let i = 0; i < this.#width; i++) {
-      // JSON turns NaN into null, which a typed array takes for 0.
+      // JSON turns NaN into null, which a typed array would store as 0.
       const value = observation[i] === null ? null : this.#observed[i]
       if (!Number.isFinite(value))
         throw new GrapevineError('observation', 'local', `Element ${i} of the observation is ${value}, not a finite number.`)
@@ -224,7 +231,7 @@ class NetworkPolicy implements TrainedPolicy {
     this.#episodes = 0
   }
 
-  /** Throws `shape` where flags are too many or too few. */
+  /** Throws `shape` if the mask has the wrong length. */
   #readMask(mask: NonNullable<ActOptions['actionMask']>): void {
     const lists = mask as readonly (ArrayLike<unknown> | null)[]
     const flat = typeof mask[0] === 'object' ? lists.flatMap((own, k) => Array.from(own ?? Array(this.#choices[k]).fill(1))) : mask
@@ -237,7 +244,7 @@ class NetworkPolicy implements TrainedPolicy {
     }
   }
 
-  /** One of each of the choices. Value-based policies, which have one, take its best. */
+  /** Picks a value for each discrete component. Value-based policies have one component, and pick greedily. */
   #choose(deterministic: boolean, masked: boolean): number[] {
     if (this.#choices.length === 0) return []
     const values = this.#forward.output('advantage') ?? this.#forward.output('q')

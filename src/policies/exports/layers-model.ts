@@ -1,8 +1,10 @@
 /**
- * A policy's network as a TensorFlow.js layers model: `model.json` and `weights.bin`. Its input is the network's (normalised, stacked); its outputs
- * carry the names of the network's heads, in their order (those of a model of one's own are its own), and for SAC `action`, the best one from -1 to 1; free vectors and all that acting needs are in the
- * model's `userDefinedMetadata`. Where the environment says which choices are allowed, `action_mask` (1 or 0 for each) is a second input, and what stands
- * for a forbidden one is as good as minus infinity.
+ * Exports a policy's network as a TensorFlow.js layers model: `model.json` and `weights.bin`.
+ *
+ * The input is the network's input, already normalised and stacked. The outputs have the names and order of the network's heads; a custom
+ * model keeps its own outputs. SAC adds `action`, the deterministic action in [-1, 1]. Parameter vectors outside the layers, and everything
+ * else needed to act, are in `userDefinedMetadata`. With action masks, `action_mask` (1 or 0 per action) is a second input, and a forbidden
+ * action's output is in effect minus infinity.
  */
 
 import type { io, LayersModel, SymbolicTensor, Tensor } from '@tensorflow/tfjs'
@@ -14,7 +16,10 @@ import type { PolicyFile } from '../../ports/policy.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
-/** Less than every logit and value by far, and a float32 whose half is none the less finite; minus infinity times 0 were no number. */
+/**
+ * Subtracted from the output of a forbidden action. It far exceeds any logit or value, but is finite as a float32, because infinity times 0
+ * would be NaN.
+ */
 const FORBIDDEN = 1e9
 
 export interface LayersModelFiles {
@@ -22,7 +27,7 @@ export interface LayersModelFiles {
   readonly 'weights.bin': Uint8Array
 }
 
-/** `tf` with any backend. */
+/** `tf` may use any backend. */
 export async function encodeLayersModel(policy: PolicyFile, tf: Tfjs): Promise<LayersModelFiles> {
   const { facts, parameters } = policy
   if (facts.network.own !== undefined) return encodeOwnModel(policy, tf)
@@ -75,7 +80,10 @@ export async function encodeLayersModel(policy: PolicyFile, tf: Tfjs): Promise<L
   }
 }
 
-/** Some of the values of a flat input, in a shape of their own. Keras has no layer that takes a slice, but one that crops pictures. */
+/**
+ * Slices `size` values at `offset` out of a flat input of `all` values, and reshapes them to `shape`. Keras has no slicing layer, so the
+ * input is treated as an image and cropped.
+ */
 function partOf(tf: Tfjs, input: SymbolicTensor, all: number, offset: number, size: number, shape: readonly number[]): SymbolicTensor {
   const picture = tf.layers.reshape({ targetShape: [all, 1, 1] }).apply(input)
   const cropping: [[number, number], [number, number]] = [
@@ -86,7 +94,7 @@ function partOf(tf: Tfjs, input: SymbolicTensor, all: number, offset: number, si
   return tf.layers.reshape({ targetShape: [...shape] }).apply(cropped) as SymbolicTensor
 }
 
-/** A model of one's own goes out as its module built it; its module was registered in this thread. */
+/** Exports a custom model as its module built it. The module must have been registered in this thread. */
 async function encodeOwnModel({ facts, parameters }: PolicyFile, tf: Tfjs): Promise<LayersModelFiles> {
   const { model } = findOwnModel(facts.network)
   const { slices, vectors } = layout(facts.network)

@@ -1,18 +1,18 @@
-/** What moves and scales the input of a policy's network, in the network's own shape: for formats whose files hold nothing but a graph. */
+/** The normalisation of a policy's input, laid out like the network's input, for export formats that hold only a graph. */
 import { interleave, type Planes } from '../../envs/wrappers/grid.ts'
 import type { StackedRun } from '../../envs/wrappers/time.ts'
 import type { ObservationStage, PolicyFacts } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { observedWidth } from '../observing.ts'
 
-/** (x - mean) scale, clipped to +-clip; an infinite one is none. */
+/** Computes (x - mean) * scale per input value, clipped to +-clip. An infinite `clip` means no clipping. */
 export interface InputNormalisation {
   readonly mean: readonly number[]
   readonly scale: readonly number[]
   readonly clip: readonly number[]
 }
 
-/** In the order they are applied. Those before a stacking hold for each of the frames. */
+/** The normalisations in the order in which they are applied. Those that precede frame stacking are repeated for each frame. */
 export function inputNormalisations(facts: PolicyFacts): InputNormalisation[] {
   let width = observedWidth(facts)
   let found: InputNormalisation[] = []
@@ -27,8 +27,8 @@ export function inputNormalisations(facts: PolicyFacts): InputNormalisation[] {
 }
 
 /**
- * The images and grids in a flat input that the caller gives with their channels first, in the order of their places. Stacked frames count as further
- * channels. An input of three dimensions has none: its shape says that the channels are last.
+ * The images and grids within a flat input that the caller supplies channels-first, sorted by offset. Stacked frames count as extra
+ * channels. Empty for an input that is not flat, because such an input is already channels-last.
  */
 export function inputPlanes({ network, channelsFirst = [], observe }: PolicyFacts): Planes[] {
   if (network.input.length > 1) return []
@@ -56,7 +56,7 @@ function stackedPlanes({ from, size, channels }: Planes, runs: readonly StackedR
 
 type StageOf<K extends ObservationStage['kind']> = Extract<ObservationStage, { kind: K }>
 
-/** Leaves every value as it is. */
+/** The identity normalisation for `width` values. */
 function nothing(width: number) {
   const all = (value: number) => new Array<number>(width).fill(value)
   return { mean: all(0), scale: all(1), clip: all(Number.POSITIVE_INFINITY) }
@@ -90,7 +90,7 @@ function transposed(values: readonly number[], stage: StageOf<'transpose'>): num
   return moved
 }
 
-/** Each run of `depth` values `frames` times. */
+/** Lays out per-value constants like a stacked observation: each run of `depth` values is repeated `frames` times. */
 function repeated(values: readonly number[], stage: StageOf<'stack'>): number[] {
   const runs = 'runs' in stage ? stage.runs : [{ cells: values.length / stage.depth, depth: stage.depth, frames: stage.frames }]
   const all: number[] = []

@@ -1,8 +1,13 @@
 /**
- * A policy's network as an ONNX model (opset 17, float32): input `observation` [batch, ...network input], outputs under the names that the network
- * gives them, for dueling networks `q` [batch, actions], and for those of SAC `action` [batch, a], the best one, from -1 to 1. Where the environment says which choices are allowed, there is a second input,
- * `action_mask` [batch, choices], and what stands for a forbidden one is minus infinity. Normalising the observation, and moving the channels of a flat input's images last, are part of the graph; stacking
- * frames, what a memory holds (input `memory`, zeros where an episode begins, and output `next_memory`, both [batch, units]), sampling, and moving actions into their bounds are the caller's.
+ * Exports a policy's network as an ONNX model (opset 17, float32).
+ *
+ * The input is `observation` [batch, ...network input]. Outputs have the network's names. Dueling networks add `q` [batch, actions], and
+ * SAC adds `action` [batch, action size], the deterministic action in [-1, 1]. With action masks, `action_mask` [batch, actions] is a
+ * second input, and a forbidden action's output is minus infinity.
+ *
+ * The graph normalises the observation and transposes the images in a flat input to channels-last. The caller stacks frames, samples,
+ * rescales actions to their bounds, and carries the recurrent state from the output `next_memory` to the input `memory` (both [batch,
+ * units], zeros at the start of an episode).
  */
 
 import { layout } from '../../engines/layout/layout.ts'
@@ -18,10 +23,10 @@ const LARGEST_FLOAT = 3.4028234663852886e38
 const INT64 = 7
 const BOOL = 9
 const OPSET = 17
-/** The version of the file format that came with that opset. */
+/** The ONNX file format version that was released with opset 17. */
 const IR_VERSION = 8
 
-/** Throws `bad_network` for a model of one's own whose layers are not described. */
+/** Throws `bad_network` for a custom model whose layers are not described in `facts`. */
 export function encodeOnnx({ facts, parameters }: PolicyFile): Uint8Array {
   const { network } = facts
   const { slices, vectors } = layout(network)
@@ -31,7 +36,7 @@ export function encodeOnnx({ facts, parameters }: PolicyFile): Uint8Array {
   graph.input('observation', FLOAT, network.input)
   let start = graph.withChannelsLast('observation', network.input[0]!, inputPlanes(facts))
   for (const { mean, scale, clip } of inputNormalisations(facts)) {
-    // One number does for all where they are the same, as with pictures.
+    // A scalar replaces a constant whose values are all equal, as they are for images.
     const isSame = (values: readonly number[]) => values.every((value) => value === values[0])
     const like = (values: readonly number[]) =>
       isSame(values) ? graph.scalar(values[0]!) : graph.constant(Float32Array.from(values), network.input)
@@ -82,7 +87,7 @@ export function encodeOnnx({ facts, parameters }: PolicyFile): Uint8Array {
     .encode()
 }
 
-/** Outputs with a number for each choice; a network has one of them, or none. */
+/** The outputs that have one value per discrete action. A network has at most one of them. */
 const OF_CHOICES: readonly string[] = ['logits', 'advantage', 'q']
 
 class Graph {
@@ -101,13 +106,13 @@ class Graph {
     this.#inputs.push(valueInfo(name, ['batch', ...shape], type))
   }
 
-  /** Gives `value` the name that the model shows. */
+  /** Declares `value` as an output of the model, under `name`. */
   output(name: string, value: string, shape: readonly (number | string)[]): void {
     this.#nodes.push(node('Identity', [value], name))
     this.#outputs.push(valueInfo(name, shape))
   }
 
-  /** A node with one output, whose name is returned. */
+  /** Adds a node with one output, and returns that output's name. */
   node(operator: string, inputs: readonly string[], attributes: readonly Message[] = []): string {
     const name = `t${this.#count++}`
     this.#nodes.push(node(operator, inputs, name, attributes))
@@ -131,7 +136,7 @@ class Graph {
     return this.constant(this.#parameters.slice(offset, offset + length), shape)
   }
 
-  /** `x`: flat rows of `width` values. `all`: in the order of their places. */
+  /** Transposes the images `all`, sorted by offset, to channels-last within `x`, which has flat rows of `width` values. */
   withChannelsLast(x: string, width: number, all: readonly Planes[]): string {
     if (all.length === 0) return x
     const pieces: string[] = []
@@ -146,7 +151,7 @@ class Graph {
     return this.node('Concat', pieces, [int('axis', 1)])
   }
 
-  /** `inputs`: names of its inputs; returns that of its value. */
+  /** Adds the nodes of one layer. Takes the names of its inputs and returns the name of its output. */
   layer({ layer, from, shape }: ResolvedLayer, inputs: readonly string[]): string {
     const [x] = inputs as [string]
     switch (layer.kind) {
@@ -204,7 +209,7 @@ class Graph {
     return this.node('Reshape', [x, this.constant(BigInt64Array.from([0, ...shape], BigInt), [shape.length + 1])])
   }
 
-  /** As maths/gru.ts. */
+  /** One GRU step, with the same equations as maths/gru.ts. */
   #remember({ kernel, bias, stateKernel, stateBias }: Extract<GraphLayer<Slice>, { kind: 'memory' }>, x: string, units: number): string {
     this.input('memory', FLOAT, [units])
     const seen = this.node('Add', [this.node('MatMul', [x, this.slice(kernel)]), this.slice(bias)])
@@ -221,7 +226,7 @@ class Graph {
     return next
   }
 
-  /** ONNX has channels before places. */
+  /** Applies `work` to `x` transposed to channels-first, which ONNX's image operators need, and transposes the result back. */
   #asPictures(x: string, work: (first: string) => string): string {
     const first = this.node('Transpose', [x], [ints('perm', [0, 3, 1, 2])])
     return this.node('Transpose', [work(first)], [ints('perm', [0, 2, 3, 1])])

@@ -1,6 +1,6 @@
 /**
- * The layers of a model of one's own as a graph that carries no code: what ONNX and the small loader run. A layer of another kind throws
- * GrapevineError `network_layer`, whose data names it.
+ * Describes the layers of a custom model as a graph without code, which the ONNX export and the small policy loader can run. An unsupported
+ * layer throws the GrapevineError `network_layer`, whose data names the layer.
  */
 
 import type { LayersModel, SymbolicTensor } from '@tensorflow/tfjs'
@@ -12,7 +12,7 @@ import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 type TfLayer = SymbolicTensor['sourceLayer']
-/** What a layer was made with, as the library writes it down. */
+/** A layer's constructor options, as TensorFlow.js serialises them. */
 type Config = Readonly<Record<string, unknown>>
 
 export function describeOwnModel({ model, spec }: OwnModel): NetworkGraph {
@@ -20,7 +20,10 @@ export function describeOwnModel({ model, spec }: OwnModel): NetworkGraph {
   const weights = new Map(model.weights.map((weight, i) => [weight, slices[i]!.name]))
   const names = layerNames(model)
   const layers: GraphLayer[] = []
-  /** Values by the id of what they are called in the model; a model inside it gives its own inputs values. */
+  /**
+   * Returns the index of the graph value for `tensor`. `known` caches these indices by tensor id; a nested model gets its own map, which
+   * starts with its inputs.
+   */
   const valueAt = (tensor: SymbolicTensor, known: Map<number, number>): number => {
     const found = known.get(tensor.id)
     if (found !== undefined) return found
@@ -49,7 +52,7 @@ function isModel(layer: unknown): layer is LayersModel {
 
 type Kind = GraphLayer extends infer L ? (L extends GraphLayer ? Omit<L, 'name' | 'inputs'> : never) : never
 
-/** `weights`: names of its own, in its order. `shape`: of its value, rows first. */
+/** `weights` has the names of the layer's weights, in the layer's order. `shape` is its output shape, batch axis first. */
 function described(layer: TfLayer, name: string, weights: readonly string[], shape: SymbolicTensor['shape']): Kind {
   const config = layer.getConfig()
   const refuse = (what = '') => notDescribed(name, layer.getClassName(), what)
@@ -59,7 +62,7 @@ function described(layer: TfLayer, name: string, weights: readonly string[], sha
     if (found === undefined) throw refuse(` with the activation ${named}`)
     return found
   }
-  // Keras writes channelsLast where nothing else was asked for, and some layers nothing.
+  // Keras writes channelsLast by default, and some layers write no data format at all.
   if (config.dataFormat === 'channelsFirst') throw refuse(' with channels first')
   const rank = shape.length
   switch (layer.getClassName()) {

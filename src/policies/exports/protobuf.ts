@@ -1,13 +1,13 @@
-/** The part of the protobuf wire format that ONNX files need: fields of varints, bytes, text and messages, one after another. */
+/** The subset of the protobuf wire format that ONNX files need: varint, float, bytes, text and nested message fields. */
 export class Message {
   readonly #parts: Uint8Array[] = []
 
-  /** A whole number of at least 0. */
+  /** `value` must be a non-negative integer. */
   varint(field: number, value: number): this {
     return this.#put(field, 0, varint(value))
   }
 
-  /** -1 as a 64-bit number. */
+  /** Writes -1 as a 64-bit two's complement varint. */
   minusOne(field: number): this {
     return this.#put(field, 0, Uint8Array.of(255, 255, 255, 255, 255, 255, 255, 255, 255, 1))
   }

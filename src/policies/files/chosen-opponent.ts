@@ -1,4 +1,7 @@
-/** What `--opponent` means: one of the game's by name, else a saved policy. Every fault is `opponent`, and names what was given. */
+/**
+ * Resolves `--opponent` to one of the game's named opponents, or else to a saved policy. Every failure has the code `opponent` and names
+ * the given value.
+ */
 import { stat } from 'node:fs/promises'
 import { type NamedOpponent, type OpponentChoice, opponentNames, requireOpponent } from '../../learn/evaluate/opponents.ts'
 import type { PolicyFacts } from '../../ports/policy.ts'
@@ -7,7 +10,7 @@ import { policyOf } from '../trained-policy.ts'
 import type { EnvironmentChoice } from './played-environment.ts'
 import { loadSavedPolicy } from './saved-policy.ts'
 
-/** For a policy with these `facts`, as it is played here. A saved policy is greedy where `deterministic` is, like the one that it plays. */
+/** `facts` describes the evaluated policy in the environment used here. With `deterministic`, a saved opponent also acts greedily. */
 export async function chosenOpponent(
   given: string,
   facts: PolicyFacts,

@@ -1,4 +1,7 @@
-/** What `--demonstrations` names, as the bytes of an .npz file. Python converts a local Minari dataset, by its folder or id, and a folder of the imitation library. */
+/**
+ * Reads the source given to `--demonstrations` as the bytes of an .npz file. Python converts a local Minari dataset (given by folder or id)
+ * or a folder written by the `imitation` library.
+ */
 import { execFile } from 'node:child_process'
 import { mkdtemp, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -9,10 +12,10 @@ import { SCRIPT } from '../../envs/python/files.ts'
 import { MAX_FILE_BYTES } from '../../learn/demonstrations/limits.ts'
 import { readBounded } from '../../platform/node/bounded-file.ts'
 
-/** As in "D4RL/door/human-v2". */
+/** Matches a Minari dataset id, such as "D4RL/door/human-v2". */
 const MINARI_ID = /^[\w-]+(\/[\w-]+)*-v\d+$/
 
-/** `python`: the user's choice. Throws Errors whose message follows "Cannot learn from ...: ". */
+/** `python` is the interpreter that the user chose, if any. Throws Errors whose messages continue "Cannot learn from ...: ". */
 export async function readDemonstrations(source: string, python: unknown, signal: AbortSignal): Promise<Uint8Array> {
   const found = await stat(source).catch(() => null)
   if (found !== null && /\.(pkl|pickle)$/.test(source))

@@ -1,4 +1,4 @@
-/** Writes a policy in the formats that others read. A file is replaced whole or not at all. */
+/** Writes a policy as safetensors, ONNX or a TensorFlow.js model. Each file is replaced atomically. */
 
 import { basename, dirname, resolve } from 'node:path'
 import { createEngine } from '../../engines/create.ts'
@@ -16,19 +16,19 @@ import { evaluatePolicy, type PolicyEvaluation, type PolicyPlay } from '../evalu
 export const EXPORT_FORMATS = ['safetensors', 'onnx', 'tfjs'] as const
 export type ExportFormat = (typeof EXPORT_FORMATS)[number]
 
-/** Where none is given. */
+/** The format to use if the user gave none, inferred from the file extension. */
 export function formatOf(out: string): ExportFormat {
   return /\.onnx$/i.test(out) ? 'onnx' : 'safetensors'
 }
 
-/** Episodes of the evaluation of a mean, which nobody has evaluated yet, and their seed. */
+/** The number of episodes, and the seed, for evaluating the mean of several checkpoints, which has no recorded return. */
 const MEAN_EPISODES = 20
 const MEAN_SEED = 1
 
 export interface ExportOptions {
-  /** That runs the policy, for which a model of one's own is registered where the network is one; null: no such model was given. */
+  /** The engine that runs the policy, with the custom model registered if there is one. Null if that model's module was not given. */
   readonly engine: EngineName | null
-  /** The same policy, as it plays some episodes first; null: none. */
+  /** The same policy, set up for the environment in which it is evaluated before the export. Null skips the evaluation. */
   readonly played: PolicyFile | null
   readonly episodes?: number | undefined
   readonly progress?: PolicyPlay['progress']
@@ -36,11 +36,11 @@ export interface ExportOptions {
 
 export interface ExportOutcome {
   readonly evaluation: PolicyEvaluation | null
-  /** What the file lacks, for a person. */
+  /** A message for the user about what the exported file lacks, or null. */
   readonly lacking: string | null
 }
 
-/** Fails with `storage` where `out` cannot be written, and with `network_layer` where the format has no place for a layer. */
+/** Throws `storage` if `out` cannot be written, and `network_layer` if the format does not support a layer. */
 export async function exportPolicy(
   policy: PolicyFile,
   format: ExportFormat,
@@ -64,7 +64,7 @@ export async function exportPolicy(
   return { evaluation, lacking }
 }
 
-/** With the layers of a model of one's own, which a layers model holds already. */
+/** Adds the layer graph of a custom model to `facts`. The TensorFlow.js format already holds the layers and needs no graph. */
 async function describedFacts(
   facts: PolicyFacts,
   format: ExportFormat,

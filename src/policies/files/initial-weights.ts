@@ -1,6 +1,7 @@
 /**
- * What `--init-from` names: the tensors of a safetensors file of any program, or of a data folder or checkpoint of ours, by the names of its network's
- * slices, and what its normalisers know, without which its network would see other numbers. The environment they were trained in is not needed.
+ * Reads the source given to `--init-from`: a safetensors file from any program, or one of our data folders or checkpoints. Tensors are
+ * keyed by the names of the network's parameter slices. Normaliser statistics are read too, because the network would get differently
+ * scaled inputs without them. The environment of training is not needed.
  */
 
 import { stat } from 'node:fs/promises'
@@ -52,7 +53,7 @@ function ofCheckpoint({ manifestBytes, state }: Checkpoint): InitialWeights {
   return { tensors: Object.fromEntries(tensors), normalisers: normalisersOf(state), environment, architecture: { network, wrappers } }
 }
 
-/** An export has the statistics of observations, which count for its steps; those of rewards begin again. */
+/** An export holds observation statistics, which are weighted here by its step count. Reward statistics start empty. */
 function exportedNormalisers({ observe, wrappers, steps }: PolicyFacts): Normaliser[] {
   const stages = observe.filter((stage) => stage.kind === 'normalise')
   if (stages.length === 0 || !(steps > 0)) return []

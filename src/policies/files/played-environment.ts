@@ -1,6 +1,6 @@
 /**
- * The environment in which a saved policy is evaluated or exported. It needs fitting spaces and nothing else: other arguments, changed files and
- * another environment are allowed, and reported.
+ * Chooses the environment in which a saved policy is evaluated or exported. Only the spaces must fit: other arguments, changed files and
+ * even another environment are allowed, and are reported.
  */
 
 import { trainingDifferences } from '../../envs/files/difference.ts'
@@ -22,19 +22,20 @@ import type { PlayedPolicy } from '../evaluate-policy.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
-/** What the user said of the environment. */
+/** The environment and options that the user asked for. */
 export interface EnvironmentChoice {
-  /** Registered already; absent: that of training. */
+  /** The id of an environment that is already registered. Defaults to the environment of training. */
   readonly id?: string | undefined
-  /** Of `--set env.NAME`, not yet read as Python's literals. They are laid over those of training, where the id is the same. */
+  /** The values of `--set env.NAME`, not yet parsed as Python literals. If the id is that of training, they override its options. */
   readonly options?: Options
 }
 
 type Trained = Pick<PolicyFacts, 'environment' | 'wrappers' | 'network'>
 
 /**
- * What to create. `stored`: the policy comes from this machine's own data folder, whose arguments may be followed. Throws `unnamed` where the user
- * still has to name something, `network_mismatch` where the spaces do not fit, and errors of the registry.
+ * Returns the id and options of the environment to create. `stored` is true if the policy comes from this machine's own data folder, whose
+ * arguments can be trusted. Throws `unnamed` if the user still has to name something, `network_mismatch` if the spaces do not fit, and the
+ * environment registry's errors.
  */
 export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, stored: boolean): { id: string; options: Options } {
   const { environment, wrappers, network } = trained
@@ -44,7 +45,7 @@ export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, s
   const kept = { ...environment, options: untyped }
   const named = choice.id === undefined || stored ? null : optionsForNamed(kept)
   if (id === environment.id && named === null) requireNamed(kept, {}, stored)
-  // In any environment its network needs the feedback of trials.
+  // A network trained on trials needs the trial feedback among its inputs in any environment, so this option is always kept.
   const trials = hasTrials(untyped) ? { [TRIAL_EPISODES]: untyped[TRIAL_EPISODES] } : {}
   const options =
     id === environment.id ? asTrained(environment, { ...(named ?? optionsHere(kept, {})), ...typed }) : { ...trials, ...typed }
@@ -56,7 +57,9 @@ export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, s
   throw new GrapevineError('network_mismatch', 'local', message, { id, fault })
 }
 
-/** `policy` as it is played here, and a clause for each way in which that differs from training. Throws as `playedEnvironment` does. */
+/**
+ * Returns `policy` set up for the environment used here, and one clause for each difference from training. Throws like `playedEnvironment`.
+ */
 export function playedHere<Policy extends PolicyFile>(
   policy: Policy,
   choice: EnvironmentChoice,
@@ -74,17 +77,17 @@ export function playedHere<Policy extends PolicyFile>(
   }
 }
 
-/** As a manifest would have it, as far as it can be compared with `trained`. */
+/** Describes the local environment as a manifest would, as far as it can be compared with `trained`. */
 function statedHere(trained: StatedEnvironment, { id, options }: { id: string; options: Options }): StatedEnvironment {
   const spec = findEnvironment(id, options)
-  // Earlier runs have paths where later ones have digests.
+  // Older runs store paths in their options where newer runs store digests.
   const { [ONE_AGENT]: _, ...stated } = manifestOptions(id, options)
   const shown = Object.entries(stated).map(([name, value]) => [name, options[name] === trained.options[name] ? options[name] : value])
   const here = { id, version: hasVersion(spec, trained.version) ? trained.version : spec.version, options: Object.fromEntries(shown) }
   if (trained.files === undefined && here.version === trained.version) return here
   const listing = listFiles(spec, options, { include: [], exclude: [] }, trained.files?.excluded)
   if (listing === null) return here
-  // What the run included is not opened on its word, so it is unknown here, and no difference.
+  // Files are not opened just because the run lists them as included. Their local digests are unknown, so they count as unchanged.
   const listed = new Set(listing.files.digests.map(([name]) => name))
   const isIncluded = (name: string) => trained.files?.included?.some((path) => path === '.' || `${name}/`.startsWith(`${path}/`))
   const unknown = (trained.files?.digests ?? []).filter(([name]) => !listed.has(name) && isIncluded(name))

@@ -1,6 +1,6 @@
 /**
- * The trained policy behind a path: a data folder (of a running peer, too), one checkpoint, or an exported policy. Fails with `no_checkpoint`,
- * `bad_checkpoint`, `bad_policy`, `path`, or an error of the registry where the environment is not known here.
+ * Loads the trained policy at a path: a data folder (even of a running peer), a checkpoint, or an exported policy. Throws `no_checkpoint`,
+ * `bad_checkpoint`, `bad_policy`, `path`, or a registry error if the environment is not known on this machine.
  */
 
 import { stat } from 'node:fs/promises'
@@ -32,7 +32,7 @@ import { policyFacts } from '../policy-facts.ts'
 import { criticsOf } from '../saved-critics.ts'
 import { type EnvironmentChoice, playedEnvironment } from './played-environment.ts'
 
-/** Which replica of a data folder is meant: the best one, the newest, or the mean of those kept. */
+/** Which replica of a data folder to load: the best, the newest (`self`), or the mean of the kept checkpoints. */
 export const REPLICAS = ['best', 'self', 'mean'] as const
 export type WhichReplica = (typeof REPLICAS)[number]
 
@@ -40,19 +40,19 @@ export type WhichReplica = (typeof REPLICAS)[number]
 export type AnyReplica = WhichReplica | 'own best' | 'newest'
 
 export interface SavedPolicy extends PolicyFile {
-  /** What it was read from, for a person. */
+  /** Where the policy was read from, as text for the user. */
   readonly from: string
-  /** Peer id in the words of the checkpoint; null of an export. */
+  /** The checkpoint's metadata, such as its peer id. Null for an exported policy. */
   readonly checkpoint: Checkpoint['facts'] | null
   /** Newer checkpoints of a data folder that cannot be used, newest first. */
   readonly damaged: LoadedCheckpoint['damaged']
-  /** Of a member of a search. */
+  /** Set if the policy is a candidate of a hyperparameter search. */
   readonly searchMember?: Pick<MemberPolicy, 'member' | 'steps' | 'values'>
 }
 
 /**
- * `choice`: the environment whose spaces complete the policy of a checkpoint. Its facts name the environment of training all the same. `run`, here and
- * below: the first digits of the id of a run of the data folder; empty: the one that was saved last.
+ * The spaces of the environment `choice` complete a checkpoint's policy, but the returned facts still name the environment of training.
+ * `run` is a prefix of the id of a run in the data folder; if empty, the most recently saved run is used.
  */
 export async function loadSavedPolicy(path: string, of: AnyReplica, choice: EnvironmentChoice = {}, run = ''): Promise<SavedPolicy> {
   const found = await stat(path).catch(() => null)
@@ -71,7 +71,9 @@ export async function loadSavedPolicy(path: string, of: AnyReplica, choice: Envi
   return fromCheckpoint(checkpointAt(path, bytes), path, choice)
 }
 
-/** A trusted peer that a data folder knows: its best policy, or its members. `problem`: why what is kept of it cannot be used. */
+/**
+ * A trusted peer known to a data folder, with its best policy or its search candidates. `problem` says why its saved policy cannot be used.
+ */
 interface KeptPeer extends KnownPeer {
   readonly policies: readonly SavedPolicy[]
   readonly problem: string | null
@@ -79,13 +81,13 @@ interface KeptPeer extends KnownPeer {
 
 export interface SwarmPolicies {
   readonly manifest: Manifest
-  /** Of the folder's own peer; it has members where the run is a search. */
+  /** The name of the folder's own peer. If the run is a search, `members` holds that peer's candidates. */
   readonly name: string | null
   readonly members: readonly SavedPolicy[]
   readonly peers: readonly KeptPeer[]
 }
 
-/** What the data folder at `path` keeps of the trusted peers of a run, and of its own members. */
+/** Loads the policies that the data folder at `path` keeps of a run's trusted peers, and those of its own search candidates. */
 export async function loadSwarmPolicies(path: string, choice: EnvironmentChoice, run: string): Promise<SwarmPolicies> {
   const storage = folderStorage(resolve(path))
   const own = await loadCheckpoint(storage, path, run)
@@ -117,7 +119,7 @@ export async function loadSwarmPolicies(path: string, choice: EnvironmentChoice,
   return { manifest, name: roster.name, members: ofMembers(own, own.name, savedMembers(own.state)), peers }
 }
 
-/** Each peer with the file of its policy: the later of the one that it sent and the one that was fetched from its host. */
+/** Lists each peer with its policy file: either the file that the peer sent or the one fetched from its host, whichever is newer. */
 async function withLaunched(known: readonly KnownPeer[], storage: Storage, run: string): Promise<(KnownPeer & { file: string })[]> {
   const peers = new Map(known.map((peer) => [peer.id, { ...peer, file: policyName(run, peer.id) }]))
   for (const { id, name, on } of await launchedPeers(storage, run)) {
@@ -128,7 +130,7 @@ async function withLaunched(known: readonly KnownPeer[], storage: Storage, run: 
   return [...peers.values()]
 }
 
-/** Whether `path` is the data folder of a search. What is wrong with it is told by whoever reads its policy. */
+/** Whether `path` is the data folder of a search. False for an unreadable folder, whose error is reported when its policy is loaded. */
 export async function isSearchFolder(path: string, run = ''): Promise<boolean> {
   try {
     return 'search' in decodeManifest((await loadCheckpoint(folderStorage(resolve(path)), path, run)).manifestBytes)
@@ -138,7 +140,7 @@ export async function isSearchFolder(path: string, run = ''): Promise<boolean> {
   }
 }
 
-/** Throws `bad_policy` where an export is damaged. */
+/** Throws `bad_policy` if an exported policy does not match its checksum. */
 export function requireWhole(bytes: Uint8Array): void {
   const seal = sealIn(bytes)
   if (seal !== null) requireDigest(seal.sha256, sha256Hex(seal.of))
@@ -155,7 +157,9 @@ export function checkpointAt(path: string, bytes: Uint8Array): Checkpoint {
   }
 }
 
-/** What is meant of a data folder, and what it was read from, for a person. Throws `no_checkpoint` and `bad_checkpoint`. */
+/**
+ * Picks the checkpoint of a data folder that `of` asks for; `from` describes it for the user. Throws `no_checkpoint` and `bad_checkpoint`.
+ */
 export async function chosenCheckpoint(
   storage: Storage,
   path: string,
@@ -178,13 +182,13 @@ export async function chosenCheckpoint(
   return of === 'own best' ? own : (ofHost(await leadingFetched(storage, own.checkpoint.facts, 'policy', scoresHigher)) ?? own)
 }
 
-/** Of two that are equal or not scored, the later one has learned more. */
+/** If the scores are equal or both missing, the checkpoint with more updates wins. */
 function scoresHigher(a: Checkpoint['facts'], b: Checkpoint['facts']): boolean {
   const [ofA, ofB] = [scoreOf(a) ?? Number.NEGATIVE_INFINITY, scoreOf(b) ?? Number.NEGATIVE_INFINITY]
   return ofA === ofB ? a.version > b.version : ofA > ofB
 }
 
-/** The newest checkpoint with the mean of the parameters of all that are kept and whole. */
+/** The newest checkpoint, with its parameters replaced by the mean over all intact checkpoints of the run. */
 async function meanOf(storage: Storage, newest: Checkpoint): Promise<Checkpoint> {
   const parameters: Float32Array[] = []
   for (const { name, run } of await listCheckpoints(storage)) {
@@ -231,9 +235,9 @@ export function fromCheckpoint(
     returnMean: evaluation?.mean ?? returnMean,
   })
   return {
-    // What is this machine's own is no part of a policy.
+    // Use the manifest's environment: options that are local to this machine do not belong in a policy.
     facts: { ...described, environment },
-    // Critics lie behind what acts.
+    // The critics' parameters follow those of the acting network, and are cut off here.
     parameters: parameters.slice(0, layout(described.network).parameterCount),
     ...criticsOf(network, parameters, savedCriticStatistics(state)),
     from,
@@ -242,7 +246,7 @@ export function fromCheckpoint(
   }
 }
 
-/** What the replica knew in all, its own part and others'. */
+/** The total normaliser statistics of a saved replica: its own samples plus those of other peers. */
 export function normalisersOf(state: LearnerState): Normaliser[] {
   const normalisers: Normaliser[] = []
   for (let i = 0; state[`normaliser/${i}/0`] !== undefined; i++) {
@@ -258,7 +262,7 @@ export function isExport(bytes: Uint8Array): boolean {
   try {
     return isPolicy(decodeSafetensors(bytes))
   } catch {
-    // What is wrong is told by whoever reads it.
+    // The error is reported later, when the file is read as a checkpoint.
     return false
   }
 }
