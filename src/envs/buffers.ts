@@ -3,7 +3,7 @@ import { GrapevineError } from '../util/errors.ts'
 import { choicesOf, sizeOf } from './spaces.ts'
 import type { ActionMasks, Movers, Space, VectorBuffers, VectorEnvironment } from './types.ts'
 
-/** What `environment.step` writes into; `buffers.observations` also serves its reset. */
+/** Allocates the arrays that `environment.step` writes into. `observations` is also used for `reset`. */
 export function allocateBuffers({ count, observationSpace }: VectorEnvironment): VectorBuffers {
   const length = count * sizeOf(observationSpace)
   return {
@@ -15,7 +15,7 @@ export function allocateBuffers({ count, observationSpace }: VectorEnvironment):
   }
 }
 
-/** For `count` games. */
+/** Allocates the arrays that hold the player to move in each of `count` games. */
 export function allocateMovers(count: number): Movers {
   return { observations: new Uint8Array(count), finalObservations: new Uint8Array(count) }
 }
@@ -25,7 +25,7 @@ export function allocateActions(space: Space, count: number): Int32Array | Float
   return space.kind === 'discrete' ? new Int32Array(count) : new Float32Array(count * sizeOf(space))
 }
 
-/** For `count` rows, with every action allowed. */
+/** Allocates action masks for `count` rows, with every action allowed. */
 export function allocateMasks(space: Space, count: number): ActionMasks {
   const allowed = () => new Uint8Array(count * choicesOf(space)).fill(1)
   return { observations: allowed(), finalObservations: allowed() }

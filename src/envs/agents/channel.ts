@@ -1,51 +1,58 @@
 /**
- * What a program and the thread that learns from its agents tell each other: steps one way, policies the other. Both can take what there is without a turn
- * of their event loop, because a loop that runs by itself may leave it none, and a learner waits in the middle of a step.
+ * The channels between a user's program and the thread that learns from its agents: steps go to the learner, and policies come back. Both
+ * ends can receive without returning to their event loop, because the program's loop may never yield, and the learner blocks in the middle
+ * of a step.
  */
 import { BroadcastChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import type { EpisodeInfo } from '../../ports/info.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 
-/** Words that both share: steps that the program told, those that the learner took, and whether it rests (1). */
+/**
+ * Indices of the shared Int32 words: the steps that the program has sent, the steps that the learner has taken, and a flag that is 1 while
+ * the learner rests.
+ */
 export const [TOLD, TAKEN, RESTING] = [0, 1, 2]
 export const WORDS = 3
 
-/** The channel's name, and the words. */
+/** A connection between the program and the learner: the base name of its channels, and the shared words. */
 export interface Line {
   readonly name: string
   readonly words: Int32Array
 }
 
-/** One observation, what the action before it earned, and what the agent did then; where the episode is over that counts for nothing. */
+/**
+ * One step reported by an agent: the observation, the reward for the previous action, and the action taken next. The action is ignored if
+ * the episode is over.
+ */
 export interface Told {
   readonly observation: Float32Array
   readonly mask: Uint8Array | null
   readonly reward: number
   readonly over: 'terminated' | 'truncated' | null
-  /** Of an episode that is over. */
+  /** Set only at the end of an episode. */
   readonly info?: EpisodeInfo | undefined
-  /** As learners sample it. */
+  /** The action in the form that learners sample, before clipping and rescaling. */
   readonly action: ArrayLike<number>
 }
 
-/** What agents act by. */
+/** The policy that the learner sends to the agents. */
 export interface ToldPolicy extends PolicyFile {
-  /** Share of actions that are drawn at random, of an algorithm that explores so. */
+  /** The fraction of random actions, for algorithms with epsilon-greedy exploration. */
   readonly epsilon: number
-  /** Of what they draw. */
+  /** The seed for the agents' action sampling. */
   readonly seed: number
 }
 
-/** Names of the two ways of a line. */
+/** The name of the channel that carries steps to the learner. `policiesOf` names the channel back. */
 export const stepsOf = ({ name }: Line): string => `${name} steps`
 export const policiesOf = ({ name }: Line): string => `${name} policies`
 
-/** One end of one way. Keeps no process alive. */
+/** One end of a one-way channel. An open channel does not keep the process alive. */
 export class Channel<Message> {
   readonly #channel: BroadcastChannel
   readonly #take: (message: Message) => void
 
-  /** `take` hears each message once, in their order: at a turn of the event loop or when `look` is called. */
+  /** `take` receives each message once and in order, either from the event loop or during a call of `look`. */
   constructor(name: string, take: (message: Message) => void = () => undefined) {
     this.#channel = new BroadcastChannel(name)
     this.#take = take
@@ -66,7 +73,7 @@ export class Channel<Message> {
     this.#channel.close()
   }
 
-  /** Node takes one for the other; its types do not know. */
+  /** Node accepts a BroadcastChannel in place of a MessagePort, but its type declarations do not. */
   get #port(): MessagePort {
     return this.#channel as unknown as MessagePort
   }

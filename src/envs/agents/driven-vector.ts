@@ -1,6 +1,6 @@
 /**
- * The environment of agents as their learner sees it: one row, in which what agents told is seen again, one episode after another. The agents have acted
- * already, so `taken` says what they did. A step waits until there is one more, however long that takes.
+ * A vector environment with one row that replays to the learner the steps that a program's agents reported, one episode after another. The
+ * agents have already acted, so `taken` supplies their actions. `step` blocks without a time limit until the next step arrives.
  */
 
 import type { EpisodeInfo } from '../../ports/info.ts'
@@ -18,12 +18,12 @@ export class DrivenVector implements VectorEnvironment {
   readonly actionMasks?: ActionMasks
   readonly #line: Line | null
   #inbox: Inbox | null = null
-  /** What is seen now; null: the beginning of an episode that no agent acts in. */
+  /** The current step. Null during the placeholder episode that `reset` begins, in which no agent acts. */
   #now: Told | null = null
   #beginning: Float32Array = new Float32Array(0)
   #finalInfo: EpisodeInfo | undefined
 
-  /** `line`: null where nothing is learned, so that only the spaces count. Throws `usage` for several rows. */
+  /** `line` is null if only the spaces are needed. Throws `usage` if there is a `line` and more than one row. */
   constructor(rows: number, observationSpace: BoxSpace, actionSpace: Space, masked: boolean, line: Line | null) {
     if (rows !== 1 && line !== null) {
       const message = `Agents are one environment for their learner, however many there are; leave ${assignedName('environments')} out.`
@@ -37,7 +37,10 @@ export class DrivenVector implements VectorEnvironment {
     if (masked) this.actionMasks = { observations: allowed(), finalObservations: allowed() }
   }
 
-  /** Learners begin episodes while they are built, which must not wait for the program, because that waits for them. Such an episode is cut off at once. */
+  /**
+   * Learners reset their environment during construction. That must not wait for the program, which is waiting for the learner. So this
+   * begins a placeholder episode, which the first step truncates.
+   */
   reset(_seed: number | null, observations: Float32Array): void {
     if (this.#line === null) throw notPlayable()
     this.#inbox ??= new Inbox(this.#line)
@@ -84,13 +87,13 @@ function allow(into: Uint8Array | undefined, mask: Uint8Array | null): void {
   else into?.set(mask)
 }
 
-/** For whoever would play in an environment that a program steps. */
+/** The error for an attempt to play episodes in an environment that the user's program steps. */
 export function notPlayable(): GrapevineError {
   const message = 'This environment is stepped by the program itself, so no episodes can be played in it here.'
   return new GrapevineError('driven', 'local', message)
 }
 
-/** What was told and not taken yet. */
+/** Steps that the program has sent and the learner has not yet taken. */
 class Inbox {
   readonly #channel: Channel<readonly Told[]>
   readonly #words: Int32Array
@@ -101,7 +104,7 @@ class Inbox {
     this.#channel = new Channel(stepsOf(line), (told) => this.#waiting.push(...told))
   }
 
-  /** Waits for it. */
+  /** Blocks until a step is available. */
   next(): Told {
     for (;;) {
       const told = Atomics.load(this.#words, TOLD)

@@ -1,10 +1,11 @@
 /**
- * One observation space and one action space for agents whose own differ; agents with the same spaces have one role. The Python bridge's
- * agents/padding.py does the same for PettingZoo.
+ * Builds one observation space and one action space for agents whose own spaces differ. Agents with the same spaces share a role. The
+ * Python bridge's agents/padding.py does the same for PettingZoo.
  *
- *   observations  Parts of the same name share their inputs, padded with zeros to the longest; images also need the same shape. A one-hot role follows.
- *   choices       The n-th of all roles are one, as large as the largest; masks keep each agent among its own.
- *   numbers       They share a column where their bounds are the same, so none is rescaled. An agent ignores the other columns.
+ * - Observations: parts with the same name share inputs, zero-padded to the longest. Images must also match in shape. A one-hot role
+ * follows.
+ * - Discrete actions: the n-th components of all roles share one component of the largest size. Masks restrict each agent to its own.
+ * - Continuous actions: dimensions with equal bounds share a column, so none is rescaled. An agent ignores the other columns.
  */
 import type { Role } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -16,7 +17,7 @@ import type { BoxSpace, ObservationPart, Space } from '../types.ts'
 import { axesOf, spansOf } from '../wrappers/spans.ts'
 import { ownAction, paddedMask, paddedObservation } from './roles.ts'
 
-/** How one agent's observations become rows, and rows its actions. The spaces are the same for all. */
+/** Converts one agent's observations to shared rows, and shared action rows to its own actions. All agents get the same spaces. */
 export interface AgentForm {
   readonly seen: ObservationForm
   readonly acted: Omit<ActionForm, 'layout'>
@@ -24,11 +25,11 @@ export interface AgentForm {
 
 export interface AgentForms {
   readonly each: readonly AgentForm[]
-  /** Whether some lack choices that others have, so that there are masks even where the environment gives none. */
+  /** True if some agents lack discrete actions that others have. Masks are then needed even if the environment gives none. */
   readonly needsMasks: boolean
 }
 
-/** Of an environment that declares one space for all `agents`, or a list with one for each. Throws `space`. */
+/** The conversions for an environment that declares either one space for all `agents` or a list with one each. Throws `space`. */
 export function agentForms({ observationSpace, actionSpace }: OwnEnvironment, agents: number): AgentForms {
   const seen = formOfEach('observationSpace', observationSpace, agents, observationForm)
   const acted = formOfEach('actionSpace', actionSpace, agents, actionForm)
@@ -76,7 +77,7 @@ function formOfEach<Form>(name: string, declared: unknown, agents: number, formO
   throw new GrapevineError('space', 'local', message)
 }
 
-/** JSON has no infinite bounds. */
+/** Writes bounds as text, because JSON cannot represent infinity. */
 function textOf(value: unknown): unknown {
   return value instanceof Float32Array ? value.join() : value
 }
@@ -90,7 +91,7 @@ interface BoundedPart extends ObservationPart {
   readonly high: Float32Array
 }
 
-/** `inputs`: of each role, where its parts lie. */
+/** Returns the shared observation space and, in `inputs`, the positions of each role's parts within that space. */
 function paddedObservations(spaces: readonly BoxSpace[]): { readonly space: BoxSpace; readonly inputs: readonly Role['inputs'][] } {
   const own = spaces.map(boundedParts)
   const keyOf = ({ name, kind, shape }: ObservationPart) => JSON.stringify(kind === 'picture' ? [name, shape] : name)
@@ -126,7 +127,7 @@ function boundedParts(space: BoxSpace): readonly BoundedPart[] {
   }))
 }
 
-/** With bounds that hold the values of all, and the zeros of padding. */
+/** The longest of `parts`, with bounds widened to cover the values of all parts and the zero padding. */
 function widest(parts: readonly BoundedPart[], roles: number): BoundedPart {
   const longest = parts.reduce((most, part) => (part.low.length > most.low.length ? part : most))
   const bounds = (side: 'low' | 'high', outer: (...values: number[]) => number) =>
@@ -134,7 +135,7 @@ function widest(parts: readonly BoundedPart[], roles: number): BoundedPart {
   return { ...longest, low: bounds('low', Math.min), high: bounds('high', Math.max) }
 }
 
-/** `numbers`: of each role, the columns of its numbers. */
+/** Returns the shared action space and, in `numbers`, the columns of each role's continuous actions. */
 function paddedActions(spaces: readonly Space[]): { readonly space: Space; readonly numbers: readonly Role['numbers'][] } {
   const counts: number[] = []
   const columns: { readonly low: number; readonly high: number }[] = []

@@ -1,7 +1,7 @@
-/** Between what an agent sees and does and the rows of a policy that it shares with agents whose spaces differ (padding.ts). Pure. */
+/** Pure conversions between one agent's observations and actions and the padded rows of a shared policy (see padding.ts). */
 import type { Role } from '../../ports/policy.ts'
 
-/** `own`: a flat observation of role `index`, as a row of `width` inputs. */
+/** Pads `own`, a flat observation of role `index`, to a row of `width` inputs that ends with the one-hot role. */
 export function paddedObservation(roles: readonly Role[], index: number, own: Float32Array, width: number): Float32Array {
   const row = new Float32Array(width)
   let at = 0
@@ -13,7 +13,7 @@ export function paddedObservation(roles: readonly Role[], index: number, own: Fl
   return row
 }
 
-/** `own`: a flag for each of the role's choices, among the choices `shared` by all. One that the role lacks allows its first value alone. */
+/** Pads `own`, the role's action mask, to the `shared` discrete components. A component that the role lacks allows only its first value. */
 export function paddedMask({ choices }: Role, shared: readonly number[], own: Uint8Array): Uint8Array {
   const flags = new Uint8Array(shared.reduce((sum, n) => sum + n, 0))
   let from = 0
@@ -27,10 +27,13 @@ export function paddedMask({ choices }: Role, shared: readonly number[], own: Ui
   return flags
 }
 
-/** The role's part of an action that has the choices `shared` by all: a number where that is one choice, else its choices and then its numbers. */
+/**
+ * Extracts the role's own action from a shared action whose discrete components have the sizes `shared`. Returns a number for a single
+ * discrete component, otherwise the discrete components followed by the continuous ones.
+ */
 export function ownAction({ choices, numbers }: Role, shared: readonly number[], action: number | Float32Array): number | Float32Array {
   const row = typeof action === 'number' ? [action] : action
-  // No mask keeps an absent agent among its own choices.
+  // An absent agent has no mask that restricts it to its own actions, so the values are clamped.
   const own = [...choices.map((n, k) => Math.min(row[k]!, n - 1)), ...numbers.map((column) => row[shared.length + column]!)]
   return own.length === 1 && numbers.length === 0 ? own[0]! : Float32Array.from(own)
 }

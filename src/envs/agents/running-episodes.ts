@@ -1,15 +1,15 @@
 /**
- * Returns and lengths of the episodes that run in the rows of a vector environment: the one place where they are added up, for training, evaluation
- * and checks alike. With several agents an episode is that of their environment: its length counts the environment's steps, and its return is the
- * mean over the agents that took part. Nothing is allocated per step.
+ * Accumulates the returns and lengths of the running episodes of a vector environment, for training, evaluation and checks alike. With
+ * several agents, an episode belongs to their environment: its length counts the environment's steps, and its return is the mean over the
+ * agents that took part. Nothing is allocated per step.
  */
 import type { EpisodeInfo } from '../../ports/info.ts'
 import type { TeamStep } from '../types.ts'
 
-/** `row`: the first of the environment whose episode ended. */
+/** Called when an episode ends. `row` is the first row of that episode's environment. */
 export type EpisodeEnd = (row: number, episodeReturn: number, length: number, info?: EpisodeInfo) => void
 
-/** The info of the episode that a step ended in one of its rows. */
+/** Returns the final info of the episode that the last step ended in `row`. */
 export type FinalInfo = (row: number) => EpisodeInfo | undefined
 
 export class RunningEpisodes {
@@ -17,7 +17,7 @@ export class RunningEpisodes {
   readonly returns: Float64Array
   /** [rows] */
   readonly lengths: Int32Array
-  /** [rows] Steps of the episode in which the agent was absent and got no reward; it took no part where they are all. */
+  /** [rows] The steps of the episode in which the agent was absent and got no reward. An agent that missed every step took no part. */
   readonly missed: Int32Array
   readonly #ended: EpisodeEnd
 
@@ -28,7 +28,9 @@ export class RunningEpisodes {
     this.#ended = ended
   }
 
-  /** One step of the rows from `first` on, as many as there are rewards; `team`: where they are agents. */
+  /**
+   * Records one step for `rewards.length` rows, starting at row `first`. `team` is given if the rows are agents that share environments.
+   */
   add(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep, finalInfo?: FinalInfo, first = 0): void {
     const agents = team?.agents ?? 1
     for (let at = 0; at < rewards.length; at += agents) {
@@ -57,7 +59,7 @@ export class RunningEpisodes {
     return sum / Math.max(1, players)
   }
 
-  /** Drops the episodes that run in `count` rows from `first` on; by default in all. */
+  /** Discards the running episodes of `count` rows starting at `first`; by default those of all rows. */
   forget(first = 0, count = this.returns.length): void {
     for (let row = first; row < first + count; row++) this.returns[row] = this.lengths[row] = this.missed[row] = 0
   }

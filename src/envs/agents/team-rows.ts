@@ -1,19 +1,19 @@
-/** How the vector forms of environments with several agents keep their `TeamRows`. Nothing is allocated per step. */
+/** Helpers that maintain `TeamRows` for vector environments with several agents. Nothing is allocated per step. */
 import type { BoxSpace, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { overlay } from '../wrappers/layer.ts'
 
-/** For `rows` rows in environments of `agents` agents each, all of them present. */
+/** Allocates the flags for `rows` rows, in environments of `agents` agents each. All agents start as present. */
 export function teamRows(agents: number, rows: number): TeamRows {
   return { agents, present: new Uint8Array(rows).fill(1), absent: new Uint8Array(rows), over: new Uint8Array(rows) }
 }
 
-/** `rows` observations for agents that have none, in a single environment: the point of the space that is nearest to zero. */
+/** `rows` placeholder observations for agents that have no observation: the point of the space that is nearest to zero. */
 export function blankObservation({ low, high }: BoxSpace, rows = 1): Float32Array {
   const width = low.length
   return Float32Array.from({ length: rows * width }, (_, i) => Math.min(high[i % width]!, Math.max(low[i % width]!, 0)))
 }
 
-/** Makes the step of each absent agent what `TeamStep` promises: terminated, not truncated, and without a final observation. */
+/** Marks each absent agent's step as `TeamStep` specifies: terminated, not truncated, and with a zeroed final observation. */
 export function endAbsentSteps({ absent }: Pick<TeamRows, 'absent'>, { terminated, truncated, finalObservations }: VectorBuffers): void {
   const width = finalObservations.length / absent.length
   for (let row = 0; row < absent.length; row++) {
@@ -24,7 +24,10 @@ export function endAbsentSteps({ absent }: Pick<TeamRows, 'absent'>, { terminate
   }
 }
 
-/** `vector`, which has `environments` environments, with `team` where it has several rows for each and does not say so: such agents begin and end together. */
+/**
+ * Adds `team` to a vector of `environments` environments that has several rows for each but no `team` of its own. Such agents are assumed
+ * to begin and end their episodes together.
+ */
 export function withTeam(vector: VectorEnvironment, environments: number): VectorEnvironment {
   const agents = vector.count / environments
   if (vector.team !== undefined || agents <= 1 || !Number.isInteger(agents)) return vector

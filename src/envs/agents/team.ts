@@ -1,6 +1,7 @@
 /**
- * Several agents in one environment, which one policy plays: each is a row. An agent takes part in a step if it was given an observation, and was not
- * flagged terminated or truncated, in the step before; so agents may enter, leave and come back. The episode is over when each has left or is flagged.
+ * An environment with several agents that share one policy, with one row per agent. An agent takes part in a step if the previous step gave
+ * it an observation and did not flag it as terminated or truncated. So agents may enter, leave and come back. The episode is over when
+ * every agent has left or been flagged.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import type { OwnEnvironment } from '../module/declared.ts'
@@ -13,12 +14,12 @@ import { blankObservation } from './team-rows.ts'
 
 type Info = Readonly<Record<string, unknown>>
 
-/** Where an agent stands in the episode. */
+/** An agent's status in the episode: acting, not yet entered, or finished. */
 const PRESENT = 0
 const WAITING = 1
 const LEFT = 2
 
-/** Opens a saved state in which agents are absent; any other is the environment's own bytes alone. */
+/** The prefix of a saved state in which some agents are absent. A state without this prefix is just the environment's own bytes. */
 const SAVED_MARK = new TextEncoder().encode('grapevine agents')
 
 export class Team implements Environment {
@@ -29,7 +30,7 @@ export class Team implements Environment {
   readonly #forms: AgentForms
   readonly #standing: Uint8Array
   readonly #blank: Float32Array
-  /** Rows of the last observation, which stay for an agent that gets none. */
+  /** The last observation of every agent. An agent that gets no new observation keeps its row. */
   #last: Float32Array
 
   constructor(own: OwnEnvironment, agents: number) {
@@ -53,7 +54,7 @@ export class Team implements Environment {
     return { observation: this.#rows(observations), info: this.#masked(info, observations, present), team: { present } }
   }
 
-  /** `actions`: a row for each agent, numbers of a discrete space as well. */
+  /** `actions` has one row per agent, and is a Float32Array even for a discrete space. */
   step(actions: number | Float32Array): StepResult {
     const rows = actions as Float32Array
     const width = rows.length / this.agents
@@ -74,7 +75,7 @@ export class Team implements Environment {
     }
   }
 
-  /** `own`: the saved state of the environment itself. */
+  /** Prefixes `own`, the environment's own saved state, with the agents' statuses if any agent is absent. */
   save(own: Uint8Array): Uint8Array {
     if (this.#standing.every((standing) => standing === PRESENT)) return own
     const bytes = new Uint8Array(SAVED_MARK.length + this.agents + own.length)
@@ -83,7 +84,7 @@ export class Team implements Environment {
     return bytes
   }
 
-  /** Takes from `bytes` who is absent, and returns what is left for the environment. */
+  /** Restores the agents' statuses from `bytes`, and returns the remaining bytes, which are the environment's own state. */
   restore(bytes: Uint8Array): Uint8Array {
     this.#standing.fill(PRESENT)
     if (SAVED_MARK.some((byte, i) => bytes[i] !== byte)) return bytes
@@ -95,7 +96,10 @@ export class Team implements Environment {
     this.#own.close?.()
   }
 
-  /** An agent that loses its observation without a flag has terminated. One that enters may get a reward of its own, but no share in one for all. */
+  /**
+   * Updates the agents' statuses after a step. An agent that loses its observation without a flag counts as terminated. An agent that
+   * enters may get a reward of its own, but no share of a common reward.
+   */
   #advance(result: Result, observations: readonly unknown[]): AgentSteps {
     const ended = this.#each('terminated', result.terminated)
     const late = this.#each('truncated', result.truncated)
@@ -131,7 +135,7 @@ export class Team implements Environment {
     return rows
   }
 
-  /** `info` with the masks of all agents in a row, where there are any; an agent without one is allowed everything. */
+  /** Adds the agents' concatenated action masks to `info`, if there are any. An agent without a mask may take any action. */
   #masked(info: Info, observations: readonly unknown[], present: Uint8Array): Info {
     const masks = this.#masks(info, observations)
     if (masks === null) return info
@@ -150,7 +154,7 @@ export class Team implements Environment {
     return this.#forms.needsMasks ? observed : null
   }
 
-  /** `value` as a list with one for each agent; `shared`: one alone is meant for all. */
+  /** Returns `value` as a list with one entry per agent. If `shared` is true, a single value is accepted and applies to all agents. */
   #each(what: string, value: unknown, shared = true): readonly unknown[] {
     if (isList(value) && value.length === this.agents) return Array.from(value)
     const isObject = typeof value === 'object' && value !== null

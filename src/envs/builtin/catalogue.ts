@@ -35,7 +35,7 @@ function plain(facts: Facts, build: (count: number) => Rows, buildOne: () => Row
   }
 }
 
-/** One with numbers as options. */
+/** A spec whose environments take numeric options. */
 function tunable<Name extends string>(
   facts: Facts,
   options: Readonly<Record<Name, NumberOption>>,

@@ -1,6 +1,7 @@
 /**
- * Acrobot-v1 as in Gymnasium (Sutton 1996, dynamics of the book): two links, torque -1, 0 or +1 on the joint between them. -1 a step, 0 on
- * the one that lifts the tip a link above the pivot. One Runge-Kutta step of 0.2 s, float64 (the first state of an episode is float32).
+ * Acrobot-v1 as in Gymnasium (Sutton 1996, with the book's dynamics): two links, with a torque of -1, 0 or +1 on the joint between them.
+ * The reward is -1 per step, and 0 for the step that lifts the tip one link length above the pivot. Each step is one Runge-Kutta step of
+ * 0.2 s in float64; the first state of an episode is rounded to float32.
  */
 import { cos, sin } from '../../../util/maths.ts'
 import type { Picture } from '../../picture.ts'

@@ -9,7 +9,7 @@ import { boxSpace } from '../../spaces.ts'
 import type { Space } from '../../types.ts'
 import { ClassicRows } from './classic-rows.ts'
 
-/** The physics, which Gymnasium fixes to the initial numbers. */
+/** The physical constants as options. Gymnasium fixes them at the `initial` values. */
 export const CARTPOLE_OPTIONS = {
   gravity: { initial: 9.8, min: 0, max: 1_000, meaning: 'acceleration, m/s²' },
   cartMass: { initial: 1, min: 0.001, max: 1_000, meaning: 'of the cart, kg' },
@@ -26,7 +26,7 @@ const PHYSICS: Physics = readNumbers('CartPole-v1', {}, CARTPOLE_OPTIONS)
 const ANGLE_LIMIT = (12 * 2 * Math.PI) / 360
 const POSITION_LIMIT = 2.4
 const FOUR_THIRDS = 4 / 3
-/** The polynomials of sin and cos hold without reduction up to pi/4; a running pole is far below. */
+/** In radians. Up to pi/4 the sin and cos polynomials need no range reduction, and the pole's angle stays far below that in an episode. */
 const SMALL_ANGLE = 0.78
 const BOUNDS = [2 * POSITION_LIMIT, Number.POSITIVE_INFINITY, 2 * ANGLE_LIMIT, Number.POSITIVE_INFINITY]
 

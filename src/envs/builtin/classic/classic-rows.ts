@@ -1,4 +1,4 @@
-/** What the classic-control environments share: a few float64 numbers of state a row, and NumPy's stream for the resets. */
+/** The base of the classic-control environments: a few float64 state variables per row, and NumPy's random stream for resets. */
 import type { StateArray } from '../../memory.ts'
 import type { Picture } from '../../picture.ts'
 import type { BoxSpace, Space } from '../../types.ts'
@@ -10,12 +10,12 @@ export abstract class ClassicRows implements Rows {
   readonly agents = 1
   abstract readonly observationSpace: BoxSpace
   abstract readonly actionSpace: Space
-  /** [count, numbers of one state] */
+  /** [count, state variables] */
   readonly state: Float64Array
   readonly memory: readonly StateArray[]
   protected readonly streams: Pcg64Rows
 
-  /** `extra` is state beside the numbers, to be saved with them. */
+  /** `numbers` is the count of state variables per row. `extra` lists further arrays that are saved with the state. */
   constructor(count: number, numbers: number, extra: readonly StateArray[] = []) {
     this.count = count
     this.state = new Float64Array(count * numbers)

@@ -135,7 +135,7 @@ export class MountainCarContinuousRows extends MountainRows {
       const action = actions[row]!
       const start = fresh[row] === 1
       const slope = GRAVITY * cos(start ? 3 * position : f32(3 * position))
-      // A force inside the bounds is a float32 in NumPy, a clipped one a Python float.
+      // In Gymnasium a force within the bounds is a NumPy float32, but a clipped force is a Python float (float64).
       const change = action < -1 ? -POWER - slope : action > 1 ? POWER - slope : f32(f32(action * POWER_32) - f32(slope))
       velocity = start ? velocity + change : f32(velocity + f32(change))
       if (velocity > SPEED_LIMIT_32) velocity = SPEED_LIMIT_32

@@ -1,6 +1,7 @@
 /**
- * Pendulum-v1 as in Gymnasium: swing a pendulum up and hold it there with a torque of at most 2. Reward -(angle^2 + 0.1 speed^2 +
- * 0.001 torque^2) from the state before the step; never terminates. float64, but the torque and what is computed of it alone is float32.
+ * Pendulum-v1 as in Gymnasium: swing a pendulum up and hold it there with a torque of at most 2. The reward is -(angle^2 + 0.1 speed^2 +
+ * 0.001 torque^2), from the state before the step. Episodes never terminate. The arithmetic is float64, except for the torque and the terms
+ * that depend only on the torque, which are float32.
  */
 import { cos, sin } from '../../../util/maths.ts'
 import type { Picture } from '../../picture.ts'
@@ -17,7 +18,7 @@ const PULL = 15
 const LEVER = 3
 const TWO_PI = 2 * Math.PI
 const f32 = Math.fround
-/** Its first 24 bits and the rest, whose products with a number of turns are exact. */
+/** 2 pi is split into its first 24 bits and the rest, so that the product of each part with a number of turns is exact. */
 const TWO_PI_HIGH = f32(TWO_PI)
 const TWO_PI_LOW = TWO_PI - TWO_PI_HIGH
 const TORQUE_COST = f32(0.001)
@@ -27,7 +28,7 @@ export class PendulumRows extends ClassicRows {
   readonly observationSpace = boxSpace([3], [-1, -1, -SPEED_LIMIT], [1, 1, SPEED_LIMIT])
   readonly actionSpace: Space = boxSpace([1], -TORQUE_LIMIT, TORQUE_LIMIT)
   readonly #rewards: Float64Array
-  /** Of each row, the angle that was observed last and its sine, which the next step needs again. */
+  /** [count, 2] Each row's last observed angle and its sine, cached because the next step needs that sine again. */
   readonly #observed: Float64Array
 
   constructor(count: number) {

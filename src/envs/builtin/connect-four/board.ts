@@ -5,7 +5,7 @@ export const COLUMNS = 7
 export const CELLS = ROWS * COLUMNS
 export const EMPTY = 0
 
-/** Discs in a line that win. */
+/** The number of discs in a line that wins the game. */
 const LINE = 4
 
 /** The cell where a disc comes to rest in `column`; negative where the column is full. */

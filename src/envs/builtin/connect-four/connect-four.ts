@@ -12,7 +12,7 @@ import { CELLS, COLUMNS, connects, EMPTY, landingCell, ROWS } from './board.ts'
 
 const NO_CELL = -1
 
-/** By what a cell holds: nothing, player 0's disc, player 1's. */
+/** Colours indexed by a cell's content: empty, player 0's disc, player 1's disc. */
 const COLOURS = [0xffffff, 0xe63946, 0xf9c74f] as const
 const BOARD_COLOUR = 0x1d4e9e
 
@@ -24,7 +24,7 @@ export class ConnectFourRows implements Rows {
   readonly movers: Uint8Array
   readonly masks: Uint8Array
   readonly memory: readonly StateArray[]
-  /** A disc is its player's number plus 1. */
+  /** One board per row. A cell holds EMPTY, or the player's index plus 1. */
   readonly #boards: readonly Uint8Array[]
   readonly #discs: Uint8Array
   readonly #lastCells: Int32Array
@@ -61,7 +61,7 @@ export class ConnectFourRows implements Rows {
     for (let row = 0; row < this.count; row++) {
       const reward = this.#drop(row, actions[row]!)
       const isFull = this.#discs[row] === CELLS
-      // A mask allows at least one action, also that of a final observation.
+      // A mask must allow at least one action, even the mask of a final observation.
       if (isFull) this.#allowAll(row)
       rewards[row] = reward
       terminated[row] = reward !== 0 || isFull ? 1 : 0

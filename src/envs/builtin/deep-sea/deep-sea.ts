@@ -1,10 +1,10 @@
 /**
- * DeepSea-v0 [Osband et al. 2020, "Behaviour Suite for RL", arXiv 1908.03568, A.6]: a diver sinks one row a step through a grid of size x size
- * cells and moves one column left or right. Every move right costs 0.01 / size; only who goes right in every single step stands on the last
- * column at the bottom and earns 1 there, so that a random policy is lucky once in 2^size episodes while every other path looks better.
+ * DeepSea-v0 [Osband et al. 2020, "Behaviour Suite for RL", arXiv 1908.03568, A.6]. A diver sinks one row per step through a grid of size x
+ * size cells, and moves one column left or right. Each move right costs 0.01 / size. Only moving right in every step reaches the bottom
+ * right cell, which pays 1. So a random policy succeeds once in 2^size episodes, and until then moving left looks better.
  *
- * Which of the two actions means right is drawn for each cell from the option `mapping` and is the same in every episode. The cell where the
- * diver is shows as a single 1 among zeros [size * size]; below the last row nothing does. Nothing is random: seeds change nothing.
+ * Which action means right is drawn for each cell from the seed in the option `mapping`, and is the same in every episode. The observation
+ * [size * size] is the diver's cell, one-hot, or all zeros below the last row. The dynamics are deterministic, so seeds have no effect.
  */
 import { seededRandom } from '../../../util/random.ts'
 import type { StateArray } from '../../memory.ts'
@@ -15,7 +15,7 @@ import type { Rows } from '../rows.ts'
 import type { DEEP_SEA_OPTIONS } from './options.ts'
 
 const TREASURE = 1
-/** Of moving right all the way. */
+/** The total cost of moving right in every step of an episode. */
 const MOVE_COST = 0.01
 
 type DeepSeaOptions = Readonly<Record<keyof typeof DEEP_SEA_OPTIONS, number>>

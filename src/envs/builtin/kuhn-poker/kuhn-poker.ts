@@ -1,4 +1,4 @@
-/** KuhnPoker-v0: one hand an episode, by rules.ts. The mover sees its own card and the betting, and never the other card. */
+/** KuhnPoker-v0: one hand per episode, with the rules in rules.ts. The player to move sees its own card and the betting only. */
 import type { StateArray } from '../../memory.ts'
 import { box, type Picture, type Shape } from '../../picture.ts'
 import { boxSpace } from '../../spaces.ts'
@@ -16,7 +16,7 @@ export class KuhnPokerRows implements Rows {
   readonly actionSpace: Space = { kind: 'discrete', n: 2 }
   readonly movers: Uint8Array
   readonly memory: readonly StateArray[]
-  /** [count, 2], by player. */
+  /** [count, 2] Each player's card. */
   readonly #cards: Uint8Array
   readonly #betting: Uint8Array
   readonly #streams: Pcg64Rows
@@ -59,7 +59,7 @@ export class KuhnPokerRows implements Rows {
     }
   }
 
-  /** Player 0 on the left. A card has one to three dots, jack to king, and its player's chips lie below it. */
+  /** Draws player 0 on the left. A card shows one to three dots (jack to king), and its player's chips lie below it. */
   render(row: number): Picture {
     const betting = this.#betting[row]!
     const shapes = PLAYER_COLOURS.flatMap((colour, player): Shape[] => {

@@ -7,10 +7,13 @@ export const CARDS = 3
 export const PASS = 0
 export const BET = 1
 
-/** The betting so far: a 1, then a bit for each move. The numbers 1 to 3 and 5 are those where somebody moves. */
+/**
+ * The empty betting history. A history is encoded as a leading 1 bit followed by one bit per move. A player has to move at the values 1, 2,
+ * 3 and 5.
+ */
 export const NO_MOVES = 0b1
 
-/** Flags for the mover's card, then for a pass and a bet as the first move and as the second. */
+/** An observation is the player's card (one-hot), then pass and bet flags for the first move and for the second. */
 export const OBSERVATION_SIZE = CARDS + 4
 
 export function after(betting: number, action: number): number {
@@ -25,7 +28,7 @@ export function isOver(betting: number): boolean {
   return movesOf(betting) >= 2 && betting !== 0b101
 }
 
-/** What the player who made the last move of a finished game wins. `isHigher`: its card is. */
+/** The winnings of the player who made the last move of a finished hand. `isHigher` is true if that player has the higher card. */
 export function payoff(betting: number, isHigher: boolean): number {
   const [before, last] = [(betting >> 1) & 1, betting & 1]
   if (before === BET && last === PASS) return -1
@@ -44,7 +47,7 @@ export function movesOf(betting: number): number {
   return 31 - Math.clz32(betting)
 }
 
-/** `move`: from 0. */
+/** The action taken at index `move` of the betting history, counted from 0. */
 export function actionOf(betting: number, move: number): number {
   return (betting >> (movesOf(betting) - 1 - move)) & 1
 }

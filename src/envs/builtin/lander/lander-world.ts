@@ -1,6 +1,6 @@
 /**
- * One world of LunarLander: ground, lander and two legs in planck (a port of Box2D), as Gymnasium builds them. Lengths in metres (30 pixels),
- * seconds, y up. `build` begins an episode; `step` fires the engines and lets 1/50 s pass.
+ * One LunarLander world: the ground, the lander and two legs in planck (a port of Box2D), built as in Gymnasium. Units are metres (30
+ * pixels each) and seconds, and y points up. `build` begins an episode; `step` fires the engines and advances by 1/50 s.
  */
 import { type Body, Box, Edge, Polygon, Vec2, World } from 'planck'
 import { cos, sin } from '../../../util/maths.ts'
@@ -55,7 +55,7 @@ export class LanderWorld {
   /** Corners of the ground, left to right. */
   readonly terrain: [number, number][] = []
 
-  /** `uniform` draws from the row's stream. */
+  /** `uniform` draws from the random stream of this world's row. */
   constructor(uniform: (low: number, high: number) => number) {
     this.#uniform = uniform
     this.#ground = this.#world.createBody()
@@ -74,7 +74,7 @@ export class LanderWorld {
     })
   }
 
-  /** New ground and a lander at the top with a random push. */
+  /** Creates new terrain, and places the lander at the top with a random push. */
   build(): void {
     const world = this.#world
     for (const body of [this.#ground, this.#lander, ...this.#legs]) world.destroyBody(body)
@@ -140,13 +140,13 @@ export class LanderWorld {
     return leg
   }
 
-  /** `main` is the power of the main engine, 0 or 0.5 to 1; `side` that of the side engines, negative to the left, 0 or 0.5 to 1 in size. */
+  /** `main` is the main engine's power: 0, or 0.5 to 1. `side` is the side engines' power in the same range, negative for the left. */
   step(main: number, side: number): void {
     const lander = this.#lander
     const angle = lander.getAngle()
     const tipX = sin(angle)
     const tipY = cos(angle)
-    // To the left of the tip.
+    // The unit vector that points to the left of the lander's tip.
     const sideX = -tipY
     const sideY = tipX
     const wobbleA = this.#uniform(-1, 1) / SCALE
@@ -193,7 +193,7 @@ export class LanderWorld {
     out[7] = this.#legDown[1] ? 1 : 0
   }
 
-  /** Corners of the lander and its legs in the world, for pictures. */
+  /** The corners of the legs and the hull in world coordinates, for rendering. */
   outlines(): [number, number][][] {
     const place = (body: Body, corners: readonly [number, number][]): [number, number][] =>
       corners.map(([dx, dy]) => {

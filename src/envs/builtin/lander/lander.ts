@@ -28,7 +28,7 @@ export class LanderRows implements Rows {
     BOUNDS,
   )
   readonly actionSpace: Space
-  /** The worlds live in the physics engine, which cannot be saved. */
+  /** Null, because the state lives in the physics engine and cannot be saved. */
   readonly memory = null
   readonly #streams: Pcg64Rows
   readonly #worlds: readonly LanderWorld[]
@@ -63,7 +63,7 @@ export class LanderRows implements Rows {
     this.#shaping[row] = this.#look(row)
   }
 
-  /** Reads the state and returns its shaping. */
+  /** Copies the world's state into `#state`, and returns its reward shaping potential. */
   #look(row: number): number {
     const state = this.#state.subarray(row * NUMBERS, (row + 1) * NUMBERS)
     this.#worlds[row]!.read(state)
@@ -138,7 +138,7 @@ function mainPower(action: number): number {
   return action > 0 ? (Math.min(action, 1) + 1) / 2 : 0
 }
 
-/** Continuous side engines: off up to half, then as given. */
+/** Continuous side engines: off up to a magnitude of 0.5, otherwise the action clipped to [-1, 1]. */
 function sidePower(action: number): number {
   return Math.abs(action) > 0.5 ? Math.max(-1, Math.min(1, action)) : 0
 }
