@@ -1,6 +1,6 @@
 /**
- * `{index}` and `{index+N}` in an environment's options, which become a number that is unique among the instances of a peer. A value that is nothing
- * else becomes a number; in longer text, also inside lists and maps, the digits take its place.
+ * Replaces `{index}` and `{index+N}` in an environment's options with a number that is unique among a peer's instances. A value that is
+ * only the placeholder becomes a number. In longer text the digits are substituted. Lists and maps are searched too.
  */
 import { assignment } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -8,7 +8,7 @@ import { sortedJson } from '../util/sorted-json.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
-/** As a pattern; its group is N. */
+/** The regular expression for a placeholder. Its capture group is N. */
 export const INDEX_PATTERN = String.raw`\{\s*index\s*(?:\+\s*(\d+)\s*)?\}`
 
 const ANYWHERE = new RegExp(INDEX_PATTERN, 'g')
@@ -19,12 +19,12 @@ export function hasIndex(value: unknown): boolean {
   return isData(value) && Object.values(value).some(hasIndex)
 }
 
-/** Whether it is one and nothing else, and so becomes a number. */
+/** Whether `value` is only a placeholder, and so becomes a number. */
 export function isIndex(value: unknown): boolean {
   return typeof value === 'string' && WHOLE.test(value)
 }
 
-/** The options that have one. */
+/** The options that contain a placeholder. */
 export function indexedOptions(options: Options): Options {
   return Object.fromEntries(Object.entries(options).filter(([, value]) => hasIndex(value)))
 }
@@ -36,22 +36,24 @@ export function withIndex(options: Options, index: number): Options {
   }) as Options
 }
 
-/** With every N larger by `more`: for another peer of the same machine. */
+/** Adds `more` to the offset N of every placeholder, for another peer on the same machine. */
 export function withOffset(options: Options, more: number): Options {
   if (more === 0) return options
   return mapText(options, (text) => text.replace(ANYWHERE, (_, offset = '0') => `{index+${Number(offset) + more}}`)) as Options
 }
 
-/** Whether two values differ in nothing but their N, which each peer may choose: two peers on one machine need other ports. */
+/**
+ * Whether two values differ only in their offsets N. Each peer may choose its own, because two peers on one machine need different ports.
+ */
 export function sameButOffsets(a: unknown, b: unknown): boolean {
   const plain = (value: unknown) => sortedJson(mapText(value, (text) => text.replace(ANYWHERE, '{index}')))
   return plain(a) === plain(b)
 }
 
-/** How a sentence ends that says that an instance cannot be created beside others. */
+/** The advice that ends a message about an instance that cannot be created beside others. */
 export const ONE_INSTANCE_HINT = `use one with ${assignment('environments', 1)}, or give each its own port or folder with {index} in an argument, as in ${assignment('env.port', '{index+5000}')}`
 
-/** `how` continues "another instance ...". */
+/** The error for an environment of which only one instance could be created. `how` continues "another instance ...". */
 export function besideOthers(id: string, how: string): GrapevineError {
   const message = `${id} could be created once, but another instance ${how}; if its instances cannot run side by side, ${ONE_INSTANCE_HINT}.`
   return new GrapevineError('environment_failed', 'local', message, { id, besideOthers: true })
@@ -64,7 +66,7 @@ function mapText(value: unknown, change: (text: string) => unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapText(one, change)]))
 }
 
-/** A program may pass any object as an option; only lists and plain maps are looked into. */
+/** A program may pass any object as an option, but only arrays and plain objects are searched for placeholders. */
 function isData(value: unknown): value is object {
   return Array.isArray(value) || (typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype)
 }

@@ -1,86 +1,140 @@
 /** Limits of the environments. */
 
-/** Rows of one vector environment. 2^20 rows of CartPole take 50 MB; a larger count is a slip of the keyboard. */
+/** The most rows in one vector environment. 2^20 rows of CartPole take 50 MB, so a larger count is probably a typing error. */
 export const VECTOR_ROWS_MAX = 1_048_576
 
-/** Random steps with which the checker tries an environment: a few episodes of most, a second of a slow one. */
+/** The random steps that the environment checker plays: a few episodes of most environments, or a second of a slow one. */
 export const CHECK_STEPS = 500
 
-/** Sentences of the checker; beyond that the first ones are what to mend. */
+/** The most problems that the checker reports. If there are more, the first ones are those to fix. */
 export const CHECK_PROBLEMS_MAX = 20
 
-/** Faults of one environment without a good step in between (hangs: without ENVIRONMENT_RECOVERED_STEPS), after which it is given up: as of Python's children. */
+/**
+ * An environment is given up after this many faults without a good step in between (for hangs, without ENVIRONMENT_RECOVERED_STEPS good
+ * steps). Python worker processes have the same limit.
+ */
 export const ENVIRONMENT_FAULTS_MAX = 5
 
-/** Episodes in a row that a fault may end. One whose rules forbid moves breaks nine of ten while chance chooses them, and a hundred once in 40,000 times. */
+/**
+ * The most consecutive episodes that may end in a fault. Random actions may break nine of ten episodes in an environment with illegal
+ * moves; at that rate, a hundred in a row happen once in 40,000 tries.
+ */
 export const BROKEN_EPISODES_MAX = 100
 
 /** Steps after which an environment counts as healthy again, so that a rare crash never adds up to the end of a long run. */
 export const ENVIRONMENT_RECOVERED_STEPS = 1_000
 
-/** Share of episodes that end by a fault, of about the last BROKEN_MEMORY_EPISODES, above which actions are taken to lead there: rare faults stay far below. */
+/**
+ * If more than this share of about the last BROKEN_MEMORY_EPISODES episodes end in a fault, the faults are assumed to be caused by the
+ * actions. Rare faults stay far below this share.
+ */
 export const BROKEN_SHARE_OF_TASK = 0.1
 export const BROKEN_MEMORY_EPISODES = 20
 
-/** Rows and columns of a deep sea: its observation has their product of numbers, 40 KB here; nobody has found the treasure of a larger one. */
+/**
+ * The largest side of DeepSea's grid. The observation has size * size floats, 40 KB at this limit, and no agent is known to solve a larger
+ * grid.
+ */
 export const MAX_DEEP_SEA_SIZE = 100
 
-/** Seeds are 32-bit words. */
+/** The largest value of DeepSea's `mapping` option, which is a 32-bit seed. */
 export const MAX_DEEP_SEA_MAPPING = 4_294_967_295
 
-/** Numbers of one observation: 2^22 are 2048 x 2048 pixels, or 1182 x 1182 in colour, and the most that a network takes (MAX_LAYER_FLOATS). */
+/**
+ * The most values in one observation. 2^22 is 2048 x 2048 pixels, or 1182 x 1182 in colour, and the largest input of a network
+ * (MAX_LAYER_FLOATS).
+ */
 export const OBSERVATION_NUMBERS_MAX = 4_194_304
 
-/** Numbers that stand for choices in an observation, one for each that there is: nothing learns from more, and coordinates say the same. */
+/**
+ * The widest one-hot encoding of a discrete observation. Nothing can be learned from more categories, and coordinates carry the same
+ * information.
+ */
 export const ONE_HOT_MAX = 65_536
 
-/** Pixels of the shorter side, below which a table of bytes is no picture unless it is called one: the smallest that convolutions gain from. */
+/**
+ * A byte array whose shorter side has fewer pixels than this is not treated as an image unless it is declared as one. Convolutions gain
+ * nothing on smaller images.
+ */
 export const PICTURE_SIDE_MIN = 8
 
-/** Cells along a side up to which each cell of a grid counts; a larger one is read as an image is, with strides. */
+/** The longest side, in cells, of a grid that is read cell by cell. A larger grid is read like an image, with strided convolutions. */
 export const GRID_SIDE_MAX = 32
 
-/** Largest reward or element of an observation: the square of one twice as large is no float32 any more, and nothing can be learned from it. */
+/**
+ * The largest magnitude of a reward or an observation value. The square of a value about twice as large overflows float32, so nothing could
+ * be learned from it.
+ */
 export const NUMBER_MAX = 9e18
 
-/** Vector steps with which a module is tried before a run begins, and milliseconds that they may take: what is always wrong shows in the first ones. */
+/**
+ * The vector steps with which a module is tried before a run begins, and their time limit. A fault that always occurs shows in the first
+ * steps.
+ */
 export const PREFLIGHT_STEPS = 20
 export const PREFLIGHT_STEPS_MS = 500
 
-/** Milliseconds of a step above which it decides how long training takes: a learner needs a hundredth of one. */
+/** An environment step longer than this dominates the training time, because the learner needs about 0.01 ms per step. */
 export const SLOW_STEP_MS = 1
 
-/** Size of observations above which networks learn badly without a normaliser. */
+/** The magnitude of observations above which networks learn badly without a normaliser. */
 export const LARGE_OBSERVATION = 100
 
-/** Values that a normaliser may keep statistics of, where others are to join: what a frame between peers has room for (MAX_NORMALISER_VALUES). */
+/**
+ * The most values that a normaliser may track in a run that others can join. A parameter frame has room for no more
+ * (MAX_NORMALISER_VALUES).
+ */
 export const NORMALISER_VALUES_MAX = 65_536
 
-/** Steps in which observations are compared with bounds of 0 and 1, within PREFLIGHT_STEPS_MS: enough for a counter or a sum to leave them. */
+/**
+ * The steps for which the start-up survey checks observations against bounds of 0 and 1, within PREFLIGHT_STEPS_MS. That is enough for a
+ * counter or a sum to exceed those bounds.
+ */
 export const SURVEY_STEPS = 200
 
-/** Steps of a slow environment in that look, within SURVEY_REPEAT_MS: a second instance disturbs the first from its second step on. */
+/**
+ * The fewest steps that the start-up survey plays in a slow environment, within SURVEY_REPEAT_MS. Interference by a second instance shows
+ * from the second step on.
+ */
 export const SURVEY_STEPS_MIN = 3
 
-/** Milliseconds of a first look at an environment above which a start does not play it again beside a second instance: `envs --check` always does. */
+/**
+ * If the survey's first pass takes longer than this, the start of a run skips the repeat beside a second instance. `envs --check` never
+ * skips the repeat.
+ */
 export const SURVEY_REPEAT_MS = 4_000
 
-/** Milliseconds for which two instances that begin alike are compared, and of each episode in them: a deterministic environment's start waits so long. */
+/**
+ * The time for comparing two instances that begin identically, in total and per episode. The start of a run with a deterministic
+ * environment is delayed by this much.
+ */
 export const TWINS_MS = 30
 export const TWIN_EPISODE_MS = 10
 
-/** Milliseconds of a reset and the fewest steps of both above which they are not compared, since it takes two such episodes to tell anything. */
+/**
+ * Two instances are not compared if resetting both and playing the fewest steps takes longer than this, because the comparison needs two
+ * such episodes.
+ */
 export const TWIN_EPISODE_MAX_MS = 150
 
-/** Distance from a bound, in widths of the bounds, from which an observation is far outside: rounding, noise and overshoot stay below. */
+/**
+ * An observation is far outside its bounds from this distance on, in multiples of the bounds' width. Rounding, noise and overshoot stay
+ * below it.
+ */
 export const FAR_OUTSIDE_WIDTHS = 1
 
-/** Steps and milliseconds for which `envs --check` plays one instance on where no episode has ended: a year of hours takes 8,760. */
+/**
+ * If no episode has ended, `envs --check` continues one instance for at most this many steps and milliseconds. A year of hourly steps is
+ * 8,760.
+ */
 export const LONG_EPISODE_STEPS = 30_000
 export const LONG_EPISODE_MS = 10_000
 
-/** Names of metrics from `info`, `is_success` among them: each is a curve, a column and a time series, and an info may have a thousand keys. */
+/**
+ * The most metrics taken from `info`, including `is_success`. Each becomes a curve, a column and a time series, and an info may have a
+ * thousand keys.
+ */
 export const INFO_NAMES_MAX = 32
 
-/** Characters of such a name: what fits over a chart. A longer one loses its middle. */
+/** The longest name of a metric from `info`, in characters: what fits above a chart. A longer name loses its middle. */
 export const INFO_NAME_CHARACTERS_MAX = 64

@@ -1,4 +1,4 @@
-/** Saved state: the bytes of a few typed arrays one after another, in the machine's own order (little-endian wherever we run). */
+/** Packs typed arrays into saved state: their bytes concatenated, in native byte order (little-endian on all supported platforms). */
 import { GrapevineError } from '../util/errors.ts'
 
 export type StateArray = Float64Array | Float32Array | Int32Array | Uint32Array | Uint8Array
@@ -14,7 +14,7 @@ export function packArrays(arrays: readonly StateArray[]): Uint8Array {
   return bytes
 }
 
-/** Fills `arrays` with what `packArrays` gave. Throws `state` when the length differs, before anything is changed. */
+/** Fills `arrays` from the result of `packArrays`. Throws `state`, before changing anything, if the length differs. */
 export function unpackArrays(bytes: Uint8Array, arrays: readonly StateArray[]): void {
   const expected = arrays.reduce((sum, array) => sum + array.byteLength, 0)
   checkStateLength(bytes, expected)

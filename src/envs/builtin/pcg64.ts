@@ -19,7 +19,7 @@ const TWO_32 = 4294967296
 const TWO_M16 = 1 / 65536
 const TWO_M53 = 1 / 9007199254740992
 
-/** Words of one stream: state and increment, four limbs each, lowest first. */
+/** The 32-bit words per stream: the state and the increment, with four limbs each, lowest first. */
 const PCG64_WORDS = 8
 
 export class Pcg64Rows {
@@ -39,7 +39,8 @@ export class Pcg64Rows {
     if (!Number.isSafeInteger(seed) || seed < 0)
       throw new GrapevineError('seed', 'local', `A seed must be an integer from 0 to 2^53 - 1, but it is ${seed}.`, { seed })
     const [a, b, c, d, e, f, g, h] = seedSequence(seed)
-    // NumPy reads four 64-bit words, high first, of two 32-bit halves, low first: initial state, then increment.
+    // NumPy reads four 64-bit words: the initial state and then the increment, each with its high word first. Within a word, the low 32-bit
+    // half comes first.
     const { words } = this
     const at = row * PCG64_WORDS
     words[at + 4] = (g << 1) | 1
@@ -64,7 +65,8 @@ export class Pcg64Rows {
     const s1 = words[at + 1]!
     const s2 = words[at + 2]!
     const s3 = words[at + 3]!
-    // Sums of at most four 48-bit products and a carry: below 2^51, exact. Each line is one digit of 16 bits; floor takes its carry.
+    // Each sum has at most four 48-bit products and a carry, so it stays below 2^51 and is exact. Each `c` is one 16-bit digit of the
+    // result, and each `f` is that digit's carry.
     const c0 = s0 * M0 + words[at + 4]!
     const f0 = Math.floor(c0 * TWO_M16)
     const c1 = f0 + s0 * M1
@@ -87,7 +89,7 @@ export class Pcg64Rows {
     words[at + 3] = c6 - f6 * 65536 + (c7 - f7 * 65536) * 65536
   }
 
-  /** The next 64 bits of a row: [high, low]. For tests; `uniform` avoids the pair. */
+  /** The next 64 bits of a row's stream as [high, low]. Meant for tests; `random` repeats this code to avoid allocating the pair. */
   next64(row: number): [number, number] {
     const at = row * PCG64_WORDS
     this.#advance(at)
@@ -114,7 +116,7 @@ export class Pcg64Rows {
     const near = turn >= 32 ? high : low
     const far = turn >= 32 ? low : high
     const shift = turn & 31
-    // A shift by 32 - 0 would wrap to 0; two shifts do not.
+    // JavaScript treats a shift by 32 as a shift by 0, so the left shift is done in two parts.
     const top = (far >>> shift) | ((near << 1) << (31 - shift))
     const bottom = (near >>> shift) | ((far << 1) << (31 - shift))
     return ((top >>> 0) * 2097152 + (bottom >>> 11)) * TWO_M53

@@ -1,6 +1,6 @@
 /**
- * How built-in environments are written: `Rows`, the episodes of many rows side by side, without time limit or autoreset. `vectorOf` and
- * `singleOf` make the two public forms of it, so that the scalar form equals a row of the vector form by construction.
+ * Built-in environments implement `Rows`: many episodes side by side, without a time limit or autoreset. `vectorOf` and `singleOf` derive
+ * the two public forms, so a single environment behaves like one row of the vector form by construction.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { checkBuffers, checkLength } from '../buffers.ts'
@@ -21,27 +21,29 @@ import type {
 
 export interface Rows {
   readonly count: number
-  /** Neighbouring rows that share one world: they begin and end together, and only the first is seeded and begun. */
+  /** The number of adjacent rows that share one world. They begin and end together, and `seed` and `begin` get only the first row. */
   readonly agents: number
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
-  /** Of a game in turns: who moves [n]. `begin` and `step` keep it current, and it is part of `memory`. */
+  /** In a turn-based game, the player to move in each row [n]. `begin` and `step` update this array, and it is part of `memory`. */
   readonly movers?: Uint8Array
-  /** Of a game that forbids moves: the mover's action mask [n, m], kept in the same way. */
+  /**
+   * In a game with illegal moves, the action mask of the player to move [n, m]. `begin` and `step` update it, and it is part of `memory`.
+   */
   readonly masks?: Uint8Array
-  /** Everything that changes from step to step, streams included, for saved states; null where it cannot be saved. */
+  /** All arrays that change between steps, including the random streams, for saving the state. Null if the state cannot be saved. */
   readonly memory: readonly StateArray[] | null
   /** Seeds the random stream of `row`. Unseeded, row i starts as if seeded with i. */
   seed(row: number, seed: number): void
-  /** Begins an episode in `row` from its stream. */
+  /** Begins an episode in `row`, drawing from that row's random stream. */
   begin(row: number): void
   /** Writes the observation of `row` to `out` from index `at` on. */
   observe(row: number, out: Float32Array, at: number): void
-  /** One step of every row; writes observations [n, d], rewards [n] and terminated [n]. Actions were checked. */
+  /** Steps every row, and writes observations [n, d], rewards [n] and terminated [n]. The caller has validated the actions. */
   step(actions: Int32Array | Float32Array, observations: Float32Array, rewards: Float32Array, terminated: Uint8Array): void
-  /** Where stepping is dear: rows whose flag is 1 are not stepped. */
+  /** Implemented if steps are expensive: from now on, rows whose flag is 1 are not stepped. */
   ignore?(flags: Uint8Array | null): void
-  /** Reward of the last step of `row` before it was rounded to float32; without it that is exact. */
+  /** The last reward of `row` before it was rounded to float32. Absent if the rewards are exact in float32. */
   reward?(row: number): number
   render(row: number): Picture
   close?(): void
@@ -154,7 +156,7 @@ class SavedRowsVector extends RowsVector {
   }
 }
 
-/** The scalar form of one row, without time limit. */
+/** The single-environment form of a `Rows` with one row. It has no time limit. */
 export function singleOf(rows: Rows): Environment {
   return rows.memory === null ? new RowsSingle(rows) : new SavedRowsSingle(rows, rows.memory)
 }
@@ -235,7 +237,7 @@ class SavedRowsSingle extends RowsSingle {
   }
 }
 
-/** Of the right kind at all; its values are judged elsewhere. */
+/** Checks only the type of the action. `checkActions` validates its values. */
 function requireAction(space: Space, action: unknown): void {
   if (space.kind === 'discrete' ? typeof action === 'number' : action instanceof Float32Array) return
   const wanted = space.kind === 'discrete' ? `a number from 0 to ${space.n - 1}` : `a Float32Array of ${sizeOf(space)}`
@@ -243,7 +245,7 @@ function requireAction(space: Space, action: unknown): void {
   throw new GrapevineError('shape', 'local', `An action here is ${wanted}, not ${given}.`)
 }
 
-/** What stepping outside an episode throws; `never` when no episode was begun yet. */
+/** The error for a step outside an episode. `never` is true if the environment has not been reset yet. */
 export function episodeOver(never: boolean): GrapevineError {
   return new GrapevineError(
     'episode_over',

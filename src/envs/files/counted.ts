@@ -1,4 +1,7 @@
-/** What never counts among an environment's files, although it lies below its folder: installed packages, caches and Grapevine's data folders. */
+/**
+ * Decides which folders do not count among an environment's files, even below its folder: installed packages, caches and Grapevine's data
+ * folders.
+ */
 
 import { readdirSync, realpathSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -9,20 +12,20 @@ import { INCLUDED_FILES_MAX } from './limits.ts'
 
 const SKIPPED_FOLDERS = ['__pycache__', 'node_modules', 'site-packages', 'dist-packages', '.git', '.cache']
 
-/** Where the environment's folder is the root of the file system, as in some containers. */
+/** Top-level folders to skip when the environment's folder is the root of the file system, as in some containers. */
 const SYSTEM_FOLDERS = ['dev', 'etc', 'lib', 'proc', 'sys', 'usr']
 
-/** Entries that show a virtual environment, a conda environment, a target of pip, and a data folder. */
+/** Entries that mark their folder as a virtual environment, a conda environment, a pip target or a Grapevine data folder. */
 const MARKER = /^(pyvenv\.cfg|conda-meta|.+\.dist-info|identity\.key)$/
 
-/** What file managers leave in folders. */
+/** Files that file managers create in folders. */
 const LITTER = ['.DS_Store', 'Thumbs.db']
 
-/** Decides for the folders of one listing, and looks at each once. */
+/** Decides which folders to skip during one listing, and caches the answer for each folder. */
 export class SkippedFolders {
   readonly #known = new Map<string, boolean>()
 
-  /** Whether the file `name`, with forward slashes from `folder`, lies in a folder that does not count. */
+  /** Whether the file `name` lies in a skipped folder. `name` is relative to `folder` and uses forward slashes. */
   hide(folder: string, name: string): boolean {
     let path = folder
     return name
@@ -34,12 +37,12 @@ export class SkippedFolders {
       })
   }
 
-  /** The file `path`, or all files that count below the folder `path`. Throws `usage` where they are too many. */
+  /** Returns `path` if it is a file, otherwise all files below it that are not skipped. Throws `usage` if there are too many. */
   filesAt(path: string): string[] {
     if (!statSync(path).isDirectory()) return [path]
     const files: string[] = []
     const folders = [path]
-    // Links may form a cycle.
+    // Symbolic links may form a cycle.
     const seen = new Set([realpathSync(path)])
     for (const folder of folders) {
       for (const entry of readdirSync(folder).sort()) {
@@ -67,7 +70,7 @@ export class SkippedFolders {
 function isSkipped(folder: string): boolean {
   const [name, parent] = [basename(folder), dirname(folder)]
   if (SKIPPED_FOLDERS.includes(name)) return true
-  // Libraries keep their settings and caches there.
+  // Libraries keep their settings and caches in hidden folders of the home directory.
   if (parent === homedir() && name.startsWith('.')) return true
   if (parent === dirname(parent) && SYSTEM_FOLDERS.includes(name)) return true
   try {

@@ -1,4 +1,7 @@
-/** How the files and arguments of an environment here differ from those of a run. Names are compared and shown, nothing else. */
+/**
+ * Describes how the local files and arguments of an environment differ from a run's. The run's file names are only compared and shown,
+ * never opened.
+ */
 import type { ListedFiles, StatedEnvironment } from '../../ports/files.ts'
 import { byCaller } from '../../util/advice.ts'
 import { sortedJson } from '../../util/sorted-json.ts'
@@ -6,12 +9,12 @@ import { SHOWN_NAMES_MAX } from './limits.ts'
 
 export interface FileDifference {
   readonly changed: readonly string[]
-  /** The run lists them, and the environment here does not. */
+  /** Files that the run lists and the local environment does not use. */
   readonly missing: readonly string[]
   readonly extra: readonly string[]
 }
 
-/** A file that has another name here and the same content, as one that an argument names may, is no difference. */
+/** A local file with another name but the same content counts as unchanged. A file that an argument names may be renamed like that. */
 export function fileDifference(run: ListedFiles['digests'], here: ListedFiles['digests']): FileDifference {
   const [theirs, ours] = [new Map(run), new Map(here)]
   const changed = run.filter(([name, digest]) => (ours.get(name) ?? digest) !== digest).map(([name]) => name)
@@ -25,7 +28,7 @@ export function fileDifference(run: ListedFiles['digests'], here: ListedFiles['d
   return { changed, missing, extra: extra.map(([name]) => name) }
 }
 
-/** A clause for each kind of difference; none where the files are the same. */
+/** One clause of a message for each kind of difference. Empty if the files are the same. */
 export function fileClauses({ changed, missing, extra }: FileDifference): string[] {
   const clause = (names: readonly string[], one: string, many: string) =>
     names.length === 0 ? [] : [`${shownNames(names)} ${names.length === 1 ? one : many}`]
@@ -36,7 +39,10 @@ export function fileClauses({ changed, missing, extra }: FileDifference): string
   ]
 }
 
-/** A clause for each way in which `here` is not what a policy was trained on. Files are compared where both have a list. */
+/**
+ * One clause of a message for each way in which `here` differs from the environment of training. Files are compared if both have a file
+ * list.
+ */
 export function trainingDifferences(trained: StatedEnvironment, here: StatedEnvironment): string[] {
   const options = [...new Set([...Object.keys(trained.options), ...Object.keys(here.options)])]
     .filter((name) => sortedJson(trained.options[name]) !== sortedJson(here.options[name]))
@@ -45,7 +51,7 @@ export function trainingDifferences(trained: StatedEnvironment, here: StatedEnvi
   if (trained.files !== undefined && here.files !== undefined)
     return [...options, ...fileClauses(fileDifference(trained.files.digests, here.files.digests))]
   if (trained.version === here.version) return options
-  // A run with a single file, and one of a release, has only a digest of all.
+  // A single-file run, or a run of an earlier release, has no file list, only one digest over all its files.
   const names = here.files?.digests.map(([name]) => name) ?? []
   if (names.length > 0)
     return [...options, `${names.length === 1 ? '' : 'at least one of '}${shownNames(names)} differs from the run's copy`]
@@ -54,7 +60,8 @@ export function trainingDifferences(trained: StatedEnvironment, here: StatedEnvi
 
 function optionClause(name: string, trained: unknown, here: unknown): string {
   const [is, was] = [`is ${sortedJson(here) ?? 'not set'} here`, `was ${sortedJson(trained) ?? 'not set'} in training`]
-  // From Python, an argument that is no option may be set inside the pickled environment.
+  // For a Python caller, an argument that is missing from the options may be set inside the pickled environment, so it is not called "not
+  // set".
   const known = here === undefined ? was : trained === undefined ? is : `${is} and ${was}`
   return byCaller({ shell: `option env.${name} ${is} and ${was}`, policy: `${name} ${known}` })
 }

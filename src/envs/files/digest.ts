@@ -1,4 +1,7 @@
-/** Digests of files that are the same on every system: text is digested without byte-order mark and with LF, binary data as it is. */
+/**
+ * File digests that are the same on every system. Text is hashed with LF line endings and without a byte-order mark; binary data is hashed
+ * unchanged.
+ */
 
 import { createHash } from 'node:crypto'
 import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs'
@@ -8,14 +11,17 @@ import type { PickleDigests } from './used.ts'
 /** UTF-8's byte-order mark, read as Latin-1: in that encoding every byte is one character, whatever the text's own encoding is. */
 const BOM = '\xef\xbb\xbf'
 
-/** The first line of a file that `grapevine.train` wrote. A pickle's bytes differ from process to process, so it states the digest of what it holds. */
+/**
+ * Matches the first line of a file written by `grapevine.train`. A pickle's bytes differ between processes, so this line states a stable
+ * digest of the contents.
+ */
 const STATED = /^# grapevine-digest: ([0-9a-f]{64})\r?\n/
 
-/** Its first three lines since version 0.3.0, and bytes that hold them. */
+/** Matches the first three lines of a pickled environment's file since version 0.3.0. They fit into HEADER_BYTES. */
 const HEADER = /^# grapevine-digest: ([0-9a-f]{64})\s+# contents: \w+\s+# released: ([0-9a-f]{64})/
 const HEADER_BYTES = 256
 
-/** Of such a file; null for any other, and for one that is gone. Throws what reading the file throws. */
+/** The digests in the header of a file written by `grapevine.train`. Null for any other file, or a missing one. Read errors are thrown. */
 export function pickleDigests(path: string): PickleDigests | null {
   if (!existsSync(path)) return null
   const buffer = Buffer.alloc(HEADER_BYTES)
@@ -28,7 +34,7 @@ export function pickleDigests(path: string): PickleDigests | null {
   }
 }
 
-/** SHA-256 in hex. Throws what reading the file throws. */
+/** A file's SHA-256 in hex, or the digest that its first line states. Read errors are thrown. */
 export function fileDigest(path: string): string {
   const hash = createHash('sha256')
   const buffer = Buffer.allocUnsafe(DIGEST_CHUNK_BYTES)
@@ -58,8 +64,8 @@ export function fileDigest(path: string): string {
 }
 
 /**
- * Releases digested bytes as they were.
- * The SHA-256 in hex of this source as it is, with LF, with CRLF, and with each of those and a byte-order mark; none where it is gone.
+ * Earlier releases hashed a source file's raw bytes. Returns the SHA-256 in hex of each form that they may have seen: the file as it is,
+ * with LF, with CRLF, and the last two with a byte-order mark. Empty if the file is missing.
  */
 export function earlierDigests(path: string): readonly string[] {
   if (!existsSync(path)) return []

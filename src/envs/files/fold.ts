@@ -1,14 +1,17 @@
-/** Makes a list of files short enough for a manifest, and still covers every file: `maps/*` has one digest of all that it stands for. */
+/** Shortens a file list to fit a manifest while still covering every file: an entry such as `maps/*` has one digest over all its files. */
 import type { ListedFiles } from '../../ports/files.ts'
 import { sha256Hex } from '../../util/sha256.ts'
 import { DIGEST_DIGITS, LIST_BYTES_MAX, NAME_CHARACTERS_MAX } from './limits.ts'
 
 type Digests = ListedFiles['digests']
 
-/** What CBOR adds to the name and digest of an entry, at most. */
+/** The most bytes that CBOR adds to the name and digest of an entry. */
 const ENTRY_BYTES = 5
 
-/** Sorted by name. Deep folders are folded before shallow ones, and other files before `sources`; `named` never is. */
+/**
+ * Returns the list sorted by name, with folders collapsed until it fits. Deep folders are collapsed before shallow ones, and other files
+ * before `sources`. The file `named` always keeps its own entry.
+ */
 export function folded(digests: Digests, sources: ReadonlySet<string>, named: string | null): Digests {
   const sorted = byName(digests)
   const deepest = sorted.reduce((most, [name]) => Math.max(most, name.split('/').length), 0)
@@ -19,12 +22,14 @@ export function folded(digests: Digests, sources: ReadonlySet<string>, named: st
   return list.map(([name, digest]) => [printableName(name), digest])
 }
 
-/** One digest of a list. */
+/** One digest over all names and digests of a list. */
 export function listDigest(digests: Digests): string {
   return textDigest(digests.map((entry) => entry.join(' ')).join('\n'))
 }
 
-/** As a manifest can hold it: without control characters, and cut where it is too long. */
+/**
+ * Makes a name valid for a manifest. A name with control characters, or one that is too long, is cleaned, cut and suffixed with its digest.
+ */
 export function printableName(name: string): string {
   const plain = name.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, '?')
   if (plain === name && name.length <= NAME_CHARACTERS_MAX) return name

@@ -1,28 +1,40 @@
 /** Limits of an environment's list of files: each with its unit and the reason for its value. */
 
-/** Hex digits of a SHA-256 that stand for a file: 64 bits tell accidents apart. */
+/** The hex digits of a SHA-256 that are kept for a file. 64 bits are enough to detect accidental differences. */
 export const DIGEST_DIGITS = 16
 
-/** Bytes of a file that are read at a time, and searched for a zero byte to tell text from binary data: a large data set is never in memory whole. */
+/**
+ * The bytes read from a file at a time, so that a large data set is never in memory at once. A zero byte in the first chunk marks the file
+ * as binary.
+ */
 export const DIGEST_CHUNK_BYTES = 1_048_576
 
-/** Bytes of the list in a manifest: a quarter of what a manifest may have, about 400 names. A longer list has one entry for each folder. */
+/**
+ * The largest file list in a manifest, in bytes: a quarter of a manifest's limit, or about 400 names. A longer list is collapsed to one
+ * entry per folder.
+ */
 export const LIST_BYTES_MAX = 16_384
 
-/** Characters of a listed name: what a manifest allows (MAX_MANIFEST_TEXT). */
+/** The longest listed name, in characters. This is the limit for any text in a manifest (MAX_MANIFEST_TEXT). */
 export const NAME_CHARACTERS_MAX = 200
 
-/** Files below the folders of `--include`: digesting this many takes seconds, and more are likely a wrong path. */
+/** The most files below a folder given to `--include`. Hashing this many takes seconds, and more suggest a wrong path. */
 export const INCLUDED_FILES_MAX = 200_000
 
-/** Names of one kind that a message shows: it stays a sentence. */
+/** The most file names of one kind that a message shows, so that the message stays readable. */
 export const SHOWN_NAMES_MAX = 5
 
-/** Milliseconds in which a module is imported, created, reset and closed to find its files: slow simulators start within a minute. */
+/**
+ * The time allowed for importing, creating, resetting and closing a module's environment to find its files. Slow simulators start within a
+ * minute.
+ */
 export const TRACKING_MS = 120_000
 
-/** How often that is tried: a run survives an environment that fails now and then, and so must this. */
+/** The attempts at finding a module's files. A run survives an environment that fails occasionally, so this step must too. */
 export const TRACKING_ATTEMPTS = 3
 
-/** Forms in which a release may have digested a text: as it is here, and with LF or CRLF, each with and without a byte-order mark. */
+/**
+ * The number of forms in which an earlier release may have hashed a text file: unchanged, and with LF or CRLF, each with and without a
+ * byte-order mark.
+ */
 export const EARLIER_FORMS = 5

@@ -1,6 +1,7 @@
 /**
- * An environment is its files: the one named, the local modules that it imports, and what it reads below its folder while it is created and first
- * reset, corrected by `--include` and `--exclude`. Only what the environment or this machine's user named is opened; names from a manifest filter.
+ * Lists the files that define an environment: the file that the user named, the local modules that it imports, and the files below its
+ * folder that it reads during creation and the first reset. `--include` and `--exclude` adjust the list. Only paths named by the
+ * environment or the local user are opened; names from a manifest only filter the list.
  */
 
 import { existsSync, realpathSync } from 'node:fs'
@@ -16,23 +17,23 @@ import { DIGEST_DIGITS } from './limits.ts'
 import type { FileChoice, UsedFiles } from './used.ts'
 
 export interface Listing {
-  /** The environment's version for a manifest; where it has a named file, it changes with every listed file. */
+  /** The environment's version for a manifest. If the environment has a named file, the version changes whenever a listed file does. */
   readonly version: string
   readonly files: ListedFiles
-  /** The name of the file of `--env`; null: there is none, and the files are only those of `--include`. */
+  /** The listed name of the file given to `--env`. Null if there is none, in which case all files come from `--include`. */
   readonly named: string | null
-  /** Whether it is the named file alone, for which the version is enough: such a run needs no list, and stays open to released peers. */
+  /** True if the named file is the only file. The version then identifies it, so the run needs no file list and released peers can join. */
   readonly isSingle: boolean
-  /** Where names begin, the path of each file by name, and the names of what `--include` gave. */
+  /** The folder that names are relative to. `paths` maps each name to its local path, and `included` has the names given to `--include`. */
   readonly folder: string
   readonly paths: ReadonlyMap<string, string>
   readonly included: readonly string[]
 }
 
 /**
- * The files of `environment` when it is created with `options`; null where it has none: it is built in, installed or registered by a program, and
- * nothing is included. `excludedByRun`: names that the run does not compare. Throws `usage` for a wrong path, `environment_module` for a file that
- * cannot be read.
+ * Lists the files of `environment` when it is created with `options`. Returns null if the environment is built in, installed or registered
+ * by a program, and nothing is included. `excludedByRun` has the names that the run does not compare. Throws `usage` for a wrong path, and
+ * `environment_module` for an unreadable file.
  */
 export function listFiles(
   environment: Pick<EnvironmentSpec, 'version' | 'files'>,
@@ -76,17 +77,22 @@ export function listFiles(
   return { version, files, named, isSingle, folder, paths: counted, included }
 }
 
-/** The digest that stands for a file that an argument names; with `earlierForm`, that of EARLIER_FORMS which a release may have written. */
+/**
+ * The digest that replaces the path of a file named by an argument. `earlierForm` selects one of the EARLIER_FORMS digests that an earlier
+ * release may have written.
+ */
 export function argumentDigest(path: string, earlierForm?: number): string {
   return (earlierForm === undefined ? fileDigest(path) : earlierDigests(path)[earlierForm]!).slice(0, DIGEST_DIGITS)
 }
 
-/** Whether a module's file has this SHA-256: now, or as a release computed it with other line endings. */
+/**
+ * Whether a module's file has the SHA-256 `digest`, either as computed today or as an earlier release computed it with other line endings.
+ */
 export function isFileOf({ file, version }: { readonly file: string; readonly version: string }, digest: string): boolean {
   return version === digest || earlierDigests(file).includes(digest)
 }
 
-/** The paths of what counts without corrections, by name, and which of the names are modules. */
+/** The files that count before `--include` and `--exclude` apply, as paths by name. `sources` has the names of the modules among them. */
 function found(used: UsedFiles | null, nameOf: (path: string) => string, skipped: SkippedFolders) {
   const paths = new Map<string, string>()
   if (used === null) return { sources: new Set<string>(), paths }
@@ -101,7 +107,10 @@ function found(used: UsedFiles | null, nameOf: (path: string) => string, skipped
   return { sources, paths }
 }
 
-/** A path begins where the command was typed or, where nothing is there, in the environment's folder, as names in messages do. */
+/**
+ * Resolves a typed path against the working directory or, if nothing is there, against the environment's folder, to which the names in
+ * messages are relative.
+ */
 function includedPath(typed: string, folder: string): string {
   const path = [resolve(typed), resolve(folder, typed)].find((one) => existsSync(one))
   if (path !== undefined) return path
@@ -112,7 +121,10 @@ function includedPath(typed: string, folder: string): string {
   )
 }
 
-/** What is excluded need not exist on this machine. No path that is only this machine's becomes a name. */
+/**
+ * The names that one `--exclude` argument removes. The path need not exist locally. A path outside the environment's folder is specific to
+ * this machine, so it is replaced by the listed names below it.
+ */
 function excludedNames(typed: string, folder: string, nameOf: (path: string) => string, paths: ReadonlyMap<string, string>): string[] {
   const isBelow = !isOutside(nameOf(resolve(typed)))
   const name = nameOf(isBelow || (existsSync(typed) && !existsSync(resolve(folder, typed))) ? resolve(typed) : resolve(folder, typed))
@@ -120,19 +132,19 @@ function excludedNames(typed: string, folder: string, nameOf: (path: string) => 
   return [...paths].filter(([, path]) => depthIn([name], nameOf(path)) >= 0).map(([listed]) => listed)
 }
 
-/** How many folders deep the deepest of `prefixes` is that is `name` or holds it; -1: none does. */
+/** The depth, in path components, of the deepest prefix that equals or contains `name`. Returns -1 if there is none. */
 function depthIn(prefixes: readonly string[], name: string): number {
   const holding = prefixes.filter((prefix) => prefix === '.' || name === prefix || name.startsWith(`${prefix}/`))
   return Math.max(-1, ...holding.map((prefix) => (prefix === '.' ? 0 : prefix.split('/').length)))
 }
 
-/** From the first of `roots` that holds it: they are one folder, with and without links followed. */
+/** The name of `path` relative to the first root that contains it. `roots` are the same folder with and without symbolic links resolved. */
 function nameFrom(roots: readonly string[], path: string): string {
   const names = roots.map((root) => slashed(relative(root, path)) || '.')
   return names.find((name) => !isOutside(name)) ?? names.at(-1)!
 }
 
-/** macOS decomposes the accents in names. */
+/** Converts a name to forward slashes and to Unicode NFC, because macOS decomposes the accents in file names. */
 function slashed(name: string): string {
   return name.replaceAll(sep, '/').normalize('NFC')
 }

@@ -1,11 +1,11 @@
 /**
- * Version 0.2.0 digested an environment that `grapevine.train` pickled without most of its data. Its runs and policies are compared by that digest,
- * and later ones, which say `coversData`, never are.
+ * Version 0.2.0 left most of the data out of the digest of an environment pickled by `grapevine.train`. Runs and policies from that version
+ * are compared by the old digest. Later ones have the field `coversData`, and are compared only by the current digest.
  */
 import type { StatedEnvironment } from '../../ports/files.ts'
 import type { EnvironmentSpec } from '../types.ts'
 
-/** `stated` with the digest of the pickle `here` in place of that which version 0.2.0 had for it. */
+/** Returns `stated` with version 0.2.0's digest of the local pickle `here` replaced by that pickle's current digest. */
 export function withCurrentDigest<Stated extends StatedEnvironment>(stated: Stated, here: EnvironmentSpec): Stated {
   const digests = stated.coversData ? null : here.files?.pickle?.()
   if (digests == null) return stated
@@ -18,7 +18,7 @@ export function withCurrentDigest<Stated extends StatedEnvironment>(stated: Stat
   }
 }
 
-/** For the manifest of a new run. */
+/** The `coversData` field for the manifest of a new run. Empty unless the environment was pickled. */
 export function dataCovered(environment: EnvironmentSpec): Pick<StatedEnvironment, 'coversData'> {
   const digests = environment.files?.pickle?.()
   return digests == null ? {} : { coversData: digests.current === digests.released ? 'same' : 'more' }

@@ -1,33 +1,39 @@
 /**
- * What a custom environment is made of on this machine, as Python or Node saw it while the environment was created and first reset. Paths are
- * absolute, and never enter a manifest.
+ * The local files of a custom environment, as Python or Node observed them during the environment's creation and first reset. The paths are
+ * absolute and never enter a manifest.
  */
 export interface UsedFiles {
-  /** The file of `--env`. */
+  /** The file given to `--env`. */
   readonly named: string
-  /** What to list it under, where it was written for an environment whose folder is elsewhere; absent: its path from `folder`. */
+  /**
+   * The name to list `named` under, if that file was generated for an environment whose folder is elsewhere. Defaults to its path relative
+   * to `folder`.
+   */
   readonly name?: string
-  /** Where names begin. */
+  /** The folder that listed names are relative to. */
   readonly folder: string
-  /** Local modules. `name`: what to list one under whose path from `folder` may differ from machine to machine. */
+  /**
+   * The local modules that were imported. `name` is the name to list a module under if its path relative to `folder` may differ between
+   * machines.
+   */
   readonly modules: readonly { readonly path: string; readonly name?: string }[]
-  /** Files that were read and not written, anywhere; a folder stands for all that it holds. */
+  /** Files anywhere that were opened for reading and not written. A folder stands for all its contents. */
   readonly opened: readonly string[]
 }
 
-/** What an environment's entry knows of its files. */
+/** How an environment's registry entry reports the environment's files. */
 export interface FileSource {
-  /** With these options; null: it is installed as a package. Creates one instance the first time. */
+  /** The files used with these options, or null if the environment is an installed package. The first call creates one instance. */
   used(options: Readonly<Record<string, unknown>>): UsedFiles | null
-  /** The versions that manifests without a list of files have for these sources, whichever line endings the run's creator had. */
+  /** The versions that a manifest without a file list may state for these sources, one for each line-ending style of the run's creator. */
   earlierVersions(): readonly string[]
-  /** The installed Python packages that it imports, by their modules' names. */
+  /** The module names of the installed Python packages that the environment imports. */
   packages?(options: Readonly<Record<string, unknown>>): readonly string[]
-  /** null: `grapevine.train` did not pickle it. */
+  /** The digests of the pickle, or null if `grapevine.train` did not pickle the environment. */
   pickle?(): PickleDigests | null
 }
 
-/** As manifests have them. `released`: as version 0.2.0 computed it. */
+/** A pickled environment's digests, shortened as in manifests. `released` is the digest as version 0.2.0 computed it. */
 export interface PickleDigests {
   readonly current: string
   readonly released: string

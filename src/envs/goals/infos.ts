@@ -1,16 +1,19 @@
 /**
- * A step's info on its way to `compute_reward`: one line of JSON, which only the environment's own side reads (here for modules, and the bridge's
- * goals.py for Python). The empty text stands for a step without an info.
+ * Encodes a step's info for `compute_reward` as one line of JSON. Only the environment's side decodes it: this file for modules, and the
+ * bridge's goals.py for Python. The empty string stands for a step without an info.
  */
 import type { StepResult } from '../types.ts'
 
-/** Bytes of one step's encoded info: about a hundred numbers. Entries that do not fit are left out. As INFO_BYTES in the bridge's goals.py. */
+/**
+ * The largest encoded info of one step, in bytes: about a hundred numbers. Entries that do not fit are dropped. Must equal INFO_BYTES in
+ * the bridge's goals.py.
+ */
 export const MAX_GOAL_INFO_BYTES = 2_048
 
 const ENCODER = new TextEncoder()
 const DECODER = new TextDecoder()
 
-/** Keeps the smallest entries that JSON can hold. Typed arrays become lists. */
+/** Encodes the entries that JSON can represent, smallest first, until the size limit is reached. Typed arrays become lists. */
 export function encodeGoalInfo(info: StepResult['info']): string {
   const entries = Object.entries(info).flatMap(([key, value]) => {
     const text = jsonOf(value)

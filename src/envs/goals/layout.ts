@@ -7,14 +7,14 @@ export const ACHIEVED_KEYS: readonly unknown[] = ['achieved_goal', 'achievedGoal
 export const DESIRED_KEYS: readonly unknown[] = ['desired_goal', 'desiredGoal']
 
 export interface GoalLayout {
-  /** Index of each goal's first value. */
+  /** The index of each goal's first value. */
   readonly achieved: number
   readonly desired: number
-  /** Values of one goal. */
+  /** The number of values in one goal. */
   readonly size: number
 }
 
-/** Null unless both goals are there, as vectors of the same size. */
+/** Null unless the space has both goals, as vectors of the same size. */
 export function goalLayout(space: BoxSpace): GoalLayout | null {
   const spanOf = (keys: readonly unknown[]) => spansOf(space).find((_, part) => keys.includes(space.parts?.[part]?.name))
   const [achieved, desired] = [spanOf(ACHIEVED_KEYS), spanOf(DESIRED_KEYS)]

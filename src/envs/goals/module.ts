@@ -1,4 +1,7 @@
-/** A module's `computeReward` and `computeTerminated`, called for batches of flat goals and checked against `step`. In Python: the bridge's goals.py. */
+/**
+ * Calls a module's `computeReward` and `computeTerminated` on batches of flat goals, and checks them against `step`. The Python counterpart
+ * is the bridge's goals.py.
+ */
 import type { Goals } from '../../ports/goals.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
@@ -8,26 +11,32 @@ import type { BoxSpace, ComputeRewards, Environment } from '../types.ts'
 import { decodeGoalInfo } from './infos.ts'
 import { ACHIEVED_KEYS, DESIRED_KEYS, goalLayout } from './layout.ts'
 
-/** Random steps whose rewards are compared: few, because a step may be slow. */
+/** The number of random steps whose rewards the check compares. It is small because a step may be slow. */
 const CHECKED_STEPS = 32
 
-/** Steps after which the check tries another episode's goal. */
+/** While the reward seems not to depend on the goal, the check resets the environment after this many steps to get another goal. */
 const BLIND_EPISODE_STEPS = 4
 
-/** Relative difference between two rewards that goals in float32 explain. */
+/** The relative difference between two rewards that the check accepts, because goals are rounded to float32. */
 const TOLERANCE = 1e-3
 
-/** The same during training. It is smaller, because a difference below it is lost under other goals. */
+/**
+ * The relative difference between two rewards that counts as rounding during training. It is below TOLERANCE because a smaller difference
+ * is lost when goals are relabelled.
+ */
 const ROUNDING = 1e-4
 
-/** What a distance between two goals of moderate size loses in float32. */
+/** The absolute float32 error of a distance between two goals of moderate size. */
 const ROUNDING_NEAR_ZERO = 1e-5
 
 export function isSameReward(computed: number, real: number): boolean {
   return Math.abs(computed - real) <= ROUNDING * Math.abs(real) + ROUNDING_NEAR_ZERO
 }
 
-/** Undefined unless `own` has both goals and `computeReward`. `space`: its flat observation space. */
+/**
+ * Returns the batched reward function of `own`, whose flat observation space is `space`. Undefined unless `own` has both goals and
+ * `computeReward`.
+ */
 export function rewardsOf(own: OwnEnvironment, space: BoxSpace): ComputeRewards | undefined {
   const { computeReward = Reflect.get(own, 'compute_reward'), computeTerminated = Reflect.get(own, 'compute_terminated') } = own
   if (typeof computeReward !== 'function') return undefined
@@ -58,7 +67,7 @@ export function rewardFailure(reason: string): GrapevineError {
   return new GrapevineError('hindsight', 'local', message, { reason })
 }
 
-/** One-hot values become numbers again. */
+/** Converts a flat goal back to the form of its declared space: one-hot values become integers again. */
 function unflattened(leaf: Leaf, values: Float32Array): number | ArrayLike<number> {
   if (leaf.kind === 'numbers' || leaf.form === 'bits') return values
   let end = 0
@@ -70,7 +79,10 @@ function unflattened(leaf: Leaf, values: Float32Array): number | ArrayLike<numbe
   return leaf.form === 'one' ? chosen[0]! : chosen
 }
 
-/** Plays an environment that has `computeRewards`. A failing step ends the check, and is left to training. */
+/**
+ * Checks `computeRewards` against the rewards of random steps. If a step itself throws, the check ends without a fault and leaves the error
+ * to training.
+ */
 export function checkGoals(environment: Environment): Goals {
   try {
     return { fault: disagreement(environment) }
@@ -88,7 +100,7 @@ function disagreement(environment: Environment): string | null {
   let before = environment.reset({ seed: 0 })
   for (let step = 1; step <= CHECKED_STEPS; step++) {
     const after = environment.step(randomActions(environment, before.info.actionMask, random))
-    // A step that reaches the goal may already show the next one.
+    // After a step that reaches the goal, the observation may already show the next goal, so both goals are tried.
     const achieved = goal(after.observation, layout.achieved)
     const goals = [goal(before.observation, layout.desired), goal(after.observation, layout.desired), achieved]
     const pairs = Float32Array.from(goals.flatMap((desired) => [...achieved, ...desired]))

@@ -1,14 +1,19 @@
-/** What counts of the last `info` of an episode. Whatever else it holds, and however much, costs nothing but those keys: nothing here throws. */
+/** Extracts metrics from the last `info` of an episode. Entries that are not usable numbers are skipped, and nothing here throws. */
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { INFO_NAME_CHARACTERS_MAX, INFO_NAMES_MAX, NUMBER_MAX } from '../limits.ts'
 
 /** The key of the success rate, as in Gymnasium-Robotics and Stable-Baselines3. */
 export const SUCCESS = 'is_success'
 
-/** The key in PointMaze, AntMaze and Meta-World. It stands in for a missing `is_success` where it is from 0 to 1, and so is no count. */
+/**
+ * The key used by PointMaze, AntMaze and Meta-World. It replaces a missing `is_success` if its value is from 0 to 1, and so is not a count.
+ */
 const OTHER_SUCCESS = 'success'
 
-/** A copy of `is_success` and of the first INFO_NAMES_MAX other finite numbers and booleans; undefined where there are none. Reading it again changes nothing. */
+/**
+ * Copies `is_success` and the first INFO_NAMES_MAX other finite numbers and booleans. Returns undefined if there are none. Applying this
+ * function to its own result changes nothing.
+ */
 export function readInfo(info: unknown): EpisodeInfo | undefined {
   if (typeof info !== 'object' || info === null || Array.isArray(info) || ArrayBuffer.isView(info)) return undefined
   const found = new Map<string, number>()
@@ -29,12 +34,15 @@ function numberAt(info: object, key: string): number | null {
     const number = typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint' ? Number(value) : Number.NaN
     return Math.abs(number) <= NUMBER_MAX ? number : null
   } catch {
-    // A getter that throws has no number.
+    // An entry whose getter throws is skipped.
     return null
   }
 }
 
-/** One line of text, without anything that a terminal would act on. Long keys often differ at their ends alone, so both stay. */
+/**
+ * Makes a key safe to print: one line without control characters. A long key loses its middle, because keys often differ only at their
+ * ends.
+ */
 function nameOf(key: string): string {
   const half = INFO_NAME_CHARACTERS_MAX / 2
   const short = key.length > INFO_NAME_CHARACTERS_MAX ? `${key.slice(0, half)}…${key.slice(1 - half)}` : key

@@ -1,8 +1,8 @@
 /**
- * The infos of some episodes, one in each slot, in one block of bytes that can be saved, or shared by one writing thread with a reader that knows
- * which slots are written. The first column is `is_success`; the others go to the first names that come, for good.
+ * Stores one episode's info per slot, in one block of bytes. The block can be saved, or shared between one writing thread and a reader that
+ * knows which slots are written. The first column is `is_success`; the others are assigned permanently to the first names that appear.
  *
- * Layout: values f64[slots, COLUMNS], names u16[COLUMNS, INFO_NAME_CHARACTERS_MAX] padded with zeros, whether a value is there u8[slots, COLUMNS].
+ * Layout: values f64[slots, COLUMNS], zero-padded names u16[COLUMNS, INFO_NAME_CHARACTERS_MAX], presence flags u8[slots, COLUMNS].
  */
 import type { EpisodeInfo, InfoMetrics } from '../../ports/info.ts'
 import { INFO_NAME_CHARACTERS_MAX, INFO_NAMES_MAX } from '../limits.ts'
@@ -16,12 +16,12 @@ export function infoTableBytes(slots: number): number {
 }
 
 export class InfoTable {
-  /** All of it; only a new table may be overwritten. */
+  /** The whole table. Overwrite these bytes only in a new table, because column names are cached. */
   readonly bytes: Uint8Array
   readonly #values: Float64Array
   readonly #characters: Uint16Array
   readonly #there: Uint8Array
-  /** As far as they were read. */
+  /** A cache of the column names that have been decoded so far. */
   readonly #names = [SUCCESS]
 
   /** `buffer` holds `infoTableBytes(slots)` from `offset`, a multiple of 8. */
@@ -33,7 +33,7 @@ export class InfoTable {
     this.#there = this.bytes.subarray(-cells)
   }
 
-  /** `info`: as `readInfo` gives it. */
+  /** `info` must be a result of `readInfo`. */
   set(slot: number, info: EpisodeInfo | undefined): void {
     const first = slot * COLUMNS
     this.#there.fill(0, first, first + COLUMNS)
@@ -53,7 +53,7 @@ export class InfoTable {
     return entries.length === 0 ? undefined : Object.fromEntries(entries)
   }
 
-  /** Over all slots, INFO_NAMES_MAX at most: the name that came last gives way to `is_success`. */
+  /** Each metric's mean over the slots that have it. At most INFO_NAMES_MAX are returned, so `is_success` may displace the last name. */
   means(): InfoMetrics {
     const entries: [string, number][] = []
     for (let column = 0; column < COLUMNS && entries.length < INFO_NAMES_MAX; column++) {
@@ -79,7 +79,7 @@ export class InfoTable {
     return { sum, count }
   }
 
-  /** Takes a free one for a new name; null: none is left. */
+  /** The column of `name`. A new name takes a free column; returns null if none is left. */
   #columnOf(name: string): number | null {
     for (let column = 0; column < COLUMNS; column++) {
       const known = this.#name(column)
@@ -89,7 +89,7 @@ export class InfoTable {
     return null
   }
 
-  /** Empty where the column is free. */
+  /** The name of a column, or the empty string if the column is free. */
   #name(column: number): string {
     const first = column * INFO_NAME_CHARACTERS_MAX
     this.#names[column] ||= String.fromCharCode(...this.#characters.subarray(first, first + INFO_NAME_CHARACTERS_MAX).filter(Boolean))

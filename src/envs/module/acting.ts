@@ -1,6 +1,6 @@
 /**
- * From an action as learners have it to what `step` of an environment of one's own expects: a number, an array of choices, an object. And from the
- * mask that it gives, which has the form of its action space or is one list, to a flag for each choice.
+ * Converts a learner's flat action to what a custom environment's `step` expects: a number, an array or an object. Also converts the
+ * environment's action mask, nested like its action space or flat, to one flag per discrete action.
  */
 import type { CompositeSpace, Space } from '../types.ts'
 import { type DeclaredSpace, leavesOf } from './declared.ts'
@@ -9,19 +9,19 @@ import { joined } from './values.ts'
 
 export interface ActionForm {
   readonly space: Space
-  /** What `step` gets; arrays are its own to keep. */
+  /** The action to pass to `step`. The environment may keep the arrays in it. */
   native(action: number | Float32Array): unknown
   readonly layout: MaskLayout
-  /** One flag for each choice, as `allowedFlags` reads them. Throws `action_mask` where `given` is no mask of this space. */
+  /** One flag per discrete action, as `allowedFlags` returns them. Throws `action_mask` if `given` does not fit this space. */
   mask(given: unknown, over: boolean): Uint8Array
 }
 
-/** Builds the value of a space from a row of choices, which come first, and numbers. */
+/** Builds a value of a space from a flat action row, which has the discrete components first and then the continuous ones. */
 type Build = (row: ArrayLike<number>) => unknown
 
-/** Throws `space` where `declared` is none that can be acted in. */
+/** Throws `space` if `declared` is not a valid action space. */
 export function actionForm(declared: unknown): ActionForm {
-  // Learners' own form needs no other.
+  // A composite space already has the learners' flat form, so its actions need no conversion.
   if (isComposite(declared)) return { space: declared, native: (action) => action, ...masksOf(declared) }
   const leaves = leavesOf(declared, 'actionSpace')
   const choices = leaves.filter((leaf) => leaf.kind === 'choices')
@@ -35,7 +35,10 @@ export function actionForm(declared: unknown): ActionForm {
   }
 }
 
-/** One choice alone, and numbers alone, are the simplest spaces: every algorithm that can act at all can act in them. */
+/**
+ * The flat action space for these discrete components and boxes. A single discrete component, or only continuous ones, gives a plain
+ * discrete or box space, which more algorithms support than a composite one.
+ */
 export function spaceOf(
   counts: readonly number[],
   boxes: readonly { shape: readonly number[]; low: Float32Array; high: Float32Array }[],
@@ -47,7 +50,7 @@ export function spaceOf(
   return { kind: 'composite', choices: counts, low, high }
 }
 
-/** `next`: where in a row the next choice and the next number stand. */
+/** `next` holds the row indices of the next discrete and the next continuous component, and is advanced. */
 function buildOf(space: DeclaredSpace, next: { choice: number; number: number }): Build {
   if (space.kind === 'tuple') {
     const items = space.spaces.map((inner) => buildOf(inner, next))

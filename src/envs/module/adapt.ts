@@ -1,6 +1,7 @@
 /**
- * An environment as somebody wrote it, in the form that everything here steps: spaces and observations become flat rows, actions what its `step`
- * expects. Whatever does not fit, and every number that nobody can learn from, throws a GrapevineError whose sentence says what to mend.
+ * Adapts a custom environment to the internal `Environment` interface: spaces and observations become flat rows, and actions are converted
+ * to what its `step` expects. A result that does not fit, or a number that is non-finite or too large, throws a GrapevineError that says
+ * what to fix.
  */
 
 import { GrapevineError } from '../../util/errors.ts'
@@ -18,7 +19,10 @@ import { moverReward, namesMovers, playerIn, tooManyPlayers } from './turns.ts'
 
 type Info = Readonly<Record<string, unknown>>
 
-/** `made`: whatever its author's function gave. `players`: as its entry has them; null: it is no game. Throws `environment` where that is none, and `space`. */
+/**
+ * `made` is whatever the user's factory returned. `players` comes from the registry entry; null forces a single-player environment. Throws
+ * `environment` if `made` is not an environment, and `space` for an invalid space.
+ */
 export function adaptEnvironment(made: unknown, id: string, players?: number | null): Environment {
   const own = requireEnvironment(made, id)
   const { agents = 1, saveState, restoreState, render } = own
@@ -52,12 +56,14 @@ class Adapted implements Environment {
   readonly actionSpace: Space
   readonly players: 1 | 2
   readonly computeRewards: Environment['computeRewards']
-  /** As declared. An environment that is no game may have a member of that name, too. */
+  /**
+   * The `players` value as declared. Its type is unknown because an environment that is not a game may use that name for something else.
+   */
   readonly #players: unknown
   readonly #own: OwnEnvironment
   readonly #seen: ObservationForm
   readonly #acted: ActionForm
-  /** Who moves next in a game. */
+  /** The player to move in a game. */
   #mover = 0
 
   constructor(own: OwnEnvironment, players: unknown) {
@@ -91,16 +97,16 @@ class Adapted implements Environment {
     return { observation, reward, terminated, truncated, info: { ...info, player: this.#mover } }
   }
 
-  /** The state of a game begins with who moves. */
+  /** Prefixes a game's saved state with the player to move. */
   save(own: Uint8Array): Uint8Array {
     return this.players === 2 ? packArrays([Uint8Array.of(this.#mover), own]) : own
   }
 
-  /** Returns what is left of `bytes` for the environment itself. */
+  /** Restores the player to move, and returns the remaining bytes, which are the environment's own state. */
   restore(bytes: Uint8Array): Uint8Array {
     if (this.players === 1) return bytes
     this.#mover = bytes[0] === 1 ? 1 : 0
-    // A copy, which begins at the start of its buffer, as a view of wider numbers needs it.
+    // The copy starts at offset 0 of its buffer, so the environment can view it as an array of wider numbers.
     return Uint8Array.from(bytes.subarray(1))
   }
 

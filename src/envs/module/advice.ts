@@ -1,4 +1,4 @@
-/** What deserves a word before somebody trains on an environment, though nothing is wrong: seen in a sample of random steps. */
+/** Advice about an environment that is valid but may be hard to train on, based on a sample of random steps. */
 import { assignment } from '../../util/advice.ts'
 import { CHECK_STEPS, LARGE_OBSERVATION, SLOW_STEP_MS } from '../limits.ts'
 import type { BoxSpace, Space } from '../types.ts'
@@ -7,13 +7,13 @@ import type { Sample } from './sample.ts'
 export interface Trained {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
-  /** null: episodes have no limit of time. */
+  /** Null if episodes have no time limit. */
   readonly maxEpisodeSteps: number | null
-  /** Of one environment. */
+  /** The duration of one step of one environment. */
   readonly stepMs: number
 }
 
-/** One sentence for each. */
+/** Returns one message per piece of advice. */
 export function adviceOn(sample: Sample, { observationSpace, actionSpace, maxEpisodeSteps, stepMs }: Trained): string[] {
   const { steps, lengths, rewards, lowest, highest } = sample
   const words: string[] = []
@@ -40,7 +40,10 @@ export function adviceOn(sample: Sample, { observationSpace, actionSpace, maxEpi
   return words
 }
 
-/** Games in which one player gains nothing before that is taken for a mistake: with even chances it happens once in half a million samples. */
+/**
+ * If one player gains nothing in this many games, the rewards are assumed to be wrong. With even chances that happens once in half a
+ * million samples.
+ */
 const ONE_SIDED_GAMES = 20
 
 function adviceOnGame({ handovers, returns, rewards: [lowest, highest] }: Sample): string[] {
@@ -52,7 +55,7 @@ function adviceOnGame({ handovers, returns, rewards: [lowest, highest] }: Sample
   ]
 }
 
-/** To three digits. */
+/** Formats a number with three significant digits. */
 export function rounded(value: number): string {
   return Number(value.toPrecision(3)).toLocaleString('en-US', { maximumSignificantDigits: 3 })
 }

@@ -1,4 +1,7 @@
-/** Observations that lie outside the bounds of their space: slightly, which harms nothing, or so far that the bounds say nothing about their scale. */
+/**
+ * Finds observations outside the bounds of their space. A slight excess is harmless; a large one means that the bounds say nothing about
+ * the observations' scale.
+ */
 import { FAR_OUTSIDE_WIDTHS } from '../limits.ts'
 import type { BoxSpace, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { normalisedSpans } from '../wrappers/spans.ts'
@@ -8,13 +11,13 @@ export interface Outside {
   readonly value: number
   readonly low: number
   readonly high: number
-  /** Distance from the nearer bound, in widths of the bounds. */
+  /** The distance from the nearer bound, in multiples of the bounds' width. */
   readonly excess: number
   /** Whether the wrapper normaliseObservations would work on this element. */
   readonly normalisable: boolean
 }
 
-/** What lies farthest outside, of `worst` and of one observation. */
+/** The element farthest outside its bounds: either one of `observation`, or the earlier record `worst`. */
 export function worstOutside(space: BoxSpace, observation: Float32Array, worst: Outside | null = null): Outside | null {
   let [element, most] = [-1, worst?.excess ?? 0]
   for (let i = 0; i < observation.length; i++) {
@@ -30,7 +33,7 @@ export function worstOutside(space: BoxSpace, observation: Float32Array, worst: 
   return { element, value: observation[element]!, low: space.low[element]!, high: space.high[element]!, excess: most, normalisable }
 }
 
-/** What lay farthest outside of all that a vector environment gave, final observations included. */
+/** Tracks the element farthest outside its bounds over all observations of a vector environment, including final observations. */
 export class BoundsWatch {
   outside: Outside | null = null
   readonly #vector: VectorEnvironment
@@ -46,7 +49,7 @@ export class BoundsWatch {
       const see = (values: Float32Array) => {
         this.outside = worstOutside(space, values.subarray(row * width, (row + 1) * width), this.outside)
       }
-      // An agent that is not in the game has zeros.
+      // An absent agent's row holds only a placeholder.
       if (team?.present[row] !== 0) see(out.observations)
       if (team === undefined && (out.terminated[row]! | out.truncated[row]!) !== 0) see(out.finalObservations)
     }
@@ -57,7 +60,7 @@ export function isFar(outside: Outside | null | undefined): boolean {
   return (outside?.excess ?? 0) >= FAR_OUTSIDE_WIDTHS
 }
 
-/** "element 0 is 5010, outside 0 to 1", with the digits that a float32 has. */
+/** Text such as "element 0 is 5010, outside 0 to 1", with the precision of a float32. */
 export function outsideText({ element, value, low, high }: Outside): string {
   const shown = (number: number) => Number(number.toPrecision(8))
   return `element ${element} is ${shown(value)}, outside ${shown(low)} to ${shown(high)}`

@@ -1,6 +1,6 @@
 /**
- * Does an environment keep the contract? Plays it with random actions, those that its masks allow, and says in words what is wrong: what
- * `grapevine envs --check` prints. No two instances are open at once. Pure: the same factory gives the same answer.
+ * The contract check behind `grapevine envs --check`. It plays an environment with random actions that the masks allow, and describes each
+ * problem in a sentence. No two instances are open at once. The check is deterministic: the same factory gives the same result.
  */
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
@@ -15,13 +15,15 @@ const SAVING = 'saveState() or restoreState()'
 
 const OUTSIDE = 'returned an observation outside observationSpace'
 
-/** Of an environment without masks that fails in a step. */
+/** The hint for an environment without action masks whose step throws. `place` names where a mask would go. */
 export function maskHint(place: string): string {
   return `Where the rules forbid an action, say so in ${place}, with true for each one that is allowed: then it is never taken.`
 }
 
-/** One sentence for each thing that is wrong with what `factory` makes, as far as `steps` show it; empty when nothing is. Never throws. `seeding`: how
- * sentences about chance end, where TypeScript's words do not fit. */
+/**
+ * Returns one sentence per problem that `steps` random steps reveal in the environment from `factory`, or an empty list. Never throws.
+ * `seeding` replaces the TypeScript-specific advice at the end of the messages about seeding.
+ */
 export function checkEnvironment(factory: () => Environment, steps = CHECK_STEPS, seeding?: string): string[] {
   const problems = new Problems()
   const environment = problems.attempt('The factory', factory)
@@ -49,30 +51,30 @@ export function checkEnvironment(factory: () => Environment, steps = CHECK_STEPS
   return problems.found
 }
 
-/** Collects sentences, each once. */
+/** Collects problem messages without duplicates. */
 class Problems {
   readonly found: string[] = []
-  /** Whether the last that failed threw by itself, rather than gave what cannot be used. */
+  /** True if the last failure was an exception from the environment's own code, false if Grapevine rejected a result. */
   thrown = false
 
   add(sentence: string): void {
     if (this.found.length < CHECK_PROBLEMS_MAX && !this.found.includes(sentence)) this.found.push(sentence)
   }
 
-  /** What `run` returns, or undefined after noting what it threw. */
+  /** Returns the result of `run`. If `run` throws, records the error as a problem and returns undefined. */
   attempt<T>(what: string, run: () => T): T | undefined {
     try {
       return run()
     } catch (error) {
       this.thrown = !(error instanceof GrapevineError)
-      // What is ours is a sentence already.
+      // The message of a GrapevineError is already a full sentence.
       this.add(this.thrown ? `${what} threw "${messageOf(error)}".` : messageOf(error))
       return undefined
     }
   }
 }
 
-/** A few hundred random steps over as many episodes as fit; returns what was seen, for comparison. */
+/** Plays `steps` random steps, resetting as needed. Returns all observations and rewards, for comparison with another play. */
 function play(environment: Environment, steps: number, problems: Problems): number[] {
   const random = seededRandom(SEED, 'check')
   const seen: number[] = []
@@ -109,7 +111,7 @@ function play(environment: Environment, steps: number, problems: Problems): numb
   return seen
 }
 
-/** Of all agents at once. */
+/** Checks an observation that holds the rows of all agents. */
 function checkObservation(
   where: string,
   { observationSpace, agents = 1 }: Environment,
@@ -120,11 +122,11 @@ function checkObservation(
 ): void {
   const width = observation.length / agents
   for (let i = 0; i < agents; i++) {
-    // An agent that is not in the game has zeros, whatever the bounds are.
+    // An absent agent's row holds only a placeholder.
     if (present?.[i] === 0) continue
     const row = observation.subarray(i * width, (i + 1) * width)
     const outside = worstOutside(observationSpace, row)
-    // Slightly outside is a note of the caller's, and no problem.
+    // An observation slightly outside its bounds is not a problem. The caller mentions it in a note.
     const why = outside === null ? whyOutside(observationSpace, row) : isFar(outside) ? outsideText(outside) : null
     if (why !== null && !problems.found.some((problem) => problem.includes(OUTSIDE))) problems.add(`${where} ${OUTSIDE}: ${why}.`)
   }
@@ -136,7 +138,10 @@ interface Saved {
   readonly steps: readonly { readonly action: number | Float32Array; readonly observation: Float32Array; readonly reward: number }[]
 }
 
-/** A state in the middle of an episode, and what followed; undefined where it offers none. */
+/**
+ * Saves a state in the middle of an episode, and records the steps that follow. Undefined if the environment cannot save its state, or its
+ * episode ends after one step.
+ */
 function playFromSaved(environment: Environment, steps: number): Saved | undefined {
   if (environment.saveState === undefined) return undefined
   const random = seededRandom(SEED, 'save')

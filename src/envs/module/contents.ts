@@ -1,23 +1,28 @@
-/** What the first observations of a survey show of the parts that have two or three dimensions, which shapes and bounds do not tell. */
+/**
+ * Examines the first observations of a survey for properties of the two- and three-dimensional parts that shapes and bounds do not reveal.
+ */
 import type { BoxSpace, VectorBuffers } from '../types.ts'
 import { axesOf, spansOf } from '../wrappers/spans.ts'
 
 export interface Contents {
-  /** Whether it has as few different values as the cells of a board. */
+  /** True if the part has at most FEW_VALUES distinct values, like the cells of a board. */
   readonly hasFewValues: boolean
   /** The largest magnitude. */
   readonly largest: number
-  /** Of an image: whether the frames of an episode are no more alike than any two. */
+  /** For an image: true if consecutive frames of an episode are no more alike than any two frames. */
   readonly hasUnrelatedFrames: boolean
 }
 
-/** Observations that are looked at: a fixed number, so that a machine's speed decides nothing. */
+/** The number of observations examined. It is fixed so that the result does not depend on the machine's speed. */
 export const WATCHED_OBSERVATIONS = 64
 const FEW_VALUES = 16
 
-/** Independent frames have a correlation of 0, with a standard error of 1/8 in that many observations. */
+/**
+ * The autocorrelation from which frames count as related. Independent frames have 0, with a standard error of 1/8 over
+ * WATCHED_OBSERVATIONS.
+ */
 const RELATED_FROM = 0.35
-/** Pairs of consecutive frames below which a correlation says nothing. */
+/** The fewest pairs of consecutive frames from which a correlation is meaningful. */
 const LEAST_PAIRS = 16
 
 /** Watches the first row of a vector environment. */
@@ -35,7 +40,7 @@ export class ContentsWatch {
     return this.#seen < WATCHED_OBSERVATIONS && this.#parts.some((part) => part !== null)
   }
 
-  /** By part; null for a vector. */
+  /** One entry per observation part; null for a one-dimensional part. */
   get contents(): readonly (Contents | null)[] {
     return this.#parts.map((part) => {
       if (part === null) return null
@@ -55,7 +60,7 @@ export class ContentsWatch {
         part.largest = Math.max(part.largest, Math.abs(value))
       }
       if (part.kind !== 'picture') continue
-      // A small, fast object shares no pixel with itself a step later, but it is still nearby.
+      // A small, fast object shares no pixel with itself a step later but is still nearby, so the image's first moments are tracked too.
       for (const [i, values] of [frame, ...firstMoments(frame, part.shape)].entries()) {
         part.series[i] ??= new Series(values.length)
         part.series[i].add(values, continues)
@@ -64,7 +69,7 @@ export class ContentsWatch {
   }
 }
 
-/** How far the brightness lies below the centre, and how far to its right. */
+/** The image's first moments: the brightness-weighted offsets below the centre and to the right of it. */
 function firstMoments(frame: Float32Array, [height = 1, width = 1, channels = 1]: readonly number[]): readonly [number][] {
   let [down, right] = [0, 0]
   for (let i = 0; i < frame.length; i++) {

@@ -1,6 +1,6 @@
 /**
- * Spaces as people declare them: Gymnasium's, in TypeScript. Whatever is nested comes down to leaves: choices among a few, or numbers between
- * bounds. What cannot be one is refused with GrapevineError `space`, in a sentence that names the place.
+ * The spaces that users declare: Gymnasium's spaces in TypeScript. A nested space is flattened into leaves, each either discrete or a box.
+ * An invalid space throws the GrapevineError `space`, whose message names the faulty part.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../limits.ts'
@@ -12,28 +12,32 @@ import { isList } from './values.ts'
 type Bounds = number | ArrayLike<number>
 
 export type DeclaredSpace =
-  /** One of the `n` whole numbers from `start` (0) on. */
+  /** One of `n` integers, beginning at `start` (default 0). */
   | { readonly kind: 'discrete'; readonly n: number; readonly start?: number }
-  /** Several of them at once, as an array: `n` says how many there are to choose from in each place. */
+  /** An array of discrete values. `n` has the number of options at each position. */
   | { readonly kind: 'multiDiscrete'; readonly n: ArrayLike<number>; readonly start?: ArrayLike<number> }
   /** `n` zeros and ones. */
   | { readonly kind: 'multiBinary'; readonly n: number }
-  /** Numbers of any shape. `picture` says whether it is one where its shape and bounds do not tell. */
+  /** An array of numbers with any shape. `picture` says whether it is an image; by default that is inferred from the shape and bounds. */
   | { readonly kind: 'box'; readonly shape: readonly number[]; readonly low: Bounds; readonly high: Bounds; readonly picture?: boolean }
   /** An object of spaces. */
   | { readonly kind: 'dict'; readonly spaces: Readonly<Record<string, DeclaredSpace>> }
   /** An array of spaces. */
   | { readonly kind: 'tuple'; readonly spaces: readonly DeclaredSpace[] }
-  /** For actions: what learners themselves use; `step` gets the row. */
+  /** For actions only: the flat form that learners use. `step` receives the flat row unchanged. */
   | CompositeSpace
 
 /**
- * What people write: Environment with any spaces. With `agents` above 1 it is several players that one policy plays: actions, observations, rewards
- * and action masks are lists then, with one for each. An agent whose observation is null has not entered yet, or has left. With `players: 2`
- * it is a game in turns: `info.player` says who moves next, and a reward is the mover's, or a list with one for each player.
+ * The interface of a custom environment: like `Environment`, but with any declared spaces.
+ *
+ * With `agents` above 1, several agents share one policy. Actions, observations, rewards and action masks are then lists with one entry per
+ * agent. An agent whose observation is null has not entered yet, or has left.
+ *
+ * With `players: 2`, the environment is a turn-based game. `info.player` says who moves next, and a reward is either that of the player who
+ * moved or a list with one per player.
  */
 export interface OwnEnvironment {
-  /** With several agents, either may be a list with one for each. */
+  /** With several agents, each of the two spaces may be a list with one space per agent. */
   readonly observationSpace: DeclaredSpace | readonly DeclaredSpace[]
   readonly actionSpace: DeclaredSpace | readonly DeclaredSpace[]
   readonly agents?: number
@@ -42,16 +46,18 @@ export interface OwnEnvironment {
   step(action: never): {
     readonly observation: unknown
     readonly reward: number | readonly number[]
-    /** Of each agent, or one for all. The episode is over when it is over for each. */
+    /** One flag per agent, or one flag for all. The episode is over when it is over for every agent. */
     readonly terminated: boolean | readonly boolean[]
     readonly truncated: boolean | readonly boolean[]
     readonly info?: Readonly<Record<string, unknown>>
   }
-  /** The action mask of now, where neither `info` nor the observation has one as `actionMask`. */
+  /** Returns the current action mask. Called only if neither `info` nor the observation has an `actionMask`. */
   actionMasks?(): unknown
   /** For hindsight replay: the reward of a step that ends in `achievedGoal`. Goals come as flat arrays, or as numbers of a discrete space; `info` is a copy of that step's. */
   computeReward?(achievedGoal: never, desiredGoal: never, info: never): number
-  /** Whether that step terminates the episode; absent: it is inferred from the rewards. */
+  /**
+   * For hindsight replay: whether a step that ends in `achievedGoal` terminates the episode. If absent, this is inferred from the rewards.
+   */
   computeTerminated?(achievedGoal: never, desiredGoal: never, info: never): boolean
   saveState?(): Uint8Array
   restoreState?(bytes: Uint8Array): void
@@ -59,13 +65,13 @@ export interface OwnEnvironment {
   close?(): void
 }
 
-/** Where a leaf lies in a value of the whole space: names of objects and places of arrays, outermost first. */
+/** The position of a leaf within a value of the whole space: object keys and array indices, outermost first. */
 type Path = readonly (string | number)[]
 
 export interface ChoicesLeaf {
   readonly kind: 'choices'
   readonly path: Path
-  /** How many there are to choose from in each place, and the first of them. */
+  /** The number of options at each position. `starts` has the first value at each position. */
   readonly counts: readonly number[]
   readonly starts: readonly number[]
   /** `one`: a number; `several`: an array of numbers; `bits`: an array of zeros and ones. */
@@ -76,16 +82,16 @@ export interface NumbersLeaf {
   readonly kind: 'numbers'
   readonly path: Path
   readonly shape: readonly number[]
-  /** By element, row-major, rounded to float32 towards the inside: what lies between them lies between those that were declared. */
+  /** The bounds per element, row-major. They are rounded inwards to float32, so any value between them lies within the declared bounds. */
   readonly low: Float32Array
   readonly high: Float32Array
-  /** Absent: its shape and bounds tell. */
+  /** Whether the leaf is an image. If absent, this is inferred from the shape and bounds. */
   readonly picture?: boolean
 }
 
 export type Leaf = ChoicesLeaf | NumbersLeaf
 
-/** `space` with its leaves in the order in which a value's own are written; `where` is what the space is called in a message. */
+/** The leaves of `space`, in the order in which a value is flattened. `where` is the name of the space in error messages. */
 export function leavesOf(space: unknown, where: string, path: Path = []): readonly Leaf[] {
   if (typeof space !== 'object' || space === null || !('kind' in space))
     throw refused(`${where} must be a space, such as ${EXAMPLES}${Array.isArray(space) ? LISTS : ''}.`)
@@ -169,7 +175,10 @@ function numbers(path: Path, { shape, low, high, picture }: Extract<DeclaredSpac
   return { kind: 'numbers', path, shape: [...shape], low: lowest, high: highest, ...(picture === undefined ? {} : { picture }) }
 }
 
-/** The nearest float32 that is not below (1) or not above (-1) `value`: 0.1 itself lies outside a box that ends at its float32. */
+/**
+ * The nearest float32 that is not below (`direction` 1) or not above (-1) `value`. Plain rounding could widen the bounds: the float32
+ * nearest to 0.1 is larger than 0.1.
+ */
 function roundedInwards(value: number, direction: 1 | -1): number {
   const near = Math.fround(value)
   if (near === value || Number.isNaN(value) || (near - value) * direction > 0) return near
@@ -179,7 +188,7 @@ function roundedInwards(value: number, direction: 1 | -1): number {
   return new Float32Array(bits.buffer)[0]!
 }
 
-/** Of the float32 next to 0 from below. */
+/** The bit pattern, as an int32, of the negative float32 nearest to 0. */
 const SMALLEST_NEGATIVE_BITS = -0x7fffffff
 
 function isCount(value: unknown): value is number {

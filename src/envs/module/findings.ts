@@ -1,4 +1,7 @@
-/** What a survey and Python's description found, in sentences with the way out: the same at the start of a run and in `envs --check`. */
+/**
+ * The messages, each with a remedy, for findings of the survey and of Python's description of an environment. The start of a run and `envs
+ * --check` both use them.
+ */
 
 import { assignment, byCaller, caller } from '../../util/advice.ts'
 import { sourceOf } from '../source.ts'
@@ -21,7 +24,7 @@ export function identicalEpisodesText(id: string): string {
 export const GLOBAL_RANDOM_TEXT =
   'It draws from the global random or numpy.random. Every seeded reset seeds them, so a run repeats, but its instances share one stream; draw from self.np_random to give each its own.'
 
-/** How a sentence ends that says that the same seed gave other episodes. */
+/** The advice that ends a message about different episodes from the same seed. */
 export function seedingHint(id: string): string {
   return sourceOf(id).inPython
     ? 'draw from self.np_random, which super().reset(seed=seed) seeds, and keep no state between episodes or instances'
@@ -35,7 +38,7 @@ export function farOutsideText(outside: Outside, normalised: boolean): string {
   return `Observations lie far outside their bounds (${outsideText(outside)}). ${then}`
 }
 
-/** One for each wrapper inside the environment that keeps running statistics. */
+/** One warning for each wrapper inside the environment that keeps running statistics. */
 export function unsavedTexts({ unsaved = [] }: EnvironmentSpec): string[] {
   return unsaved.map(({ name, of }) =>
     of === 'rewards'

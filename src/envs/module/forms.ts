@@ -1,11 +1,17 @@
-/** Two forms of one environment: `make`, by which it is evaluated and watched, and a vector form of its author's own, by which it is trained. */
+/**
+ * Compares the two forms of a custom environment: `make`, which is used for evaluation and viewing, and the user's own `makeVector`, which
+ * is used for training.
+ */
 import type { Random } from '../../ports/random.ts'
 import { allocateActions, allocateBuffers } from '../buffers.ts'
 import { CHECK_STEPS } from '../limits.ts'
 import { randomActions, sizeOf } from '../spaces.ts'
 import type { Environment, VectorEnvironment } from '../types.ts'
 
-/** How a vector of one environment, of a discrete or a continuous space, differs from `single` in what they show after the same seed and actions; null: not at all. */
+/**
+ * Plays `vector`, which holds one environment, and `single` with the same seed and actions. Describes the first difference, or returns
+ * null.
+ */
 export function whyFormsDiffer(vector: VectorEnvironment, single: Environment, seed: number, random: Random): string | null {
   const out = allocateBuffers(vector)
   const actions = allocateActions(vector.actionSpace, vector.count)
@@ -39,7 +45,7 @@ export function whyFormsDiffer(vector: VectorEnvironment, single: Environment, s
   return null
 }
 
-/** `rows`: of several agents, 1 for those that are compared. */
+/** With several agents, `rows` has a 1 for each agent whose values are compared. */
 function same(a: Float32Array, b: Float32Array, rows?: Uint8Array): boolean {
   return a.length === b.length && a.every((value, i) => value === b[i] || rows?.[Math.floor((i * rows.length) / a.length)] === 0)
 }

@@ -1,4 +1,7 @@
-/** The instances of a registered environment: each gets its `{index}`, is closed once, and is closed too where it cannot be used. */
+/**
+ * Creates the instances of a registered environment. Each instance gets its `{index}` and is closed exactly once, even if it turns out to
+ * be unusable.
+ */
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { besideOthers } from '../indexed.ts'
 import { callInstance, openInstance } from '../python/life/instances.ts'
@@ -21,7 +24,7 @@ export function ownInstance(id: string, options: Options, make: (options: Option
   } satisfies Partial<Environment>)
 }
 
-/** A vector form of the author's own is one instance. The object is theirs, so it is read through and never changed. */
+/** Opens the user's own vector environment, which counts as one instance. The user's object is wrapped in a proxy and never modified. */
 export function ownVector(options: Options, make: (options: Options) => VectorEnvironment): VectorEnvironment {
   const { [ONE_AGENT]: _, ...own } = options
   const { made, close } = openInstance(own, make)
@@ -38,7 +41,7 @@ export function ownVector(options: Options, make: (options: Options) => VectorEn
   })
 }
 
-/** `count` instances, or none: where one cannot be created, those before it are closed. */
+/** Creates `count` instances. If one cannot be created, closes those before it and throws. */
 export function allInstances(id: string, count: number, make: (row: number) => Environment): Environment[] {
   const made: Environment[] = []
   try {
@@ -49,7 +52,7 @@ export function allInstances(id: string, count: number, make: (row: number) => E
   }
 }
 
-/** A new instance, or where there can be no second one, `first`, which its borrower cannot close. */
+/** Returns a new instance or, if a second one cannot be created, a view of `first` whose `close` does nothing. */
 export function anotherOr(make: () => Environment, first: Environment): Environment {
   try {
     return make()
@@ -76,7 +79,7 @@ function orClosing<T>(open: readonly { close(): void }[], work: () => T): T {
       try {
         one.close()
       } catch {
-        // The first fault is the one to tell.
+        // Report the original error, not the failure to close.
       }
     }
     throw error

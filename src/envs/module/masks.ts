@@ -1,34 +1,35 @@
 /**
- * Action masks as people write them, read into one flag for each choice. A mask has the form that Gymnasium's `sample(mask=)` takes for its space:
+ * Reads user-written action masks into one flag per discrete action. A mask has the form that Gymnasium's `sample(mask=)` takes:
  *
- *   discrete       n flags
- *   multiDiscrete  a list of such masks
- *   multiBinary    n numbers: 0 and 1 fix the bit, 2 leaves it free
- *   tuple, dict    a list of masks, an object of masks by key
- *   box            null
+ * - discrete: n flags
+ * - multiDiscrete: a list of discrete masks
+ * - multiBinary: n numbers, where 0 and 1 fix the bit and 2 leaves it free
+ * - tuple, dict: a list of masks, an object of masks by key
+ * - box: null
  *
- * Any part may be null or left out, which allows everything in it, or be one list of all its flags. Where a choice allows nothing its first value is
- * taken, as Gymnasium does. bridge/python/grapevine_bridge/masks.py does the same, and test/vectors/masks.json checks both.
+ * Any part may be null or missing, which allows everything in that part, or may be one flat list of all its flags. A component that allows
+ * nothing takes its first value, as in Gymnasium. bridge/python/grapevine_bridge/masks.py does the same, and test/vectors/masks.json checks
+ * both.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import type { DeclaredSpace } from './declared.ts'
 import { isList } from './values.ts'
 
-/** Where the flags of an action space lie. */
+/** How the parts of an action space map to a flat mask. */
 export interface MaskLayout {
-  /** `row`: the choices of a composite space, of which nobody knows how its author nested them. */
+  /** `row` stands for the discrete components of a composite space, whose original nesting is unknown. */
   readonly kind: 'choice' | 'bits' | 'list' | 'dict' | 'row'
-  /** How many values each choice has, in the order of the flags. */
+  /** The number of values of each discrete component, in the order of the flags. */
   readonly counts: readonly number[]
-  /** Flags in all. */
+  /** The total number of flags. */
   readonly size: number
   readonly parts: ReadonlyMap<string | number, MaskLayout>
 }
 
-/** In the mask of a bit: it may be either. */
+/** In a multiBinary mask, the value that leaves a bit free. */
 const EITHER = 2
 
-/** `space` is a valid one. */
+/** `space` must already have been validated. */
 export function maskLayout(space: DeclaredSpace): MaskLayout {
   switch (space.kind) {
     case 'discrete':
@@ -54,7 +55,7 @@ export function maskLayout(space: DeclaredSpace): MaskLayout {
   }
 }
 
-/** Of several choices with `counts` values each. */
+/** The layout of several discrete components with `counts` values each. */
 function choicesLayout(kind: 'list' | 'row', counts: readonly number[]): MaskLayout {
   return branch(
     kind,
@@ -76,14 +77,17 @@ function branch(kind: MaskLayout['kind'], parts: readonly (readonly [string | nu
   }
 }
 
-/** The flags as `mask` states them, 0 or 1; a choice may have none. Throws `action_mask` where it is no mask of this layout. */
+/**
+ * The flags exactly as `mask` states them, 0 or 1, so a component may allow nothing. Throws `action_mask` if `mask` does not fit the
+ * layout.
+ */
 export function statedFlags(layout: MaskLayout, mask: unknown): Uint8Array {
   const flags = new Uint8Array(layout.size).fill(1)
   read(layout, mask, flags, [])
   return flags
 }
 
-/** The same with one value at least for each choice: the first, or where the episode is `over` and nothing will be chosen, all. */
+/** Like `statedFlags`, but a component that allows nothing gets its first value allowed, or all its values if the episode is `over`. */
 export function allowedFlags(layout: MaskLayout, mask: unknown, over = false): Uint8Array {
   const flags = statedFlags(layout, mask)
   let at = 0
@@ -137,7 +141,7 @@ function requireKeys({ parts }: MaskLayout, mask: object, path: Path): void {
   throw badMask(path, `has the unknown key "${unknown}"`, `the keys of the action space are ${[...parts.keys()].join(', ')}`)
 }
 
-/** What nested lists hold, without null. */
+/** The values of nested lists as one flat list, without nulls. */
 function flattened(mask: unknown, values: unknown[] = []): unknown[] {
   if (isList(mask)) for (let i = 0; i < mask.length; i++) flattened(mask[i], values)
   else if (mask !== undefined && mask !== null) values.push(mask)

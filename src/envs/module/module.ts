@@ -1,7 +1,7 @@
 /**
- * An environment from a module of the user's own. The command line imports the file and passes what it exports; here it is read and registered.
- * Expected: `make(options)`, or a class or such a function as the default or only export; and of `id`, `description`, `threshold`,
- * `maxEpisodeSteps`, `players`, `opponents` and `makeVector` what applies.
+ * Registers a custom environment from the exports of a user's module, which the command line has imported. The module exports
+ * `make(options)`, or has a class or such a function as its default export, or exports exactly one environment class. It may also export
+ * `id`, `description`, `threshold`, `maxEpisodeSteps`, `players`, `opponents` and `makeVector`.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { type EnvironmentEntry, registerEnv } from '../registry.ts'
@@ -9,9 +9,9 @@ import { type EnvironmentEntry, registerEnv } from '../registry.ts'
 type Exported = Readonly<Record<string, unknown>>
 
 /**
- * Registers what the module `file` exports and returns its id (by default the file's name with "-v0"). `version` should be a digest of the
- * file, so that only peers with the very same file join; `masked`: whether it gives action masks, where that is known; `known`: what its loader adds.
- * Throws `environment_module`, naming the file and what is amiss.
+ * Registers the environment that the module `file` exports, and returns its id (by default the file's name plus "-v0"). `version` should be
+ * a digest of the file, so that only peers with an identical file can join. `masked` says whether the environment gives action masks, if
+ * that is known. `known` has further facts from the module's loader. Throws `environment_module`, naming the file and the problem.
  */
 export function registerModule(
   file: string,
@@ -40,7 +40,7 @@ export function registerModule(
     threshold: threshold as number | null,
     maxEpisodeSteps: maxEpisodeSteps as number | null,
     make,
-    // Its instances refuse more than two.
+    // More than two players are refused later, by the instances.
     ...(typeof players === 'number' ? { players: players as 1 | 2 } : {}),
     ...(opponents && { opponents }),
     ...known,
@@ -56,13 +56,13 @@ function areOpponents(value: unknown): value is EnvironmentEntry['opponents'] {
   )
 }
 
-/** Facts may also be static members of a class, or members of an object, that is the default export. */
+/** Merges the named exports with the members of the default export, which may be a class with static members or an object. */
 function factsOf(exported: Exported): Exported {
   const { default: main } = exported
   return typeof main === 'function' || (typeof main === 'object' && main !== null) ? { ...main, ...exported } : exported
 }
 
-/** The function that makes an environment, or a sentence that says why there is none. */
+/** The module's environment factory, or a sentence that says why it has none. */
 function makerOf(exported: Exported): EnvironmentEntry['make'] | string {
   const { make = factsOf(exported).make } = exported
   if (typeof make === 'function') return make as EnvironmentEntry['make']
@@ -82,7 +82,7 @@ function isEnvironmentClass(value: unknown): value is EnvironmentClass {
   return typeof value === 'function' && typeof value.prototype?.step === 'function'
 }
 
-/** Without options a constructor's own defaults hold. */
+/** Without options, the constructor gets no argument, so that its default parameters apply. */
 function madeOf(Class: EnvironmentClass, options: Exported): ReturnType<EnvironmentEntry['make']> {
   return Object.keys(options).length === 0 && Class.length === 0 ? new Class() : new Class(options)
 }

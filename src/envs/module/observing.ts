@@ -1,6 +1,6 @@
 /**
- * What an environment of one's own shows, as one flat row of float32 with a table of its parts. A choice becomes as many numbers as there are
- * choices, 1 for the one that is meant and 0 for the others. Pictures are laid out [height, width, channels], whichever way round they come.
+ * Flattens a custom environment's observations into one float32 row, with a table of its parts. Discrete values are one-hot encoded. Images
+ * are laid out as [height, width, channels], even if the environment gives them channels-first.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { NUMBER_MAX, OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN } from '../limits.ts'
@@ -11,8 +11,8 @@ import { copyNumbers, joined, valueAt } from './values.ts'
 export interface ObservationForm {
   readonly space: BoxSpace
   /**
-   * An observation as a row: the very array where that is a Float32Array that needs no change. Throws `observation` where it does not fit the
-   * space or has a number that nobody can learn from.
+   * Flattens an observation. A Float32Array that needs no conversion is returned without a copy. Throws `observation` if the observation
+   * does not fit the space, or has a value that is non-finite or too large.
    */
   row(observation: unknown): Float32Array
 }
@@ -26,16 +26,16 @@ interface Piece {
   readonly low: Float32Array
   readonly high: Float32Array
   readonly write: Write
-  /** Whether a Float32Array of `size` is what `write` would write. */
+  /** True if `write` would copy a Float32Array of `size` values unchanged. */
   readonly asItIs: boolean
 }
 
 const BYTE_MAX = 255
 
-/** Name of the part of an observation that has no other. */
+/** The part name of an observation that is not a dict or a tuple. */
 const WHOLE = 'observation'
 
-/** Throws `space` where `declared` is none that can be observed. */
+/** Throws `space` if `declared` is not a valid observation space. */
 export function observationForm(declared: unknown): ObservationForm {
   const leaves = leavesOf(declared, 'observationSpace')
   const pieces = leaves.map(pieceOf)
@@ -73,13 +73,19 @@ export function observationForm(declared: unknown): ObservationForm {
   }
 }
 
-/** A vector of three dimensions keeps them, as networks of earlier runs have them; any other is a plain row. */
+/**
+ * The shape of an observation with a single part. Images and other three-dimensional boxes keep their shape, because the networks of
+ * earlier runs expect it. Anything else is flat.
+ */
 function shapeAlone(leaf: Leaf, { part, size }: Piece): readonly number[] {
   if (part.kind === 'picture') return part.shape
   return leaf.kind === 'numbers' && leaf.shape.length === 3 ? leaf.shape : [size]
 }
 
-/** Three dimensions are in the shape already, unless they are declared to be no image. */
+/**
+ * The original axes of a single-part observation, if its shape does not show them. A three-dimensional box that is declared not to be an
+ * image gets one flat axis.
+ */
 function axesAlone(leaf: Leaf, piece: Piece): Pick<BoxSpace, 'axes'> {
   const { axes = [piece.size] } = piece.part
   return axes.length === shapeAlone(leaf, piece).length ? {} : { axes }
@@ -151,15 +157,15 @@ function numbersPiece(name: string, leaf: NumbersLeaf): Piece {
   }
 }
 
-/** Two or three dimensions as [height, width, channels], and whether they have their channels first. */
+/** Interprets two or three axes as [height, width, channels]. `turned` is true if the given axes are channels-first. */
 export function imageShape(axes: readonly number[]): { shape: readonly [number, number, number]; turned: boolean } {
   const [a, b, c = 1] = axes as [number, number, number?]
-  // Two equal sides are height and width; else there are fewer channels than pixels.
+  // Two equal adjacent sides are taken as height and width. Otherwise the shorter of the outer axes is the channel axis.
   const turned = axes.length === 3 && a !== b && (b === c || a < c)
   return { shape: turned ? [b, c, a] : [a, b, c], turned }
 }
 
-/** null: no picture. */
+/** The image shape of a box, or null if the box is not an image. */
 function pictureOf({ shape, low, high, picture }: NumbersLeaf): ReturnType<typeof imageShape> | null {
   if (picture === true && (shape.length < 2 || shape.length > 3)) {
     const message = `An image observation has two or three dimensions, and the one in observationSpace has ${shape.length}; leave out "picture", or give it a height and a width.`

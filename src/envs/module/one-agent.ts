@@ -1,7 +1,7 @@
 /**
- * Whether an environment is a game is decided when a run is created. Version 0.1.0 knew no games, so it trained a module with `players` and
- * `info.player` as one agent, and its runs and policies stay that way. So do those of version 0.2.0 with a PettingZoo game that
- * declares `is_parallelizable`, whose players it moved at once.
+ * Keeps old runs single-agent: whether an environment is a game is fixed when a run is created. Version 0.1.0 had no games, so it trained a
+ * module with `players` and `info.player` as one agent, and its runs and policies stay that way. The same holds for version 0.2.0 with a
+ * PettingZoo game that declares `is_parallelizable`, whose players it moved simultaneously.
  */
 import type { StatedEnvironment } from '../../ports/files.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -12,7 +12,10 @@ import { ONE_AGENT } from './turns.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
-/** `options`, with which the environment of a run or policy is created here, and `ONE_AGENT` where it would be taken for a game and was none there. */
+/**
+ * The options for recreating the environment of a run or policy. Adds `ONE_AGENT` if the environment would now be detected as a game but
+ * was not trained as one.
+ */
 export function asTrained({ id, players }: Pick<StatedEnvironment, 'id' | 'players'>, options: Options): Options {
   const { kind, inPython } = sourceOf(id)
   return players === undefined && (kind === 'module' || inPython) && isTakenForGame(id, options)
@@ -29,7 +32,7 @@ function isTakenForGame(id: string, options: Options): boolean {
   }
 }
 
-/** One sentence where a run does not let its players take their turns. */
+/** A warning if a run does not treat a turn-based environment as a game, otherwise an empty list. */
 export function oneAgentTexts(stated: StatedEnvironment, environment: EnvironmentSpec): string[] {
   if (sourceOf(stated.id).inPython) {
     const atOnce = `The agents of ${stated.id} take turns, but its metadata has is_parallelizable, so this run moves them all at once`

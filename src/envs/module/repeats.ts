@@ -1,28 +1,28 @@
 /**
- * Whether copies of an environment play the same episodes although one copy's episodes differ from each other: as when each walks through the same
- * list of problems, or has a generator with a fixed seed. An episode is known by a mark. Where there are few different episodes copies also agree by
- * chance, and that does not count.
+ * Detects copies of an environment that play the same sequence of episodes, although the episodes within the sequence differ. That happens
+ * if each copy walks through the same list of problems, or has a generator with a fixed seed. An episode is identified by a string, its
+ * mark. With few distinct episodes, copies also agree by chance, which is not counted.
  */
 
 /** Agreement that independent copies would show more often than this is taken for chance. */
 const CHANCE_MAX = 1e-3
 
-/** Episodes of each copy that are compared: enough for two copies that alternate between two episodes. */
+/** The episodes compared per copy: enough to detect two copies that alternate between two episodes. */
 export const COMPARED_EPISODES = 32
 
-/** Of the hash that tells observations apart. [Fowler, Noll and Vo] */
+/** The multiplier of the FNV hash that identifies observations. [Fowler, Noll and Vo] */
 const FNV_PRIME = 0x01000193
 
-/** `hash`, continued over the bits of `values` from `from` to before `to`. */
+/** Continues `hash` over `values` from index `from` up to, but not including, `to`. */
 export function hashed(hash: number, values: Int32Array, from: number, to: number): number {
   let result = hash
-  // Floats such as 1 differ from 0 in their high bits alone, which a product does not carry down.
+  // Floats such as 1 differ from 0 only in their high bits, which multiplication does not propagate downwards; the shift does.
   for (let i = from; i < to; i++) result = Math.imul(result ^ (result >>> 15) ^ values[i]!, FNV_PRIME)
   return result
 }
 
 export class Repeats {
-  /** By copy, in the order played. */
+  /** Each copy's episode marks, in the order played. */
   readonly #marks: string[][]
   #allAgree = true
 
@@ -37,7 +37,7 @@ export class Repeats {
     own.push(mark)
   }
 
-  /** Whether all copies agree so far, and `copy` has played too few episodes to tell why. */
+  /** True if all copies agree so far, and `copy` has played too few episodes to rule out chance. */
   needsMore(copy: number): boolean {
     const own = this.#marks[copy]!
     if (!this.#allAgree || this.#marks.length === 1 || own.length === COMPARED_EPISODES) return false
@@ -55,7 +55,10 @@ function varies(marks: readonly string[]): boolean {
   return marks.some((mark) => mark !== marks[0])
 }
 
-/** `copies`: equally long. 0 where independent draws from all marks could well have repeated as many. */
+/**
+ * The number of copies that repeat another copy's marks, or 0 if independent draws from all marks could plausibly repeat as often. All
+ * `copies` must have the same length.
+ */
 function repeating(copies: readonly (readonly string[])[]): number {
   const varying = copies.filter(varies)
   const distinct = [...new Map(varying.map((own) => [own.join('\n'), own])).values()]
@@ -64,7 +67,7 @@ function repeating(copies: readonly (readonly string[])[]): number {
   const byMark = Map.groupBy(all, (mark) => mark)
   const probability = (own: readonly string[]) => own.reduce((product, mark) => (product * byMark.get(mark)!.length) / all.length, 1)
   const ofOne = distinct.reduce((sum, own) => sum + probability(own), 0)
-  // At most (copies - 1 choose repeated) * ofOne ** repeated.
+  // The probability of this many repeats by chance is at most (copies - 1 choose repeated) * ofOne ** repeated.
   let chance = 1
   for (let k = 1; k <= repeated; k++) chance *= (ofOne * (copies.length - k)) / k
   return chance < CHANCE_MAX ? repeated : 0

@@ -1,4 +1,7 @@
-/** What `reset` and `step` of an environment of one's own return: as Gymnasium has it now, and as it had it once (`done`, lists in the place of objects). */
+/**
+ * Reads the results of a custom environment's `reset` and `step`. Both Gymnasium's form and old Gym's (`done`) are accepted, as objects or
+ * as arrays.
+ */
 import { GrapevineError } from '../../util/errors.ts'
 import { NUMBER_MAX } from '../limits.ts'
 import { isList } from './values.ts'
@@ -10,14 +13,14 @@ export interface Beginning {
   readonly info: Info
 }
 
-/** Flags and reward as they came: one for all, or a list with one for each agent. */
+/** A step's result, not yet validated. The reward and each flag are either one value for all agents or a list with one per agent. */
 export interface Result extends Beginning {
   readonly reward: unknown
   readonly terminated: unknown
   readonly truncated: unknown
 }
 
-/** Takes a bare observation, too. Throws `environment` for a promise. */
+/** Reads the result of `reset`, which may also be a bare observation. Throws `environment` for a promise. */
 export function readBeginning(returned: unknown): Beginning {
   refusePromise(returned, 'reset()')
   if (isObject(returned) && 'observation' in returned) return { observation: returned.observation, info: infoOf(returned.info) }
@@ -26,7 +29,7 @@ export function readBeginning(returned: unknown): Beginning {
   return { observation: returned, info: {} }
 }
 
-/** Throws `environment` for a promise, and where there is no result. */
+/** Reads the result of `step`. Throws `environment` for a promise, or for anything else that is not a step result. */
 export function readResult(returned: unknown): Result {
   refusePromise(returned, 'step()')
   if (Array.isArray(returned) && (returned.length === 4 || returned.length === 5)) {
@@ -42,18 +45,18 @@ export function readResult(returned: unknown): Result {
   }
   const { observation, reward, done, terminated, truncated } = returned
   const info = infoOf(returned.info)
-  // Old Gym's own time limit said so, and set `done` as well.
+  // Old Gym's TimeLimit wrapper reported truncation in `info`, and set `done` as well.
   const late = truncated ?? info['TimeLimit.truncated'] ?? false
   return { observation, reward, terminated: terminated ?? (done === true && late !== true), truncated: late, info }
 }
 
-/** The action mask that an info or an observation has, under our name or Gymnasium's; undefined: none. */
+/** The `actionMask` or `action_mask` of an info or an observation. Undefined if there is none. */
 export function maskIn(holder: unknown): unknown {
   if (!isObject(holder)) return undefined
   return holder.actionMask === undefined ? holder.action_mask : holder.actionMask
 }
 
-/** Throws `reward` where nobody can learn from it. */
+/** Throws `reward` unless the reward is one finite number whose magnitude is at most NUMBER_MAX. */
 export function requireReward(reward: unknown): number {
   if (typeof reward === 'number' && reward <= NUMBER_MAX && reward >= -NUMBER_MAX) return reward
   const parts = isList(reward) ? reward.length : isObject(reward) ? Object.keys(reward).length : 0
@@ -70,7 +73,7 @@ export function requireReward(reward: unknown): number {
 /** Throws `environment` where `method` returned a promise. */
 export function refusePromise(returned: unknown, method: string): void {
   if (!(returned instanceof Promise)) return
-  // It may fail later, when nobody waits for it any more.
+  // Nothing awaits the promise, so a later rejection must not become an unhandled one.
   returned.catch(() => undefined)
   const message = `${method} returned a promise, and nobody waits for it; let it return its result at once, or write the environment in Python, where a call may wait.`
   throw new GrapevineError('environment', 'local', message)

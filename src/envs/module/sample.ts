@@ -1,6 +1,6 @@
 /**
- * A few hundred random steps in the vector form, which is what training uses: what they showed, and what is wrong with the form itself. Throws what the
- * environment throws.
+ * Plays random steps in a vector environment, the form that training uses, and summarises what they showed. The environment's errors are
+ * passed on.
  */
 import type { Random } from '../../ports/random.ts'
 import { RunningEpisodes } from '../agents/running-episodes.ts'
@@ -9,41 +9,41 @@ import { choicesOf, sampleAction, sizeOf } from '../spaces.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 
 export interface Sample {
-  /** Of all rows together. */
+  /** The total steps of all rows. */
   readonly steps: number
   /** Returns and lengths of the episodes that ended. In a game, returns and rewards are player 0's. */
   readonly returns: readonly number[]
   readonly lengths: readonly number[]
   readonly rewards: readonly [lowest: number, highest: number]
-  /** Steps after which the other player was to move; absent: it is no game. */
+  /** The number of steps after which the other player was to move. Absent if the environment is not a game. */
   readonly handovers?: number
-  /** Median of what a vector step took. */
+  /** The median duration of a vector step. */
   readonly stepMs: number
-  /** By element of an observation. */
+  /** The lowest and highest value seen for each element of an observation. */
   readonly lowest: Float32Array
   readonly highest: Float32Array
 }
 
 export interface Sampling {
-  /** Of the environments. */
+  /** The seed for the environments' reset. */
   readonly seed: number
-  /** Of the actions. */
+  /** The random stream for the actions. */
   readonly random: Random
-  /** Vector steps at most. */
+  /** The most vector steps to play. */
   readonly steps: number
   readonly nowMs: () => number
-  /** Asked before each vector step; the first one is made in any case. */
+  /** Called before each vector step; returning false ends the sample. The first step is always played. */
   readonly goOn: () => boolean
   /** May change the actions before each step. */
   readonly choose?: (actions: Int32Array | Float32Array) => void
-  /** Hears what the reset and each step gave. Neither counts as time of a step. */
+  /** Receives the result of the reset and of each step. Time spent in `hear` and `choose` is not counted in `stepMs`. */
   readonly hear?: (out: VectorBuffers) => void
 }
 
 export function sampleVector(vector: VectorEnvironment, { seed, random, steps, nowMs, goOn, choose, hear }: Sampling): Sample {
   const { count, observationSpace, actionSpace, actionMasks, team, movers } = vector
   const out = allocateBuffers(vector)
-  // What the environment does not write stays this, and is no number.
+  // Any value that the environment fails to write stays NaN, and so can be detected.
   out.observations.fill(Number.NaN)
   out.rewards.fill(Number.NaN)
   const actions = allocateActions(actionSpace, count)
@@ -105,7 +105,7 @@ export function sampleVector(vector: VectorEnvironment, { seed, random, steps, n
   }
 }
 
-/** True until `ms` after it was first asked. */
+/** Returns a function that is true until `ms` have passed since its first call. */
 export function forMs(ms: number, nowMs: () => number): () => boolean {
   let endMs = Number.POSITIVE_INFINITY
   return () => {

@@ -1,7 +1,7 @@
 /**
- * What would make a run learn nothing, or something else, without any error: observations far outside their bounds, instances that disturb each
- * other, chance that no seed reaches. An instance plays a few random steps alone, and the same steps again beside a second one. No more instances
- * are open at once than the run has.
+ * The survey looks for faults that would spoil a run without raising an error: observations far outside their bounds, instances that
+ * interfere with each other, and randomness that the seed does not control. One instance plays a few random steps alone, and then the same
+ * steps beside a second instance. The survey never opens more instances at once than the run has.
  */
 import { digestOf } from '../../util/digest.ts'
 import { seededRandom } from '../../util/random.ts'
@@ -20,32 +20,32 @@ type Options = Readonly<Record<string, unknown>>
 type Actions = Int32Array | Float32Array
 
 export interface Survey {
-  /** What lay farthest outside its bounds; null: nothing did. */
+  /** The observation element farthest outside its bounds, or null if all were inside. */
   readonly outside: Outside | null
   /**
-   * Why the same seed and actions gave other steps. `state`: instances disturb each other; `global random`: they share only Python's global
-   * generators; `unseeded`: an instance differs from itself. null: they did not, or it was not tried.
+   * Why the same seed and actions gave different steps. `state`: instances interfere with each other. `global random`: they share only
+   * Python's global generators. `unseeded`: even a single instance does not repeat. Null if the steps were the same, or were not compared.
    */
   readonly differs: 'state' | 'global random' | 'unseeded' | null
   /** Whether instances with different seeds play the same sequence of different episodes. */
   readonly identical?: boolean
-  /** By part of the observation; null for a vector. */
+  /** One entry per observation part; null for a one-dimensional part. */
   readonly contents?: readonly (Contents | null)[]
   /** Milliseconds of one step. */
   readonly stepMs: number
 }
 
 export interface Surveying {
-  /** How many the run has. */
+  /** The number of instances that the run has. */
   readonly instances: number
-  /** `brief`: an environment that is slow to start is played once; `repeat`: also a single instance is played twice. */
+  /** `brief` skips the repeat if the run has one instance or the environment is slow. `repeat` always plays the steps again. */
   readonly depth: 'brief' | 'repeat'
   nowMs(): number
 }
 
 const SEED = 7
 
-/** Throws what the environment throws; with `besideOthers` in its data where only a second instance fails. */
+/** Passes on the environment's errors. If only a second instance fails, the error's data has `besideOthers`. */
 export function surveyEnvironment(id: string, options: Options, { instances, depth, nowMs }: Surveying): Survey {
   const beganMs = nowMs()
   const alone = play(makeVectorEnv(id, 1, options, QUIET), { nowMs, depth }, null)
@@ -54,11 +54,11 @@ export function surveyEnvironment(id: string, options: Options, { instances, dep
     const { digests } = play(makeVectorEnv(id, count, { ...options, ...more }, QUIET), { nowMs, depth }, alone, begun)
     return digests.every((digest, step) => digest === alone.digests[step])
   }
-  // The rows of a module's own vector form may well draw from one stream.
+  // A module's own vector form is not tried with a second row, because its rows may legitimately share one random stream.
   const hasCompany = instances > 1 && (sourceOf(id).inPython || findEnvironment(id, options).makeVector === undefined)
   if (depth === 'brief' && (!hasCompany || nowMs() - beganMs > SURVEY_REPEAT_MS)) return { ...found, differs: null }
   if (!hasCompany) return { ...found, differs: repeats(1) ? null : 'unseeded' }
-  // The two share a process if any two of the run do.
+  // The two test instances share a process if any two instances of the run would.
   const placed = sourceOf(id).inPython ? { processes: Number(options.processes ?? 1) >= instances ? 2 : 1 } : {}
   let wereCompared = false
   const compare: Begun = (pair, observations, firstResetMs) => {
@@ -68,20 +68,20 @@ export function surveyEnvironment(id: string, options: Options, { instances, dep
     found.identical = areTwins(pair, observations, alone.stepMs, nowMs)
     pair.reset(SEED, observations)
   }
-  // What an instance keeps from the compared episodes is not shared state, so new instances decide.
+  // State that an instance keeps from the twin comparison is not shared state, so after a mismatch the test is repeated with new instances.
   if (repeats(2, placed, compare) || (wereCompared && repeats(2, placed))) return { ...found, differs: null }
   if (!repeats(1)) return { ...found, differs: 'unseeded' }
   return { ...found, differs: sourceOf(id).inPython && repeats(2, { ...placed, [SEPARATE_RANDOM]: true }) ? 'global random' : 'state' }
 }
 
-/** A fault that a run survives is not the survey's to tell. */
+/** The survey does not report faults that a run would survive. */
 const QUIET = { first: 0, tell: () => undefined }
 
-/** Of the first instance of a vector. */
+/** The record of one pass of the survey. `rows` and `digests` cover only the vector's first instance. */
 interface Played {
   readonly actions: readonly Actions[]
   readonly rows: number
-  /** Of what the reset and each step gave. */
+  /** One digest for the result of the reset, and one for each step. */
   readonly digests: readonly number[]
   readonly contents: readonly (Contents | null)[]
   readonly outside: Outside | null
@@ -91,7 +91,7 @@ interface Played {
 /** Called after a vector's first reset. */
 type Begun = (vector: VectorEnvironment, observations: Float32Array, resetMs: number) => void
 
-/** Closes `vector`. Its first instance takes the actions of `before`, where that is given. */
+/** Plays one pass and closes `vector`. If `before` is given, the vector's first instance repeats its actions. */
 function play(vector: VectorEnvironment, { nowMs, depth }: Omit<Surveying, 'instances'>, before: Played | null, begun?: Begun): Played {
   try {
     const { observationSpace: space } = vector
@@ -112,7 +112,7 @@ function play(vector: VectorEnvironment, { nowMs, depth }: Omit<Surveying, 'inst
       const ends = [out.rewards, out.terminated, out.truncated].map((values) => Float32Array.from(values.subarray(0, rows)))
       digests.push(digestOf(out.observations.subarray(0, rows * space.low.length), ...ends))
     }
-    // Bounds of 0 and 1 decide against normalising, so they get a longer look.
+    // Observations with bounds of 0 and 1 will not be normalised, so those bounds are checked for more steps.
     const trusted = openVectors(space).length < spansOf(space).filter(({ kind }) => kind === 'vector').length
     const steps = before?.actions.length ?? (trusted ? SURVEY_STEPS : watch.wantsMore ? WATCHED_OBSERVATIONS : PREFLIGHT_STEPS)
     const [inTime, inLongerTime] = [forMs(PREFLIGHT_STEPS_MS, nowMs), forMs(SURVEY_REPEAT_MS, nowMs)]

@@ -1,7 +1,8 @@
 /**
- * planck's revolute joint with a velocity solver that allocates nothing. LunarLander asks for 180 velocity iterations a step, and planck's
- * own solver makes a dozen small vectors in each: three quarters of the time of a step. Operation for operation the same arithmetic, hence
- * the same bits (a test compares); it reads fields that planck keeps out of its types, so planck's version is pinned.
+ * planck's revolute joint, with a velocity solver that allocates nothing. LunarLander runs 180 velocity iterations per step, and planck's
+ * own solver allocates a dozen small vectors in each, which takes three quarters of a step's time. This solver performs the same operations
+ * in the same order, so its results are bit-identical (a test compares them). It reads fields that planck does not declare in its types, so
+ * planck's version is pinned.
  */
 import { RevoluteJoint, type TimeStep } from 'planck'
 
@@ -16,7 +17,7 @@ interface Velocity {
   readonly v: Vector
   w: number
 }
-/** What planck calls these fields, and what `initVelocityConstraints` puts into them. */
+/** The undeclared fields of planck's joint that the solver uses. planck's `initVelocityConstraints` fills them in. */
 interface Internals {
   readonly m_bodyA: { readonly c_velocity: Velocity }
   readonly m_bodyB: { readonly c_velocity: Velocity }
@@ -86,7 +87,7 @@ export class LegJoint extends RevoluteJoint {
       z = -(inverse * (ex.x * (ey.y * slipZ - ey.z * slipY) + ex.y * (ey.z * slipX - ey.x * slipZ) + ex.z * (ey.x * slipY - ey.y * slipX)))
       const limited = total.z + z
       if (joint.m_limitState === AT_LOWER_LIMIT ? limited < 0 : limited > 0) {
-        // The limit would pull: let go of it and solve for the anchors alone.
+        // The angle limit would pull instead of push, so release it and solve for the anchors alone.
         const rightX = -slipX + total.z * ez.x
         const rightY = -slipY + total.z * ez.y
         const det2 = ex.x * ey.y - ey.x * ex.y

@@ -1,6 +1,6 @@
 /**
- * MinAtar Asterix: gather gold, 1 point each, and touch no enemy. Things cross rows 1 to 8, at most one a row. They come and move faster as
- * the game goes on. Channels: player, enemy, trail (the cell behind a thing), gold.
+ * MinAtar Asterix: collect gold, 1 point each, and avoid enemies. Gold and enemies cross rows 1 to 8, at most one per row. They spawn and
+ * move faster as the game goes on. Channels: player, enemy, trail (the cell behind a moving object), gold.
  */
 import { DOWN, LEFT, RIGHT, UP } from './actions.ts'
 import { GridRows, type GridSettings, SIZE } from './grid-rows.ts'
@@ -64,7 +64,7 @@ export class AsterixRows extends GridRows {
     return reward
   }
 
-  /** Direction and gold are drawn even if no row is free. */
+  /** Spawns gold or an enemy in a free row. The direction and kind are drawn even if no row is free. */
   #spawn(row: number, at: number): void {
     const s = this.state
     const right = this.streams.random(row) < 0.5
@@ -80,7 +80,7 @@ export class AsterixRows extends GridRows {
     s[thing + 2] = right ? 1 : -1
   }
 
-  /** What the player touches where he stands. */
+  /** Resolves a collision in the player's cell, and returns the reward. Touching an enemy ends the game. */
   #touch(at: number): number {
     const s = this.state
     const thing = at + THINGS + 3 * (s[at + Y]! - 1)

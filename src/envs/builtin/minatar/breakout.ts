@@ -1,6 +1,7 @@
 /**
- * MinAtar Breakout: keep a ball in play with a paddle on row 9 and break the bricks of rows 1 to 3, 1 point each; a cleared wall is rebuilt
- * when the ball next reaches the paddle's row. Over when the ball is missed. Channels: paddle, ball, trail, brick. Never gets harder.
+ * MinAtar Breakout: keep a ball in play with a paddle on row 9, and break the bricks of rows 1 to 3, 1 point each. A cleared wall is
+ * rebuilt when the ball next reaches the paddle's row. The game ends when the ball is missed, and has no difficulty ramping. Channels:
+ * paddle, ball, trail, brick.
  */
 import { LEFT, RIGHT } from './actions.ts'
 import { GridRows, type GridSettings, SIZE } from './grid-rows.ts'
@@ -14,7 +15,7 @@ const LAST_Y = 4
 const DIRECTION = 5
 /** 1 while the ball passes through bricks after it broke one. */
 const STRIKE = 6
-/** Row masks of rows 1 to 3. */
+/** One bit mask of bricks for each of rows 1 to 3. Bit x is column x. */
 const BRICKS = 7
 const NUMBERS = 10
 

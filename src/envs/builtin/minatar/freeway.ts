@@ -1,6 +1,7 @@
 /**
- * MinAtar Freeway: lead a chicken from row 9 across eight tracks to row 0, 1 point each time; a car sends it back. Over after 2,501 frames.
- * Channels: chicken, car, then one for each speed (1, the fastest, to 5) with the cell behind a car. Never gets harder.
+ * MinAtar Freeway: lead a chicken from row 9 across eight lanes to row 0, 1 point per crossing. A car that hits the chicken sends it back.
+ * The game ends after 2,501 frames, and has no difficulty ramping. Channels: chicken, car, then one per speed (1, the fastest, to 5) that
+ * marks the cell behind a car.
  */
 import { DOWN, UP } from './actions.ts'
 import { GridRows, type GridSettings, SIZE } from './grid-rows.ts'
@@ -33,7 +34,7 @@ export class FreewayRows extends GridRows {
     this.#hurry(row, at)
   }
 
-  /** New speeds and directions for all cars, where they stand. */
+  /** Draws new speeds and directions for all cars, which keep their positions. */
   #hurry(row: number, at: number): void {
     const s = this.state
     for (let car = at + CARS; car < at + NUMBERS; car += 3) {

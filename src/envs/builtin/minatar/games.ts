@@ -1,4 +1,4 @@
-/** The rules of each game by its name, apart from their descriptions so that a browser tab can load them when a run asks for one. */
+/** The game classes by name. They are kept apart from their descriptions so that a browser tab can load them only when a run needs one. */
 import { AsterixRows } from './asterix.ts'
 import { BreakoutRows } from './breakout.ts'
 import { FreewayRows } from './freeway.ts'

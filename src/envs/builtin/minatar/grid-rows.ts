@@ -1,8 +1,9 @@
 /**
- * What MinAtar's games (Young and Tian 2019) share: a board of 10 x 10 cells seen as [y][x][channel] of zeros and ones, y down; six actions;
- * sticky actions; a state of a few integers. Written from a description of the rules.
+ * The base of MinAtar's games (Young and Tian 2019): a 10 x 10 board observed as zeros and ones in [y][x][channel] order, with y pointing
+ * down; six actions; sticky actions; and a state of a few integers. The games were written from a description of the rules.
  *
- * With probability `stickyProbability` the action that was executed last is executed again; it is noop at first and outlives the episode.
+ * With probability `stickyProbability`, the previous action is repeated. The previous action starts as noop and carries over between
+ * episodes.
  */
 import type { StateArray } from '../../memory.ts'
 import { box, type Picture, type Shape } from '../../picture.ts'
@@ -30,10 +31,10 @@ export interface GridOptions {
   readonly ramping: boolean
 }
 
-/** How a game is built: in this form the registry and the tests share it. */
+/** Everything needed to construct a game. The registry and the tests both use this form. */
 export interface GridSettings extends GridOptions {
   readonly streams: Streams
-  /** What the action numbers of the action space mean. */
+  /** The MinAtar action for each index of the action space. */
   readonly actions: readonly number[]
 }
 
@@ -46,7 +47,7 @@ export abstract class GridRows implements Rows {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   readonly memory: readonly StateArray[]
-  /** [count, numbers of one state] */
+  /** [count, integers per state] */
   readonly state: Int32Array
   protected readonly streams: Streams
   protected readonly ramping: boolean
@@ -56,7 +57,7 @@ export abstract class GridRows implements Rows {
   readonly #channels: number
   readonly #actions: readonly number[]
   readonly #sticky: number
-  /** What each row executed last. */
+  /** The action that each row executed last. */
   readonly #executed: Int32Array
 
   constructor(count: number, channels: number, numbers: number, settings: GridSettings) {
@@ -74,11 +75,11 @@ export abstract class GridRows implements Rows {
     this.memory = [this.state, this.#executed, this.streams.words]
   }
 
-  /** Puts the beginning of a game into the numbers of `row`, which start at `at` and are all zero. */
+  /** Writes a game's initial state into the integers of `row`, which start at index `at` and are all zero. */
   protected abstract start(row: number, at: number): void
   /** Plays one frame and returns the reward; sets `over` at the end of the game. */
   protected abstract act(row: number, at: number, action: number): number
-  /** Sets the cells of the game to 1 with `cell`; `out` is all zero from `to` on. */
+  /** Draws the state at index `at` by setting the occupied cells to 1. The observation starts at `out[to]` and is all zero on entry. */
   protected abstract draw(at: number, out: Float32Array, to: number): void
 
   seed(row: number, seed: number): void {

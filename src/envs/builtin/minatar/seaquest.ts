@@ -1,10 +1,10 @@
 /**
- * MinAtar Seaquest: a submarine shoots fish and enemy submarines, 1 point each, and picks up divers (six at most). Oxygen runs out below
- * the surface; surfacing refills it and costs a diver, without one the game is over; with six it earns up to 10 points for the oxygen
- * left. Enemies come and move faster with every surfacing. Channels: own bow, own stern, own bullet, trail, enemy bullet, fish, enemy
- * submarine, oxygen gauge, diver gauge, diver.
+ * MinAtar Seaquest: a submarine shoots fish and enemy submarines, 1 point each, and picks up at most six divers. Oxygen runs out below the
+ * surface. Surfacing refills the oxygen and costs one diver; surfacing without a diver ends the game, and surfacing with six earns up to 10
+ * points for the remaining oxygen. Enemies spawn and move faster after every surfacing. Channels: own bow, own stern, own bullet, trail,
+ * enemy bullet, fish, enemy submarine, oxygen gauge, diver gauge, diver.
  *
- * As in the original, surfacing with six divers leaves a count of -1: the next diver is lost on it.
+ * As in the original, surfacing with six divers leaves the diver count at -1, so the next diver only brings it back to 0.
  */
 import { DOWN, FIRE, LEFT, RIGHT, UP } from './actions.ts'
 import { GridRows, type GridSettings, SIZE } from './grid-rows.ts'
@@ -24,8 +24,8 @@ const DIVER_TIMER = 9
 const MOVE_SPEED = 10
 const RAMP_INDEX = 11
 /**
- * Longest lists. A thing moves at least every 6 frames and has 10 cells to cross; an enemy comes each frame at most and fires every 11th,
- * a diver every 30th, an own bullet every 6th.
+ * The capacities of the object lists. An object moves at least every 6 frames and has 10 cells to cross. At most one enemy spawns per
+ * frame, and fires every 11th frame. A diver spawns every 30th frame, and the player can fire every 6th.
  */
 const SHOTS_MAX = 4
 const DIVERS_MAX = 4
@@ -92,12 +92,12 @@ export class SeaquestRows extends GridRows {
     return this.streams.random(row) < 0.5 ? 1 : -1
   }
 
-  /** The column at which a thing that moves by `step` comes in. */
+  /** The column at which an object that moves in the direction `step` enters the board. */
   #entry(step: number): number {
     return step > 0 ? 0 : SIZE - 1
   }
 
-  /** A fish or submarine, unless one in that row moves the other way. */
+  /** Spawns a fish or a submarine in a random row, unless an enemy in that row moves the other way. */
   #spawnEnemy(row: number, at: number): void {
     const s = this.state
     const step = this.#direction(row)
@@ -169,7 +169,7 @@ export class SeaquestRows extends GridRows {
     return true
   }
 
-  /** Fish or enemy submarines; the latter also shoot. */
+  /** Moves the fish or the enemy submarines, and returns the reward for those that are shot. Submarines also fire. */
   #moveEnemies(at: number, list: number): number {
     const s = this.state
     let reward = 0
@@ -213,7 +213,7 @@ export class SeaquestRows extends GridRows {
     }
   }
 
-  /** Oxygen and surfacing; returns what surfacing earns. */
+  /** Updates the oxygen and handles surfacing. Returns the reward for surfacing. */
   #breathe(at: number): number {
     const s = this.state
     if (s[at + OXYGEN]! <= 0) this.over = true
@@ -247,7 +247,7 @@ export class SeaquestRows extends GridRows {
     s[at + RAMP_INDEX]! += 1
   }
 
-  /** Oxygen in tenths. */
+  /** The remaining oxygen in tenths of a full tank. */
   #gauge(at: number): number {
     return Math.max(0, Math.floor((this.state[at + OXYGEN]! * SIZE) / OXYGEN_FULL))
   }

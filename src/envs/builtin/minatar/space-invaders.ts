@@ -1,7 +1,7 @@
 /**
- * MinAtar Space Invaders: shoot a block of 24 aliens, 1 point each, that marches sideways and down and shoots back. Over when a bullet or an
- * alien hits the cannon or an alien should leave the board below. A cleared wave returns, faster. Channels: cannon, alien, alien marching
- * left, alien marching right, own bullet, alien's bullet. Everything follows from the actions.
+ * MinAtar Space Invaders: shoot a block of 24 aliens, 1 point each, which marches sideways and down and shoots back. The game ends when a
+ * bullet or an alien hits the cannon, or when an alien would leave the bottom of the board. A cleared wave returns faster. The rules have
+ * no randomness. Channels: cannon, alien, alien marching left, alien marching right, own bullet, alien's bullet.
  */
 import { FIRE, LEFT, RIGHT } from './actions.ts'
 import { GridRows, type GridSettings, SIZE } from './grid-rows.ts'
@@ -14,7 +14,7 @@ const MOVE_INTERVAL = 3
 const SHOT_TIMER = 4
 const COOLDOWN = 5
 const RAMP_INDEX = 6
-/** Ten row masks each; bit x is column x. */
+/** Aliens, the player's shots and the aliens' bombs each have ten bit masks, one per row. Bit x is column x. */
 const ALIENS = 7
 const SHOTS = ALIENS + SIZE
 const BOMBS = SHOTS + SIZE
@@ -90,7 +90,9 @@ export class SpaceInvadersRows extends GridRows {
     return reward
   }
 
-  /** One step of all aliens: sideways, or down and about at an edge. The fewer are left, the sooner the next. */
+  /**
+   * Moves all aliens one cell sideways, or at an edge moves them down and reverses them. The fewer are left, the sooner they move again.
+   */
   #march(at: number, cannon: number): void {
     const s = this.state
     let columns = 0
@@ -115,7 +117,7 @@ export class SpaceInvadersRows extends GridRows {
     if ((s[at + ALIENS + BOTTOM]! & cannon) !== 0) this.over = true
   }
 
-  /** The lowest alien of the column nearest to the cannon (of two, the left one) drops a bullet where it is. */
+  /** The lowest alien in the column nearest to the cannon drops a bullet from its cell. Ties go to the left column. */
   #bomb(at: number): void {
     const s = this.state
     let columns = 0

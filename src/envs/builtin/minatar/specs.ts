@@ -1,6 +1,7 @@
 /**
- * MinAtar's five games in the registry: -v0 with all six actions, -v1 with those that do something. Options `stickyProbability` (0.1) and
- * `ramping` (true). The original has no time limit, and good players of Breakout never end: episodes are cut at 10,000 steps here.
+ * The registry entries of MinAtar's five games: -v0 has all six actions, and -v1 only those that have an effect. The options are
+ * `stickyProbability` (default 0.1) and `ramping` (default true). The original has no time limit, and a good Breakout policy never loses,
+ * so episodes are truncated at 10,000 steps here.
  */
 import { GrapevineError } from '../../../util/errors.ts'
 import { readOptions } from '../../options.ts'
@@ -13,7 +14,7 @@ import type { GridRows } from './grid-rows.ts'
 
 const MAX_EPISODE_STEPS = 10_000
 
-/** By number of the action. */
+/** Indexed by MinAtar's action number. */
 const ACTION_NAMES = ['nothing', 'left', 'up', 'right', 'down', 'fire']
 
 const games: readonly { name: GameName; description: string; channels: readonly string[]; minimal: readonly number[] }[] = [

@@ -1,6 +1,6 @@
 /**
- * The scalar form of Spread-v0: the world as the first agent's own, its two companions following the heuristic. So its spaces are those of
- * a row of the vector form, and a policy trained there plays here.
+ * The single-environment form of Spread-v0: the caller controls the first agent, and the two others follow the heuristic. The spaces are
+ * those of one row of the vector form, so a policy trained on the vector form can play here.
  */
 
 import { sizeOf } from '../../spaces.ts'
@@ -8,7 +8,7 @@ import type { Rows } from '../rows.ts'
 import { coverLandmark } from './heuristic.ts'
 import { AGENTS } from './spread.ts'
 
-/** `rows`: one world of Spread-v0. */
+/** `rows` must hold exactly one world of Spread-v0. */
 export function withCompanions(rows: Rows): Rows {
   const width = sizeOf(rows.observationSpace)
   const observations = new Float32Array(AGENTS * width)

@@ -1,10 +1,10 @@
 /**
- * A hand-written policy for Spread-v0, for one agent from its own observation: of all ways to give each agent a landmark take the shortest
- * in total (all agents see the same world, so they agree), then push along the axis on which the own landmark will be missed by more.
- * Scores -17.3 an episode; a random policy -56.2.
+ * A scripted policy for one agent of Spread-v0, which uses only that agent's observation. It picks the assignment of agents to landmarks
+ * with the shortest total distance; all agents see the same world, so they agree. It then pushes along the axis on which it would miss its
+ * landmark by more. The mean return is -17.3, against -56.2 for a random policy.
  */
 
-/** Landmark of the observing agent, of the first other and of the second. */
+/** All assignments of landmarks to [the observing agent, the first other agent, the second other agent]. */
 const ORDERS: readonly (readonly [number, number, number])[] = [
   [0, 1, 2],
   [0, 2, 1],
@@ -13,14 +13,14 @@ const ORDERS: readonly (readonly [number, number, number])[] = [
   [2, 0, 1],
   [2, 1, 0],
 ]
-/** Where landmarks and others begin in an observation. */
+/** The indices in an observation at which the landmarks and the other agents begin. */
 const LANDMARKS = 4
 const OTHERS = 10
-/** Orders closer than this count as equal, so that rounding does not make agents disagree. */
+/** Assignments whose total distances differ by less than this count as equal, so that rounding does not make agents disagree. */
 const TIE = 1e-6
-/** Without a push the way still to come is 0.1 s * speed * (0.75 + 0.75^2 + ...). */
+/** The distance that an agent coasts without a push, per unit of speed: 0.1 s * (0.75 + 0.75^2 + ...). */
 const COASTING = 0.3
-/** A miss that is not worth a push. */
+/** An agent that would miss its landmark by less than this distance on both axes does not push. */
 const CLOSE = 0.03
 
 /** The action for the observation [14] that starts at index `at`. */
@@ -43,7 +43,7 @@ export function coverLandmark(observation: ArrayLike<number>, at = 0): number {
   return y < 0 ? 3 : 4
 }
 
-/** Distance between the points at two indices; -1 is the observer. */
+/** The distance between the points at indices `a` and `b` of the observation. A `b` of -1 stands for the observing agent. */
 function apart(observation: ArrayLike<number>, a: number, b: number): number {
   const dx = observation[a]! - (b < 0 ? 0 : observation[b]!)
   const dy = observation[a + 1]! - (b < 0 ? 0 : observation[b + 1]!)

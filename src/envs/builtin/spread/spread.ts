@@ -1,11 +1,11 @@
 /**
- * Spread-v0: three agents must cover three landmarks between them, without bumping into each other; a small version of the cooperative
- * navigation of Lowe et al. 2017. One shared policy: every agent is a row, sees the world from where it is, and gets the same reward:
- * minus the sum over landmarks of the distance to the nearest agent, minus 1 for each pair of agents that overlaps. Episodes last 25 steps.
+ * Spread-v0: three agents must cover three landmarks without colliding, a small version of the cooperative navigation task of Lowe et al.
+ * 2017. The agents share one policy. Each agent is a row, observes the world from its own position, and gets the same reward: minus the sum
+ * over landmarks of the distance to the nearest agent, minus 1 for each pair of overlapping agents. Episodes last 25 steps.
  *
- * Actions: nothing, left, right, down, up. A push changes the velocity by 0.5, after a quarter of it is lost; 0.1 s a step; walls at 1.5.
- * An agent observes its velocity, its position, the landmarks and then the other agents relative to itself, both in a fixed order.
- * Yardsticks over 1,280 episodes: a random policy -56.2, the heuristic (heuristic.ts) -17.3, both +- 0.5.
+ * Actions: nothing, left, right, down, up. In each step of 0.1 s the velocity loses a quarter, and then a push changes it by 0.5. Walls
+ * stand at +-1.5. An agent observes its velocity and position, then the landmarks and the other agents relative to itself, both in a fixed
+ * order. Mean returns over 1,280 episodes, both +-0.5: -56.2 for a random policy, and -17.3 for the heuristic (heuristic.ts).
  */
 import type { StateArray } from '../../memory.ts'
 import type { Picture, Shape } from '../../picture.ts'
@@ -17,7 +17,7 @@ import type { Rows } from '../rows.ts'
 export const AGENTS = 3
 
 const LANDMARKS = 3
-/** Position and velocity of each agent, position of each landmark. */
+/** The state variables of one world: each agent's position and velocity, and each landmark's position. */
 const NUMBERS = 4 * AGENTS + 2 * LANDMARKS
 const WIDTH = 4 + 2 * LANDMARKS + 2 * (AGENTS - 1)
 
@@ -27,7 +27,7 @@ const PUSH = 0.5
 /** Where speed settles under a constant push: 0.5 / (1 - 0.75). */
 const SPEED_LIMIT = 2
 const WALL = 1.5
-/** Landmarks and first positions are uniform in the square of this half side. */
+/** Landmarks and initial positions are drawn uniformly from -FIELD to FIELD on both axes. */
 const FIELD = 1
 const RADIUS = 0.15
 const BUMP_COST = 1
@@ -40,7 +40,7 @@ const BOUNDS = Array.from({ length: WIDTH }, (_, i) => {
   return i < 4 + 2 * LANDMARKS ? WALL + FIELD : 2 * WALL
 })
 
-/** Rows of `worlds` worlds, three each. */
+/** Several Spread-v0 worlds side by side, with three rows each. */
 export class SpreadRows implements Rows {
   readonly count: number
   readonly agents = AGENTS
