@@ -1,4 +1,4 @@
-/** Reading an environment's options: unknown names and wrong values are said in words, never ignored. */
+/** Reads an environment's options. Unknown names and invalid values are reported, never ignored. */
 import { GrapevineError } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'
 
@@ -9,11 +9,11 @@ export interface NumberOption {
   readonly min: number
   readonly max: number
   readonly whole?: boolean
-  /** What it is, with its unit. */
+  /** A description of the option, with its unit. */
   readonly meaning: string
 }
 
-/** The initial numbers with what `options` gives in their place. Throws `option` for another name, type, or a number out of its bounds. */
+/** The `initial` values, overridden by `options`. Throws `option` for an unknown name, a wrong type, or a number out of bounds. */
 export function readNumbers<Name extends string>(
   id: string,
   options: Readonly<Record<string, unknown>>,
@@ -30,14 +30,14 @@ export function readNumbers<Name extends string>(
   return read
 }
 
-/** Throws `option` when any option is given: for environments without. */
+/** For environments without options: throws `option` if any is given. */
 export function refuseOptions(id: string, options: Readonly<Record<string, unknown>>): void {
   readOptions(id, options, {})
 }
 
 /**
- * `defaults` with what `options` gives in their place. Throws `option` for a name that `defaults` lacks and for a value of another type
- * than the default's (numbers must be finite).
+ * Returns `defaults`, overridden by `options`. Throws `option` for a name that `defaults` lacks, for a value whose type differs from the
+ * default's, and for a non-finite number.
  */
 export function readOptions<Options extends Readonly<Record<string, number | boolean | string>>>(
   id: string,

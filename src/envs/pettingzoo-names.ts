@@ -1,7 +1,13 @@
-/** PettingZoo's ids, and what to tell somebody who gave `--env` a name or a module of it that leads nowhere. Decided by the name alone. */
+/**
+ * Recognises PettingZoo's ids, and gives advice when `--env` names a PettingZoo environment or module that cannot be found. Only the name
+ * is examined.
+ */
 import { flag } from '../util/advice.ts'
 
-/** Where PettingZoo's environments are imported from, by their names. Those of its Atari games are also Gymnasium's, and are left out. */
+/**
+ * The package to import each PettingZoo environment from, by name. Its Atari games are left out, because Gymnasium has games of the same
+ * names.
+ */
 const PACKAGES: readonly (readonly [RegExp, string])[] = [
   [/^simple(_(adversary|crypto|push|reference|speaker_listener|spread|tag|world_comm))?$/, 'mpe2'],
   [/^(cooperative_pong|knights_archers_zombies|pistonball)$/, 'pettingzoo.butterfly'],
@@ -9,19 +15,19 @@ const PACKAGES: readonly (readonly [RegExp, string])[] = [
   [/^(chess|connect_four|gin_rummy|go|hanabi|leduc_holdem|rps|texas_holdem(_no_limit)?|tictactoe)$/, 'pettingzoo.classic'],
 ]
 const FAMILIES = ['atari', 'butterfly', 'classic', 'mpe', 'sisl']
-/** Packages that hold environments with its interface. */
+/** Top-level packages that hold environments with PettingZoo's interface. */
 const ROOTS = ['pettingzoo', 'mpe2', 'magent2']
-/** What its modules call the functions that make an environment. */
+/** The names of the factory functions in PettingZoo's modules. */
 const FACTORIES = ['env', 'raw_env', 'parallel_env']
 
-/** Whether an id of a manifest is one of PettingZoo's registry, such as gym:classic/tictactoe-v3. */
+/** Whether a manifest's id comes from PettingZoo's registry, such as gym:classic/tictactoe-v3. */
 export function isPettingZooId(id: string): boolean {
   return FAMILIES.some((family) => id.startsWith(`gym:${family}/`))
 }
 
 /**
- * The end of a sentence that refuses `words`, or null where they are not PettingZoo's. `guess`: nothing else is like them, so its way of writing a
- * version (`name_v0`) is enough.
+ * The advice that ends an error about the environment name `words`, or null if the name is not PettingZoo's. Pass `guess` if no known id
+ * resembles the name; PettingZoo's version style (`name_v0`) is then enough evidence.
  */
 export function pettingZooMeant(words: string, guess: boolean): string | null {
   const given = words.replace(/^gym:/, '').split(/[:./]/)
@@ -37,7 +43,8 @@ export function pettingZooMeant(words: string, guess: boolean): string | null {
   const factory = known === 'pettingzoo.classic' ? 'env' : 'parallel_env'
   const line = `from ${module ?? (isNamed || path.length === given.length ? 'MODULE' : path.join('.'))} import ${factory}`
   const file = `write the line "${line}" into zoo_env.py, and use ${flag('env', './zoo_env.py')}`
-  // Python was asked for those that begin with gym:, and earlier versions of PettingZoo have no ids.
+  // A name that begins with gym: has already been tried in Python. The file is always suggested too, because older PettingZoo versions have
+  // no ids.
   const isUntried = known !== undefined && name !== undefined && !words.startsWith('gym:')
   return isUntried
     ? `${what}, so use ${flag('env', `gym:${name}_v${version}`)}; or ${file}`

@@ -1,6 +1,6 @@
 /**
- * What an environment looks like: a small display list in its own units, x to the right, y up. Painted in order, later shapes on top.
- * A page can draw it as SVG or on a canvas; `rasterise` turns it into pixels.
+ * An environment's rendering as a small list of shapes in its own units, with x to the right and y up. Later shapes are painted on top. A
+ * web page can draw the list as SVG or on a canvas; `rasterise` turns it into pixels.
  */
 
 /** 0xrrggbb */
@@ -18,7 +18,7 @@ export type Shape =
     }
   | PixelShape
 
-/** Pixels that lie ready, stretched over a rectangle. */
+/** A bitmap, stretched over a rectangle. */
 export interface PixelShape {
   readonly kind: 'pixels'
   readonly left: number
@@ -27,7 +27,7 @@ export interface PixelShape {
   readonly top: number
   readonly width: number
   readonly height: number
-  /** RGB bytes [height, width, 3], top row first; on its way to a page the same as a PNG in base64. */
+  /** RGB bytes [height, width, 3], top row first. When sent to a web page, the same image as a base64 PNG. */
   readonly rgb: Uint8Array | string
 }
 
@@ -41,13 +41,13 @@ export interface Picture {
   readonly shapes: readonly Shape[]
 }
 
-/** A picture that was drawn elsewhere; a unit is a pixel. */
+/** Wraps a bitmap as a picture whose unit is one pixel. */
 export function pixelPicture(width: number, height: number, rgb: Uint8Array): Picture {
   const edges = { left: 0, right: width, bottom: 0, top: height }
   return { ...edges, background: 0, shapes: [{ kind: 'pixels', ...edges, width, height, rgb }] }
 }
 
-/** The same with room beside or above it, so that it is undistorted where it is `aspect` times as wide as high. */
+/** Widens or heightens the visible area so that the picture is undistorted in a frame `aspect` times as wide as it is high. */
 export function withAspect(picture: Picture, aspect: number): Picture {
   const { left, right, bottom, top } = picture
   const width = Math.max(right - left, (top - bottom) * aspect)

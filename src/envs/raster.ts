@@ -1,6 +1,6 @@
 /**
- * Pictures as pixels: a pixel has the colour of the last shape that covers its centre. Without smoothing, so that an animation needs few
- * colours.
+ * Rasterises pictures: a pixel gets the colour of the last shape that covers its centre. There is no antialiasing, so that an animation
+ * needs few colours.
  */
 import type { Colour, Picture, PixelShape, Shape } from './picture.ts'
 
@@ -21,7 +21,7 @@ class Canvas {
   readonly #picture: Picture
   readonly #width: number
   readonly #height: number
-  /** Units of the picture in one pixel. */
+  /** The width of a pixel in the picture's units. `#dy` is its height. */
   readonly #dx: number
   readonly #dy: number
 
@@ -42,7 +42,7 @@ class Canvas {
     else this.#line(shape.points, shape.width, shape.colour)
   }
 
-  /** Each pixel has the colour of the one that lies at its centre. */
+  /** Draws a bitmap with nearest-neighbour sampling. */
   #pixels({ left, right, bottom, top, width, height, rgb }: PixelShape): void {
     if (typeof rgb === 'string') return
     const [first, last] = this.#rows(bottom, top)
@@ -85,7 +85,7 @@ class Canvas {
     }
   }
 
-  /** Each piece is a rectangle of the line's width (a pixel at least), with round joints. */
+  /** Draws each segment as a rectangle of the line's width (at least one pixel), with round joints. */
   #line(points: readonly Point[], width: number, colour: Colour): void {
     const half = Math.max(width, ROUNDED_UP * this.#dx, ROUNDED_UP * this.#dy) / 2
     for (let i = 0; i + 1 < points.length; i++) {
@@ -108,7 +108,7 @@ class Canvas {
     }
   }
 
-  /** Rows whose centres may lie between two heights. */
+  /** The first and last pixel row whose centres may lie between two heights. */
   #rows(low: number, high: number): [number, number] {
     const first = Math.floor((this.#picture.top - high) / this.#dy)
     const last = Math.ceil((this.#picture.top - low) / this.#dy)
@@ -119,7 +119,7 @@ class Canvas {
     return this.#picture.top - (row + 0.5) * this.#dy
   }
 
-  /** The pixels of a row whose centres lie in [from, to). */
+  /** Fills the pixels of a row whose centres lie in [from, to). */
   #span(row: number, from: number, to: number, colour: Colour): void {
     const first = Math.ceil((from - this.#picture.left) / this.#dx - 0.5)
     const last = Math.ceil((to - this.#picture.left) / this.#dx - 0.5) - 1

@@ -1,8 +1,8 @@
 /**
- * The environments by id: those that come along and those a user registers. `makeEnv` and `makeVectorEnv` build them with their time limit.
+ * The registry of environments by id, both built-in and user-registered. `makeEnv` and `makeVectorEnv` create them with their time limit.
  *
- *   registerEnv('Corridor-v0', () => new Corridor())
- *   const env = makeEnv('Corridor-v0')
+ *     registerEnv('Corridor-v0', () => new Corridor())
+ *     const env = makeEnv('Corridor-v0')
  */
 import { GrapevineError } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'
@@ -31,17 +31,17 @@ type Options = Readonly<Record<string, unknown>>
 /** Makes one environment, without time limit. */
 export type EnvironmentFactory = (options: Options) => Environment
 
-/** The same for environments with any of Gymnasium's spaces. */
+/** Makes one environment with any of Gymnasium's spaces, without a time limit. */
 type OwnFactory = (options: Options) => OwnEnvironment
 
-/** What `registerEnv` takes beside a bare factory: a spec whose facts may be left out. */
+/** What `registerEnv` accepts in place of a bare factory: a spec in which every field but `make` is optional. */
 export type EnvironmentEntry = Partial<Omit<EnvironmentSpec, 'id' | 'make'>> & { readonly make: OwnFactory }
 
 const entries = new Map<string, EnvironmentSpec>(BUILTIN.map((spec) => [spec.id, spec]))
 
 /**
- * Registers an environment, or replaces the one of that id. `defaults` are options that `makeEnv`'s own are laid over.
- * A bare factory gets version "1", no threshold and no time limit.
+ * Registers an environment, replacing any with the same id. `defaults` are default options, which those given to `makeEnv` override. A bare
+ * factory gets version "1", no threshold and no time limit.
  */
 export function registerEnv(id: string, entry: OwnFactory | EnvironmentEntry, defaults: Options = {}): void {
   if (typeof id !== 'string' || !/^[A-Za-z0-9_.:/-]{1,100}$/.test(id))
@@ -76,7 +76,7 @@ export function registerEnv(id: string, entry: OwnFactory | EnvironmentEntry, de
 }
 
 /**
- * The entry of `id`, for `gym:` ids as it is with `options`. Throws `unknown_environment`, naming the nearest ids.
+ * The registry entry for `id`. For a `gym:` id, the entry depends on `options`. Throws `unknown_environment`, naming the most similar ids.
  */
 export function findEnvironment(id: string, options: Options = {}): EnvironmentSpec {
   const spec = entries.get(id)
@@ -90,7 +90,7 @@ export function findEnvironment(id: string, options: Options = {}): EnvironmentS
   throw new GrapevineError('unknown_environment', 'local', message, { id, nearest: like })
 }
 
-/** How a sentence ends that refuses an id; `like`: registered ones that are like it. */
+/** The advice that ends an error about an unknown id. `like` has the similar registered ids. */
 export function environmentMeant(id: string, like: readonly string[]): string {
   const zoo = pettingZooMeant(id, like.length === 0)
   if (zoo !== null) return zoo
@@ -107,8 +107,9 @@ export function listEnvironments(): EnvironmentSpec[] {
 }
 
 /**
- * One environment with its time limit. The option `maxEpisodeSteps` (null: none) replaces the registered one; the others go to the environment, those that
- * are ranges drawn anew for each episode. With `trialEpisodes`, a reset that has no seed and follows a step keeps the variant.
+ * Creates one environment with its time limit. The option `maxEpisodeSteps` replaces the registered limit (null removes it). The other
+ * options go to the environment, and those that are ranges are sampled again for each episode. With `trialEpisodes`, a reset that has no
+ * seed and follows a step keeps the current variant.
  */
 export function makeEnv(id: string, options: Options = {}): Environment {
   const spec = findEnvironment(id, options)
@@ -120,7 +121,10 @@ export function makeEnv(id: string, options: Options = {}): Environment {
   return limit === null ? environment : limitTime(environment, limit)
 }
 
-/** How a module keeps what its `reset` draws through a trial; null: it has no trials, its variant is its ranges, or it is no module. */
+/**
+ * How a module's environment keeps its variant through a trial. Null without trials, if ranges define the variant, or if `id` is not a
+ * module.
+ */
 export function variantKeeping(id: string, options: Options): Keeping | null {
   if (!keepsByReset(id, options)) return null
   const spec = findEnvironment(id, options)
@@ -132,7 +136,7 @@ function keepsByReset(id: string, options: Options): boolean {
   return hasTrials(options) && !hasRanges(options) && sourceOf(id).kind === 'module'
 }
 
-/** Whether the entry's own vector form will do. */
+/** Whether the entry has a `makeVector` that can be used with these options. */
 function hasVectorForm(spec: EnvironmentSpec, options: Options): boolean {
   return spec.makeVector !== undefined && !hasRanges(options) && !keepsByReset(spec.id, options)
 }
@@ -142,9 +146,10 @@ function shown(value: unknown): string {
 }
 
 /**
- * `count` environments as one vector environment with the time limit; it has `count` rows for each agent of the environment. With `faults`, what
- * throws while it is used is told there and made anew; without, it throws. `workers`: threads that share the instances, where `stepsInThreads`; with 1
- * they step in this thread. With the option `trialEpisodes` its episodes are trials (trials/trials.ts).
+ * Creates `count` environments as one vector environment with the time limit. It has one row per agent of each environment. With `faults`,
+ * an instance that throws is reported there and recreated; without, the error is passed on. `workers` is the number of threads that share
+ * the instances if `stepsInThreads`; with 1 they step in this thread. With the option `trialEpisodes`, the episodes are trials
+ * (trials/trials.ts).
  */
 export function makeVectorEnv(id: string, count: number, options: Options = {}, faults?: FaultTeller, workers = 1): VectorEnvironment {
   const spec = findEnvironment(id, options)
@@ -175,7 +180,7 @@ function vectorOfEpisodes(
   const make = (): Environment => makeEnv(id, options)
   if (spec.inThreads !== undefined && Math.min(workers, count) > 1)
     return spec.inThreads({ id, count, options, masked: masked(spec, options, make), workers: Math.min(workers, count), faults })
-  // Of a module, the instance that tells is closed before the others are created: it may need the same port.
+  // For a module, probe for masks first, so that the probing instance is closed before the others are created. They may need the same port.
   if (spec.files !== undefined) masked(spec, options, make)
   return vectorOfInstances(id, Array(count).fill(options), (first) => masked(spec, options, () => anotherOr(make, first)), faults)
 }
@@ -194,19 +199,21 @@ export function vectorOfInstances(
   return vectorOfSingles(singles, () => isMasked(singles[0]!))
 }
 
-/** Whether `makeVectorEnv` can share its instances among threads: those of a module's file can, unless it brings its own vector form. */
+/** Whether `makeVectorEnv` can spread the instances over threads. True for a module's file, unless the module has its own vector form. */
 export function stepsInThreads(id: string, options: Options = {}): boolean {
   const spec = findEnvironment(id, options)
   return spec.inThreads !== undefined && !hasVectorForm(spec, options)
 }
 
-/** The mean return that counts as solved, of whole trials where it has them; null: none is agreed. */
+/** The mean return that counts as solved, per trial if there are trials. Null if the environment has no threshold. */
 export function thresholdOf(id: string, options: Options): number | null {
   const { threshold } = findEnvironment(id, options)
   return threshold === null ? null : threshold * Number(options[TRIAL_EPISODES] ?? 1)
 }
 
-/** Whether `id` with `options` is a game of two players in turns. Of a module, an instance may be tried to see: throws `game` as `traitsOf` does. */
+/**
+ * Whether `id` with `options` is a turn-based two-player game. For a module this may create an instance, and throws `game` like `traitsOf`.
+ */
 export function takesTurns(id: string, options: Options = {}): boolean {
   const spec = findEnvironment(id, options)
   return options[ONE_AGENT] !== true && knownTraits(spec, options).players === 2
@@ -223,12 +230,12 @@ function knownTraits(spec: EnvironmentSpec, options: Options): Pick<EnvironmentS
   return isKnown ? spec : lookAt(spec, options, () => makeEnv(spec.id, options))
 }
 
-/** Of an option that the entry tells of. */
+/** Whether the option `name` takes only integers. Undefined if the entry does not declare the option. */
 function wholeOption({ options }: EnvironmentSpec, name: string): boolean | undefined {
   return options?.[name] === undefined ? undefined : options[name].whole === true
 }
 
-/** What was found by playing entries, by the options that they were made with. */
+/** A cache of results from playing an environment, by entry and by options. */
 type Found<T> = WeakMap<EnvironmentSpec, Map<string, T>>
 const traits: Found<Traits> = new WeakMap()
 const keepings: Found<Keeping> = new WeakMap()
@@ -242,7 +249,7 @@ function lookedOnce<T>(found: Found<T>, spec: EnvironmentSpec, options: Options,
   return answer
 }
 
-/** Of those of `spec` with `options`, as `make` makes them: looked at once in a thread. */
+/** The traits of `spec` with `options`. They are probed once per thread, with an instance from `make`. */
 function lookAt(spec: EnvironmentSpec, options: Options, make: () => Environment): Traits {
   return lookedOnce(traits, spec, options, () => traitsOf(make))
 }
@@ -264,6 +271,6 @@ function splitLimit(spec: EnvironmentSpec, options: Options): { limit: number | 
       `Option "maxEpisodeSteps" of ${spec.id} must be an integer of at least 1, or null for none.`,
       { id: spec.id },
     )
-  // Python keeps its variants itself.
+  // The Python side keeps a trial's variant itself, so it needs the trial option.
   return { limit, rest: sourceOf(spec.id).inPython ? rest : withoutTrials(rest) }
 }

@@ -6,13 +6,19 @@
 import { BUILTIN } from './builtin/catalogue.ts'
 
 export interface EnvSource {
-  /** `module`: a JavaScript or TypeScript file, or `registerEnv`. `program`: a program steps it, so nothing else can play or evaluate in it. */
+  /**
+   * `module` is a JavaScript or TypeScript file, or an entry of `registerEnv`. A `program` environment is stepped by the user's program, so
+   * nothing else can play or evaluate in it.
+   */
   readonly kind: 'builtin' | 'module' | 'python-file' | 'python-id' | 'program'
-  /** It runs in Python child processes, and its arguments are Python values. */
+  /** True if the environment runs in Python child processes, and its arguments are Python values. */
   readonly inPython: boolean
-  /** Grapevine's own code steps it: its vector needs no guard, and a thread can create it without importing a user's module. */
+  /**
+   * True if Grapevine's own code steps the environment. Its vector form then needs no fault recovery wrapper, and a thread can create it
+   * without importing a user's module.
+   */
   readonly bundled: boolean
-  /** The flag without which a joiner cannot run it. A Python id that is not Gymnasium's own also needs `--env` (python/tasks/arguments.ts). */
+  /** The flag that a joining peer needs to run the environment. A custom Python id also needs `--env` (python/tasks/arguments.ts). */
   readonly joinFlag: '--allow-python' | '--env' | null
 }
 
@@ -41,18 +47,21 @@ export function sourceOf(id: string): EnvSource {
   return !custom.has(id) && BUILTIN.some((spec) => spec.id === id) ? BUILT_IN : MODULE
 }
 
-/** What the value of `--env`, or `OwnModule.file`, asks to load; null: nothing, it is the id of a registered environment. */
+/**
+ * The kind of source that a value of `--env`, or `OwnModule.file`, asks to load. Null if the value is just the id of a registered
+ * environment.
+ */
 export function namedSource(env: string): EnvSource | null {
   if (env.endsWith('.py')) return PYTHON_FILE
   if (env.startsWith(PYTHON_PREFIX)) return PYTHON_ID
-  // The spaces of a program's agent.
+  // A .json file describes the spaces of a program's agent.
   if (env.endsWith('.json')) return PROGRAM
   return /^(\.{0,2}\/|[A-Za-z]:\\)|\.m?[jt]s$/.test(env) ? MODULE : null
 }
 
 /**
- * How long one step may take before its thread counts as hung. Python processes have a deadline of their own, after which the bridge replaces
- * them, and a program steps when it likes.
+ * How long one step may take before its thread counts as hung. There is no limit for Python, whose processes the bridge replaces after
+ * their own deadline, or for a program, which steps at its own pace.
  */
 export function stepPatienceMs(id: string, usualMs: number): number {
   const source = sourceOf(id)
@@ -64,7 +73,10 @@ export function programId(name: string): string {
   return PROGRAM_PREFIX + name
 }
 
-/** The id as Gymnasium registers it; null unless it has the only form that manifests allow: no module, no path, and a version. */
+/**
+ * The id as Gymnasium registers it, without "gym:". Null unless `id` has the only form that manifests allow: no module, no path, and a
+ * version.
+ */
 export function gymnasiumId(id: string): string | null {
   return /^gym:([A-Za-z0-9/_-]+-v\d+)$/.exec(id)?.[1] ?? null
 }

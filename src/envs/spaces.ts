@@ -1,9 +1,9 @@
-/** Spaces: how they are built, how large they are, and what lies in them. */
+/** Creates and measures spaces, and validates and samples their values. */
 import type { Random } from '../ports/random.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { BoxSpace, Environment, Space } from './types.ts'
 
-/** A box with one bound each for all of its elements, or one for each element. */
+/** A box space. Each bound is either one number for all elements, or a list with one per element. */
 export function boxSpace(shape: readonly number[], low: number | readonly number[], high: number | readonly number[]): BoxSpace {
   const size = shape.reduce((product, length) => product * length, 1)
   const bound = (value: number | readonly number[]): Float32Array =>
@@ -11,20 +11,23 @@ export function boxSpace(shape: readonly number[], low: number | readonly number
   return { kind: 'box', shape, low: bound(low), high: bound(high) }
 }
 
-/** Elements of one row: floats of a box, 1 for a discrete space, choices and numbers of a composite one. */
+/**
+ * The values in one flat row: all elements of a box, 1 for a discrete space, or the discrete and continuous components of a composite
+ * space.
+ */
 export function sizeOf(space: Space): number {
   if (space.kind === 'discrete') return 1
   if (space.kind === 'composite') return space.choices.length + space.low.length
   return space.shape.reduce((product, length) => product * length, 1)
 }
 
-/** Flags of one action's mask: how many there are to choose from, of all choices together. */
+/** The length of an action mask: the total number of options over all discrete components. */
 export function choicesOf(space: Space): number {
   if (space.kind === 'discrete') return space.n
   return space.kind === 'box' ? 0 : space.choices.reduce((sum, n) => sum + n, 0)
 }
 
-/** One action as a row of actions; a number in `place`. Throws `action` for a number that would be another one there. */
+/** One action as a typed array; a number is stored in `place`. Throws `action` for a discrete action that is not a 32-bit integer. */
 export function asRow(space: Space, action: number | Float32Array, place: Int32Array): Int32Array | Float32Array {
   if (typeof action !== 'number') return action
   place[0] = action
@@ -40,8 +43,8 @@ function noSuchAction(action: number, row: number, n: number): GrapevineError {
 }
 
 /**
- * Throws `action` unless every row of `actions` is one of a discrete space, or finite for a box; of a composite space, its choices are whole numbers
- * that there are. Bounds are the environment's to apply.
+ * Throws `action` if a discrete action or component is out of range, or a continuous one is not finite. Throws `shape` for a wrong array
+ * type or length. Continuous bounds are left to the environment.
  */
 export function checkActions(space: Space, actions: Int32Array | Float32Array, count: number): void {
   if (space.kind === 'discrete') {
@@ -81,7 +84,7 @@ function wrongShape(type: string, length: number, actions: Int32Array | Float32A
   )
 }
 
-/** Why `observation` is not an element of `space`, in words; null when it is. */
+/** A clause that says why `observation` is not in `space`, or null if it is. */
 export function whyOutside(space: BoxSpace, observation: Float32Array): string | null {
   const size = sizeOf(space)
   if (observation.length !== size) return `it has ${observation.length} numbers where the space has ${size}`
@@ -93,7 +96,10 @@ export function whyOutside(space: BoxSpace, observation: Float32Array): string |
   return null
 }
 
-/** A uniformly random action, of those that `mask` allows; where a bound is infinite, within 1 of the other one or of 0. */
+/**
+ * A uniformly random action among those that `mask` allows. An infinite bound is replaced so that the range is at least 2 wide; an
+ * unbounded dimension is sampled from [-1, 1].
+ */
 export function sampleAction(space: Space, random: Random, mask?: Uint8Array): number | Float32Array {
   if (space.kind === 'discrete') return sampleChoice(space.n, random, mask)
   const numbers = space.low.map((bound, i) => {
@@ -116,7 +122,7 @@ function sampleChoice(n: number, random: Random, mask?: Uint8Array): number {
   return allowed[Math.floor(random.uniform() * allowed.length)]!
 }
 
-/** One such action for all agents of an environment, whose last info had this `actionMask`. */
+/** Samples one random action for every agent of an environment. `actionMask` comes from the environment's last info. */
 export function randomActions(
   { actionSpace, agents = 1 }: Pick<Environment, 'actionSpace' | 'agents'>,
   actionMask: unknown,

@@ -1,39 +1,44 @@
-/** From the times of some steps and resets of one instance to what a step costs in training. */
+/** Estimates the cost of a training step from the timed steps and resets of one instance. */
 import type { StepCost } from '../ports/machine.ts'
 
 /** Wall time without waiting for a core, and CPU time, in milliseconds. */
 export type CallTime = readonly [wallMs: number, cpuMs: number]
 
 export interface CallTimes {
-  /** In their order. */
+  /** In the order in which they were made. */
   readonly steps: readonly CallTime[]
   readonly resets: readonly CallTime[]
   /** Episodes that ended in those steps. */
   readonly episodes: number
-  /** null: not known. */
+  /** The memory of one worker process, or null if unknown. */
   readonly workerBytes: number | null
 }
 
-/** Steps of an episode where none was seen to end and there is no time limit: that of the classic control tasks. */
+/** The episode length to assume if no episode ended and there is no time limit. It is typical of the classic control tasks. */
 const USUAL_EPISODE_STEPS = 200
 
-/** Milliseconds that cold caches and interrupts add to a timed step: one that is less above the lower quartile counts as that. */
+/**
+ * The time that cold caches and interrupts may add to a timed step. A step that exceeds the lower quartile by less counts as that quartile.
+ */
 const NOISE_MS = 0.15
 
-/** Memory of a worker where the system does not tell: Python with NumPy and Gymnasium; a thread takes less. */
+/** The memory of a worker to assume if the system does not report it: Python with NumPy and Gymnasium. A thread takes less. */
 const USUAL_WORKER_BYTES = 40 * 1_048_576
 
-/** Milliseconds of calls below which Windows' CPU time says nothing: it advances in ticks of 15.6. */
+/** If all calls together took less than this, Windows' CPU time is meaningless, because it advances in ticks of 15.6 ms. */
 const TICKED_MS_MIN = 50
 
-/** Gives each call the share of CPU time that all have together. Most calls see no tick, and would look as if they only waited. */
+/** Gives every call the overall ratio of CPU time to wall time. On Windows most calls see no tick, and would seem only to have waited. */
 function spreadTicks(times: readonly CallTime[]): CallTime[] {
   const total = (of: 0 | 1) => times.reduce((sum, time) => sum + time[of], 0)
   const share = total(0) < TICKED_MS_MIN ? 1 : Math.min(1, total(1) / total(0))
   return times.map(([wallMs]) => [wallMs, share * wallMs])
 }
 
-/** The slowest step and all resets but the quickest are left out: they compile, connect or collect garbage once. null: no step was made. */
+/**
+ * Ignores the slowest step and all resets but the fastest, which may include one-off compiling, connecting or garbage collection. Null if
+ * no step was timed.
+ */
 export function stepCostOf(times: CallTimes, maxEpisodeSteps: number | null, platform: string): StepCost | null {
   const { episodes, workerBytes } = times
   const [steps, resets] = platform === 'win32' ? [spreadTicks(times.steps), spreadTicks(times.resets)] : [times.steps, times.resets]

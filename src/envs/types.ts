@@ -10,37 +10,40 @@ import type { FileSource } from './files/used.ts'
 import type { NumberOption } from './options.ts'
 import type { Picture } from './picture.ts'
 
-/** Numbers in a row; bounds by element, row-major, infinite: none. */
+/** An array of numbers. The bounds are per element and row-major; an infinite bound means unbounded. */
 export interface BoxSpace {
   readonly kind: 'box'
   readonly shape: readonly number[]
   readonly low: Float32Array
   readonly high: Float32Array
-  /** Of an observation that has several parts, or one that is a picture: what stands where in its flat row, in order. Absent: one vector. */
+  /** The parts of a flat observation, in order. Set if the observation has several parts or is an image; otherwise it is one vector. */
   readonly parts?: readonly ObservationPart[]
-  /** Of an observation without parts: as in ObservationPart. */
+  /** For an observation without parts: the shape that the environment gives it, if that differs from `shape`. */
   readonly axes?: readonly number[]
-  /** Of the observations of agents whose own spaces differ: what each uses of this space and of the action space (agents/padding.ts). */
+  /**
+   * Set on an observation space shared by agents whose own spaces differ: what each role uses of this space and of the action space
+   * (agents/padding.ts).
+   */
   readonly roles?: readonly Role[]
 }
 
 export interface ObservationPart {
-  /** As the environment calls it; those of nested spaces are joined by dots, such as `robot.arm`. */
+  /** The environment's name for the part. Names in nested spaces are joined by dots, such as `robot.arm`. */
   readonly name: string
   readonly kind: 'vector' | 'picture'
-  /** [n] of a vector, [height, width, channels] of a picture, whichever way round the environment has it. */
+  /** [n] for a vector, and [height, width, channels] for an image, even if the environment gives it channels-first. */
   readonly shape: readonly number[]
-  /** Of a vector: the shape that the environment gives it, where that is not `shape`. */
+  /** For a vector: the shape that the environment gives it, if that differs from `shape`. */
   readonly axes?: readonly number[]
-  /** Of a picture that the environment gives as [channels, height, width]. */
+  /** Set for an image that the environment gives as [channels, height, width]. */
   readonly channelsFirst?: true
-  /** Of a picture that the wrapper `grid` made. */
+  /** Set for an image that the wrapper `grid` made. */
   readonly isGrid?: true
 }
 
 /**
- * Several choices and numbers at once. An action is a row of floats: first one whole number from 0 for each of `choices`, which says how many
- * there are to choose from, then one number for each bound.
+ * An action space with several discrete components and any continuous ones. An action is a row of floats: first one integer from 0 per
+ * entry of `choices`, which gives that component's number of options, then one number per pair of bounds.
  */
 export interface CompositeSpace {
   readonly kind: 'composite'
@@ -49,28 +52,31 @@ export interface CompositeSpace {
   readonly high: Float32Array
 }
 
-/** What actions are: one of `n`, floats between bounds, or several of both. Observations are always a box. */
+/** An action space: discrete, continuous, or a composite of both. Observation spaces are always boxes. */
 export type Space = { readonly kind: 'discrete'; readonly n: number } | BoxSpace | CompositeSpace
 
 /** How an episode begins. */
 export interface ResetOptions {
-  /** Seeds the environment's random stream; without it the stream goes on. */
+  /** Seeds the environment's random stream. Without a seed, the stream continues. */
   readonly seed?: number
-  /** In a trial, whose episodes all get the same `seed`: one that differs, for the noise of the steps. */
+  /** A seed for the noise of the steps. It differs between the episodes of a trial, which all get the same `seed`. */
   readonly stepSeed?: number
   readonly options?: Readonly<Record<string, unknown>>
 }
 
-/** What an action led to, as Gymnasium has it: `terminated` by the task itself, `truncated` by a limit of time. */
+/** The result of a step, as in Gymnasium: `terminated` means that the task itself ended, and `truncated` that a time limit did. */
 export interface StepResult {
   readonly observation: Float32Array
   readonly reward: number
   readonly terminated: boolean
   readonly truncated: boolean
   readonly info: Readonly<Record<string, unknown>>
-  /** With several agents, or one with lives: the step of each. `reward` is then the sum of theirs, and the flags above say that the episode is over for all. */
+  /**
+   * Each agent's step, if there are several agents or one agent with lives. `reward` is then the sum over the agents, and `terminated` and
+   * `truncated` mean that the episode is over for all.
+   */
   readonly team?: AgentSteps
-  /** Of a goal-conditioned environment: the info as its `computeRewards` takes it (goals/infos.ts). */
+  /** For a goal-conditioned environment: the info, encoded for `computeRewards` (goals/infos.ts). */
   readonly goalInfo?: string | undefined
 }
 
@@ -80,9 +86,9 @@ export interface AgentSteps {
   /** Whether this step ended the agent's own episode; 0 for an absent one. */
   readonly terminated: Uint8Array
   readonly truncated: Uint8Array
-  /** It had not entered yet, or had left: its action was not used. */
+  /** The agent had not entered yet or had left, so its action was not used. */
   readonly absent: Uint8Array
-  /** It takes part in the next step. */
+  /** The agent takes part in the next step. */
   readonly present: Uint8Array
 }
 
@@ -90,46 +96,51 @@ export interface AgentSteps {
 export interface ResetResult {
   readonly observation: Float32Array
   readonly info: Readonly<Record<string, unknown>>
-  /** With several agents: who takes part in the first step. */
+  /** With several agents: which of them take part in the first step. */
   readonly team?: Pick<AgentSteps, 'present'>
 }
 
-/** What steps earn that end in a pair's achieved goal while its desired goal holds; [n] each. */
+/**
+ * The result of `ComputeRewards`: for each of n goal pairs, the outcome of a step that ends in the achieved goal, given the desired goal.
+ */
 export interface GoalRewards {
   readonly rewards: Float32Array
-  /** Whether the goal ends the episode there; null: the environment does not tell. */
+  /** Whether each pair ends the episode. Null if the environment does not say. */
   readonly terminated: Uint8Array | null
   /** Whether `set_attr` has changed the instance since its last answer. */
   readonly hasNewAttributes?: boolean
 }
 
 /**
- * `pairs`: an achieved and a desired goal each, flat as in observations [n, 2, g]. `infos`: the `goalInfo` of each pair's step, in UTF-8. Needs a
- * reset first. Throws `hindsight`.
+ * Computes rewards for hindsight replay. `pairs` [n, 2, g] holds an achieved and a desired goal per pair, flattened as in observations.
+ * `infos` has the `goalInfo` of each pair's step in UTF-8. The environment must have been reset. Throws `hindsight`.
  */
 export type ComputeRewards = (pairs: Float32Array, infos: readonly Uint8Array[]) => GoalRewards
 
 /**
- * One environment. `reset` must come first; stepping a finished episode throws `episode_over`. Where some choices are not allowed, the info of
- * `reset` and `step` has `actionMask`: one flag for each choice, as of ActionMasks.
+ * One environment. `reset` must be called first, and stepping a finished episode throws `episode_over`. If some discrete actions are not
+ * allowed, the info of `reset` and `step` has `actionMask`, laid out like a row of ActionMasks.
  */
 export interface Environment {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
-  /** Above 1 (absent: 1), observations, actions and masks hold a row for each agent, one after another, and the info of `step` has `rewards`, one for each. */
+  /**
+   * The number of agents (default 1). With several, observations, actions and masks hold one row per agent, and the info of `step` has
+   * `rewards`, with one per agent.
+   */
   readonly agents?: number
   /**
-   * 2 (absent: 1): a zero-sum game of two players in turns. The info of `reset` and `step` has `player`, 0 or 1: who moves next, and whose view the
-   * observation and the mask are. The reward of a step is that of the player who made it; the other one gets its negative.
+   * 2 for a turn-based zero-sum game of two players (default 1). The info of `reset` and `step` then has `player`, 0 or 1: the player to
+   * move, whose view the observation and the mask are. A step's reward is that of the player who moved; the other player gets its negative.
    */
   readonly players?: 1 | 2
   reset(options?: ResetOptions): ResetResult
   step(action: number | Float32Array): StepResult
   saveState?(): Uint8Array
   restoreState?(bytes: Uint8Array): void
-  /** Of a goal-conditioned environment. */
+  /** Offered by a goal-conditioned environment. */
   readonly computeRewards?: ComputeRewards | undefined
-  /** What the environment looks like now; `rasterise` turns it into RGB. */
+  /** Renders the current state. `rasterise` turns the result into RGB pixels. */
   render?(): Picture
   close(): void
 }
@@ -148,54 +159,57 @@ export interface VectorBuffers {
   readonly finalObservations: Float32Array
 }
 
-/** Which choices are allowed (1) and which are not (0): [n, m], m the choices of an action together, those of the first first. At least one of each is. */
+/**
+ * Action masks [n, m], with 1 for an allowed action and 0 for a forbidden one. A row concatenates the flags of all discrete components, and
+ * each component allows at least one value.
+ */
 export interface ActionMasks {
   /** For the observations that `reset`, `step` and `restart` wrote last. */
   readonly observations: Uint8Array
-  /** For the final observations of the last step; rows whose episode went on are left as they were. */
+  /** For the final observations of the last step. Rows whose episode continued are left unchanged. */
   readonly finalObservations: Uint8Array
 }
 
 /**
- * Whose turn it is in a game of two players: [n], 0 or 1. A row is one game, seen by the player to move. A step's reward is that of the player who made
- * it, whom `observations` named before the step. Either player may begin, and may move several times in a row.
+ * The player to move in each two-player game: [n], 0 or 1. A row is one game, seen by the player to move. A step's reward is that of the
+ * player who moved, whom `observations` named before the step. Either player may begin, and may move several times in a row.
  */
 export interface Movers {
   /** For the observations that `reset`, `step` and `restart` wrote last. */
   readonly observations: Uint8Array
-  /** Whose view the final observation of a game is that the last step truncated; other rows say nothing. */
+  /** The player whose view the final observation is, for games that the last step truncated. Other rows are undefined. */
   readonly finalObservations: Uint8Array
 }
 
 /**
- * A vector step whose rows are agents, `agents` neighbouring ones for each environment; flags [n], 0 or 1. A row's `terminated` and `truncated` are
- * the agent's own. The step of an absent agent is flagged terminated, so that no value, trace, stacked frame or recurrent state passes through it, and
- * nothing is learned from it. One agent with lives is a team of one: a lost life terminates its row, and the episode is not `over`.
+ * The per-agent flags of a vector step: [n], 0 or 1, with `agents` adjacent rows per environment. A row's `terminated` and `truncated` are
+ * that agent's own. An absent agent's step is flagged terminated, so that no value, trace, stacked frame or recurrent state carries across
+ * it, and nothing is learned from it. One agent with lives is a team of one: a lost life terminates its row, but the episode is not `over`.
  */
 export interface TeamStep {
   readonly agents: number
   /** The agent had not entered yet, or had left. */
   readonly absent: Uint8Array
-  /** In all rows of an environment whose episode ended in this step. */
+  /** 1 in all rows of an environment whose episode ended in this step. */
   readonly over: Uint8Array
 }
 
-/** The same of the last step, and who is there now. */
+/** The `TeamStep` flags of the last step, and which agents are present now. */
 export interface TeamRows extends TeamStep {
-  /** For the observations that `reset`, `step` and `restart` wrote last; 0: the row is all zeros, and its action will not be used. */
+  /** For the observations that `reset`, `step` and `restart` wrote last. If 0, the row is all zeros and its action will not be used. */
   readonly present: Uint8Array
 }
 
 /**
- * The workers of a vector, each with neighbouring rows (a lane), for a caller that steps each at its own pace, so that a slow step or reset holds up no
- * other. The vector is reset as a whole first; while a lane's step is under way, only these calls and `close` may come.
+ * Steps the workers of a vector environment independently, so that one slow step or reset does not delay the others. A lane is the adjacent
+ * rows of one worker. Reset the whole vector first. While a lane is stepping, only these methods and `close` may be called.
  */
 export interface Lanes {
-  /** Rows of each lane, in order; whole environments. */
+  /** The number of rows in each lane, in order. An environment's agents are never split between lanes. */
   readonly counts: readonly number[]
   /** Starts a step of a lane with the actions of its rows, which are copied, and returns at once. */
   begin(lane: number, actions: Int32Array | Float32Array): void
-  /** A lane whose step was begun and is done; waits until there is one. Lanes that are done take turns. */
+  /** Waits for any lane to finish its step, and returns that lane's index. Lanes that are done are returned in turn. */
   next(): number
   /** Waits for the step of a lane and writes it to `out`, which has that lane's rows alone, and to its rows of the vector's `actionMasks`, `team` and `movers`. */
   finish(lane: number, out: VectorBuffers): void
@@ -206,49 +220,59 @@ export interface VectorEnvironment {
   readonly count: number
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
-  /** The same arrays for as long as the environment lives; absent: every choice is always allowed. */
+  /** Absent if all actions are always allowed. The arrays stay the same objects for the environment's lifetime. */
   readonly actionMasks?: ActionMasks | undefined
-  /** The same arrays for as long as the environment lives; left out where a row's episodes are those of an environment. */
+  /** Absent if each row's episodes are those of a whole environment. The arrays stay the same objects for the environment's lifetime. */
   readonly team?: TeamRows | undefined
-  /** The same arrays for as long as the environment lives; absent: it is no game in turns. A game has no `team`. */
+  /**
+   * Absent unless the environment is a turn-based game, which never has `team`. The arrays stay the same objects for the environment's
+   * lifetime.
+   */
   readonly movers?: Movers | undefined
-  /** Begins new episodes everywhere; row i is seeded with `seed` + i (null: streams go on). Writes [n, d]. */
+  /**
+   * Begins new episodes in all rows, and writes the observations [n, d]. Environment i is seeded with `seed` + i; null continues the random
+   * streams.
+   */
   reset(seed: number | null, observations: Float32Array): void
   /** Actions: Int32Array [n] for a discrete space, Float32Array [n, a] for a box or a composite space. */
   step(actions: Int32Array | Float32Array, out: VectorBuffers): void
   /**
-   * Starts a step with `actions` and returns at once; the next `step`, which is given the same actions, waits for it. Nothing but `close` may come
-   * between. Only environments that step elsewhere offer it: in other processes, while the caller has something else to do.
+   * Starts a step with `actions` and returns at once. The next call must be `close`, or `step` with the same actions, which waits for the
+   * result. Offered only by environments that step in other threads or processes, so that the caller can work meanwhile.
    */
   begin?(actions: Int32Array | Float32Array): void
   /**
-   * The last info of the episode that the last `step` or `restart` ended in `row` (with several agents: in the environment that begins there), for
-   * metrics such as the success rate. Asked of no other row.
+   * The last info of the episode that the last `step` or `restart` ended in `row`, for metrics such as the success rate. With several
+   * agents, `row` is the environment's first row. Call this only for rows whose episode has just ended.
    */
   finalInfo?(row: number): StepResult['info'] | undefined
-  /** Offered where several workers step its rows. */
+  /** Offered if several workers step the rows. */
   readonly lanes?: Lanes | undefined
-  /** Where others have acted already: what they did, as learners sample it, in the place of the `actions` that a learner chose for the observations written last. */
+  /**
+   * Offered if external agents have already acted: overwrites the learner's `actions` for the latest observations with the actions really
+   * taken, in the form that learners sample.
+   */
   taken?(actions: Int32Array | Float32Array): void
   /**
-   * From now on (null: no longer) nobody looks at rows whose flag is 1, so steps need not step them; `flags` is read at each step. Only
-   * environments whose steps are dear heed it. Other rows are the same bit for bit; such a row is to be begun again before it is looked at.
+   * Declares that the caller will not read the rows whose flag is 1, so steps may skip them; null cancels this. `flags` is read again at
+   * each step. Only environments with expensive steps use the hint. Other rows stay bit-identical. A skipped row must begin a new episode
+   * before it is read again.
    */
   ignore?(flags: Uint8Array | null): void
   /** Begins a new episode in every row whose flag is 1, from the row's stream, and writes its observation; other rows are left as they were. */
   restart?(flags: Uint8Array, observations: Float32Array): void
   saveState?(): Uint8Array
   restoreState?(bytes: Uint8Array): void
-  /** That of the last step in `row`, as in StepResult. */
+  /** The `goalInfo` of the last step in `row`, as in StepResult. */
   goalInfo?(row: number): string | undefined
   render?(row: number): Picture
   close(): void
 }
 
-/** Where faults are told, and by which number the first row is called there. */
+/** Receives reports of an environment's faults. `first` is the number by which messages call the first row. */
 export interface FaultTeller {
   readonly first: number
-  /** One sentence: which environment was made anew, and why. */
+  /** Reports which environment was recreated, and why. */
   tell(message: string): void
   /** Reports an absurd value that was replaced. `finding` continues a sentence whose subject is the environment. */
   warn?(finding: string): void
@@ -263,76 +287,81 @@ export interface ThreadedJob {
   readonly options: Readonly<Record<string, unknown>>
   readonly masked: boolean
   readonly workers: number
-  /** Absent: an instance that throws is not recreated. */
+  /** If absent, an instance that throws is not recreated. */
   readonly faults: FaultTeller | undefined
 }
 
 /**
- * A fixed player of a game: the mover's action, as `Environment.step` takes it. `observation` is the mover's flat row before any wrapper, and
- * `actionMask` has a flag for each choice (all 1 in a game without masks). It changes and keeps neither, and draws from `random` alone.
+ * A scripted player of a game. Returns the action of the player to move, as `Environment.step` takes it. `observation` is that player's
+ * flat row before any wrapper, and `actionMask` has one flag per action (all 1 in a game without masks). The function must neither change
+ * nor keep these arrays, and must use only `random` for randomness.
  */
 export type Opponent = (observation: Float32Array, actionMask: Uint8Array, random: Random) => number | Float32Array
 
 /** A game with discrete actions and no masks that is small enough to find a best response in. */
 export interface SolvableGame {
-  /** Every observation at which somebody moves, before any wrapper. */
+  /** Every observation at which a player has to move, before any wrapper. */
   positions(): readonly Float32Array[]
-  /** What a best response wins, as the mean over both seats, against the policy that has these probabilities [positions, actions]. */
+  /** The expected winnings of a best response, averaged over both seats, against a policy with these probabilities [positions, actions]. */
   exploitability(probabilities: readonly (readonly number[])[]): number
 }
 
 /** An entry of the registry. */
 export interface EnvironmentSpec {
   readonly id: string
-  /** Changes whenever the behaviour does; part of the manifest. */
+  /** Changes whenever the environment's behaviour does. It is part of the manifest. */
   readonly version: string
   /** One line for `grapevine envs`: task, reward, end of an episode. */
   readonly description: string
-  /** Mean return over 100 episodes that counts as solved; null when none is agreed. */
+  /** The mean return over 100 episodes that counts as solved, or null if there is no agreed value. */
   readonly threshold: number | null
-  /** Steps after which an episode is truncated; `makeEnv` and `makeVectorEnv` see to it. */
+  /** The steps after which an episode is truncated. `makeEnv` and `makeVectorEnv` apply this limit. */
   readonly maxEpisodeSteps: number | null
-  /** Rows of the vector form for each environment of `makeVectorEnv`'s count: agents that share one world. Default 1. */
+  /** The number of agents that share one environment, each with its own row in the vector form. Default 1. */
   readonly agents?: number
-  /** 2: a game in turns. Absent: 1, except for a module, whose instances tell; ask `takesTurns` of the registry. */
+  /** 2 for a turn-based game. Absent means 1, except for a module, whose instances must be probed. Use the registry's `takesTurns`. */
   readonly players?: 1 | 2
-  /** In Python, where a vector's first reset also waits for its processes: milliseconds of a reset alone, or 0 if none was timed. */
+  /**
+   * For a Python environment: the duration of one reset, or 0 if none was timed. A vector's first reset cannot show this, because it also
+   * waits for the processes to start.
+   */
   readonly resetMs?: number
-  /** A game that declares that its players move at once, or whose rewards only `last()` gives. */
+  /** True for a game that declares simultaneous moves, or whose rewards are available only through PettingZoo's `last()`. */
   readonly unconventional?: boolean | undefined
-  /** Its agents take turns, but it declares that they act at once, and is no game for self-play. */
+  /** True if the agents take turns although the environment declares simultaneous moves, and it is not suitable for self-play. */
   readonly hidesTurns?: true | undefined
-  /** Of a goal-conditioned environment; ask `goalsOf` of the registry. */
+  /** Set for a goal-conditioned environment. Use the registry's `goalsOf`, which also probes modules. */
   readonly goals?: Goals | undefined
-  /** Whether its infos have action masks; absent: its first episode tells. */
+  /** Whether the environment's infos have action masks. If absent, an instance is probed. */
   readonly masked?: boolean
-  /** What it calls the choices of a discrete action, from 0 on; absent: nothing. */
+  /** Display names of the discrete actions, by index. */
   readonly actionNames?: readonly string[] | undefined
-  /** What it calls the values of an observation, or the channels of a picture; absent: nothing. */
+  /** Display names of the observation's values, or of an image's channels. */
   readonly observationNames?: readonly string[] | undefined
-  /** Options to make it with beside its own where it shall give pictures; absent: it gives them anyway, or never. */
+  /** Extra options that the environment needs in order to render. Absent if it renders without them, or cannot render at all. */
   readonly drawn?: Readonly<Record<string, unknown>> | undefined
-  /** Wrappers inside it whose running statistics nobody saves; absent: none is known. */
+  /** The known wrappers inside the environment whose running statistics are not saved. */
   readonly unsaved?: readonly { readonly name: string; readonly of: 'observations' | 'rewards' }[] | undefined
-  /** Of an environment in Python, for the files of its policies. */
+  /** A Python environment's original spaces, which are stored in its policy files. */
   readonly storedSpaces?: readonly StoredSpaces[] | undefined
-  /** What a step costs here, of an environment in Python that was timed when it was described. */
+  /** The cost of a step on this machine, for a Python environment that was timed when it was described. */
   readonly stepCost?: StepCost | null
-  /** Numbers that it takes as options, by name; absent: it has none, or does not tell. */
+  /** The environment's numeric options by name. Absent if it has none, or does not declare them. */
   readonly options?: Readonly<Record<string, NumberOption>>
-  /** Of a game: the opponents that it brings beside `random`, by name. */
+  /** The scripted opponents that a game provides in addition to `random`, by name. */
   readonly opponents?: Readonly<Record<string, Opponent>> | undefined
-  /** Of a game whose policies' exploitability is reported. */
+  /** Set for a game in which the exploitability of policies is reported. */
   readonly solvable?: SolvableGame
-  /** What a custom environment is made of; absent: it is built in, or a program registered it. */
+  /** Lists a custom environment's files. Absent if the environment is built in, or was registered by a program. */
   readonly files?: FileSource
-  /** Its instances as a vector over threads; absent: no other thread can create them. */
+  /** Creates a vector environment whose instances are spread over threads. Absent if other threads cannot create the instances. */
   readonly inThreads?: (job: ThreadedJob) => VectorEnvironment
   /** One environment without time limit. */
   make(options: Readonly<Record<string, unknown>>): Environment
   /**
-   * A fast vector form that truncates after `maxEpisodeSteps` (null: never) itself; without it the registry builds one from `make`. `tell` hears, in a
-   * sentence, of each environment that failed and was made anew; one that mends nothing throws.
+   * Creates a fast vector form, which itself truncates episodes after `maxEpisodeSteps` (null: never). Without this method, the registry
+   * builds a vector from `make`. `tell` gets a message for each environment that failed and was recreated; a vector without such recovery
+   * throws instead.
    */
   makeVector?(
     count: number,

@@ -1,26 +1,29 @@
 /**
- * What the module of a game in turns returns, checked and brought into the contract's form: who moves next, and the reward of the player who moved.
- * Whatever is no zero-sum game of two players throws GrapevineError `game`.
+ * Validates what a turn-based game's module returns, and converts it to the internal contract: the player to move, and the reward of the
+ * player who moved. Anything other than a two-player zero-sum game throws the GrapevineError `game`.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import type { OwnEnvironment } from './declared.ts'
 import { type Result, readBeginning, requireReward } from './results.ts'
 import { isList } from './values.ts'
 
-/** Of the larger reward, or of 1: what float32 arithmetic may leave of a sum that should be zero. */
+/** How far the sum of both rewards may be from zero because of float32 rounding, relative to the first reward's magnitude (at least 1). */
 const ZERO_SUM_TOLERANCE = 1e-5
 
-/** An option that never reaches the module: it is no game, whatever it says of its players (one-agent.ts). */
+/**
+ * An internal option that makes an environment single-agent, whatever players it declares (one-agent.ts). It is never passed to the module.
+ */
 export const ONE_AGENT = 'asOneAgent'
 
 const SUPPORTED = 'games in turns must have two players whose rewards sum to zero'
 
-/** Ids whose instances were seen here to have `players: 2` and to name no player. */
+/** The ids whose instances in this thread declared `players: 2` but returned no `info.player`. */
 const withoutMovers = new Set<string>()
 
 /**
- * Begins an episode to see. An environment of the releases may have `players: 2` and be no game, such as one with an opponent inside; it trains as it
- * did. Where `reset` fails, the next one will tell.
+ * Resets `own` to see whether it returns `info.player`. An environment written for an earlier release may declare `players: 2` without
+ * being a game, for example if it has a built-in opponent; it still trains as one agent. If `reset` throws, the error is left to the next
+ * reset.
  */
 export function namesMovers(own: OwnEnvironment, id: string): boolean {
   try {
@@ -32,7 +35,7 @@ export function namesMovers(own: OwnEnvironment, id: string): boolean {
   return false
 }
 
-/** One sentence where an instance of `id` was such an environment, since its author may have meant a game. */
+/** A warning if an instance of `id` declared `players: 2` without `info.player`, because its author may have meant a game. */
 export function noMoverTexts(id: string): string[] {
   if (!withoutMovers.has(id)) return []
   return [
@@ -40,7 +43,7 @@ export function noMoverTexts(id: string): string[] {
   ]
 }
 
-/** `info.player`. A game that is over needs none: `last` then stands for it. */
+/** Reads `info.player`. A finished game need not name a player; the caller then passes `last` as the fallback. */
 export function playerIn({ player }: Result['info'], last?: number): number {
   if (player === 0 || player === 1) return player
   if (last !== undefined) return last
@@ -50,7 +53,9 @@ export function playerIn({ player }: Result['info'], last?: number): number {
   )
 }
 
-/** `reward` is the mover's, unless it or `info.rewards` is a list with one for each player. */
+/**
+ * The reward of the player who moved: `reward` itself, or that player's entry if `reward` or `info.rewards` is a list with one per player.
+ */
 export function moverReward({ reward, info }: Result, mover: number): number {
   const given = isList(info.rewards) ? info.rewards : reward
   if (!isList(given)) {

@@ -1,6 +1,7 @@
 /**
- * Whether two instances with different seeds play identical episodes, although the episodes of each differ from each other. Both take the same
- * actions, and the same in every episode, so a deterministic environment shows one episode only. It ends at the first difference between them.
+ * Detects whether two instances with different seeds play the same sequence of varying episodes. Both take the same actions, and repeat
+ * them in every episode, so a deterministic environment shows no variation and is not reported. The test ends at the first difference
+ * between the instances.
  */
 import { digestOf } from '../../util/digest.ts'
 import { seededRandom } from '../../util/random.ts'
@@ -11,20 +12,22 @@ import type { VectorEnvironment } from '../types.ts'
 import { COMPARED_EPISODES, Repeats } from './repeats.ts'
 import { forMs } from './sample.ts'
 
-/** Whether the two instances of a vector gave the same. */
+/** Whether both halves of `values`, one per instance, are equal. */
 export function halvesAgree(values: Float32Array | Uint8Array): boolean {
   const half = values.length / 2
   return values.subarray(0, half).every((value, i) => value === values[half + i])
 }
 
-/** `pair`: two new instances, whose first reset gave `observations`. `stepMs`: of one row. */
+/** `pair` holds two new instances whose first reset returned `observations`. `stepMs` is the duration of one row's step. */
 export function areTwins(pair: VectorEnvironment, observations: Float32Array, stepMs: number, nowMs: () => number): boolean {
   const { actionSpace, actionMasks, team, count } = pair
   const [out, actions, choices] = [allocateBuffers(pair), allocateActions(actionSpace, count), choicesOf(actionSpace)]
   out.observations.set(observations)
   const steps = Math.max(SURVEY_STEPS_MIN, Math.min(SURVEY_STEPS, TWIN_EPISODE_MS / (count * stepMs)))
 
-  /** A mark of its first steps; null: the instances differ. The next episode has begun afterwards. */
+  /**
+   * Plays the first steps of an episode and returns their digest, or null if the instances differ. Afterwards the next episode has begun.
+   */
   const playEpisode = (): string | null => {
     const random = seededRandom(0, 'twins')
     const digests: number[] = []

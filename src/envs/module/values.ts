@@ -1,10 +1,10 @@
-/** Values as people write them: numbers and flags, alone, in lists of any type, nested in any way. */
+/** Helpers for user-supplied values: numbers and booleans, either alone or in arbitrarily nested arrays and typed arrays. */
 
 export function isList(value: unknown): value is ArrayLike<unknown> {
   return Array.isArray(value) || (ArrayBuffer.isView(value) && 'length' in value)
 }
 
-/** What lies at `path`, the names of objects and places of arrays; undefined where nothing does. */
+/** The value at `path`, a list of object keys and array indices. Undefined if there is none. */
 export function valueAt(value: unknown, path: readonly (string | number)[]): unknown {
   let found = value
   for (const name of path) found = (found as Readonly<Record<string | number, unknown>> | null | undefined)?.[name]
@@ -12,8 +12,8 @@ export function valueAt(value: unknown, path: readonly (string | number)[]): unk
 }
 
 /**
- * Writes the numbers of `value` into `out` from `at` on, as far as they fit before `end`, and returns where the next one would go: beyond `end` where
- * there are too many, NaN where something is no number.
+ * Copies the numbers of `value` into `out` from index `at`, without writing at or beyond `end`. Returns the next index, which exceeds `end`
+ * if there are too many numbers, or NaN if a value is not a number.
  */
 export function copyNumbers(value: unknown, out: Float32Array | Uint8Array, at: number, end: number): number {
   if (typeof value === 'number' || typeof value === 'boolean') {

@@ -1,7 +1,7 @@
 /**
- * The transport to Python processes: blocking requests to a thread that owns them, answered in shared memory. Python starts at the first reset, and
- * sends only finite values. If the thread is silent for longer than any of its deadlines, a request throws `bridge_lost`.
- * `close` ends the processes and the thread, and so does an exit without it.
+ * The transport to Python worker processes. Requests block the caller, go through a thread that owns the processes, and are answered in
+ * shared memory. Python starts at the first reset, and sends only finite values. If the thread is silent for longer than all of its own
+ * deadlines, a request throws `bridge_lost`. The processes and the thread end at `close`, or at the latest when the caller's thread exits.
  */
 
 import { writeSync } from 'node:fs'
@@ -50,7 +50,7 @@ export class Bridge implements Transport {
   readonly actionSpace: Space
   readonly lanes: number
   readonly packsFinals = true
-  /** Without autoreset, the info of every step. */
+  /** Per row, the info of the episode that last ended. Without autoreset, the info of every step. */
   readonly infos: (EpisodeInfo | undefined)[]
   readonly goalInfos: (string | undefined)[]
   /** Offered if the environment was created with a render mode. Throws `no_picture` if it renders nothing. */
@@ -58,9 +58,9 @@ export class Bridge implements Transport {
   /** Rewards are NaN while the first lane's process is lost. */
   readonly computeRewards?: ComputeRewards
   readonly #plan: BridgePlan
-  /** In shared memory, where the thread finds them if it has to send a step itself. */
+  /** The actions are kept in shared memory, so that the bridge thread can read them if it has to send the step itself. */
   readonly #actions: Int32Array | Float32Array
-  /** For each lane: its two slots, its actions as bytes, its step frame, and the number of requests so far. */
+  /** Per lane: its two answer slots. The next three fields hold each lane's actions as bytes, its step frame, and its request count. */
   readonly #slots: readonly (readonly [LaneRows, LaneRows])[]
   readonly #actionBytes: readonly Uint8Array[]
   readonly #frames: readonly Uint8Array[]
@@ -68,19 +68,19 @@ export class Bridge implements Transport {
   readonly #timeoutMs: number
   readonly #report: (message: string) => void
   #thread: Thread | null = null
-  /** Ends the thread once it is started. */
+  /** Ends the bridge thread. Does nothing before the thread has started. */
   #end = (): void => undefined
   #closing = false
   #wasReset = false
-  /** The word NOTICES when the port was last read. */
+  /** The value of the control word NOTICES when the port was last read. */
   #notices = 0
   #drawn: Drawn | null = null
   #moved: Moved | null = null
   #rewards: Uint8Array | null = null
-  /** What every further request throws. */
+  /** Once the bridge has closed or failed, the error that every further request throws. */
   #over: GrapevineError | null = null
 
-  /** `report` gets a sentence for each restarted process and lost episode; by default that is a process warning. */
+  /** `report` gets a message for each restarted process and lost episode. By default the message becomes a process warning. */
   constructor(plan: BridgePlan, report: (message: string) => void = warn) {
     const { lanes, shared, description, options, actionBytesPerRow } = plan
     this.#plan = plan
@@ -107,7 +107,7 @@ export class Bridge implements Transport {
     return this.#slots[lane]![Atomics.load(this.#plan.lanes[lane]!.words, SLOT)]!
   }
 
-  /** A first reset without a seed uses 0, as in every other environment. `options`: JSON, or empty. */
+  /** A first reset without a seed uses 0, as in every other environment. `options` is JSON for the environments' reset, or empty. */
   reset(seed: number | null, flags: Uint8Array | null, options = ''): void {
     if (flags !== null && !this.#wasReset) throw episodeOver(true)
     if (seed !== null && (!Number.isSafeInteger(seed) || seed < 0 || !Number.isSafeInteger(seed + this.#plan.count)))
@@ -116,7 +116,7 @@ export class Bridge implements Transport {
     this.#wasReset = true
   }
 
-  /** Writes the step straight to the process if that is ready, and otherwise leaves it to the thread. */
+  /** Writes the step directly to the Python process if that process is ready. Otherwise the bridge thread sends the step. */
   begin(lane: number, actions: Int32Array | Float32Array): void {
     if (!this.#wasReset) throw episodeOver(true)
     const { first, layout, words } = this.#plan.lanes[lane]!
@@ -142,7 +142,8 @@ export class Bridge implements Transport {
     if (failure === null) return
     const { making, id } = failure.data
     const isAlone = this.#plan.count === this.#plan.description.agents && openInProcess() <= 1
-    // One instance was created when the environment was described.
+    // One instance was created successfully when the environment was described, so a failure to create one now points to a clash between
+    // instances.
     throw this.#giveUp(making === undefined || isAlone || this.#wasReset ? failure : besideOthers(String(id), String(making)))
   }
 
@@ -164,7 +165,7 @@ export class Bridge implements Transport {
     throw this.#giveUp(lost(this.#plan.id, timeoutMs))
   }
 
-  /** Asks a game's opponent for its move. Needs a single lane that was reset. */
+  /** Asks a game's scripted opponent for its move. The bridge must have a single lane, and must have been reset. */
   move(move: Move): Moved {
     this.#askAll({ move })
     return this.#moved!
@@ -203,7 +204,7 @@ export class Bridge implements Transport {
     try {
       this.#askAll('close')
     } catch (error) {
-      // A process that did not close ends with the thread.
+      // A process that failed to close is ended together with the thread.
       if (!(error instanceof GrapevineError)) throw error
     }
   }
@@ -236,7 +237,7 @@ export class Bridge implements Transport {
     return thread
   }
 
-  /** Handles new notices up to the first failure, and returns that. */
+  /** Handles the new notices up to the first failure. Returns that failure, or null. */
   #readNotices(): GrapevineError | null {
     const notices = Atomics.load(this.#plan.control, NOTICES)
     if (notices === this.#notices) return null
@@ -267,7 +268,7 @@ function warn(message: string): void {
   process.emitWarning(message, { type: 'Bridge', code: 'bridge_restart' })
 }
 
-/** A broken pipe means that the process has ended, which the thread handles. */
+/** Writes the whole frame. A broken pipe is ignored: it means that the process has ended, which the bridge thread handles. */
 function writeWhole(descriptor: number, frame: Uint8Array): void {
   try {
     for (let at = 0; at < frame.length; ) at += writeSync(descriptor, frame, at)
@@ -284,11 +285,11 @@ interface Thread {
 function startThread(plan: BridgePlan, indices: readonly number[]): Thread {
   const { port1, port2 } = new MessageChannel()
   const data: BridgeThreadData = { plan, indices, port: port2 }
-  // Arguments of the process, such as --eval, would keep the thread from starting.
+  // Inherited Node arguments, such as --eval, would keep the thread from starting.
   const worker = newWorker(WORKER, { workerData: data, transferList: [port2], name: 'environment bridge', execArgv: [] })
-  // The caller's deadline detects a dead thread. Without a listener, its error would end the process.
+  // The caller's deadline detects a dead thread. Without this listener, the thread's error would end the process.
   worker.on('error', () => undefined)
-  // Neither keeps a process alive that forgot to close its environment.
+  // Neither the thread nor its port may keep alive a process that forgot to close its environment.
   worker.unref()
   port1.unref()
   return { worker, port: port1 }

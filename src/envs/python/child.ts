@@ -1,7 +1,9 @@
 /**
- * One Python child, seen from the thread that owns its pipes: one request at a time, each with a deadline that begins again with each call of an instance. Whatever goes wrong with the
- * process itself (killed, ended, silent past the deadline, frames that make no sense) rejects with ChildFailure, what Python refuses in words
- * and a start past its deadline with a GrapevineError. After either the child is only good for `stop`.
+ * One Python child process, seen from the thread that owns its pipes. It takes one request at a time. A request's deadline restarts
+ * whenever Python begins another call of an instance.
+ *
+ * If the process itself fails (it is killed, exits, misses the deadline or sends invalid frames), the request rejects with ChildFailure. If
+ * Python reports an error or misses the start deadline, the request rejects with a GrapevineError. After either, only `stop` may be called.
  */
 
 import { once } from 'node:events'
@@ -20,7 +22,7 @@ import { ending, refused, slowStart, startFailure } from './tasks/refusals.ts'
 
 /** The process is lost; `message` continues "it ...". */
 export class ChildFailure extends Error {
-  /** A sentence that says what to do, or nothing. */
+  /** A sentence that says what to do, or the empty string. */
   readonly advice: string
 
   constructor(message: string, advice = '') {
@@ -29,28 +31,31 @@ export class ChildFailure extends Error {
   }
 }
 
-/** An episode that was lost, and the environment made anew (`reason` continues "it ..."), or one that ended with an `info`. `row` counts from the first of the child. */
+/**
+ * A report about one row: its episode was lost and its environment recreated (`reason` continues "it ..."), or its episode ended with an
+ * `info`, or the goal infos from that row on. `row` counts from the child's first row.
+ */
 export type RowNotice = { readonly row: number } & (
   | { readonly reason: string }
   | { readonly info: unknown }
   | { readonly goalInfos: readonly string[] }
 )
 
-/** Rows that answer a step which the caller wrote to the child itself. */
+/** Callbacks for direct steps, which the caller's thread writes to the child without going through this thread. */
 export interface Steps {
-  /** Where they go; null: no step of this number is under way. */
+  /** Where to write the answer. Null if no direct step with this sequence number is in progress. */
   target(sequence: number): NonNullable<Request['rows']> | null
-  /** They are there: so many bytes. */
+  /** The answer has been written, and is `length` bytes long. */
   answered(length: number): void
-  /** The child is lost while no request of this thread is under way. */
+  /** The child failed while this thread had no request in progress. */
   lost(error: Error): void
-  /** Another call of one of its instances begins, in whatever request. */
+  /** The child began another call of one of its instances, during any kind of request. */
   alive(): void
 }
 
 interface Request {
   readonly expects: number
-  /** Where rows are written to, and how long they may be; null for an answer in JSON. */
+  /** Where to write a `rows` answer, and the layout that bounds its length. Null for any other kind of answer. */
   readonly rows: { readonly into: Uint8Array; readonly layout: RowsLayout } | null
   readonly resolve: (payload: Uint8Array) => void
   readonly reject: (error: Error) => void
@@ -61,33 +66,33 @@ export class PythonChild {
   readonly #python: string
   readonly #onNotice: (notice: RowNotice) => void
   readonly #steps: Steps
-  /** Where requests are written; null: to the stream of the process. */
+  /** The file descriptor of the named pipe for requests. If null, requests go to the process's stdin stream. */
   #requests: number | null
   readonly #process: WorkerProcess
   readonly #exited: Promise<unknown>
   readonly #warden: Warden
-  /** Of the request under way. */
+  /** The deadline of the request in progress. */
   #deadline: NodeJS.Timeout | null = null
-  /** Hears of every sign of life while it is ending. */
+  /** While the child is stopping, this is called for each sign of life. */
   #closing: (() => void) | null = null
   #stopping: Promise<void> | null = null
   readonly #header = new Uint8Array(HEADER_BYTES)
   #headerBytes = 0
   #incoming: { readonly header: Header; readonly payload: Uint8Array } | null = null
-  /** Whether what comes in answers the caller. */
+  /** True if the incoming frame answers a direct step. */
   #direct = false
   #payloadBytes = 0
   #request: Request | null = null
   #sequence = 0
   #lastWords = ''
-  /** A line that it has begun to print. */
+  /** The unfinished last line of the child's error output. */
   #printed = ''
-  /** Why no request is taken any more. */
+  /** Once the child has failed or been stopped, the error that further requests reject with. */
   #over: Error | null = null
 
   /**
-   * `id` is how the person named the task, for messages; `onNotice` hears of episodes before the answer that shows them. What the task prints is
-   * shown where it is the person's own.
+   * `id` is the user's name for the environment, for messages. `onNotice` is called before the answer that a notice belongs to. If `isOwn`
+   * is true (a custom environment), what the environment prints is shown to the user.
    */
   constructor(id: string, python: string, started: Started, isOwn: boolean, onNotice: (notice: RowNotice) => void, steps: Steps) {
     this.#id = id
@@ -111,11 +116,11 @@ export class PythonChild {
       this.#lastWords = (this.#lastWords + text).slice(-LAST_WORDS_CHARACTERS)
       if (isOwn) this.#show(text)
     })
-    // A pipe that breaks says nothing that the exit does not say better.
+    // Pipe errors are ignored, because the process's exit reports the same failure with more detail.
     for (const pipe of [stdin, answers, stderr]) pipe?.on('error', () => undefined)
   }
 
-  /** Where the caller may write steps itself; null: nowhere. */
+  /** The file descriptor to which the caller may write direct steps, or null if there is none. */
   get requests(): number | null {
     return this.#over === null ? this.#requests : null
   }
@@ -125,7 +130,7 @@ export class PythonChild {
     return this.#process.pid
   }
 
-  /** The answer to `open` or `move`, as JSON says it. */
+  /** Sends a JSON request, and resolves with the parsed JSON answer. */
   async tell(kind: 'open' | 'move', request: unknown, timeoutMs: number): Promise<unknown> {
     const text = new TextEncoder().encode(JSON.stringify(request))
     const frame = newFrame(KIND[kind], text.length)
@@ -135,7 +140,7 @@ export class PythonChild {
     return answer
   }
 
-  /** Sends `frame` and resolves with what the row looks like. */
+  /** Sends a render frame, and resolves with the image or the reason why there is none. */
   async draw(frame: Uint8Array, timeoutMs: number): Promise<Drawn> {
     const answer = await this.#ask(frame, KIND.picture, null, timeoutMs)
     const view = new DataView(answer.buffer, answer.byteOffset, answer.byteLength)
@@ -146,7 +151,7 @@ export class PythonChild {
     return { picture: pixelPicture(width, height, content) }
   }
 
-  /** The payload that answers a frame of goals. */
+  /** Sends a goals frame, and resolves with the answer's payload. */
   rewards(frame: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     return this.#ask(frame, KIND.rewards, null, timeoutMs)
   }
@@ -157,8 +162,8 @@ export class PythonChild {
   }
 
   /**
-   * Lets it close its environments, and resolves when it is gone with all that it started. One that has `failed` is interrupted at once, and killed
-   * unless it begins to close within CLOSE_BEGIN_MS.
+   * Lets the child close its environments, and resolves when the child and all processes that it started are gone. If `failed`, the child
+   * is interrupted at once, and killed unless it begins to close within CLOSE_BEGIN_MS.
    */
   stop(failed: boolean): Promise<void> {
     this.#stopping ??= this.#stop(failed)
@@ -190,7 +195,7 @@ export class PythonChild {
     this.#requests = null
   }
 
-  /** A step that the caller wrote was not answered for `timeoutMs`. */
+  /** Fails the child because a direct step got no answer within `timeoutMs`. */
   late(timeoutMs: number): void {
     this.#end(this.#late(KIND.rows, timeoutMs))
   }
@@ -215,12 +220,12 @@ export class PythonChild {
         },
       }
       if (this.#requests === null) this.#process.stdin!.write(frame)
-      // A pipe that breaks says nothing that the exit does not say better.
+      // Write errors are ignored, because the process's exit reports the same failure with more detail.
       else write(this.#requests, frame, () => undefined)
     })
   }
 
-  /** A child that never was ready would not be so the next time either. */
+  /** The error for a missed deadline. A slow start is a GrapevineError and is not retried, because a new child would be as slow. */
   #late(expects: number, timeoutMs: number): Error {
     if (expects === KIND.ready) return slowStart(this.#id, { python: this.#python, startTimeoutMs: timeoutMs })
     return new ChildFailure(
@@ -250,13 +255,13 @@ export class PythonChild {
     }
   }
 
-  /** A header is complete: is it one that we wait for, and of a length that can be? */
+  /** Checks a complete header: the frame must be one that is expected, with a possible length. */
   #begin(): void {
     const header = decodeHeader(this.#header)
     const request = this.#request
     const expects = request?.expects ?? KIND.rows
     const direct = request === null && header !== null ? this.#steps.target(header.sequence) : null
-    // A child that ends by itself closes its instances between two requests, too.
+    // `alive` frames are accepted between requests too, because a child that exits by itself sends them while closing its instances.
     const expected =
       header !== null &&
       (header.kind === KIND.alive || (request === null ? direct !== null : header.sequence === this.#sequence)) &&
@@ -313,13 +318,13 @@ export class PythonChild {
   }
 
   async #onExit(code: number | null, signal: NodeJS.Signals | null): Promise<void> {
-    // What it wrote last may still be on its way.
+    // Wait briefly for the child's last error output, which may still be in the pipe.
     if (signal === null)
       await Promise.race([once(this.#process.stderr, 'close'), new Promise((resolve) => setTimeout(resolve, LAST_WORDS_MS))])
     this.#end(new ChildFailure(ending(code, signal, this.#lastWords)))
   }
 
-  /** Takes no request any more; the first reason counts. */
+  /** Marks the child as failed, so that it takes no more requests. The first error is kept and returned. */
   #end(error: Error): Error {
     if (this.#over !== null) return this.#over
     this.#over = error
@@ -330,7 +335,7 @@ export class PythonChild {
   }
 }
 
-/** undefined: it is none. */
+/** Returns undefined for invalid JSON. */
 function readJson(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(new TextDecoder().decode(bytes))

@@ -1,25 +1,28 @@
-/** Which Python runs environments where `env.python` names none. */
+/** Chooses the Python interpreter for environments when `env.python` is not set. */
 import { spawnSync } from 'node:child_process'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { VERSION_TIMEOUT_MS } from './limits.ts'
 
-/** On Linux and macOS, and so on every host. */
+/** The command on Linux and macOS, and therefore on every ssh host. */
 export const POSIX_PYTHON = 'python3'
 
-/** Virtual environments and conda have only the first; by default python.org's installer puts only the second into the PATH. */
+/**
+ * The commands to try, in order. Virtual environments and conda provide `python` but not `py`; by default, python.org's installer puts only
+ * `py` on the PATH.
+ */
 const WINDOWS_PYTHONS = ['python', 'py', 'python3'] as const
 
-/** Threads that start later take the same one. */
+/** The key under which the choice is passed to threads that start later. */
 const SHARED = 'grapevine: default Python'
 
-/** The one that started this process through the Python package, or else the system's. */
+/** The interpreter that started this process through the Python package, or else the system's. */
 export function defaultPython(): string {
   const python = process.env.GRAPEVINE_PYTHON || (getEnvironmentData(SHARED) as string | undefined) || systemPython(process.platform)
   setEnvironmentData(SHARED, python)
   return python
 }
 
-/** On Windows each is tried, because a name may lead to a stub that only advertises the Microsoft Store. */
+/** On Windows each candidate is run, because a name may lead to a stub that only advertises the Microsoft Store. */
 export function systemPython(platform: NodeJS.Platform): string {
   if (platform !== 'win32') return POSIX_PYTHON
   const runs = (name: string) => spawnSync(name, ['--version'], { timeout: VERSION_TIMEOUT_MS, windowsHide: true }).status === 0

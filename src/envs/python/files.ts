@@ -3,8 +3,8 @@
 import { fileURLToPath } from 'node:url'
 import { ownEntry, ownFile } from '../../util/own-files.ts'
 
-/** The Python side. */
+/** The entry script of the bridge's Python side. */
 export const SCRIPT = fileURLToPath(ownFile('envs/bridge/python/bridge.py'))
 
-/** The entry of the thread that owns the children; it is `.js` in the published package. */
+/** The entry module of the thread that owns the Python processes. It is a `.js` file in the published package. */
 export const WORKER = ownEntry('platform/node/entries/bridge-worker')

@@ -1,6 +1,7 @@
 /**
- * The frames between a bridge's worker and one Python child, byte for byte as bridge.py has them: a header of four little-endian 32-bit
- * words (magic, kind, sequence, length of the payload) and the payload. Pure; whatever does not fit is refused, never guessed.
+ * The frames between the bridge thread and one Python child, byte for byte as bridge.py has them: a header of four little-endian 32-bit
+ * words (magic, kind, sequence, payload length), then the payload. This module does no I/O, and rejects malformed frames instead of
+ * guessing.
  */
 import type { GoalRewards } from '../types.ts'
 import { type Form, isTeam, numbersOf } from './tasks/description.ts'
@@ -9,9 +10,8 @@ const MAGIC = 0x31425647
 export const HEADER_BYTES = 16
 
 /**
- * What a frame is. The child answers `open` with `ready`, `reset` and `step` with `rows`, `render` with `picture`, `move` with `moved`,
- * `goals` with `rewards`, and anything with `failed`; any
- * number of `notice` may come before.
+ * The frame kinds. The child answers `open` with `ready`, `reset` and `step` with `rows`, `render` with `picture`, `move` with `moved`, and
+ * `goals` with `rewards`. It may answer any request with `failed`, and may send any number of `notice` and `alive` frames before an answer.
  */
 export const KIND = {
   open: 1,
@@ -31,7 +31,7 @@ export const KIND = {
 } as const
 type Kind = (typeof KIND)[keyof typeof KIND]
 
-/** A seed of all ones: the row's stream goes on. */
+/** A seed of all ones means no reseeding: the environment continues its random stream. */
 const STREAM_GOES_ON = 0xffff_ffff_ffff_ffffn
 
 export interface Header {
@@ -41,7 +41,7 @@ export interface Header {
   readonly length: number
 }
 
-/** null: it does not begin as a frame does. */
+/** Returns null if the magic number is wrong. */
 export function decodeHeader(bytes: Uint8Array): Header | null {
   const view = new DataView(bytes.buffer, bytes.byteOffset, HEADER_BYTES)
   if (view.getUint32(0, true) !== MAGIC) return null
@@ -78,7 +78,7 @@ export function goalsFrame(pairs: Float32Array, infos: readonly Uint8Array[]): U
 /** Flags in the first byte of `rewards`. */
 const REWARDS_FLAGS = { withTerminated: 1, failed: 2, newAttributes: 4 }
 
-/** Those of `count` pairs, or why there are none. */
+/** Decodes the rewards of `count` goal pairs. If Python failed to compute them, returns the reason as text. */
 export function decodeRewards(payload: Uint8Array, count: number): GoalRewards | string {
   const flags = payload[0]!
   if (flags & REWARDS_FLAGS.failed) return new TextDecoder().decode(payload.subarray(1))
@@ -94,10 +94,13 @@ export function setSequence(frame: Uint8Array, sequence: number): void {
   new DataView(frame.buffer, frame.byteOffset).setUint32(8, sequence, true)
 }
 
-/** In the place of a flag of a row: its episode ended so, by a fault, and where it was last seen. */
+/** A value of the terminated or truncated flag: a fault ended the row's episode, so its final observation is the last one that was seen. */
 const LOST = 2
 
-/** `flags` [w]: the worlds that begin an episode; `seeds` [w], null: from their streams; `options`: JSON or empty. */
+/**
+ * `flags` has a 1 for each environment that begins an episode. `seeds` has one seed per environment; null continues their random streams.
+ * `options` is JSON or empty.
+ */
 export function resetFrame(flags: Uint8Array, seeds: readonly number[] | null, options: string): Uint8Array {
   const count = flags.length
   const text = new TextEncoder().encode(options)
@@ -110,33 +113,40 @@ export function resetFrame(flags: Uint8Array, seeds: readonly number[] | null, o
   return frame
 }
 
-/** Asks for what a row looks like. */
+/** A request to render one row. */
 export function renderFrame(row: number): Uint8Array {
   const frame = newFrame(KIND.render, 4)
   new DataView(frame.buffer).setUint32(HEADER_BYTES, row, true)
   return frame
 }
 
-/** Where the parts of the payload of `rows` lie, in bytes: rewards f64[n] at 0, then flags, those of agents, movers, action masks, observations and the final ones. */
+/**
+ * The byte offsets within a `rows` payload. In order: rewards f64[n] at offset 0, terminated and truncated flags, the agents' flags, the
+ * players to move, action masks, observations, and final observations.
+ */
 export interface RowsLayout {
   readonly count: number
-  /** Numbers of one observation. */
+  /** The number of values in one observation. */
   readonly width: number
   readonly type: Form['observation']['type']
   /** Bytes of one observation. */
   readonly rowBytes: number
-  /** Flags of one action mask; 0: there are none. */
+  /** The number of flags in one action mask, or 0 without masks. */
   readonly choices: number
   readonly terminatedAt: number
   readonly truncatedAt: number
-  /** Of a team: who is present now [n], and behind that in which rows the episode is over for all [n]. Else there are none, up to `moversAt`. */
+  /**
+   * For a team: which agents are present now [n], then the rows whose episode is over for all agents [n]. Otherwise this section is empty.
+   */
   readonly presentAt: number
-  /** Of a game: who moves now [n], and behind that whose view the final observations are [n]. Else there are none, up to `masksAt`. */
+  /** For a game: the player to move [n], then the player whose view each final observation is [n]. Otherwise this section is empty. */
   readonly moversAt: number
-  /** Masks of the observations [n, choices], and behind them those of final ones. */
+  /** The masks of the observations [n, choices], then those of the final observations. */
   readonly masksAt: number
   readonly observationsAt: number
-  /** Also the length of a payload without final observations; each adds `rowBytes`, in the order of the rows that ended. */
+  /**
+   * The offset of the final observations, and so the length of a payload without any. Each row that ended adds `rowBytes`, in row order.
+   */
   readonly finalsAt: number
   readonly maxBytes: number
 }
@@ -174,12 +184,14 @@ function choicesOf(action: Form['action']): number {
   return action.kind === 'box' ? 0 : action.choices.reduce((sum, n) => sum + n, 0)
 }
 
-/** Can a payload of `rows` have this length? */
+/** Whether a `rows` payload can have this length. */
 export function isRowsLength(layout: RowsLayout, length: number): boolean {
   return length >= layout.finalsAt && length <= layout.maxBytes && (length - layout.finalsAt) % layout.rowBytes === 0
 }
 
-/** Do flags and final observations agree? `payload` holds at least `length` bytes. */
+/**
+ * Whether the flags are valid, and the number of final observations matches the rows that ended. `payload` holds at least `length` bytes.
+ */
 export function finalsAgree(layout: RowsLayout, payload: Uint8Array, length: number, autoreset: boolean): boolean {
   let ended = 0
   for (let row = 0; row < layout.count; row++) {
@@ -192,8 +204,9 @@ export function finalsAgree(layout: RowsLayout, payload: Uint8Array, length: num
 }
 
 /**
- * Ends lost episodes in `next` where `last` saw them, as truncated. Without autoreset nothing follows them, and that is their observation;
- * `all`: every row was lost, whatever `next` says. Returns how many episodes ended otherwise.
+ * Completes the episodes in the payload `next` that are flagged LOST: their final observation is copied from the previous payload `last`,
+ * and the flag becomes 1. Without autoreset, the copy goes to the row's current observation instead. If `all`, every row is treated as lost
+ * and truncated. Returns the number of episodes that ended normally.
  */
 export function endLost(layout: RowsLayout, next: Uint8Array, last: Uint8Array, autoreset: boolean, all: boolean): number {
   const { count, choices, rowBytes, terminatedAt, truncatedAt, presentAt, moversAt, masksAt, observationsAt, finalsAt } = layout
@@ -217,7 +230,7 @@ export function endLost(layout: RowsLayout, next: Uint8Array, last: Uint8Array, 
   return whole
 }
 
-/** Makes `row` look in `next` as it did in `last`. */
+/** Copies the observation, mask, presence flag and player to move of `row` from the payload `last` to `next`. */
 export function keepRow(layout: RowsLayout, next: Uint8Array, last: Uint8Array, row: number): void {
   const { rowBytes, choices, presentAt, moversAt, masksAt, observationsAt } = layout
   if (presentAt < moversAt) copy(last, presentAt + row, next, presentAt + row, 1)

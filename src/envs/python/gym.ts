@@ -1,6 +1,6 @@
 /**
- * Environments in Python under ids such as `gym:CartPole-v1` and `gym:ALE/Pong-v5`. They are stepped in Python children; the children,
- * their lives and deaths are hidden behind the same synchronous calls as everywhere.
+ * Python environments, with ids such as `gym:CartPole-v1` and `gym:ALE/Pong-v5`. They are stepped in Python child processes, but have the
+ * same synchronous interface as all other environments; starting and restarting those processes is hidden.
  */
 
 import { GrapevineError } from '../../util/errors.ts'
@@ -21,9 +21,9 @@ import { pythonSources } from './tasks/sources.ts'
 type Options = Readonly<Record<string, unknown>>
 
 /**
- * The entry of a `gym:` id; `options` are those that the environment will be made with. Python is asked only when a fact such as `threshold` is
- * read or an environment is made: within the option startTimeoutMs, the caller waiting, once for each task. Throws
- * `unknown_environment` for an id that cannot be one.
+ * The registry entry for a `gym:` id. `options` are those that the environment will be created with. Python is started only when a property
+ * such as `threshold` is read or an environment is created. That happens once per task, and blocks the caller for at most the option
+ * `startTimeoutMs`. Throws `unknown_environment` for a malformed id.
  */
 export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
   const known = taskOf(id)
@@ -35,7 +35,8 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
       { id },
     )
   const { maxEpisodeSteps: _, ...rest } = options
-  // How it is drawn changes nothing of what it is, but some cannot be made without being told.
+  // The render mode does not change the description, so the description without it is tried first. Some environments cannot be created
+  // without a render mode, and are described with it.
   const described = (own: BridgeOptions): Description => {
     const { render_mode: mode, ...others } = own.arguments
     if (mode !== DRAWING || isDescribed(known.task, own)) return describe(known.task, own)
@@ -71,7 +72,7 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
       return facts().unconventional
     },
     get goals() {
-      // Python is not started only for this where the id is that of a built-in environment or an Atari game.
+      // Built-in environments and Atari games have no goals, so Python is not started to ask about their ids.
       return isGame(id) || sourceOf(gymnasiumId(id) ?? id).kind === 'builtin' ? undefined : facts().goals
     },
     get hidesTurns() {

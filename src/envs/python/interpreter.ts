@@ -1,4 +1,7 @@
-/** How Python is started and ended for the bridge: in a process group of its own, which Ctrl-C in a terminal does not reach, and marked for its warden. */
+/**
+ * Starts and ends the bridge's Python processes. Each gets its own process group, which Ctrl-C in a terminal does not reach, and an
+ * environment variable by which its warden finds leftover processes (life/warden.ts).
+ */
 import { spawnSync } from 'node:child_process'
 import { closeSync, fstatSync, mkdtempSync, openSync, readSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,18 +15,21 @@ import { CLOSE_BEGIN_MS, INTERRUPT_AFTER_MS, REMOVAL_RETRIES, TEXT_BYTES_MAX } f
 /** NumPy and PyTorch start a thread for each core, in every process, unless these say otherwise. */
 const ONE_THREAD = { OMP_NUM_THREADS: '1', OPENBLAS_NUM_THREADS: '1', MKL_NUM_THREADS: '1' }
 
-/** `oneThread`: for NumPy and PyTorch. What the user has set wins. */
+/** `oneThread` limits NumPy and PyTorch to one thread, unless the user has set one of their thread variables. */
 export function spawnOptions(mark: string, oneThread = false) {
   const threads = oneThread && !Object.keys(ONE_THREAD).some((name) => name in process.env) ? ONE_THREAD : {}
-  // With a random hash seed the order of a set of strings differs between two runs of one --seed.
+  // With a random hash seed, the order of a set of strings would differ between two runs with the same --seed.
   const env = { PYTHONHASHSEED: '0', ...threads, ...process.env, [mark]: '1', GRAPEVINE_CLOSE_SECONDS: String(CLOSE_TIMEOUT_MS / 1_000) }
   return { env, detached: HAS_WARDENS, windowsHide: true }
 }
 
-/** Interrupts a child whose input ends, and kills it where it is silent for too long. Call `alive` at each sign of life, `ended` when it is gone. */
+/**
+ * Ends a child whose input is being closed: interrupts it, and kills it if it stays silent for too long. Call `alive` at each sign of life,
+ * and `ended` once the child has exited.
+ */
 export function endProcess(child: { kill(signal: NodeJS.Signals): unknown }, failed: boolean): { alive(): void; ended(): void } {
   const killAfter = (ms: number) => setTimeout(() => child.kill('SIGKILL'), ms)
-  // On Windows every signal kills; there the child interrupts itself when its input ends.
+  // On Windows every signal kills, so there the child interrupts itself when its input ends.
   const interrupt = setTimeout(() => process.platform === 'win32' || child.kill('SIGTERM'), failed ? 0 : INTERRUPT_AFTER_MS)
   let deadline = killAfter(CLOSE_BEGIN_MS + (failed ? 0 : CLOSE_TIMEOUT_MS))
   return {
@@ -46,13 +52,16 @@ export interface Described {
   readonly stderr: string
 }
 
-/** Runs `bridge.py --describe` and ends what it leaves behind. It writes to files: the end of a pipe would wait for every process that inherited it. */
+/**
+ * Runs `bridge.py --describe`, and ends any processes that it leaves behind. Its output goes to files, because a pipe stays open until
+ * every process that inherited it has exited.
+ */
 export function runDescribe(python: string, input: string, timeoutMs: number): Described {
   const folder = mkdtempSync(join(tmpdir(), 'grapevine-'))
   const [out, err] = [openSync(join(folder, 'out'), 'a+'), openSync(join(folder, 'err'), 'a+')]
   const mark = newMark()
   const warden = new Warden(mark)
-  // Whoever ends this thread waits until Python has closed the instance.
+  // Count the instance as open, so that this thread is not terminated before Python has closed it.
   countOpen(1)
   try {
     const { error, status, signal, pid } = spawnSync(python, [SCRIPT, '--describe'], {
@@ -68,7 +77,7 @@ export function runDescribe(python: string, input: string, timeoutMs: number): D
     countOpen(-1)
     closeSync(out)
     closeSync(err)
-    // On Windows what the instance started holds the files until its job has ended it.
+    // On Windows, processes that the instance started keep the files open until their job object ends them, so removal is retried.
     rmSync(folder, { recursive: true, force: true, maxRetries: REMOVAL_RETRIES })
   }
 }

@@ -1,61 +1,77 @@
 /** Limits of the Python bridge: each with its unit and the reason for its value. */
 
-/** Milliseconds until Python has imported gymnasium or made one more instance: a second when warm; minutes only where something hangs. */
+/**
+ * The time for Python to import gymnasium, or to create one more instance. That takes a second with warm caches, and minutes only if
+ * something hangs.
+ */
 export const START_TIMEOUT_MS = 60_000
 
-/** Milliseconds that `python --version` may take: a few, and seconds where a virus scanner sees it for the first time. */
+/** The time for `python --version`. It usually takes milliseconds, but seconds when a virus scanner first sees the program. */
 export const VERSION_TIMEOUT_MS = 20_000
 
-/** Milliseconds that one step or reset of one instance may take: that of a slow simulator takes seconds. */
+/** The time for one step or reset of one instance. A slow simulator takes seconds. */
 export const STEP_TIMEOUT_MS = 30_000
 
-/** Milliseconds that a child has to finish its step when it is told to end; then the step is interrupted, and it closes its environments. */
+/**
+ * The time that a child has to finish its step once it is told to end. The step is then interrupted, and the child closes its environments.
+ */
 export const INTERRUPT_AFTER_MS = 250
 
-/** Milliseconds in which a child that failed has to begin closing its environments before it is killed, and that any has beyond CLOSE_TIMEOUT_MS. */
+/**
+ * A failed child is killed unless it begins to close its environments within this time. Every child also gets this much in addition to
+ * CLOSE_TIMEOUT_MS.
+ */
 export const CLOSE_BEGIN_MS = 1_000
 
-/** Milliseconds between two looks of a thread that waits for Python at whether it is to leave. */
+/** How often a thread that waits for Python checks whether it has been asked to exit. */
 export const LEAVE_WATCH_MS = 100
 
-/** Milliseconds until the thread that owns the children runs: a tenth of a second, and more where every core is busy. */
+/** The time for the bridge thread to start. It takes a tenth of a second, and longer if every core is busy. */
 export const THREAD_START_TIMEOUT_MS = 20_000
 
-/** Milliseconds beyond a child's own deadline after which the thread that watches it counts as lost: it only has to see a timer. */
+/**
+ * The bridge thread counts as lost if it is silent for this long beyond a child's own deadline. It only has to handle a timer in that time.
+ */
 export const WORKER_GRACE_MS = 10_000
 
-/** Milliseconds that the last lines of a child that has ended may take to arrive. */
+/** How long to wait for the last error output of a child that has exited. */
 export const LAST_WORDS_MS = 100
 
-/** Further attempts to remove a folder whose files are still open: with Node's growing pauses, 1.5 s in all. */
+/** The retries for removing a folder whose files are still open. With Node's growing pauses they take 1.5 s in total. */
 export const REMOVAL_RETRIES = 5
 
-/** Failures of one child without RECOVERED_STEPS good steps in between, after which it is not started again. */
+/** The most failures of one child without RECOVERED_STEPS good steps in between. After one more, the child is not restarted. */
 export const FAILURES_MAX = 5
 
 /** Vector steps after which a child counts as healthy again, so that a rare crash never adds up to the end of a long run. */
 export const RECOVERED_STEPS = 1_000
 
-/** Children of one vector environment: more than the cores of a large machine help nobody. */
+/** The most child processes of one vector environment. More than the cores of a large machine would bring nothing. */
 export const PROCESSES_MAX = 128
 
-/** Bytes of shared memory of one vector environment: 1,024 Atari screens with their copies take 400 MiB. */
+/** The most shared memory of one vector environment. 1,024 Atari screens with their copies take 400 MiB. */
 export const SHARED_BYTES_MAX = 1_073_741_824
 
-/** Bytes of a description or an error as text: 32,768 bounds that all differ, the most that Python tells, take 3 MB. */
+/** The largest description or error text from Python. Python reports at most 32,768 distinct bounds, which take 3 MB. */
 export const TEXT_BYTES_MAX = 4_194_304
 
-/** Bytes of a file that an argument names and a digest stands for: levels and robots take less; reading this much takes half a second. */
+/**
+ * The largest file named by an argument that is replaced by its digest. Level and robot files are smaller, and reading this much takes half
+ * a second.
+ */
 export const FILE_ARGUMENT_BYTES_MAX = 268_435_456
 
-/** Bytes of a picture for people: one of 3840 x 2160 takes 24 MiB. */
+/** The largest rendered image. One of 3840 x 2160 pixels takes 24 MiB. */
 export const PICTURE_BYTES_MAX = 33_554_432
 
-/** Milliseconds between two looks at the deadline of a step that the caller wrote itself; a quarter of a shorter deadline. */
+/**
+ * How often the bridge thread checks the deadline of a step that the caller wrote directly. A quarter of the deadline is used if that is
+ * shorter.
+ */
 export const STEP_WATCH_MS = 100
 
-/** Characters kept of what a child wrote to its error output: the end of a traceback. */
+/** How much of the end of a child's error output is kept: enough for the end of a traceback. */
 export const LAST_WORDS_CHARACTERS = 2_000
 
-/** Bytes of answers read at once: as many as Node reads of a pipe. */
+/** The buffer for reading a child's answers. Node reads this much from a pipe at once. */
 export const ANSWER_BUFFER_BYTES = 65_536

@@ -1,14 +1,17 @@
-/** The opponents that a game in Python brings. They move in a process of their own with one instance, from the first move until the thread ends. */
+/**
+ * The scripted opponents that a Python game provides. They run in a separate process with one instance, from the first move until the
+ * thread ends.
+ */
 import { GrapevineError } from '../../util/errors.ts'
 import type { Opponent } from '../types.ts'
 import { Bridge } from './bridge.ts'
 import type { BridgePlan } from './plan.ts'
 import { wordsOf } from './tasks/names.ts'
 
-/** By task and options. */
+/** One bridge for each combination of task and options. */
 const bridges = new Map<string, Bridge>()
 
-/** `plan`: of a single instance. An opponent throws `opponent` where its function raises or returns no action. */
+/** `plan` must be for a single instance. An opponent throws `opponent` if its Python function raises or returns no action. */
 export function bridgedOpponents(plan: BridgePlan): Readonly<Record<string, Opponent>> {
   const opponent =
     (name: string): Opponent =>

@@ -1,6 +1,7 @@
 /**
- * A named pipe as the standard input of a child. Its end here is a plain file, unlike that of a pipe which Node makes, so that any thread writes a
- * request with one call instead of asking the thread that owns the child: that makes a step of a vector several times as quick.
+ * A named pipe that serves as a child's standard input. Unlike the pipes that Node creates, its write end is a plain file descriptor. So
+ * any thread can write a request with one system call, without asking the thread that owns the child. That makes a vector step several
+ * times faster.
  */
 import { execFileSync } from 'node:child_process'
 import { closeSync, constants, mkdtempSync, openSync, rmSync } from 'node:fs'
@@ -8,14 +9,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 export interface Pipe {
-  /** For the child, and to be closed here when it has it. */
+  /** The child's end. Close it in this process once the child has started. */
   readonly readEnd: number
   readonly writeEnd: number
 }
 
-/** null: the system has no such pipes. */
+/** Returns null if the system has no named pipes. */
 export function makePipe(platform = process.platform): Pipe | null {
-  // The mkfifo of Git Bash makes something that only its own programs can open.
+  // Git Bash has a mkfifo, but only Git Bash's own programs can open what it creates.
   if (platform === 'win32') return null
   const folder = mkdtempSync(join(tmpdir(), 'grapevine-'))
   try {
@@ -30,7 +31,7 @@ export function makePipe(platform = process.platform): Pipe | null {
 }
 
 export function openPipe(path: string): Pipe {
-  // An end that is opened without waiting lets the other one open; the child gets one that waits.
+  // Opening the write end blocks until there is a reader, so a non-blocking read end is opened first. The child gets a blocking read end.
   const first = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK)
   const writeEnd = openSync(path, 'w')
   const readEnd = openSync(path, 'r')

@@ -11,25 +11,28 @@ import type { Description } from './tasks/description.ts'
 import type { PythonTask } from './tasks/names.ts'
 import type { BridgeOptions } from './tasks/options.ts'
 
-/** Control words. PULSE changes with every answer, restart or sign of life, and each change restarts the caller's deadline. */
+/**
+ * Indices of the control words. PULSE changes with every answer, restart or sign of life, and each change restarts the caller's deadline.
+ */
 export const PULSE = 0
-/** Counts the notices on the port, so that a step without any need not read it. */
+/** Counts the notices posted to the port, so that a step without notices need not read the port. */
 export const NOTICES = 1
 const CONTROL_WORDS = 2
 
-/** Words of each lane. Requests answered so far, modulo 2^32. */
+/** Indices of each lane's words. ANSWERED counts the requests answered so far, modulo 2^32. */
 export const ANSWERED = 0
 /**
- * Who begins the next step. READY: the caller may write it to the child itself, which makes the word BUSY until that has answered; SLOW: it asks the
- * thread, as for everything else, because the child has to be started first, or has no pipe that the caller could write to.
+ * The word that says who sends the next step. READY: the caller may write it directly to the child, and sets BUSY until the child has
+ * answered. SLOW: the caller asks the bridge thread, as for all other requests, because the child must be started first or has no named
+ * pipe.
  */
 export const STATE = 1
 export const SLOW = 0
 export const READY = 1
 export const BUSY = 2
-/** 1 while the caller writes to the child, whose pipe is not closed meanwhile. */
+/** 1 while the caller writes to the child's pipe, which must not be closed during that time. */
 export const WRITING = 2
-/** Which of its two slots holds the last answer. */
+/** Which of the lane's two slots holds the last answer. */
 export const SLOT = 3
 /** The file descriptor to which steps are written. */
 export const PIPE = 4
@@ -45,10 +48,12 @@ export type BridgeRequest =
   | 'close'
   | { readonly render: number }
   | { readonly move: Move }
-  /** A whole frame. */
+  /** A complete goals frame, including its header. */
   | { readonly goals: Uint8Array }
   | {
-      /** `seed` null: no new seed; `flags` null: every row; `options`: JSON for the environments' reset, or empty. */
+      /**
+       * A reset. A null `seed` means no reseeding, and null `flags` mean all rows. `options` is JSON for the environments' reset, or empty.
+       */
       readonly seed: number | null
       readonly flags: Uint8Array | null
       readonly options: string
@@ -58,17 +63,17 @@ export type BridgeNotice =
   | { readonly kind: 'failed'; readonly code: string; readonly message: string; readonly data: Readonly<Record<string, unknown>> }
   | { readonly kind: 'lost'; readonly message: string }
   | { readonly kind: 'info'; readonly row: number; readonly info: unknown }
-  /** Of the rows from `row` on. */
+  /** The encoded goal infos of the rows from `row` on. */
   | { readonly kind: 'goalInfos'; readonly row: number; readonly texts: readonly string[] }
   | { readonly kind: 'drawn'; readonly drawn: Drawn }
   | { readonly kind: 'moved'; readonly moved: Moved }
-  /** `payload` null: the process was lost. */
+  /** `payload` is null if the process was lost. */
   | { readonly kind: 'rewards'; readonly payload: Uint8Array | null }
 
-/** What a row looks like, or why that cannot be seen ("raised ..."). */
+/** A rendered row, or the reason why it could not be rendered ("raised ..."). */
 export type Drawn = { readonly picture: Picture } | { readonly reason: string }
 
-/** What an opponent of a game is asked. */
+/** A request for the move of a game's scripted opponent. */
 export interface Move {
   readonly name: string
   readonly observation: readonly number[]
@@ -76,14 +81,16 @@ export interface Move {
   readonly seed: number
 }
 
-/** Its action as a row, or why there is none ("raised ..."). */
+/** An opponent's action as a flat row, or the reason why there is none ("raised ..."). */
 export type Moved = { readonly action: readonly number[] } | { readonly reason: string }
 
-/** The rows that one process steps: whole environments. */
+/** A lane: the rows that one process steps. An environment's agents are never split between lanes. */
 export interface LanePlan {
   readonly first: number
   readonly layout: RowsLayout
-  /** Where its two slots begin; answers take turns, so that the last one stays whole while the next arrives. */
+  /**
+   * The byte offsets of the lane's two answer slots. Answers alternate between them, so the last one stays intact while the next arrives.
+   */
   readonly slots: readonly [number, number]
   readonly words: Int32Array
 }
@@ -91,16 +98,16 @@ export interface LanePlan {
 export interface BridgePlan {
   readonly id: string
   readonly task: PythonTask
-  /** Rows: one for each agent of each world. */
+  /** The number of rows: one per agent of each environment. */
   readonly count: number
   readonly description: Description
   readonly options: BridgeOptions
-  /** Steps after which Python truncates; null: never. */
+  /** The steps after which Python truncates an episode, or null for no limit. */
   readonly maxEpisodeSteps: number | null
   /** Whether an episode that ends is followed by the next in the same step. */
   readonly autoreset: boolean
   readonly control: Int32Array
-  /** Actions at 0, then the slots. */
+  /** Holds the actions at offset 0, followed by the lanes' answer slots. */
   readonly shared: SharedArrayBuffer
   readonly actionBytesPerRow: number
   readonly lanes: readonly LanePlan[]
@@ -108,12 +115,15 @@ export interface BridgePlan {
 
 export interface BridgeThreadData {
   readonly plan: BridgePlan
-  /** What `{index}` is in each world; empty where no argument has one. */
+  /** The value of `{index}` for each environment. Empty if no argument uses the placeholder. */
   readonly indices: readonly number[]
   readonly port: MessagePort
 }
 
-/** Divides `worlds` among the children and lays out the memory. Throws `shape` when that would be too much. */
+/**
+ * Divides `worlds` environments among the child processes, and lays out the shared memory. Throws `shape` if it would exceed
+ * SHARED_BYTES_MAX.
+ */
 export function planBridge(
   facts: Pick<BridgePlan, 'id' | 'task' | 'description' | 'options' | 'maxEpisodeSteps' | 'autoreset'>,
   worlds: number,

@@ -3,8 +3,9 @@ import { Socket, type SocketConstructorOpts } from 'node:net'
 import type { Readable } from 'node:stream'
 
 /**
- * Passes on what `output` says, each time in the same `buffer`. The stream that Node makes of a child's output takes 64 KiB of new memory for each
- * answer, which costs more than a small step; only a socket of one's own can be told to do without, so one takes over the handle.
+ * Passes each chunk of `output` to `take`, always in the same `buffer`. Node's stream for a child's output allocates 64 KiB per answer,
+ * which costs more than a small step. Only a socket that we construct can be given a reusable buffer, so a new socket takes over the
+ * stream's handle.
  */
 export function readInto(buffer: Uint8Array, output: Readable, take: (chunk: Uint8Array) => void): Socket {
   const callback = (length: number): boolean => {

@@ -28,7 +28,7 @@ export function serveBridge({ plan, indices, port }: BridgeThreadData): void {
     await servers[lane]!.answer(request)
     if (request === 'close' && --open === 0) port.close()
   })
-  // The caller waits for this sign of life before its first request.
+  // The caller waits for this first pulse before it sends a request.
   pulse(plan)
 }
 
@@ -46,7 +46,7 @@ class Server {
   readonly #watch: NodeJS.Timeout
   /** When a call of an instance last began. */
   #aliveAtMs = 0
-  /** Whether another child is being started, whose requests have deadlines of their own. */
+  /** True while a replacement child is being started. Its requests have their own deadlines. */
   #mending = false
   #closing = false
 
@@ -75,7 +75,7 @@ class Server {
     if (request === 'close') {
       this.#closing = true
       clearInterval(this.#watch)
-      // A direct step ends here, too.
+      // Closing also ends a direct step in progress, so count that step as answered.
       if (Atomics.load(this.#words, STATE) === BUSY) Atomics.add(this.#words, ANSWERED, 1)
     }
     try {
@@ -87,12 +87,15 @@ class Server {
     }
   }
 
-  /** The direct step is over. */
+  /** Completes the direct step, unless the lane is closing. */
   #settle(failure?: unknown): void {
     if (!this.#closing) this.#finish(failure)
   }
 
-  /** The child is lost: in a direct step, or between two. */
+  /**
+   * Handles a lost child. If a direct step was in progress, restarts the child and completes that step. Otherwise the next step restarts
+   * it.
+   */
   async #mend(error: Error): Promise<void> {
     if (Atomics.compareExchange(this.#words, STATE, READY, SLOW) !== BUSY || this.#mending) return
     this.#mending = true
@@ -104,7 +107,7 @@ class Server {
     this.#settle(failure)
   }
 
-  /** Wakes the caller; its request is done. */
+  /** Marks the caller's request as done, and wakes the caller. */
   #finish(failure?: unknown): void {
     // A request that `close` interrupted is not a failure.
     if (failure !== undefined && !this.#closing) this.#notify(failed(failure))
@@ -134,7 +137,7 @@ class Server {
   }
 }
 
-/** Resolves with a move, with rewards, or with a picture where one was asked for and is this lane's. */
+/** Runs one request. Resolves with its result (a move, rewards, or the picture of a row in this lane), or with null if it has none. */
 async function perform(supervisor: Supervisor, request: BridgeRequest): Promise<BridgeNotice | null> {
   if (request === 'step') await supervisor.step()
   else if (request === 'close') await supervisor.close()

@@ -1,4 +1,7 @@
-/** The scalar form of a bridged environment, without time limit. `info` has the action mask and the player to move, where there are any, and after a step what `readInfo` keeps. */
+/**
+ * A single Python environment, without a time limit. `info` has the action mask and the player to move, if there are any. After a step it
+ * also has the metrics that `readInfo` keeps.
+ */
 import { blankObservation } from '../agents/team-rows.ts'
 import { episodeOver } from '../builtin/rows.ts'
 import type { Picture } from '../picture.ts'
@@ -22,7 +25,7 @@ export class BridgeSingle implements Environment {
   readonly #discrete = new Int32Array(1)
   #phase: 'fresh' | 'running' | 'over' = 'fresh'
 
-  /** `plan` is one of a single environment without autoreset. */
+  /** `plan` must be for a single environment without autoreset. */
   constructor(plan: BridgePlan) {
     this.#bridge = new Bridge(plan)
     this.observationSpace = this.#bridge.observationSpace
@@ -74,7 +77,7 @@ export class BridgeSingle implements Environment {
     return this.#bridge.rows(0)
   }
 
-  /** `action`: a row for each agent, numbers of a discrete space as well. */
+  /** `action` has one row per agent, and is a Float32Array even for a discrete space. */
   #stepAgents(action: number | Float32Array): StepResult {
     const rows = typeof action === 'number' ? Float32Array.of(action) : action
     const actions = this.actionSpace.kind === 'discrete' ? Int32Array.from(rows) : rows

@@ -23,12 +23,12 @@ import { wordsOf } from './tasks/names.ts'
 
 const NONSENSE = 'answered with flags that make no sense'
 
-/** Odd and far from every small multiple: seeds of restarts do not meet those of neighbouring rows. */
+/** The seed offset per restart. It is odd and large, so that the seeds after restarts do not coincide with those of neighbouring rows. */
 const SEED_STRIDE = 0x9e3779b1
 
 /** What a supervisor reports. */
 export interface SupervisorOwner {
-  /** A sentence for each lost episode, and before a child is started again. */
+  /** Reports a message for each lost episode, and before each restart of the child. */
   lost(message: string): void
   /** The last info of an episode in a row of the vector. */
   info(row: number, info: unknown): void
@@ -38,7 +38,7 @@ export interface SupervisorOwner {
   stepped(): void
   /** The process failed in a direct step or while idle. */
   broken(error: Error): void
-  /** Another call of an instance begins. */
+  /** The child began another call of an instance. */
   alive(): void
 }
 
@@ -51,7 +51,7 @@ export class Supervisor {
   readonly #stepFrame: Uint8Array
   /** One flag for each world. */
   readonly #allWorlds: Uint8Array
-  /** What each world was last seeded with; its index when it never was. */
+  /** The seed that each world last got, or the world's index if it was never seeded. */
   readonly #seeds: number[]
   #child: PythonChild | null = null
   #starting: Promise<Started> | null = null
@@ -62,10 +62,10 @@ export class Supervisor {
   #restarts = 0
   #goodSteps = 0
   #closed = false
-  /** The arguments of each world that have its `{index}`. */
+  /** For each world, the arguments that contain `{index}`, with that world's index filled in. */
   readonly #indexed: readonly Readonly<Record<string, unknown>>[]
 
-  /** `indices`: of all worlds of the vector. */
+  /** `index` is the lane's number. `indices` has the `{index}` values of all worlds of the vector. */
   constructor(plan: BridgePlan, index: number, indices: readonly number[], owner: SupervisorOwner) {
     const lane = plan.lanes[index]!
     const { count, maxBytes } = lane.layout
@@ -107,12 +107,12 @@ export class Supervisor {
     return this.#child !== null && this.#child.requests !== null && this.#begun && !this.#lost
   }
 
-  /** The direct step was not answered in time. */
+  /** Fails the child because the direct step was not answered in time. */
   late(): void {
     this.#child?.late(this.#plan.options.stepTimeoutMs)
   }
 
-  /** `failure`: why a direct step failed, which this step replaces. */
+  /** Steps the lane. `failure` is the error of a direct step that this step replaces. */
   async step(failure: Error | null = null): Promise<void> {
     let failed = failure
     await this.#persist(async () => {
@@ -144,7 +144,7 @@ export class Supervisor {
     return this.#child.draw(renderFrame(row - first), this.#plan.options.stepTimeoutMs)
   }
 
-  /** After a reset. */
+  /** Asks a scripted opponent for its move. The lane must have been reset. */
   async move(move: Move): Promise<Moved> {
     try {
       return (await this.#child!.tell('move', move, this.#plan.options.stepTimeoutMs)) as Moved
@@ -154,7 +154,7 @@ export class Supervisor {
     }
   }
 
-  /** The answer to a frame of goals; null if the process is lost, which the next step restarts. */
+  /** Resolves with the answer to a goals frame, or with null if the process is lost. The next step then restarts the process. */
   async rewards(frame: Uint8Array): Promise<Uint8Array | null> {
     let payload: Uint8Array | null = null
     await this.#persist(async () => {
@@ -179,7 +179,7 @@ export class Supervisor {
     return this.#slots[Atomics.load(this.#lane.words, SLOT)]!
   }
 
-  /** Starts the child unless it runs; true when it was started and its rows have not begun. */
+  /** Starts the child if it is not running. Returns true if it was started just now, in which case its environments still need a reset. */
   async #require(): Promise<boolean> {
     if (this.#child !== null) return false
     const { id, task, options, description, maxEpisodeSteps, autoreset } = this.#plan
@@ -241,7 +241,7 @@ export class Supervisor {
     else this.#owner.lost(`Environment ${row} of ${this.#plan.id} ${notice.reason}; it was recreated and its episode was cut.`)
   }
 
-  /** The direct step is answered in the next slot. */
+  /** Completes a direct step whose answer has been written to the next slot. */
   #finish(length: number): void {
     const { layout } = this.#lane
     const next = this.#next
@@ -281,7 +281,7 @@ export class Supervisor {
     const { id, options } = this.#plan
     const { first, layout } = this.#lane
     const pid = this.#child?.pid
-    // The caller may still be writing to it.
+    // The caller may still be writing to the child's pipe.
     while (Atomics.load(this.#lane.words, WRITING) === 1) await new Promise((resolve) => setTimeout(resolve, 1))
     await this.#child?.stop(true)
     this.#child = null
@@ -308,7 +308,7 @@ export class Supervisor {
     return this.#seeds.map((seed) => (seed + this.#restarts * SEED_STRIDE) % 2 ** 32)
   }
 
-  /** Unflagged worlds keep their last observations; the next step reports them truncated. */
+  /** After a partial reset in a new process: unflagged worlds keep their last observations, and the next step reports them truncated. */
   #keepUnflagged(flags: Uint8Array): void {
     const { layout } = this.#lane
     for (let row = 0; row < layout.count; row++) {

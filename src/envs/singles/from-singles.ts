@@ -20,8 +20,9 @@ import type {
 import { packStates, unpackStates } from './states.ts'
 
 /**
- * Takes over `singles` (at least one, all of one kind) and closes them. Offers saved states and pictures where all of them do. `masked`: whether their
- * infos have action masks; asked where somebody wants to know before the first reset tells. `asTeam`: it has `team` even for one agent.
+ * Takes ownership of `singles` (at least one, all of the same kind). Saving state and rendering are offered if all of them offer it.
+ * `masked` says whether their infos have action masks, and is called only if that must be known before the first reset. With `asTeam`, the
+ * vector has `team` even for a single agent.
  */
 export function vectorOfSingles(singles: readonly Environment[], masked = () => false, asTeam = false): VectorEnvironment {
   const vector: VectorEnvironment = new SinglesVector(singles, masked, asTeam)
@@ -50,17 +51,20 @@ class SinglesVector implements VectorEnvironment {
   readonly movers?: Movers
   readonly #singles: readonly Environment[]
   readonly #agents: number
-  /** Numbers of one single's observation, and of its action, for all of its agents. */
+  /** The number of values in one environment's observation, for all its agents together. `#actionWidth` is the same for its action. */
   readonly #width: number
   readonly #actionWidth: number
   readonly #masked: () => boolean
-  /** Of each single: the info of its last step, and a copy of that with which its last episode ended, because `reset` may write into it. */
+  /**
+   * Each environment's info from its last step. `#finalInfos` holds a copy of the info that ended its last episode, because `reset` may
+   * overwrite the original.
+   */
   readonly #infos: (StepResult['info'] | undefined)[]
   readonly #finalInfos: (EpisodeInfo | undefined)[]
   readonly #goalInfos: (string | undefined)[] = []
   #masks: ActionMasks | undefined
   #begun = false
-  /** Whether somebody was told that there are no masks. */
+  /** True once `actionMasks` has been read as undefined. Masks may not appear after that. */
   #denied = false
 
   constructor(singles: readonly Environment[], masked: () => boolean, asTeam: boolean) {
@@ -138,7 +142,7 @@ class SinglesVector implements VectorEnvironment {
 
   #begin(single: Environment, i: number, observations: Float32Array, options: { readonly seed?: number }): void {
     const info = this.#infos[i]
-    // Who would move next is no metric.
+    // In a game, `info.player` is not a metric.
     this.#finalInfos[i] = readInfo(this.movers === undefined ? info : { ...info, player: undefined })
     this.#infos[i] = undefined
     this.#show(single.reset(options), i, observations)
@@ -165,7 +169,10 @@ class SinglesVector implements VectorEnvironment {
     return Float32Array.from(actions.subarray(i * this.#actionWidth, (i + 1) * this.#actionWidth))
   }
 
-  /** A time limit cuts the episodes of all who acted; a fault, which says nothing of single agents, ends theirs and shares its reward among them. */
+  /**
+   * Writes one environment's step to its agents' rows. A time limit truncates the episodes of all agents that acted. A step that a fault
+   * ended has no per-agent results, so it ends all their episodes and splits its reward among them.
+   */
   #stepAgents(team: TeamRows, result: StepResult, i: number, out: VectorBuffers): void {
     const first = i * this.#agents
     const present = team.present.subarray(first, first + this.#agents)
@@ -184,7 +191,7 @@ class SinglesVector implements VectorEnvironment {
     if (ended) this.#keepFinal(result, i, out)
   }
 
-  /** The mover and the mask of an info; where it has no mask, everything is allowed. */
+  /** Records the player to move and the action mask from an info. An info without a mask allows all actions. */
   #note({ actionMask, player }: StepResult['info'], i: number, of: keyof ActionMasks): void {
     if (this.movers !== undefined) this.movers[of][i] = player as number
     if (this.#masks === undefined && actionMask === undefined) return

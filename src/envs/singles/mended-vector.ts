@@ -1,6 +1,7 @@
 /**
- * A vector form of somebody's own that survives its faults: one that throws, or gives a number that nobody can learn from, is closed, made anew and
- * told of. Nobody knows which row it was, so the episodes of all rows end truncated where they were last seen, with reward 0.
+ * Recovers a user's own vector environment from faults. If the vector throws, or returns a number that is non-finite or too large, it is
+ * closed, reported and recreated. The faulty row is unknown, so the episodes of all rows are truncated at their last observations, with
+ * reward 0.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
@@ -10,7 +11,10 @@ import { refusePromise } from '../module/results.ts'
 import type { ActionMasks, BoxSpace, Movers, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { Patience } from './patience.ts'
 
-/** What `make` gives, again after each fault, of the environment `id`. Offers saved states, pictures and `restart` where it does. Throws what `make` throws at first. */
+/**
+ * Wraps the vector environment from `make`, which is called again after each fault. Offers saving state, rendering and `restart` if the
+ * wrapped vector does. An error from the first call of `make` is passed on.
+ */
 export function mendedVector(make: () => VectorEnvironment, id: string, tell: (message: string) => void): VectorEnvironment {
   const first = make()
   const mending = new MendedVector(make, first, `The vector form of ${id}`, tell)
@@ -35,7 +39,7 @@ class MendedVector implements VectorEnvironment {
   readonly count: number
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
-  /** Its own, because those of `inner` go with it. */
+  /** The wrapper has its own arrays, because those of `inner` are lost when `inner` is replaced. */
   readonly actionMasks?: ActionMasks
   readonly team?: TeamRows
   readonly movers?: Movers
@@ -45,7 +49,7 @@ class MendedVector implements VectorEnvironment {
   readonly #make: () => VectorEnvironment
   readonly #tell: (message: string) => void
   readonly #patience: Patience
-  /** The last observations, where episodes that are cut short end. */
+  /** The last observations. They become the final observations of episodes that a fault truncates. */
   readonly #seen: Float32Array
   #seed = 0
 
@@ -72,7 +76,7 @@ class MendedVector implements VectorEnvironment {
     this.beginAnew(() => refusePromise(this.inner.reset(seed, observations), 'reset()'), observations)
   }
 
-  /** `work` begins episodes; where it fails, all rows begin one. */
+  /** Runs `work`, which begins episodes. If `work` fails, the vector is recreated and all rows begin a new episode. */
   beginAnew(work: () => void, observations: Float32Array): void {
     try {
       work()
@@ -123,14 +127,14 @@ class MendedVector implements VectorEnvironment {
     this.actionMasks?.finalObservations.set(actionMasks.finalObservations)
   }
 
-  /** Replaces `inner`, unless it failed too often, and begins new episodes. */
+  /** Replaces `inner` and begins new episodes. Throws if it has failed too often. */
   #mend(error: unknown, observations: Float32Array): void {
     for (let failure = error; ; ) {
       const told = this.#patience.failed(failure)
       try {
         this.inner.close()
       } catch {
-        // It is broken and replaced; why was told already.
+        // The broken vector is being replaced, and the original fault is the one to report.
       }
       this.#tell(told)
       try {

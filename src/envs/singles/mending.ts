@@ -1,9 +1,13 @@
 /**
- * An environment that survives its own faults: one that throws in `step` or `reset` is closed and made anew, seeded differently, and told of.
- * An episode cut short in `step` ends truncated where it was last seen, with reward 0, as where a Python child dies: what bootstraps goes on
- * from an observation that was really seen, and nothing takes the fault for an end of the task. Where many episodes end so, actions lead there, as
- * moves that the rules of a game forbid: then such an episode is over and worth as little as the worst whole one, so that they are unlearned; in a
- * game the player who made that move loses as much as any move has won. An environment that does nothing else is given up.
+ * Recovers a single environment from faults. If `step` or `reset` throws, the environment is closed, reported, and recreated with another
+ * seed.
+ *
+ * A fault in `step` truncates the episode at its last observation with reward 0, as when a Python process dies. So bootstrapping uses a
+ * real observation, and the fault is not mistaken for a terminal state.
+ *
+ * If many episodes end in faults, the actions are assumed to cause them, like illegal moves in a game. Such an episode then terminates with
+ * a return as low as the worst complete episode's, so that the policy unlearns those actions. In a game, the player who moved loses as much
+ * as any move has won. An environment that keeps failing is given up.
  */
 import { BROKEN_MEMORY_EPISODES, BROKEN_SHARE_OF_TASK } from '../limits.ts'
 import type { Picture } from '../picture.ts'
@@ -11,7 +15,10 @@ import { sizeOf } from '../spaces.ts'
 import type { BoxSpace, Environment, FaultTeller, ResetOptions, Space, StepResult } from '../types.ts'
 import { Patience } from './patience.ts'
 
-/** What `make` gives, again after each fault, as environment `number` of `id`. Offers saved states and pictures where it does. */
+/**
+ * Wraps the environment from `make`, which is called again after each fault. Messages call it environment `number` of `id`. Offers saving
+ * state and rendering if the wrapped environment does.
+ */
 export function mended(make: () => Environment, id: string, number: number, teller: FaultTeller): Environment {
   const first = make()
   const mending = new Mended(make, first, `Environment ${number} of ${id}`, teller)
@@ -33,14 +40,17 @@ class Mended implements Environment {
   readonly #make: () => Environment
   readonly #patience: Patience
   readonly #teller: FaultTeller
-  /** The last observation, its mask and its mover, where an episode cut short ends. */
+  /** The last observation, which ends an episode that a fault cuts short. `#mask` and `#player` belong to this observation. */
   readonly #seen: Float32Array
   #mask: unknown
   #player: unknown
   #seed = 0
-  /** Of the last episodes, how many a fault ended; the newest count most. */
+  /** A moving average of the share of episodes that ended in a fault. */
   #brokenShare = 0
-  /** Return of the episode so far, and the lowest of those that ended by themselves; in a game: 0, and the largest loss of one step. */
+  /**
+   * The return of the episode so far; always 0 in a game. `#lowestReturn` is the lowest return of a complete episode, or in a game the
+   * largest loss of one step.
+   */
   #return = 0
   #lowestReturn = 0
   /** Whether `inner` was made after a fault and never reset. */
@@ -116,13 +126,13 @@ class Mended implements Environment {
     this.#brokenShare += (broken - this.#brokenShare) / BROKEN_MEMORY_EPISODES
   }
 
-  /** Replaces `inner`, unless it failed too often. */
+  /** Replaces `inner`. Throws if it has failed too often. */
   #mend(error: unknown): void {
     const told = this.#patience.failed(error)
     try {
       this.inner.close()
     } catch {
-      // It is broken and replaced; why was told already.
+      // The broken environment is being replaced, and the original fault is the one to report.
     }
     this.#teller.tell(told)
     try {

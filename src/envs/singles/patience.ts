@@ -1,33 +1,33 @@
-/** When what fails again and again is given up: an environment, or a whole vector of them, that does nothing else. */
+/** Counts the faults of an environment or a vector environment, and decides when to give up on it. */
 import { checking } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../limits.ts'
 
-/** Odd and far from every small multiple: seeds after faults do not meet those of neighbouring rows. */
+/** The seed offset per fault. It is odd and large, so that the seeds after faults do not coincide with those of neighbouring rows. */
 const SEED_STRIDE = 0x9e3779b1
 const SEEDS = 4_294_967_296
 
 export class Patience {
   readonly #name: string
   #faults = 0
-  /** Since a whole episode, or ENVIRONMENT_RECOVERED_STEPS steps in a row. */
+  /** The faults since the last complete episode, or since ENVIRONMENT_RECOVERED_STEPS consecutive good steps. */
   #inARow = 0
-  /** Since a step that went well. */
+  /** The faults since the last good step. */
   #barren = 0
   #goodSteps = 0
 
-  /** `name`: as a sentence begins that says what failed. */
+  /** `name` is the subject that begins each message, such as "Environment 3 of Shop-v0". */
   constructor(name: string) {
     this.#name = name
   }
 
-  /** A step went well; `over`: an episode ended with it. */
+  /** Records a good step. `over` is true if the step ended an episode. */
   stepped(over: boolean): void {
     this.#barren = 0
     if (++this.#goodSteps === ENVIRONMENT_RECOVERED_STEPS || over) this.#inARow = 0
   }
 
-  /** Counts a fault, and says it in a sentence. Throws `environment_failed` once there were too many. */
+  /** Counts a fault, and returns a message that describes it. Throws `environment_failed` after too many faults. */
   failed(error: unknown): string {
     const reason = messageOf(error).replace(/\.$/, '')
     this.#faults++
@@ -38,7 +38,7 @@ export class Patience {
     throw new GrapevineError('environment_failed', 'local', message, { reason, thrown: !(error instanceof GrapevineError) })
   }
 
-  /** Other than `seed`, and than every one before: what led to a fault does not come back by itself. */
+  /** A seed that differs from `seed` and from all earlier results, so that the episode that led to a fault is not replayed. */
   freshSeed(seed: number): number {
     return (seed + this.#faults * SEED_STRIDE) % SEEDS
   }

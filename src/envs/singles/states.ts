@@ -1,9 +1,9 @@
-/** Saved states of several environments as one. */
+/** Combines the saved states of several environments into one. */
 import { GrapevineError } from '../../util/errors.ts'
 
 const LENGTH_BYTES = 4
 
-/** Each part behind its length as uint32. */
+/** Concatenates the parts, each prefixed with its length as a uint32. */
 export function packStates(parts: readonly Uint8Array[]): Uint8Array {
   const bytes = new Uint8Array(parts.reduce((sum, part) => sum + LENGTH_BYTES + part.length, 0))
   const view = new DataView(bytes.buffer)

@@ -7,7 +7,7 @@ import type { BoxSpace, Environment, ResetOptions, Space, StepResult } from '../
 
 const COUNTER_BYTES = 4
 
-/** `environment` with episodes of at most `maxEpisodeSteps` steps. Offers saved states and pictures where `environment` does. */
+/** Wraps `environment` so that episodes last at most `maxEpisodeSteps` steps. Offers saving state and rendering if `environment` does. */
 export function limitTime(environment: Environment, maxEpisodeSteps: number): Environment {
   const limited = new TimeLimited(environment, maxEpisodeSteps)
   const { saveState, restoreState, render, computeRewards } = environment
@@ -62,7 +62,7 @@ class TimeLimited implements Environment {
     return bytes
   }
 
-  /** Takes the counter from `bytes` and returns what is left for the inner environment. */
+  /** Restores the step counter from `bytes`, and returns the remaining bytes, which are the inner environment's state. */
   restore(bytes: Uint8Array): Uint8Array {
     if (bytes.length < COUNTER_BYTES) checkStateLength(bytes, COUNTER_BYTES)
     this.#elapsed = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0, true)

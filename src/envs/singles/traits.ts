@@ -1,4 +1,4 @@
-/** What an environment's learner must know before the first episode, and only an instance tells. */
+/** Probes an instance of an environment for the properties that the learner must know before the first episode. */
 
 import type { Goals } from '../../ports/goals.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -8,19 +8,19 @@ import { choicesOf, randomActions, sizeOf } from '../spaces.ts'
 import type { Environment } from '../types.ts'
 
 export interface Traits {
-  /** Whether it gives action masks. */
+  /** Whether the environment gives action masks. */
   readonly masked: boolean
   readonly players: 1 | 2
   readonly goals?: Goals
 }
 
-/** Random games that are played before anybody trains, so that both players have won one, and their moves in all at most. */
+/** The random games played before training, enough for both players to have won one. TRIED_MOVES limits their total moves. */
 const TRIED_GAMES = 10
 const TRIED_MOVES = 500
 
 /**
- * Makes one, begins an episode in it and makes a step to see; of a game it plays a few. Throws `game` where that is none that can be learned. Other
- * failures are left to the instances that are learned in, which will tell.
+ * Creates an instance and probes it with a reset and a step, or with a few random games if it is a game. Throws `game` for an unsupported
+ * game. Other errors are ignored here, because the training instances will report them.
  */
 export function traitsOf(make: () => Environment): Traits {
   let masked = false
@@ -58,7 +58,7 @@ function hasMask({ info }: Pick<ReturnType<Environment['step']>, 'info'>): boole
   return info.actionMask !== undefined
 }
 
-/** The first of all choices, and the numbers nearest to 0. */
+/** A neutral action: the first value of each discrete component, and 0 for continuous ones (clamped to the bounds in a composite space). */
 function firstAction({ actionSpace, agents = 1 }: Environment): number | Float32Array {
   if (actionSpace.kind === 'discrete' && agents === 1) return 0
   const row = new Float32Array(sizeOf(actionSpace))

@@ -1,6 +1,6 @@
 /**
- * Environments that differ from episode to episode: numbers among their options are drawn anew for each, so that a policy holds for all of them. Each
- * episode has an environment of its own, made with what was drawn; chance follows from the seed of `reset`.
+ * Domain randomisation: options given as ranges are sampled again for each episode, so that a policy works for all their values. Each
+ * episode gets a new instance with the sampled options. The samples follow from the seed of `reset`.
  */
 import type { Random } from '../../ports/random.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -9,7 +9,7 @@ import type { Picture } from '../picture.ts'
 import { sizeOf } from '../spaces.ts'
 import type { BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
 
-/** In the place of a number among the options of an environment. Both ends are drawn, too. */
+/** A range in place of a numeric option. Both ends are included. */
 export interface Range {
   readonly drawnFrom: number
   readonly drawnTo: number
@@ -22,7 +22,7 @@ type Options = Readonly<Record<string, unknown>>
 const NUMBER = '-?\\d+(?:\\.\\d+)?(?:[eE][+-]?\\d+)?'
 const RANGE = new RegExp(`^(${NUMBER})\\.\\.(${NUMBER})$`)
 
-/** "0.4..0.9" as a range, of whole numbers where both ends are written as such; null: the text is none. */
+/** Parses text such as "0.4..0.9". The range has only integers if both ends are written as integers. Null if the text is not a range. */
 export function readRange(text: string): Range | null {
   const [, from, to] = RANGE.exec(text) ?? []
   if (from === undefined || to === undefined) return null
@@ -45,9 +45,9 @@ export function rangesOf(options: Options): Readonly<Record<string, Range>> {
 }
 
 /**
- * What `make` gives with `options` whose ranges were drawn; `isWhole`: whether an option takes whole numbers only, undefined where nobody knows. `keeps`:
- * a reset that has no seed and follows a step draws nothing, as trials need it. Throws `option` where a range changes what is seen or what can be done,
- * which no policy survives.
+ * An environment that calls `make` for each episode, with the ranges in `options` sampled. `isWhole` says whether an option takes only
+ * integers, or returns undefined if that is unknown. With `keeps`, which trials need, a reset that has no seed and follows a step keeps the
+ * current sample. Throws `option` if a range changes the observation or action space, because no policy could handle that.
  */
 export function varied(
   make: (options: Options) => Environment,
@@ -63,7 +63,7 @@ export function varied(
     })
     return { ...options, ...Object.fromEntries(values) }
   }
-  // One after the other: two at once may need the same port.
+  // Create the instances for the two ends one after the other, because two at once may need the same port.
   const last = make(drawn(() => 1))
   last.close()
   const first = make(drawn(() => 0))

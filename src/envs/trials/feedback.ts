@@ -1,9 +1,15 @@
-/** What a policy in a trial sees behind each observation: its last action, that action's reward, and 1 where that ended an episode. All zero at first. */
+/**
+ * In a trial, each observation is followed by feedback: the last action, its reward, and a 1 if that action ended an episode. The feedback
+ * is all zeros at the start of a trial.
+ */
 
-/** Numbers behind the action: the reward and the end of an episode. */
+/** The number of feedback values after the action: the reward and the end-of-episode flag. */
 export const OUTCOME_SIZE = 2
 
-/** Writes `action`, whose first numbers are one of each of `choices`, over zeros from `at` on: choices one-hot, then the other numbers. */
+/**
+ * Writes `action` to `out`, which must be zero from `at` on: the discrete components one-hot (their sizes are `choices`), then the
+ * continuous ones.
+ */
 export function writeAction(choices: readonly number[], action: ArrayLike<number>, out: Float32Array, at: number): void {
   for (let i = 0, to = at; i < action.length; to += choices[i++] ?? 1) {
     if (i < choices.length) out[to + action[i]!] = 1

@@ -1,10 +1,10 @@
-/** The option `trialEpisodes`, which every environment takes: so many of its episodes on one variant are one trial (trials.ts). */
+/** The option `trialEpisodes`, which every environment takes: the number of episodes on one variant that form a trial (trials.ts). */
 
 type Options = Readonly<Record<string, unknown>>
 
 export const TRIAL_EPISODES = 'trialEpisodes'
 
-/** A trial has to fit into a rollout, which has at most so many steps. */
+/** The most episodes in a trial. A trial must fit into a rollout, which has at most this many steps. */
 export const TRIAL_EPISODES_MAX = 65_536
 
 export function hasTrials(options: Options): boolean {

@@ -1,9 +1,9 @@
 /**
- * Trials, as in RL² [Duan et al. 2016, arXiv 1611.02779]: several episodes on one variant of an environment are one episode to whoever steps it, so
- * returns add up and a recurrent state lasts over all of them. Each observation is followed by the feedback of feedback.ts. A trial ends terminated,
- * since nothing after it counts, and with the last info of its last episode.
+ * Trials, as in RL² [Duan et al. 2016, arXiv 1611.02779]: several episodes on one variant of an environment appear to the caller as one
+ * episode, so their returns add up and recurrent state lasts through all of them. Each observation is followed by the feedback described in
+ * feedback.ts. A trial ends as terminated, because nothing after it counts, and its info is that of its last episode.
  *
- * The vector inside keeps a row's variant when it resets the row after a step, and draws another at any other reset (variant.ts).
+ * The inner vector keeps a row's variant when it resets the row after a step, and draws a new variant at any other reset (variant.ts).
  */
 
 import type { EpisodeInfo } from '../../ports/info.ts'
@@ -21,7 +21,7 @@ import { hasTrials, TRIAL_EPISODES, TRIAL_EPISODES_MAX } from './option.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
-/** `inner`, which was made with `options`, in the trials that they ask for, if any. Closes it and throws `option` where it cannot have them. */
+/** Wraps `inner` in trials if its `options` ask for them. If `inner` cannot have trials, closes it and throws `option`. */
 export function inTrials(inner: VectorEnvironment, id: string, options: Options): VectorEnvironment {
   if (!hasTrials(options)) return inner
   const episodes = options[TRIAL_EPISODES]
@@ -31,7 +31,7 @@ export function inTrials(inner: VectorEnvironment, id: string, options: Options)
   throw new GrapevineError('option', 'local', fault, { id, option: TRIAL_EPISODES })
 }
 
-/** Why this is no number of episodes of a trial; null: it is one. */
+/** An error message if `episodes` is not a valid number of episodes per trial, otherwise null. */
 function countFault(episodes: unknown): string | null {
   if (Number.isInteger(episodes) && (episodes as number) >= 1 && (episodes as number) <= TRIAL_EPISODES_MAX) return null
   return `${assignedName(TRIAL_EPISODES)} must be a whole number from 1 to ${TRIAL_EPISODES_MAX}, not ${JSON.stringify(episodes)}.`
@@ -53,11 +53,11 @@ function trialsOf(inner: VectorEnvironment, episodes: number): VectorEnvironment
   const plain = allocateBuffers(inner)
   /** [n] Episodes of the trial that have ended. */
   const ended = new Int32Array(count)
-  /** [n] 1: the step ended the trial. */
+  /** [n] 1 if the last step ended the row's trial. */
   const over = new Uint8Array(count)
   const infos = new Array<EpisodeInfo | undefined>(count).fill(undefined)
 
-  /** Without feedback. */
+  /** Copies a row's observation, and zeroes its feedback. */
   const show = (row: number, from: Float32Array, to: Float32Array): void => {
     to.set(from.subarray(row * width, (row + 1) * width), row * wide)
     to.fill(0, row * wide + width, (row + 1) * wide)
@@ -66,7 +66,10 @@ function trialsOf(inner: VectorEnvironment, episodes: number): VectorEnvironment
     ended[row] = 0
     show(row, plain.observations, observations)
   }
-  /** Of rows that have just been reset. */
+  /**
+   * Draws new variants for the flagged rows. They must have just been reset, because only a reset that does not follow a step draws a new
+   * variant.
+   */
   const drawAgain = (flags: Uint8Array, observations: Float32Array): void => {
     inner.restart!(flags, plain.observations)
     for (let row = 0; row < count; row++) if (flags[row] === 1) begin(row, observations)
@@ -114,7 +117,7 @@ function withFeedback({ shape, low, high, parts }: BoxSpace, actions: Space): Bo
   const numbers = actions.kind === 'discrete' ? { low: [], high: [] } : actions
   const lowest = Float32Array.of(...Array(flags).fill(0), ...numbers.low.map((bound) => Math.min(bound, 0)), Number.NEGATIVE_INFINITY, 0)
   const highest = Float32Array.of(...Array(flags).fill(1), ...numbers.high.map((bound) => Math.max(bound, 0)), Number.POSITIVE_INFINITY, 1)
-  // A grid such as MinAtar's keeps its convolutions.
+  // Mark a grid such as MinAtar's as an image part, so that its network keeps its convolutions.
   const isGrid = shape.length === 3 && Math.min(shape[0]!, shape[1]!) >= PICTURE_SIDE_MIN
   const whole: ObservationPart = { name: 'observation', kind: isGrid ? 'picture' : 'vector', shape: isGrid ? shape : [low.length] }
   return {

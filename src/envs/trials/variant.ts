@@ -1,22 +1,27 @@
 /**
- * How a module without ranges keeps its variant through a trial: the variant is whatever its `reset` draws. A reset that has no seed and follows a step
- * begins the same variant again; any other draws a new one. (Ranges: singles/varying.ts. Python: grapevine_bridge/life/variants.py.)
+ * Keeps the variant of a module without ranges through a trial. The variant is whatever the module's `reset` draws. A reset that has no
+ * seed and follows a step repeats the variant; any other reset draws a new one. (For ranges see singles/varying.ts, and for Python
+ * grapevine_bridge/life/variants.py.)
  *
- * Its generator is out of reach, so it is reset with the trial's seed each time, Math.random included. That would repeat the noise of its steps too, so
- * it gets a `stepSeed` that differs; and a bandit, whose episodes are one step, is not reset at all but stepped again.
+ * The module's generator is not accessible, so each reset gets the trial's seed, and Math.random is seeded too. That would also repeat the
+ * noise of the steps, so the module gets a different `stepSeed` each time. A bandit, whose episodes are one step long, is stepped again
+ * without a reset.
  */
 import { seededRandom } from '../../util/random.ts'
 import { randomActions } from '../spaces.ts'
 import type { Environment, ResetOptions, ResetResult, StepResult } from '../types.ts'
 
-/** `steps`: it is stepped again. `seed`: it is reset with the same seed. `frozen`: the same, and the noise of its steps repeats with it. */
+/**
+ * How the variant is kept. `steps`: the environment is stepped again without a reset. `seed`: it is reset with the same seed. `frozen`:
+ * like `seed`, but the noise of its steps repeats too.
+ */
 export type Keeping = 'steps' | 'seed' | 'frozen'
 
-/** Enough to tell a mean reward of 0.5 from none. */
+/** The episodes played to recognise a bandit: enough to tell a mean reward of 0.5 from 0. */
 const BANDIT_EPISODES = 64
-/** By so many standard errors a second pull may pay other than a first. */
+/** In a bandit, the mean rewards of the first and second pull may differ by at most this many standard errors. */
 const BANDIT_ERRORS = 4
-/** Seeds, and steps of each, that are played to see whether steps draw from the stream of `reset`. */
+/** The seeds, and the steps per seed, that are played to see whether the steps draw from the random stream that `reset` seeds. */
 const NOISE_SEEDS = 8
 const NOISE_STEPS = 32
 
@@ -35,7 +40,7 @@ export function keepingVariant(inner: Environment, keeping: Keeping): Environmen
       if (options.seed !== undefined) random = seededRandom(options.seed, 'trial')
       if (!keeps) seed = random.uint32()
       const begun = seededReset(inner, { ...options, seed, stepSeed: random.uint32() })
-      // The environment may go on writing into its array.
+      // Copy the observation, because the environment may keep writing into its array.
       first = { ...begun, observation: begun.observation.slice() }
       return first
     },
@@ -49,20 +54,23 @@ export function keepingVariant(inner: Environment, keeping: Keeping): Environmen
   }
 }
 
-/** Plays some episodes in an instance without time limit, and closes it. `limit`: the steps of an episode at most. */
+/**
+ * Finds out how to keep the variant by playing `environment`, which has no time limit, and then closes it. `limit` is the run's time limit
+ * in steps.
+ */
 export function keepingOf(environment: Environment, limit: number | null): Keeping {
   try {
     if (isBandit(environment, limit)) return 'steps'
     return freezesNoise(environment, Math.min(limit ?? NOISE_STEPS, NOISE_STEPS)) ? 'frozen' : 'seed'
   } catch {
-    // The instances that train report it.
+    // The training instances will report the error.
     return 'seed'
   } finally {
     environment.close()
   }
 }
 
-/** Whether every episode is one step, and one more step after it pays as that one did. */
+/** Whether every episode is one step long, and a further step without a reset has the same reward distribution. */
 function isBandit(environment: Environment, limit: number | null): boolean {
   const random = seededRandom('bandit')
   const pulls: (readonly [first: number, second: number])[] = []
@@ -83,7 +91,10 @@ function isBandit(environment: Environment, limit: number | null): boolean {
   })
 }
 
-/** Whether steps are the same whatever `stepSeed` is, and yet draw from the stream: the next episode is another after them than without them. */
+/**
+ * Whether the steps ignore `stepSeed` and yet draw from the seeded stream. Drawing shows in the next episode, which then depends on whether
+ * those steps were played.
+ */
 function freezesNoise(environment: Environment, steps: number): boolean {
   const play = (begun: ResetResult): string => {
     const random = seededRandom('noise')

@@ -12,7 +12,7 @@ export interface LaneRows extends Omit<VectorBuffers, 'observations' | 'finalObs
   readonly finalObservations: Float32Array | Uint8Array
   readonly rewards: Float32Array | Float64Array
   readonly masks: ActionMasks | undefined
-  /** Without `absent`, the agents that were not present before the step are absent. */
+  /** If `absent` is missing, the absent agents are those that were not present before the step. */
   readonly team: (Omit<TeamRows, 'absent'> & Partial<TeamRows>) | undefined
   readonly movers: Movers | undefined
 }
@@ -20,7 +20,10 @@ export interface LaneRows extends Omit<VectorBuffers, 'observations' | 'finalObs
 /** `reset`, `render`, `saveState` and `restoreState` are always preceded by `finish`, so no lane is stepping. */
 export interface Transport extends Pick<VectorEnvironment, 'observationSpace' | 'actionSpace' | 'render' | 'saveState' | 'restoreState'> {
   readonly lanes: number
-  /** Whether workers send final masks and observations only for the rows that ended, the observations without gaps between them. */
+  /**
+   * True if workers send final masks and final observations only for the rows that ended. The final observations are then packed without
+   * gaps.
+   */
   readonly packsFinals: boolean
   /** By row of the vector: the last info of the episode that its last step or restart ended. */
   readonly infos: readonly (EpisodeInfo | undefined)[]
@@ -34,11 +37,11 @@ export interface Transport extends Pick<VectorEnvironment, 'observationSpace' | 
   /** Waits for the steps of all `lanes`, then throws the first error. */
   finish(lanes: readonly number[]): void
   isDone(lane: number): boolean
-  /** Whether the lane may be hanging, and has to be waited for before any other. */
+  /** Whether the lane may be hung, in which case the caller must wait for it before any other lane. */
   isOverdue?(lane: number): boolean
   /** A counter that changes whenever a worker answers. */
   pulse(): number
-  /** Sleeps while that counter is `pulse`; may return sooner. */
+  /** Sleeps while the counter of `pulse()` still has the value `pulse`. May return sooner. */
   sleep(pulse: number): void
   /** Ends the workers, also during a step. Later requests throw `closedError`. */
   close(): void

@@ -9,7 +9,7 @@ import type { Transport } from './transport.ts'
 
 interface Lane {
   readonly index: number
-  /** Its first row in the vector. */
+  /** The lane's first row in the vector. */
   readonly first: number
   readonly count: number
   /** A step has begun, and has not been waited for. */
@@ -123,7 +123,7 @@ export class WorkerVector implements VectorEnvironment {
     }
   }
 
-  /** The transport, once the steps that have begun in `lanes` are done. */
+  /** Waits for the steps in progress in `lanes`, then returns the transport. */
   #settled(lanes: readonly Lane[] = this.#lanes): Transport {
     const begun: number[] = []
     for (const lane of lanes) {
@@ -176,7 +176,7 @@ export class WorkerVector implements VectorEnvironment {
   }
 }
 
-/** `count` rows of `width` values. Most calls ask for all rows, which needs no new view. */
+/** A view of `count` rows of `width` values, starting at row `from`. Most calls ask for all rows, which needs no new view. */
 function rowsOf<T extends Float32Array | Int32Array | Uint8Array>(values: T, from: number, count: number, width = 1): T {
   return count * width === values.length ? values : (values.subarray(from * width, (from + count) * width) as T)
 }

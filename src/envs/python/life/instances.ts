@@ -1,6 +1,6 @@
 /**
- * The instances of custom environments in this thread. Each is closed once, at the latest when the thread or the process exits, and the processes
- * that a module starts end with the thread. A thread that was asked to leave does so before the next call of an instance.
+ * Tracks the instances of custom environments in this thread. Each is closed once, at the latest when the thread or the process exits, and
+ * the processes that a module starts end with the thread. A thread that was asked to exit does so before its next call of an instance.
  */
 import type { ChildProcess } from 'node:child_process'
 import { subscribe } from 'node:diagnostics_channel'
@@ -25,18 +25,23 @@ let depth = 0
 let watching = false
 let exiting = false
 
-/** `listener` hears of each call of an instance in this thread, so that each has a deadline of its own. */
+/** `listener` is told of each call of an instance in this thread, so that each call can get its own deadline. */
 export function watchCalls(listener: typeof onCall): void {
   onCall = listener
 }
 
-/** A call of an instance begins or goes on. Does not return in a thread that was asked to leave, unless that is closing already. */
+/**
+ * Call this before a call of an instance, and while waiting for one. Exits the thread if it was asked to exit and is not already exiting.
+ */
 export function beforeCall(call?: Call): void {
   onCall(call)
   if (!exiting && isLeaving()) process.exit()
 }
 
-/** Returns what calls `close` once; the exit of this thread calls it where nobody else did. */
+/**
+ * Registers an open instance. Returns a function that calls `close` at most once; the thread's exit calls that function if nothing else
+ * did.
+ */
 export function keepOpen(close: () => void): () => void {
   closeAtExit()
   const once = () => {
@@ -53,12 +58,15 @@ export function keepOpen(close: () => void): () => void {
   return once
 }
 
-/** What `make` returns for `options` with an index of its own, and what closes it and frees that index. */
+/**
+ * Calls `make` with `options`, in which `{index}` is replaced by a free index. The returned `close` closes the instance and frees the
+ * index.
+ */
 export function openInstance<Made>(options: Options, make: (options: Options) => Made): { readonly made: Made; close(): void } {
   beforeCall('make')
   const index = hasIndex(options) ? claimIndex() : null
   const release = () => index === null || releaseIndex(index)
-  // A constructor may finish, too: what it has begun only `close` can end.
+  // Count the instance as open during construction, so that the constructor can finish: only `close` can release what it has acquired.
   countOpen(1)
   try {
     const made = ownCode(() => make(index === null ? options : withIndex(options, index)))
@@ -79,7 +87,7 @@ export function openInstance<Made>(options: Options, make: (options: Options) =>
   }
 }
 
-/** One `reset` or `step` of a module's instance. */
+/** Runs one `reset` or `step` of a module's instance. */
 export function callInstance<T>(call: () => T, name?: Call): T {
   beforeCall(name)
   return ownCode(call)
@@ -95,7 +103,9 @@ function ownCode<T>(call: () => T): T {
   }
 }
 
-/** Imports a module as if it were the program: it sees none of our command line, and what it starts is watched. */
+/**
+ * Imports a module as if it were the main program: it sees none of Grapevine's command line, and the processes that it starts are tracked.
+ */
 export async function asProgram<T>(file: string, load: () => Promise<T>): Promise<T> {
   const { argv } = process
   watchProcesses()
@@ -109,7 +119,7 @@ export async function asProgram<T>(file: string, load: () => Promise<T>): Promis
   }
 }
 
-/** Closes what is open in this thread, and ends the processes that its modules started. */
+/** Closes all open instances of this thread, and ends the processes that its modules started. */
 export function closeInstances(): void {
   for (const close of [...open]) {
     try {
@@ -122,15 +132,15 @@ export function closeInstances(): void {
   warden = null
 }
 
-/** From now on the exit of this thread closes its instances and waits for those of the threads that it started. */
+/** Makes this thread, on exit, close its instances and wait for the threads that it started to close theirs. */
 export function closeAtExit(): void {
   if (!process.listeners('exit').includes(closeEverything)) process.on('exit', closeEverything)
 }
 
-/** For a thread that is about to end. */
+/** Closes this thread's instances, and waits for the threads that it started. Call this only when the thread is about to end. */
 export function closeEverything(): void {
   exiting = true
-  // No listener can run any more; without one, a signal ends the process.
+  // Signal listeners cannot run during exit. Removing them lets a signal end the process at once.
   if (isMainThread) for (const signal of ['SIGINT', 'SIGTERM']) process.removeAllListeners(signal)
   closeInstances()
   let told = !isMainThread
@@ -145,16 +155,16 @@ function tell(message: string): void {
   try {
     writeSync(2, `grapevine: ${message}\n`)
   } catch {
-    // Nobody reads the error output any more.
+    // The error output is closed, so the message cannot be shown.
   }
 }
 
-/** What Node's ChildProcess is started with, after it was announced on the channel. */
+/** Node's ChildProcess with its internal `spawn` method, which Node calls after announcing the process on the diagnostics channel. */
 interface Spawning extends ChildProcess {
   spawn(options: { envPairs?: string[] }): unknown
 }
 
-/** Marks the processes that a module's code starts, whatever environment it gives them. */
+/** Adds the warden's marker variable to every process that a module's code starts, whatever environment variables the module gives it. */
 function watchProcesses(): void {
   if (watching || !HAS_WARDENS) return
   watching = true
@@ -164,7 +174,7 @@ function watchProcesses(): void {
     const { spawn } = child
     child.spawn = (options) => spawn.call(child, { ...options, envPairs: [...(options.envPairs ?? []), `${mark}=1`] })
     const before = depth
-    // The warden is no process of the module's.
+    // The warden's own shell must not be marked as one of the module's processes.
     depth = 0
     warden ??= new Warden(mark)
     depth = before

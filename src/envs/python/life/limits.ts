@@ -1,22 +1,25 @@
-/** Limits of the life of custom environments' instances and of the processes that they start. */
+/** Limits for starting and closing the instances of custom environments, and the processes that they start. */
 
-/** Milliseconds that one instance has for `close`, and for the call that is running when the peer stops: Unity and CARLA need a few seconds. */
+/** The time that one instance has for `close`, and for the call in progress when the peer stops. Unity and CARLA need a few seconds. */
 export const CLOSE_TIMEOUT_MS = 10_000
 
-/** Milliseconds that a process which was left behind has between SIGTERM and SIGKILL. */
+/** The time between SIGTERM and SIGKILL for a process that an environment left behind. */
 export const LEFTOVER_GRACE_MS = 3_000
 
-/** Milliseconds between two looks at what is ending. */
+/** The polling interval while waiting for threads and processes to end. */
 export const ENDING_POLL_MS = 50
 
-/** Milliseconds of closing after which an exiting process says what it waits for. */
+/** After closing environments for this long, an exiting process tells the user what it is waiting for. */
 export const CLOSING_NOTICE_MS = 1_000
 
-/** Instances with an `{index}` at once: as many as there are ports. */
+/** The most instances with an `{index}` at one time: the number of TCP ports. */
 export const INDICES_MAX = 65_536
 
-/** Milliseconds that a worker waits to be forked, while the template may still be importing, before Python is started for it as usual. */
+/** How long to wait for the template process, which may still be importing, to fork a worker. After that, Python is started normally. */
 export const FORK_TIMEOUT_MS = 5_000
 
-/** CPU milliseconds of a step from which on a single worker leaves NumPy and PyTorch their threads: waking them costs more than a shorter step gains. */
+/**
+ * If a step takes at least this much CPU time, a single worker lets NumPy and PyTorch use several threads. For shorter steps, waking the
+ * threads costs more than it gains.
+ */
 export const THREADED_STEP_MS = 0.5

@@ -1,4 +1,4 @@
-/** How the process of a worker comes to be: as a fork of the template where that gives the same, else as a child of this thread. */
+/** Starts a Python worker process: as a fork of the template process if that is equivalent, otherwise as a child of this thread. */
 import { spawn } from 'node:child_process'
 import type { EventEmitter } from 'node:events'
 import { closeSync } from 'node:fs'
@@ -23,17 +23,17 @@ export interface WorkerProcess extends EventEmitter {
 
 export interface Started {
   readonly process: WorkerProcess
-  /** Where requests are written; null: to the stream of the process. */
+  /** The file descriptor of the named pipe for requests. If null, requests go to the process's stdin stream. */
   readonly requests: number | null
   readonly warden: Warden
 }
 
-/** `step`: null where it was not measured. A process that cannot start emits `error`. */
+/** `step` is the measured cost of a step, or null if unknown. A process that cannot start emits `error`. */
 export async function startWorker({ python, processes, separateRandom }: BridgeOptions, step: StepCost | null): Promise<Started> {
-  // Sums over several threads round otherwise, so a run that must not depend on its number of workers has one everywhere.
+  // Multi-threaded sums round differently, so a run whose result must not depend on its number of workers uses one thread per worker.
   const oneThread = processes > 1 || separateRandom || (step !== null && step.cpuMs < THREADED_STEP_MS)
   const mark = newMark()
-  // Awaited in any case: from here on the caller listens before a failed spawn emits its error.
+  // Await even without a fork: resuming here lets the caller attach its listeners before a failed spawn emits its error.
   const forked = await (oneThread ? forkWorker(python, mark) : null)
   const { process, pipe } = forked ?? spawnWorker(python, mark, oneThread)
   if (pipe !== null) closeSync(pipe.readEnd)

@@ -1,7 +1,8 @@
 /**
- * Workers that begin as forks of one Python process which has imported Gymnasium (bridge/python/grapevine_bridge/life/template.py): a few milliseconds each
- * instead of a third of a second. The main thread starts the template, and the threads that it starts later know of it. It is only a shorter way:
- * wherever it is missing, fails or is late, Python is started as usual. Linux only: Windows cannot fork, and macOS's system libraries do not bear it.
+ * Starts workers by forking a template process that has already imported Gymnasium (bridge/python/grapevine_bridge/life/template.py). That
+ * takes a few milliseconds per worker instead of a third of a second. The main thread starts the template, and threads that it starts later
+ * can use it. If the template is missing, fails or is late, Python is started normally. Linux only: Windows cannot fork, and macOS's system
+ * libraries are not fork-safe.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { EventEmitter, once } from 'node:events'
@@ -30,7 +31,7 @@ interface Template {
 
 let running: { readonly child: ChildProcess; readonly ended: Promise<void> } | null = null
 
-/** `given`: the option `python`, as it was given; what cannot be one is refused where the environment is described. */
+/** `given` is the unvalidated option `python`. An invalid value is ignored here, and reported when the environment is described. */
 export function startTemplate(given?: unknown): void {
   if (process.platform !== 'linux' || running !== null) return
   const python = given ?? defaultPython()
@@ -40,7 +41,7 @@ export function startTemplate(given?: unknown): void {
   const mark = newMark()
   let child: ChildProcess
   try {
-    // Its outputs are sockets, as those of a worker: Python notes once whether it can seek in them.
+    // The template's outputs are sockets, like a worker's, because Python checks only once whether its outputs are seekable.
     child = spawn(python, [SCRIPT, '--template', folder, String(process.pid), mark], {
       stdio: ['ignore', 'pipe', 'pipe'],
       ...spawnOptions(mark, true),
@@ -51,7 +52,7 @@ export function startTemplate(given?: unknown): void {
   }
   for (const output of [child.stdout, child.stderr]) (output as Socket | null)?.resume().unref()
   const ended = new Promise((resolve) => child.once('exit', resolve).once('error', resolve)).then(removeFolder)
-  // In this order, so that its workers close their instances first.
+  // Registered before the listener below, so that the forked workers close their instances before the template is killed.
   closeAtExit()
   process.once('exit', () => {
     child.kill('SIGKILL')
@@ -62,7 +63,10 @@ export function startTemplate(given?: unknown): void {
   running = { child, ended }
 }
 
-/** Where instances are still closing it is left to the exit of this process, because its workers end with it. */
+/**
+ * Ends the template process. If instances are still open, that is left to this process's exit, because the forked workers end with the
+ * template.
+ */
 export async function endTemplate(): Promise<void> {
   if (running === null || openInProcess() > 0) return
   const { child, ended } = running
@@ -73,7 +77,10 @@ export async function endTemplate(): Promise<void> {
   await ended
 }
 
-/** A worker with `mark` in its environment and one thread for NumPy, and its standard input; null: it has to be started as usual. */
+/**
+ * Forks a worker that has `mark` in its environment and one NumPy thread, and returns it with its input pipe. Null if the worker has to be
+ * started normally.
+ */
 export async function forkWorker(python: string, mark: string): Promise<{ readonly process: Fork; readonly pipe: Pipe } | null> {
   const template = getEnvironmentData(SHARED) as Template | undefined
   if (template?.python !== python) return null
@@ -92,12 +99,12 @@ export async function forkWorker(python: string, mark: string): Promise<{ readon
     const next = async (word: string) => Number(String((await lines.next()).value).replace(word, ''))
     const pid = await next('pid')
     if (pid > 0) {
-      // As a child of this thread would have it.
+      // Give the fork the CPU priority that a child of this thread would inherit.
       setPriority(pid, getPriority())
       return { pipe: openPipe(join(template.folder, mark)), process: new Fork(pid, stdout, stderr, next('exit')) }
     }
   } catch {
-    // The usual start tells what is wrong with Python, if anything is.
+    // Fall back to a normal start, which reports any problem with Python.
   } finally {
     clearTimeout(late)
   }
@@ -105,7 +112,7 @@ export async function forkWorker(python: string, mark: string): Promise<{ readon
   return null
 }
 
-/** As much of a ChildProcess as the bridge uses. */
+/** A forked worker, with the parts of ChildProcess's interface that the bridge uses. */
 class Fork extends EventEmitter {
   readonly pid: number
   readonly stdin = null
@@ -113,7 +120,10 @@ class Fork extends EventEmitter {
   readonly stderr: Socket
   #ended = false
 
-  /** `exit`: its code, or the negative number of a signal; none where the template has ended, which makes the kernel send SIGTERM to its forks. */
+  /**
+   * `exit` resolves with the exit code, or with the negated signal number. It has no number if the template has ended, in which case the
+   * kernel sends SIGTERM to the forks.
+   */
   constructor(pid: number, stdout: Socket, stderr: Socket, exit: Promise<number>) {
     super()
     this.pid = pid
@@ -122,7 +132,7 @@ class Fork extends EventEmitter {
     const end = (code: number) => {
       this.#ended = true
       const signal = Object.entries(constants.signals).find(([, number]) => number === -code)?.[0] ?? 'SIGTERM'
-      // Whoever asked for the fork listens by then.
+      // Emit later, so that the caller of `forkWorker` has attached its listeners.
       setImmediate(() => (code >= 0 ? this.emit('exit', code, null) : this.emit('exit', null, signal)))
     }
     exit.then(end, () => end(Number.NaN))
@@ -132,7 +142,7 @@ class Fork extends EventEmitter {
     try {
       if (!this.#ended) process.kill(this.pid, signal)
     } catch {
-      // Its exit is on the way.
+      // The process has already exited, and its exit event will follow.
     }
   }
 }

@@ -1,7 +1,7 @@
 /**
- * What the threads of a process share about their environment instances: how many each has open, whether it is to leave, and which indices are
- * taken. A thread is ended only when it has nothing open, or has not moved for CLOSE_TIMEOUT_MS. A thread's words also count for the threads that
- * it started, and a request to leave reaches those too.
+ * State that the threads of a process share about their environment instances: how many each has open, whether it has been asked to exit,
+ * and which `{index}` values are taken. A thread is terminated only when it has no open instance, or has made no progress for STILL_MS. A
+ * thread's counters include the threads that it started, and a request to exit reaches those too.
  */
 
 import { getEnvironmentData, setEnvironmentData, threadId, type Worker } from 'node:worker_threads'
@@ -11,19 +11,19 @@ import { CLOSE_TIMEOUT_MS, ENDING_POLL_MS, INDICES_MAX, LEFTOVER_GRACE_MS } from
 
 const LEAVE = 0
 const OPEN = 1
-/** Changes whenever an instance gets on. */
+/** The index of a counter that changes whenever an instance makes progress. */
 const MOVES = 2
 const WORDS = 3
 
-/** One call or `close`, then the processes that it left. */
+/** How long a closing thread may show no progress: enough for one call or `close`, and then for ending the processes left behind. */
 const STILL_MS = CLOSE_TIMEOUT_MS + 2 * LEFTOVER_GRACE_MS
 
 const KEY = 'grapevine: environment instances'
 
 interface Shared {
-  /** This thread's words, then those of the threads that started it. */
+  /** This thread's shared words, then those of its ancestors up to the main thread. */
   readonly chain: readonly Int32Array[]
-  /** For each index, 1 + the id of the thread that has it; 0: free. */
+  /** For each index, 1 + the id of the thread that holds it, or 0 if the index is free. */
   readonly owners: Int32Array
 }
 
@@ -33,12 +33,12 @@ const shared = (getEnvironmentData(KEY) as Shared | undefined) ?? { chain: [shar
 const own = shared.chain[0]!
 const started = new Map<Worker, Int32Array>()
 
-/** The thread that `start` starts, known here from now on. */
+/** Starts a thread by calling `start`, and tracks that thread's instances from then on. */
 export function withInstances(start: () => Worker): Worker {
   const words = sharedWords(WORDS)
   setEnvironmentData(KEY, { ...shared, chain: [words, ...shared.chain] } satisfies Shared)
   const worker = start()
-  // Threads that others start are nobody's to end.
+  // Threads that other code starts must not inherit these words, because this module does not end them.
   setEnvironmentData(KEY, undefined)
   const owner = worker.threadId + 1
   started.set(worker, words)
@@ -50,7 +50,10 @@ export function withInstances(start: () => Worker): Worker {
   return worker
 }
 
-/** Asks a thread to close its instances and leave, and terminates it once it has had `graceMs` and has none open. Resolves when it is gone. */
+/**
+ * Asks a thread to close its instances and exit. Terminates the thread once `graceMs` has passed and it is no longer closing any. Resolves
+ * when the thread has exited.
+ */
 export async function endThread(worker: Worker, graceMs: number): Promise<void> {
   const words = started.get(worker)
   if (words === undefined) return
@@ -69,7 +72,10 @@ export async function endThread(worker: Worker, graceMs: number): Promise<void> 
   clearInterval(watch)
 }
 
-/** Asks threads that this one started to leave, by default all, and blocks while they close their instances. `waiting` hears for how long. */
+/**
+ * Asks `threads` (by default all that this thread started) to exit, and blocks while they close their instances. `waiting` is called
+ * regularly with the time waited so far.
+ */
 export function awaitThreads(waiting: (ms: number) => void, threads: readonly Worker[] = [...started.keys()]): void {
   const all = threads.flatMap((thread) => started.get(thread) ?? [])
   for (const words of all) Atomics.store(words, LEAVE, 1)
@@ -81,7 +87,7 @@ export function awaitThreads(waiting: (ms: number) => void, threads: readonly Wo
   }
 }
 
-/** Whether a thread has instances open and still moves; the first call begins its time. */
+/** Returns a function that is true while a thread has open instances and has made progress within STILL_MS, counted from now. */
 function closingWatch(words: Int32Array): () => boolean {
   let moves = Atomics.load(words, MOVES)
   let movedAtMs = performance.now()
@@ -93,12 +99,12 @@ function closingWatch(words: Int32Array): () => boolean {
   }
 }
 
-/** Whether this thread was asked to leave; never true of the main thread. */
+/** Whether this thread or one of its ancestors was asked to exit. Never true in the main thread. */
 export function isLeaving(): boolean {
   return shared.chain.some((words) => Atomics.load(words, LEAVE) !== 0)
 }
 
-/** Instances that are open in all threads; a vector in Python counts once. */
+/** The open instances in all threads of the process. A Python vector environment counts as one. */
 export function openInProcess(): number {
   return Atomics.load(shared.chain.at(-1)!, OPEN)
 }
@@ -108,12 +114,12 @@ export function countOpen(change: number): void {
   moved()
 }
 
-/** An instance got on: whoever waits for this thread waits again. */
+/** Records that an instance made progress, which restarts the deadline of any thread that waits for this one. */
 export function moved(): void {
   for (const words of shared.chain) Atomics.add(words, MOVES, 1)
 }
 
-/** The lowest number that no other instance of this process has. Throws `option` where all are taken. */
+/** Claims the lowest index that no other instance in this process holds. Throws `option` if all are taken. */
 export function claimIndex(): number {
   for (let index = 0; index < INDICES_MAX; index++) if (Atomics.compareExchange(shared.owners, index, 0, threadId + 1) === 0) return index
   const message = `{index} numbers at most ${INDICES_MAX.toLocaleString('en-US')} instances at once; use fewer with ${assignment('environments', 'N')}.`

@@ -1,15 +1,15 @@
 /**
- * Ends the processes that an environment leaves behind, also after this process was killed: a shell in a session of its own that waits for the end
- * of its input. It finds them by a variable in their environment, which survives `setsid` and double forks, and by a process group, which
- * survives a cleared environment. They get SIGTERM, and SIGKILL after LEFTOVER_GRACE_MS. Windows has no warden; there job objects end
- * them (bridge/python/grapevine_bridge/life/windows.py).
+ * A warden ends the processes that an environment leaves behind, even if this process was killed. It is a shell in its own session that
+ * waits for its input to close. It finds the processes by an environment variable, which survives `setsid` and double forks, and by a
+ * process group, which survives a cleared environment. They get SIGTERM, and SIGKILL after LEFTOVER_GRACE_MS. Windows has no warden, and
+ * uses job objects instead (bridge/python/grapevine_bridge/life/windows.py).
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { ENDING_POLL_MS, LEFTOVER_GRACE_MS } from './limits.ts'
 
-/** $1: the variable's name; $2: the process group, or empty. */
+/** The warden's shell script. $1 is the name of the marker variable; $2 is the process group, or empty. */
 const SCRIPT = `
 trap '' USR1 USR2
 while read -r _; do :; done
@@ -30,7 +30,7 @@ done`
 
 export const HAS_WARDENS = process.platform !== 'win32'
 
-/** The name of a variable that no other process has; set it to 1 for what is to be watched. */
+/** A unique name for a marker variable. Set that variable to 1 in each process that the warden should end. */
 export function newMark(): string {
   return `GRAPEVINE_OWNER_${randomBytes(8).toString('hex')}`
 }
@@ -40,7 +40,9 @@ export class Warden {
   readonly #shell: ChildProcess | null
   readonly #ended: Promise<void>
 
-  /** `group`: the id of a process that leads a group. It keeps neither this thread nor this process alive, and acts when they end. */
+  /**
+   * `group` is the pid of a process group's leader. The warden keeps neither this thread nor this process alive, and acts when either ends.
+   */
   constructor(mark: string, group?: number) {
     this.#mark = mark
     const shell = HAS_WARDENS ? spawn(...command(mark, group), { stdio: ['pipe', 'ignore', 'ignore'], ...apart() }) : null
@@ -54,14 +56,14 @@ export class Warden {
     input?.on('error', () => undefined).unref()
   }
 
-  /** Resolves when none of them is left. */
+  /** Ends the watched processes, and resolves when none is left. */
   async sweep(): Promise<void> {
     this.#shell?.ref()
     this.#shell?.stdin?.destroy()
     await this.#ended
   }
 
-  /** The same for a thread that cannot wait for events. */
+  /** Like `sweep`, but blocking, for a thread that cannot return to its event loop. */
   sweepNow(group?: number): void {
     if (this.#shell === null) return
     spawnSync(...command(this.#mark, group), { stdio: 'ignore', ...apart() })
@@ -71,11 +73,13 @@ export class Warden {
 }
 
 function command(mark: string, group: number | undefined): [string, string[]] {
-  // Where no process started, Node reports the id 0, which is the group of kernel threads.
+  // If no process started, Node reports pid 0. That is the group of the kernel's threads, so it must not be passed on.
   return ['/bin/sh', ['-c', SCRIPT, 'grapevine-warden', mark, group ? String(group) : '']]
 }
 
-/** Out of the terminal's reach, and without the marks of an outer Grapevine. */
+/**
+ * Spawn options that put the warden out of reach of the terminal's signals, and drop the marker variables of an outer Grapevine process.
+ */
 function apart() {
   return { detached: true, env: { PATH: `/usr/bin:/bin:${process.env.PATH ?? ''}`, LC_ALL: 'C' } }
 }

@@ -1,7 +1,9 @@
 /**
- * Arguments of environments in Python, between the person who types them, the manifest, and Python. What is this machine's own stays here, and what a
- * manifest says reaches Python only where it is harmless: numbers and plain words for an id of Gymnasium's. Everything else (a path, the name of a
- * class, whatever a task of somebody's own takes) is typed by each who takes part, and compared.
+ * Handles the arguments of Python environments between the user, the manifest and Python.
+ *
+ * Machine-specific options never enter the manifest. An argument from a manifest reaches Python only if it is harmless: a number or plain
+ * word for a Gymnasium id. Every other argument (a path, a class name, any argument of a custom environment) must be typed by each
+ * participant, and is only compared with the manifest.
  */
 import { statSync } from 'node:fs'
 import { GrapevineError } from '../../../util/errors.ts'
@@ -18,18 +20,18 @@ import type { Argument } from './options.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
-/** Options of `--set env.NAME` that are each machine's own. */
+/** The options of `--set env.NAME` that are specific to each machine. */
 export const LOCAL_OPTIONS: readonly string[] = ['python', 'processes', 'startTimeoutMs', 'stepTimeoutMs']
 
-/** They are Grapevine's, and never reach the environment as arguments. */
+/** Options that Grapevine handles itself, and never passes to the environment. */
 const OURS = ['maxEpisodeSteps', TRIAL_EPISODES]
 
-/** What a person typed, as Python means it. */
+/** Parses the typed option values as Python literals. */
 export function readArguments(options: Options): Options {
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [name, typeof value === 'string' ? readLiteral(value) : value]))
 }
 
-/** What the manifest of a run says of the options that its creator typed: nothing that is this machine's own, and digests in the place of files. */
+/** The options as a run's manifest stores them: without machine-specific options, and with digests in place of file paths. */
 export function manifestOptions(id: string, options: Options): Options {
   if (!sourceOf(id).inPython) return options
   return Object.fromEntries(Object.entries(shared(options)).map(([name, value]) => [name, shown(value as Argument)]))
@@ -39,12 +41,15 @@ function shared(options: Options): Options {
   return Object.fromEntries(Object.entries(options).filter(([name]) => !LOCAL_OPTIONS.includes(name)))
 }
 
-/** Whether each who takes part has to type these, as a manifest has them. */
+/** Whether a manifest's options include values that every participant has to type. */
 export function needsTyping(options: Options): boolean {
   return Object.values(shared(options)).some((value) => !isHarmless(value as Argument))
 }
 
-/** What a person gives to `--set` to say the same on another machine; `foreign`: others said it, and what would name something on a machine is left open. */
+/**
+ * The `--set` values that give the same options on another machine. If `foreign` (the options came from another peer), any value that could
+ * name something on a machine is replaced by a placeholder.
+ */
 export function setsOfOptions(options: Options, foreign: boolean): string[] {
   const names = Object.entries(shared(options)).filter(([name]) => /^\w+$/.test(name) && (!OURS.includes(name) || !foreign))
   return names.map(([name, value]) => {
@@ -61,8 +66,8 @@ interface Stated {
 }
 
 /**
- * The options that the environment of a manifest is made with here, where a person `typed` some and `requireNamed` found them right. Outside of Python
- * these are the manifest's, with the ranges that this peer was given for its own episodes, and its own N of `{index+N}`.
+ * The options for creating a manifest's environment on this machine. `typed` has the user's options, which `requireNamed` has accepted. A
+ * non-Python environment gets the manifest's options, plus this peer's own ranges and its own offsets N in `{index+N}`.
  */
 export function optionsHere({ id, options }: Stated, typed: Options): Options {
   if (sourceOf(id).inPython) return { ...shared(options), ...typed }
@@ -74,8 +79,9 @@ export function optionsHere({ id, options }: Stated, typed: Options): Options {
 }
 
 /**
- * Nothing that others sent names what is loaded here: the person does. Throws `option` where what was `typed` is not what the run has, and `unnamed`
- * where something is left to type, with the `flags` that do. `stored`: the manifest lies in this machine's own data folder.
+ * Ensures that only the local user, never another peer, names what is loaded on this machine. Throws `option` if `typed` differs from the
+ * run's options, and `unnamed`, with the needed `flags`, if the user still has to type something. `stored` is true if the manifest comes
+ * from this machine's own data folder.
  */
 export function requireNamed({ id, version, options }: Stated, typed: Options, stored: boolean): void {
   if (!sourceOf(id).inPython) return
@@ -90,7 +96,7 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
   const theirs = shared(options)
   for (const [name, ours] of Object.entries(manifestOptions(id, typed))) {
     if (!(name in theirs)) throw differs(id, name, 'is not set in this run; leave it out')
-    // Earlier versions wrote paths as they were, and later digests of bytes as they were.
+    // The oldest manifests hold plain paths, and later ones hold digests of the raw bytes. Both are accepted.
     const isTheirs = (value: unknown) => sameButOffsets(value, theirs[name])
     const earlier = (form: number) => shown(typed[name] as Argument, form)
     if (isTheirs(ours) || isTheirs(typed[name]) || Array.from({ length: EARLIER_FORMS }).some((_, form) => isTheirs(earlier(form))))
@@ -105,8 +111,9 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
 }
 
 /**
- * What is left of an export's options for an environment that the user named, where that or the one of training is custom: only Grapevine's own. An
- * export's arguments never reach custom code, which may hold its own, as an instance does. null: neither is custom.
+ * An export's options for an environment that the user named, if that environment or the one of training is custom: only Grapevine's own
+ * options are kept. An export's arguments never reach custom code, which may have its own, as a pickled instance does. Returns null if
+ * neither environment is custom.
  */
 export function optionsForNamed({ id, version, options }: Stated): Options | null {
   if (!isOwnTask(id, version) && !isOwnTask(id, taskOf(id)?.version ?? GYMNASIUM_VERSION)) return null
@@ -117,12 +124,12 @@ function differs(id: string, name: string, how: string): GrapevineError {
   return new GrapevineError('option', 'local', `Option "${name}" of ${id} ${how}.`, { id, option: name })
 }
 
-/** The same, but for files, which are told by what they hold. */
+/** Replaces each file path in `value` with the digest of the file's contents. */
 function shown(value: Argument, earlierForm?: number): Argument {
   return mapFiles(value, (_, digest) => digest, earlierForm)
 }
 
-/** The options with what `change` makes of each path that the manifest has as a digest. */
+/** Applies `change` to each path in the options that a manifest would store as a digest. */
 export function withFileArguments(options: Options, change: (path: string) => string): Options {
   return { ...options, ...(mapFiles(shared(options) as Argument, change) as Options) }
 }
@@ -135,7 +142,7 @@ function mapFiles(value: Argument, change: (path: string, digest: string) => str
   return digest === null ? value : change(value as string, digest)
 }
 
-/** null: no file has this name here, or none that a task reads its settings from. */
+/** The digest of the file at `path`. Null if there is no such file, or it is larger than FILE_ARGUMENT_BYTES_MAX. */
 function digestOf(path: string, earlierForm?: number): string | null {
   try {
     const found = statSync(path)
@@ -150,7 +157,7 @@ function isDigest(value: unknown): boolean {
   return typeof value === 'string' && value.startsWith('sha256:')
 }
 
-/** Numbers and plain words name nothing on a machine: no path, no class, no address. */
+/** Whether `value` holds only numbers, booleans and plain words, which cannot name a path, a class or an address. */
 function isHarmless(value: Argument): boolean {
   if (value !== null && typeof value === 'object') return Object.entries(value).every(([name, one]) => isHarmless(name) && isHarmless(one))
   return typeof value !== 'string' || /^[\w +-]*$/.test(value)

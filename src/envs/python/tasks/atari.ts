@@ -1,6 +1,6 @@
 /**
- * Atari's games are learned from small grey screens (see atari.py), unless the creator chose otherwise: the manifest says so in an option, so that every
- * peer does the same, and that runs without it go on as they are.
+ * Atari games are preprocessed to small greyscale screens (see atari.py) unless the run's creator chose otherwise. The choice is an option
+ * in the manifest, so all peers agree, and runs without the option keep their behaviour.
  */
 
 /** `--set env.atariPreprocessing=False` leaves the screens as they are. */
@@ -11,13 +11,16 @@ const LIVES = { episodicLife: true, fireReset: true }
 
 const GAMES = /^gym:(ALE\/[A-Za-z0-9]+(-v\d+)?|[A-Z][A-Za-z0-9]*NoFrameskip-v4)$/
 
-/** What a run of `id` is created with, where its creator typed `options`. Those that name the preprocessing, as the saved settings of a run do, are complete. */
+/**
+ * The options for a new run of `id`, given the creator's `options`. Options that already set the preprocessing, as a run's saved settings
+ * do, are returned unchanged.
+ */
 export function newRunOptions(id: string, options: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   if (!GAMES.test(id) || ATARI in options || 'obs_type' in options) return options
   return { ...LIVES, ...options, [ATARI]: true }
 }
 
-/** Whether `id` is one of Atari's games, whose presets they share. */
+/** Whether `id` is an Atari game. All Atari games share their presets. */
 export function isGame(id: string): boolean {
   return GAMES.test(id)
 }

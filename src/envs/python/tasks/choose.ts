@@ -1,4 +1,4 @@
-/** A task in Python that a person named at this machine, with `--env`: found, described once, and known in this thread from then on. */
+/** Resolves the Python environment that the local user named with `--env`: finds it, describes it once, and registers it in this thread. */
 import { resolve } from 'node:path'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
@@ -9,12 +9,17 @@ import { describe } from './description.ts'
 import { GYMNASIUM_VERSION, nameTask, type PythonTask, readTask, versionOf, wordsOf } from './names.ts'
 import { readBridgeOptions } from './options.ts'
 
-/** Whether any Python with Gymnasium and the known packages has it, so that others need not name it as well. */
+/**
+ * Whether the task is a plain Gymnasium id, which any Python with the right packages has, so that other peers need not name it themselves.
+ */
 export function isKnownTask({ file, version }: OwnModule): boolean {
   return version === GYMNASIUM_VERSION && gymnasiumId(file) !== null
 }
 
-/** Its id, and the module that tells other threads of it. Throws what `describe` throws, and `unknown_environment` for words that can name nothing. */
+/**
+ * Returns the task's id, and the module record with which other threads register it. Throws the errors of `describe`, and
+ * `unknown_environment` if `env` is malformed.
+ */
 export function chooseTask(env: string, options: Readonly<Record<string, unknown>>): { readonly id: string; readonly module: OwnModule } {
   const words = namedSource(env)?.kind === 'python-file' ? resolve(env) : env
   const task = readTask(words)

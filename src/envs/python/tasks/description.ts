@@ -1,6 +1,7 @@
 /**
- * What Python says of a task, checked, and our spaces of it. It is asked for in a short process of its own, with a deadline, the
- * caller waiting: spaces must be known when an environment is made. Asked once for each task and its options: threads that start later know it, too.
+ * Gets a Python environment's description, validates it, and converts its spaces. The description comes from a short-lived Python process
+ * with a deadline. The caller blocks, because the spaces must be known when an environment is created. Each task is described once per set
+ * of options, and threads that start later inherit the result.
  */
 
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
@@ -19,12 +20,14 @@ import { type PythonTask, wordsOf } from './names.ts'
 import type { BridgeOptions } from './options.ts'
 import { badAnswer, refused, slowStart, startFailure } from './refusals.ts'
 
-/** What a child says again when it has made its environments. */
+/** The part of a description that a worker process repeats after creating its environments, so that the two can be compared. */
 export interface Form {
   readonly observation: {
-    /** How an observation's numbers travel. */
+    /** The element type in which observations are transferred. */
     readonly type: 'u8' | 'f32'
-    /** Of a single vector that has three dimensions in Python; null: the parts say it all. */
+    /**
+     * The shape of an observation that is a single three-dimensional array and not an image. Otherwise null, and `parts` gives the shape.
+     */
     readonly shape: readonly number[] | null
     readonly parts: readonly (ObservationPart & Bounds)[]
   }
@@ -32,19 +35,19 @@ export interface Form {
     | { readonly kind: 'discrete'; readonly n: number }
     | ({ readonly kind: 'box'; readonly size: number } & Bounds)
     | ({ readonly kind: 'composite'; readonly choices: readonly number[]; readonly size: number } & Bounds)
-  /** Where Python finds which choices are allowed; `padding`: each agent's own always are; null: all always are. */
+  /** Where Python finds the action mask. With `padding`, the mask only restricts each agent to its own actions. Null means no masks. */
   readonly mask: 'info' | 'observation' | 'method' | 'padding' | null
-  /** Rows of one environment. */
+  /** The number of rows per environment. */
   readonly agents: number
   /** A lost life ends the agent's episode, while that of the environment goes on. */
   readonly lives?: true
-  /** Of a game in turns. */
+  /** Set for a turn-based game. */
   readonly players?: 2
-  /** Of agents whose own spaces differ. */
+  /** Set if the agents' own spaces differ. */
   readonly roles?: readonly Role[]
 }
 
-/** Whether the episode of a row may end before that of its environment, so that it has `TeamRows`. */
+/** Whether a row's episode may end before its environment's episode does. Such a vector environment has `TeamRows`. */
 export function isTeam({ agents, lives }: Form): boolean {
   return agents > 1 || lives === true
 }
@@ -52,28 +55,28 @@ export function isTeam({ agents, lives }: Form): boolean {
 export interface Description extends Form {
   readonly threshold: number | null
   readonly maxEpisodeSteps: number | null
-  /** As it is registered; null: it is not. */
+  /** The id under which the environment is registered in Python, or null if it is not registered. */
   readonly id: string | null
-  /** What tells the module of somebody's own from another state of it. */
+  /** A text that identifies the current version of a custom environment's module. */
   readonly release: string | null
-  /** null: it is installed as a package. */
+  /** The environment's local files, or null if it is an installed package. */
   readonly files?: UsedFiles | null
-  /** The installed modules that it imports. */
+  /** The installed Python modules that the environment imports. */
   readonly packages?: readonly string[]
   readonly spaces?: readonly StoredSpaces[] | null
   readonly actionNames: readonly string[] | null
-  /** What its calls took on this machine; null: timing failed; absent: it was not timed. */
+  /** The durations of the environment's calls on this machine. Null if timing failed, and absent if it was not attempted. */
   readonly times?: CallTimes | null
-  /** The names of those that a game brings; absent: none. */
+  /** The names of the scripted opponents that a game provides, if any. */
   readonly opponents?: readonly string[]
-  /** A game that declares that its players move at once, or whose rewards only `last()` gives. */
+  /** True for a game that declares simultaneous moves, or whose rewards are available only through PettingZoo's `last()`. */
   readonly unconventional?: boolean
-  /** Its agents take turns, but it declares that they act at once, and is no game for self-play. */
+  /** True if the agents take turns although the environment declares simultaneous moves, and it is not suitable for self-play. */
   readonly hidesTurns?: true
   readonly goals?: Goals
-  /** Whether it gives pictures. */
+  /** Whether the environment can render images. */
   readonly draws: boolean
-  /** Wrappers inside it that keep running statistics; absent: none. */
+  /** The wrappers inside the environment that keep running statistics, if any. */
   readonly unsaved?: readonly { readonly name: string; readonly of: 'observations' | 'rewards' }[]
 }
 
@@ -82,13 +85,13 @@ interface Bounds {
   readonly high: Bound
 }
 
-/** One for all elements, or one for each; "Infinity" and "-Infinity" as text. */
+/** One bound for all elements, or one per element. Infinite bounds are the strings "Infinity" and "-Infinity". */
 type Bound = number | string | readonly (number | string)[]
 
-/** Of threads that start later: they begin with what is known by then. */
+/** The key under which descriptions are cached. A new thread inherits those that are known when it starts. */
 const SHARED = 'grapevine: described tasks'
 
-/** Takes over those that another thread has got since it started this one. */
+/** Replaces this thread's cached descriptions with those of another thread, which may have gained more since it started this one. */
 export function inheritDescriptions(descriptions: Readonly<Record<string, Description>>): void {
   setEnvironmentData(SHARED, descriptions)
 }
@@ -103,17 +106,23 @@ function keyOf(task: PythonTask, { python, arguments: given }: BridgeOptions): s
 
 let timed = false
 
-/** For a thread that is about to train: the instances that it describes from now on also make some steps, which are timed. Others are described again. */
+/**
+ * Call this in a thread that is about to train. From then on, describing a task also times a few steps, and a cached description without
+ * times is renewed.
+ */
 export function timeDescribedTasks(): void {
   timed = true
 }
 
-/** Whether Python was asked already. */
+/** Whether the task's description is already cached. */
 export function isDescribed(task: PythonTask, options: BridgeOptions): boolean {
   return keyOf(task, options) in knownDescriptions()
 }
 
-/** `id`: how the person named the task, for messages. Throws `python_missing`, `python_package_missing`, `unknown_environment`, `unsupported_space`, `option` or `environment_failed`. */
+/**
+ * Describes a task, from the cache if possible. `id` is the user's name for the task, for messages. Throws `python_missing`,
+ * `python_package_missing`, `unknown_environment`, `unsupported_space`, `option` or `environment_failed`.
+ */
 export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(task)): Description {
   const key = keyOf(task, options)
   const found = knownDescriptions()[key]
@@ -133,7 +142,8 @@ export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(
   const [first = '', second = ''] = stdout.split('\n')
   const answer = parsed(first)
   const failure = error !== undefined && 'code' in error ? error.code : undefined
-  // A child that ended before it read its request (EPIPE) did start: what it said and how it ended tells more. One that answered ran out of time closing.
+  // EPIPE means that the child started but exited before reading its request, so its output and exit status say more. An error after an
+  // answer means that the child only timed out while closing.
   if (error !== undefined && failure !== 'EPIPE' && answer === null) {
     throw failure === 'ETIMEDOUT' ? slowStart(id, options) : startFailure(id, options.python, error)
   }
@@ -144,7 +154,7 @@ export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(
   return description
 }
 
-/** null: it was not timed, or timing failed. */
+/** The cost of a step, or null if the task was not timed or timing failed. */
 export function measuredCost({ times, maxEpisodeSteps }: Description): StepCost | null {
   return times ? stepCostOf(times, maxEpisodeSteps, process.platform) : null
 }
@@ -200,7 +210,7 @@ function timesIn(line: string): CallTimes | null {
   }
 }
 
-/** `value` as a description, every length checked. Throws `environment_failed`. */
+/** Validates `value` as a description, including all its sizes. Throws `environment_failed`. */
 function readDescription(id: string, value: unknown): Description {
   const description = value as Description
   const parts = description?.observation?.parts
@@ -220,7 +230,7 @@ function readDescription(id: string, value: unknown): Description {
   throw new GrapevineError('environment_failed', 'local', `Python described ${id} in a way that makes no sense: ${shown(value)}.`, { id })
 }
 
-/** Agents of one world: more are a fault of the description. */
+/** The most agents in one environment. A larger count indicates a faulty description. */
 const AGENTS_MAX = 10_000
 
 function isNumbers(action: Description['action'] | undefined): boolean {

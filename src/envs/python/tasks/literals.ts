@@ -1,4 +1,4 @@
-/** Arguments as a person types them for Python: `True`, `None`, `'4x4'`, `[1, 2]`, `{"lanes_count": 3}`. Data alone: nothing is evaluated. */
+/** Parses arguments typed as Python literals: `True`, `None`, `'4x4'`, `[1, 2]`, `{"lanes_count": 3}`. Nothing is evaluated as code. */
 import { INDEX_PATTERN } from '../../indexed.ts'
 import type { Argument } from './options.ts'
 
@@ -6,18 +6,23 @@ const WORDS: Readonly<Record<string, Argument>> = { True: true, False: false, No
 const CLOSING: Readonly<Record<string, string>> = { '[': ']', '(': ')', '{': '}', 'dict(': ')' }
 /** What stands between a key and its value. */
 const SEPARATORS: Readonly<Record<string, string>> = { '{': ':', 'dict(': '=' }
-/** Characters: ten times the longest `policy_kwargs` of rl-zoo3, and too few to nest beyond the stack. */
+/**
+ * The longest text that `readKeywords` parses, in characters: ten times the longest `policy_kwargs` of rl-zoo3, and too short to overflow
+ * the stack by nesting.
+ */
 const MAX_KEYWORDS_LENGTH = 2_000
 const INDEX = new RegExp(`^\\s*(${INDEX_PATTERN})`)
 const TOKEN = /\s*(?:([[\](){},:=]|dict\()|'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|([^\s[\](){},:='"]+))/y
 
-/** What `text` says in Python, where it is a literal that JSON can say, too; else the text itself, as most words are. */
+/**
+ * The value of `text` as a Python literal, if JSON can represent that value. Any other text, such as a plain word, is returned unchanged.
+ */
 export function readLiteral(text: string): Argument {
   if (!/^\s*(?:[[({'"]|(?:True|False|None)\s*$)/.test(text)) return text
   return parsed(text, false)
 }
 
-/** The same with `dict(name=value)`, and with names such as `nn.ReLU` as text. */
+/** Like `readLiteral`, but also accepts `dict(name=value)`, and reads names such as `nn.ReLU` as strings. */
 export function readKeywords(text: string): Argument {
   return text.length > MAX_KEYWORDS_LENGTH ? text : parsed(text, true)
 }
@@ -68,7 +73,7 @@ class Reader {
     return this.#at === this.#tokens.length
   }
 
-  /** undefined: none stands here. */
+  /** Reads the next value. Returns undefined if the tokens do not form one. */
   value(): Argument | undefined {
     const token = this.#tokens[this.#at++]
     if (token === undefined) return undefined
@@ -79,7 +84,7 @@ class Reader {
     const entries: [string, Argument][] = []
     for (let first = true; !this.#takes(closing); first = false) {
       if (!first && !this.#takes(',')) return undefined
-      // A comma may be the last.
+      // A trailing comma is allowed.
       if (!first && this.#takes(closing)) break
       const name = separator ? this.value() : ''
       if (typeof name !== 'string' || (separator && !this.#takes(separator))) return undefined

@@ -3,7 +3,10 @@ import { existsSync } from 'node:fs'
 import type { GrapevineError } from '../../../util/errors.ts'
 import type { Flags } from '../../../util/shell/command.ts'
 
-/** `folders`: where the run may be stored. `grapevine.train` keeps its pickled environment there, not in the working directory. */
+/**
+ * `folders` are the data folders that may hold the run. `grapevine.train` keeps its pickled environment there, not in the working
+ * directory.
+ */
 export function namingFlags({ data }: GrapevineError, folders: readonly string[]): Flags {
   const flags = data.flags as Flags
   const [, file, digest] = /^\.\/([\w.-]+\.py) ([0-9a-f]+)$/.exec(String(data.version)) ?? []

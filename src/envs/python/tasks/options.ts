@@ -11,9 +11,9 @@ import { PROCESSES_MAX, START_TIMEOUT_MS, STEP_TIMEOUT_MS } from '../limits.ts'
 import { ATTRIBUTES_FILE } from './attributes.ts'
 
 export interface BridgeOptions {
-  /** The command that starts Python 3. Never to be taken from another machine. */
+  /** The command that starts Python 3. It must never be taken from another machine. */
   readonly python: string
-  /** Children that share the rows of a vector environment; at most one for each row. */
+  /** The number of child processes that share a vector environment. At most one per environment is started. */
   readonly processes: number
   /** How long Python may take to import the environment, and to create each instance. */
   readonly startTimeoutMs: number
@@ -21,24 +21,26 @@ export interface BridgeOptions {
   readonly stepTimeoutMs: number
   /** For checks and `--deterministic`: each instance has its own state of Python's global random generators. */
   readonly separateRandom: boolean
-  /** Each instance keeps what its `reset` draws through a trial. */
+  /** True in trials: each instance keeps the variant that its `reset` draws for the whole trial. */
   readonly keepsVariant: boolean
-  /** What `set_attr` writes; absent: these instances do not train. */
+  /** The file with the values of `set_attr`. Absent for instances that are not used for training. */
   readonly attributesFile?: string
   /** Keyword arguments of the environment. */
   readonly arguments: Readonly<Record<string, Argument>>
 }
 
-/** What Gymnasium calls it, as its argument `render_mode`, where an environment is to give pictures. */
+/** The value of Gymnasium's `render_mode` argument that makes an environment render images. */
 export const DRAWING = 'rgb_array'
 
-/** The option for `separateRandom`: no keyword argument can have this name. */
+/** The option name for `separateRandom`. It contains a space, so it cannot clash with a keyword argument. */
 export const SEPARATE_RANDOM = 'separate random'
 
-/** What JSON can say. */
+/** A JSON value. */
 export type Argument = string | number | boolean | null | readonly Argument[] | { readonly [name: string]: Argument }
 
-/** Throws `option` for a value that cannot be. Names that are not the bridge's go to the environment, which knows them or refuses them. */
+/**
+ * Throws `option` for an invalid value. Options that are not the bridge's own are passed to the environment, which accepts or rejects them.
+ */
 export function readBridgeOptions(id: string, options: Readonly<Record<string, unknown>>): BridgeOptions {
   const { python = defaultPython(), processes = 1, startTimeoutMs = START_TIMEOUT_MS, stepTimeoutMs = STEP_TIMEOUT_MS, ...rest } = options
   const { [SEPARATE_RANDOM]: separateRandom, ...given } = withoutTrials(rest)

@@ -1,4 +1,4 @@
-/** Why a bridged environment cannot be, each as one sentence with what to do. */
+/** The errors for a Python environment that cannot be created or used. Each message says why, and what to do. */
 import { assignment, byCaller, flagsText } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { nearest } from '../../../util/nearest.ts'
@@ -8,7 +8,7 @@ import { ONE_INSTANCE_HINT } from '../../indexed.ts'
 import { pettingZooMeant } from '../../pettingzoo-names.ts'
 import { gymnasiumId, namedSource } from '../../source.ts'
 
-/** The command could not be started. */
+/** The error for a Python command that could not be started. */
 export function startFailure(id: string, python: string, error: Error): GrapevineError {
   if ('code' in error && error.code === 'ENOENT') return noPython(id, python, `there is no command "${python}" here`)
   const message = `${id} needs Python, but "${python}" cannot be started (${error.message}); check the command.`
@@ -24,7 +24,7 @@ function pipInstall(python: string, what: unknown): string {
   return `${quotedProgram(python, userShell())} -m pip install ${what}`
 }
 
-/** Of the `python` and `python3` that Windows has where no Python is installed. */
+/** The exit code of the `python` and `python3` stubs that Windows provides when Python is not installed. */
 const STORE_STUB_EXIT_CODE = 9009
 
 export function slowStart(
@@ -39,7 +39,7 @@ export function slowStart(
   )
 }
 
-/** Python ended without an answer. */
+/** The error for a Python process that exited without an answer. */
 export function badAnswer(id: string, python: string, status: number | null, signal: string | null, stderr: string): GrapevineError {
   if (status === STORE_STUB_EXIT_CODE) return noPython(id, python, `"${python}" is only a shortcut to the Microsoft Store`)
   return new GrapevineError('environment_failed', 'local', `${id} cannot be made: "${python}" ${ending(status, signal, stderr)}.`, {
@@ -48,13 +48,13 @@ export function badAnswer(id: string, python: string, status: number | null, sig
   })
 }
 
-/** "ended with code 1 (ImportError: no numpy)". */
+/** Describes how a process ended, such as "ended with code 1 (its last output: ImportError: no numpy)". */
 export function ending(status: number | null, signal: string | null, stderr: string): string {
   const last = stderr.trimEnd().split('\n').at(-1)?.trim().slice(0, 200)
   return `${signal === null ? `ended with code ${status}` : `was killed by ${signal}`}${last ? ` (its last output: ${last})` : ''}`
 }
 
-/** What a Refusal of the Python side says; `words`: how the person named the task. */
+/** Converts a Refusal from the bridge's Python side to an error. `words` is the user's name for the task. */
 export function refused(words: string, python: string, refusal: unknown): GrapevineError {
   const said = (refusal ?? {}) as Readonly<Record<string, unknown>>
   const fail = (code: string, message: string, data: Readonly<Record<string, unknown>> = {}) =>
@@ -155,7 +155,7 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
 
 const GAMES = 'games in turns must have two players whose rewards sum to zero'
 
-/** `mover`: an index into both lists. */
+/** A move whose rewards do not sum to zero. `mover` is an index into `names` and `rewards`. */
 interface Move {
   readonly names: readonly string[]
   readonly rewards: readonly number[]
@@ -172,16 +172,16 @@ function notZeroSum(words: string, { names, rewards, mover, ended }: Move): stri
 
 const IN_USE = /address already in use|EADDRINUSE|only one usage of each socket address/i
 
-/** Refusals of a name that leads nowhere. */
+/** The refusal codes which mean that the name was not found. */
 const NOT_FOUND = ['unknown', 'module', 'import']
 
-/** What `make` may return instead. */
+/** Messages for the kinds of object that `make` may return in place of a Gymnasium environment. */
 const KINDS: Readonly<Record<string, string>> = {
   'old gym':
     'is an environment of the old package gym; port it: import gymnasium as gym, let reset(self, *, seed=None, options=None) return (observation, info), and let step return (observation, reward, terminated, truncated, info)',
 }
 
-/** Why a space cannot be had, and the way out. */
+/** For each reason why a space is unsupported, the explanation and the remedy. */
 const SPACES: Readonly<Record<string, string>> = {
   kind: 'which has no numbers to learn from; put a wrapper around the environment that gives Box, Discrete, MultiDiscrete, MultiBinary, Dict or Tuple.',
   long: 'which is too long to learn from; put a wrapper around the environment that says the same in fewer numbers, such as coordinates.',
@@ -211,19 +211,19 @@ function unknown(words: string, python: string, known: readonly string[]): Grape
   )
 }
 
-/** A question about the id among `known` that differs from `words` in its family and version at most; null: there is none. */
+/** A "did you mean" question for an id in `known` that differs from `words` at most in its family and version, or null. */
 function otherVersion(words: string, known: unknown): string | null {
   const nameOf = (id: string) => id.replace(/^.*[:/]|[_-]v\d+$/g, '')
   const other = ids(known, '').findLast((id) => nameOf(id) === nameOf(words))
   return other === undefined ? null : `did you mean ${other}?`
 }
 
-/** `module`: that registers them, with its colon. */
+/** Formats Python's ids as values of `--env`. `module` is the module that registers them followed by a colon, or empty. */
 function ids(value: unknown, module: string): string[] {
   return Array.isArray(value) ? value.map((id) => `gym:${module}${id}`) : []
 }
 
-/** The first of many names. */
+/** Joins the first NAMES_SHOWN names, and counts the rest. */
 function listed(names: unknown): string {
   const all = Array.isArray(names) ? names.map(String) : []
   return all.length <= NAMES_SHOWN ? all.join(', ') : `${all.slice(0, NAMES_SHOWN).join(', ')} and ${all.length - NAMES_SHOWN} more`
