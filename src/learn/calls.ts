@@ -1,6 +1,6 @@
 /**
- * Calls that a learner answers between two updates. They go by name, with their arguments, whether the learner lives in a thread or in the
- * caller's own. A new call needs its signature in the Learner port and one line each in `CalledByName` and `answersOf`; nothing else spells it out.
+ * The calls that a learner answers between two updates. They are dispatched by name, whether the learner runs in its own thread or in the
+ * caller's. A new call needs only its signature in the Learner port, and one line each in `CalledByName` and `answersOf`.
  */
 import type { LearnerCalls, LearnerDescription } from '../ports/learner.ts'
 import type { MomentMix, Replica } from '../ports/replica.ts'
@@ -8,7 +8,7 @@ import { GrapevineError } from '../util/errors.ts'
 import { requireLength } from '../util/shapes.ts'
 import type { LearnerCore, SnapshotTarget } from './learner.ts'
 
-/** What of a learner's core is called and paced: in a simulation without learning another one stands in. */
+/** The part of LearnerCore that calls and the update loop use. A simulation without learning substitutes its own implementation. */
 export type PacedCore = Pick<
   LearnerCore,
   | Exclude<keyof LearnerCalls, keyof Pacer>
@@ -32,7 +32,7 @@ export type CallName = keyof LearnerCalls
 export type CallArguments<Name extends CallName> = Parameters<LearnerCalls[Name]>
 export type CallAnswer<Name extends CallName> = Awaited<ReturnType<LearnerCalls[Name]>>
 
-/** A learner all of whose calls between updates go through `call`. */
+/** A base class that routes all of a learner's calls through the one method `call`. */
 export abstract class CalledByName implements LearnerCalls {
   readonly run = this.#named('run')
   readonly hold = this.#named('hold')
@@ -59,7 +59,7 @@ export abstract class CalledByName implements LearnerCalls {
   }
 }
 
-/** Who lets a core update, and may stop it between two updates. */
+/** Controls a core's update loop, and can pause it between two updates. */
 export interface Pacer {
   holding(): boolean
   run(): void
@@ -69,7 +69,7 @@ export interface Pacer {
 
 export type Answers = { readonly [Name in CallName]: (...args: CallArguments<Name>) => CallAnswer<Name> }
 
-/** What each call does to `core`. `allocate` makes the arrays of snapshots, which every snapshot uses again. */
+/** Implements each call on `core`. `allocate` creates the snapshot arrays once; every later snapshot reuses them. */
 export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: number) => Float32Array): Answers {
   const { description, hasTarget } = core
   const { parameterCount, moments: kinds } = description
@@ -130,7 +130,7 @@ function requireHolding(pacer: Pacer): void {
     throw new GrapevineError('not_holding', 'local', 'A replica can only be replaced while the learner is paused; call hold() first.')
 }
 
-/** Throws GrapevineError `shape` unless the vectors of a mix have the lengths that the learner describes. */
+/** Throws the GrapevineError `shape` unless the vectors of an averaging step have the lengths in the learner's description. */
 function requireMix({ parameterCount, moments = [] }: LearnerDescription, delta: Float32Array, mixed: MomentMix | undefined): void {
   requireLength('delta', delta, parameterCount)
   if (mixed !== undefined) requireLength('delta of moments', mixed.delta, moments.length * parameterCount)

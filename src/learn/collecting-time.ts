@@ -1,7 +1,7 @@
 /**
- * How much of a learner's time goes into its environments, where peers collect together: what another peer would take part of. Collecting counts once
- * the updates that it was for are made, so the share does not swing within a long rollout. Old times are forgotten, so that it follows peers that come
- * and go.
+ * Measures the share of a learner's time that goes into collecting, which is the work that other peers can take over with shared rollouts.
+ * Collecting time is counted only when the updates that follow it are done, so the share does not swing within a long rollout. Old
+ * measurements decay, so the share follows peers that join and leave.
  */
 import { pow } from '../util/maths.ts'
 import { COLLECTING_MEMORY_MS } from './limits.ts'
@@ -9,7 +9,7 @@ import { COLLECTING_MEMORY_MS } from './limits.ts'
 export class CollectingTime {
   #collectingMs = 0
   #learningMs = 0
-  /** Collecting since the last updates. */
+  /** The collecting time since the last updates. */
   #openMs = 0
 
   collected(ms: number): void {
@@ -23,7 +23,7 @@ export class CollectingTime {
     this.#openMs = 0
   }
 
-  /** From 0 to 1; null before the first updates, and where other threads collect. */
+  /** From 0 to 1. Null before the first updates, and if other threads collect. */
   get share(): number | null {
     return this.#collectingMs === 0 ? null : this.#collectingMs / (this.#collectingMs + this.#learningMs)
   }

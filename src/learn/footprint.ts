@@ -1,6 +1,6 @@
 /**
- * Whether a learner fits into memory, worked out from its sizes before anything is allocated. The sums are lower bounds: what is refused here cannot
- * run, and what is close to a limit is left to the engine and the memory watchdog.
+ * Estimates from a learner's sizes, before anything is allocated, whether it fits into memory. The estimates are lower bounds, so a run
+ * that is refused here could not run. Cases near a limit are left to the engine and the memory watchdog.
  */
 
 import { ENGINES } from '../engines/capabilities.ts'
@@ -16,20 +16,20 @@ import { replayBytes, requireReplayFits } from './replay/size.ts'
 
 const FLOAT_BYTES = Float32Array.BYTES_PER_ELEMENT
 
-/** Of one step of a rollout beside its observation: action, reward, log-probability, value, advantage and return. */
+/** The floats per rollout step besides the observation: action, reward, log-probability, value, advantage and return. */
 const STEP_FLOATS = 6
 
 type Sized = Pick<LearnerSettings, 'network'> & { readonly algorithm: Pick<LearnerSettings['algorithm'], 'id' | 'hyperparameters'> }
 
-/** The peer that is to hold the learner. */
+/** The peer that would run the learner. */
 export interface Holder extends Pick<LearnerSettings, 'engine' | 'actors'> {
-  /** null: none was given. */
+  /** Null if the user gave no limit. */
   readonly memoryLimitBytes: number | null
-  /** Where it stops after a number of steps, it fills no more of a replay buffer. */
+  /** A peer that stops after a number of steps fills at most that much of a replay buffer. */
   readonly until: { readonly kind: string; readonly steps?: number; readonly total?: number }
 }
 
-/** One use of memory; `smaller`: the settings that shrink it. */
+/** One use of memory. `smaller` names the settings that reduce it. */
 interface Use {
   readonly what: string
   readonly smaller: string
@@ -48,15 +48,15 @@ interface Sizes {
 }
 
 interface Misfit {
-  /** Follows "This run": the size and the limit. */
+  /** Text that continues "This run", with the size and the limit. */
   readonly reason: string
-  /** The settings that shrink it. */
+  /** The settings that reduce the size. */
   readonly smaller: string
   /** Whether the limit is this peer's own, which can be raised. */
   readonly isOfPeer: boolean
 }
 
-/** For a new run. Throws `too_much_memory` with the size, the limit and the settings to lower, and what `whyTooLarge` throws. */
+/** Checks a new run. Throws `too_much_memory` with the size, the limit and the settings to lower, and the errors of `whyTooLarge`. */
 export function requireFits(learner: Sized, holder: Holder, machineBytes?: number): void {
   refuse(whyTooLarge(learner, holder, machineBytes))
 }
@@ -73,8 +73,8 @@ function refuse(misfit: Misfit | null): void {
 }
 
 /**
- * null: it may fit. `machineBytes`: the peer's limit where none was given; absent: not known. Throws `replay_memory` and `bad_network` for a part
- * that is over its own limit.
+ * Returns why the learner cannot fit, or null if it may. `machineBytes`, if known, is the peer's limit when the user gave none. Throws
+ * `replay_memory` or `bad_network` for a part that exceeds its own limit.
  */
 export function whyTooLarge(learner: Sized, holder: Holder, machineBytes?: number): Misfit | null {
   const tooLong = whyTooLong(learner)
@@ -93,7 +93,7 @@ function whyTooLong(learner: Pick<Sized, 'algorithm'>): Misfit | null {
   return { reason, smaller: 'environments or rolloutLength', isOfPeer: false }
 }
 
-/** What lies in the engine's memory, and what beside it. */
+/** The uses of memory inside the engine's memory, and outside it. */
 export function footprint(
   learner: Sized,
   { actors, until }: Holder,
@@ -103,7 +103,7 @@ export function footprint(
   const { inputSize, parameterCount } = network
   const steps = environments * rolloutLength
   const isOffPolicy = replayCapacity !== undefined
-  // A3C has a rollout for each worker, or for each actor thread in their place.
+  // A3C has one rollout per worker, or per actor thread if it has threads.
   const rollouts = workers === undefined ? 1 : actors > 0 ? actors : workers
   const minibatch = batchSize === undefined ? steps : isOffPolicy ? batchSize : Math.min(batchSize, steps)
   const rows = Math.max(minibatch, environments, network.memory === null ? 0 : rolloutLength)
@@ -148,7 +148,7 @@ function sizesOf({ algorithm: { id, hyperparameters } }: Pick<Sized, 'algorithm'
   return resolveHyperparameters(id, hyperparameters)
 }
 
-/** Floats that the layers make of one observation. */
+/** The floats of all layers' activations for one observation. */
 function activationsOf({ parts, torso, heads, critics }: NetworkLayout): number {
   const layers = [...parts, { layers: torso }, ...heads].flatMap((chain) => chain.layers)
   return layers.reduce((sum, layer) => sum + outputSize(layer), critics === null ? 0 : activationsOf(critics))

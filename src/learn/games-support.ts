@@ -1,17 +1,20 @@
-/** What cannot play a game in turns, because it would mix the views of the two players, or does not know that what one wins the other loses. */
+/**
+ * Finds the settings that cannot be used in a turn-based game, because they would mix the two players' observations, or ignore that one
+ * player's gain is the other's loss.
+ */
 import { assignedName, assignment, flag } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 import { algorithmNamed, algorithmsWith } from './algorithms/registry.ts'
 
-/** What a run of a game is made of, as its creator chose it or its manifest has it. */
+/** The relevant settings of a game's run, from its creator's choices or from its manifest. */
 interface GameRun {
   readonly algorithm: string
-  /** Ids. */
+  /** The wrappers' ids. */
   readonly wrappers: readonly string[]
   readonly recurrent: boolean
 }
 
-/** Why each of these wrappers cannot. */
+/** The wrappers that do not suit games, each with the reason. */
 const WRAPPERS = new Map([
   ['frameStack', "would show a player the other's observations; put earlier moves into the observation"],
   ['stickyActions', "would repeat the other player's move"],
@@ -22,7 +25,7 @@ export function suitsGames(wrapper: string): boolean {
   return !WRAPPERS.has(wrapper)
 }
 
-/** One sentence for each; empty: it can. */
+/** One message per unsuitable setting. Empty if the run can play a game. */
 export function gameFaults({ algorithm, wrappers, recurrent }: GameRun): readonly string[] {
   const able = listed(algorithmsWith(({ games }) => games))
   return [

@@ -32,7 +32,9 @@ export class GroupMember {
     return this.#open !== null
   }
 
-  /** Null: there is no iteration to continue. Throws `shape` for a state of another size. */
+  /**
+   * Carries out one order from the group. Returns null if there is no iteration to continue. Throws `shape` for a state of another size.
+   */
   answer(order: GroupOrder): GroupAnswer | null {
     if (order.kind === 'continue') return this.#open && this.#advance(this.#open.work, order.total)
     this.finishAlone()
@@ -56,7 +58,7 @@ export class GroupMember {
     return { part: next.value }
   }
 
-  /** The algorithm's first part also carries the steps, and what the normalisers saw of them. */
+  /** Runs one group iteration. The first all-reduce also carries the members' step counts and their new normaliser statistics. */
   *#iterate(share: Share, scheduleAt: number): Together<Standing> {
     const { episodes, update } = this.#algorithm
     const [start, stepsBefore] = [this.#read(), episodes.steps]
@@ -80,7 +82,7 @@ export class GroupMember {
     return { ...this.#standing(end), ownSteps, movedSquares }
   }
 
-  /** Moments that differ show in the parameters an iteration later, so the digest spares them. */
+  /** The digest leaves out the optimiser's moments, because a difference in them shows in the parameters one iteration later. */
   #standing(parameters: Float32Array): Standing {
     const { scheduleSteps: steps } = this.#counters
     const digest = digestOf(parameters, this.#numbers())
@@ -125,7 +127,7 @@ export class GroupMember {
   }
 }
 
-/** Hands out views of `array`, one after the other. */
+/** Returns a function that takes the next `length` elements of `array` as a view. */
 function reading<T extends Float32Array | Float64Array>(array: T): (length: number) => T {
   let end = 0
   return (length) => {
@@ -134,7 +136,7 @@ function reading<T extends Float32Array | Float64Array>(array: T): (length: numb
   }
 }
 
-/** Returns all that `moments` knows, whose own part is from now on only what is new. */
+/** Returns all statistics of `moments`, and moves them to its part for other peers, so that its own part collects only new samples. */
 function setAside(moments: RunningMoments): Moments {
   const known = moments.all()
   moments.setOthers([known])
@@ -147,7 +149,7 @@ function replace(moments: RunningMoments, by: Moments): void {
   moments.setOthers([])
 }
 
-/** The count, then the sums of deviations from `centre` and of their squares: unlike means, those of several members add up. */
+/** The count, then the sums of the deviations from `centre` and of their squares. Unlike means, these can be added across members. */
 function sumsAround(centre: Float64Array, { count, mean, m2 }: Moments): number[] {
   const apart = mean.map((value, i) => value - centre[i]!)
   return [count, ...apart.map((value) => count * value), ...apart.map((value, i) => m2[i]! + count * value * value)]

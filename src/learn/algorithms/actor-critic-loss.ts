@@ -1,11 +1,12 @@
 /**
- * The loss that actor-critic algorithms share: policy-gradient loss + value loss - entropy bonus, means over the rows of the last forward pass.
+ * The loss that actor-critic algorithms share: policy-gradient loss + value loss - entropy bonus, each averaged over the rows of the last
+ * forward pass.
  *
- *   network.forward(parameters, observations, rows)
- *   loss.score(actions)
- *   if (loss.differentiate(actions, advantages, targets)) network.backward(...)
+ *     network.forward(parameters, observations, rows)
+ *     loss.score(actions)
+ *     if (loss.differentiate(actions, advantages, targets)) network.backward(...)
  *
- * Advantages and targets are constants to it.
+ * No gradient flows through the advantages or the targets.
  */
 
 import type { EngineNetwork } from '../../engines/engine.ts'
@@ -20,7 +21,7 @@ export interface ActorCriticCoefficients {
 
 const TERMS = ['policy loss', 'value loss', 'entropy'] as const
 
-/** The terms of a `badMask` in words. */
+/** Names the loss terms whose bits are set in a `badMask`, or returns "gradient" if none is. */
 export function namedTerms(mask: number): string {
   const bad = TERMS.filter((_, bit) => (mask & (1 << bit)) !== 0)
   return bad.length === 0 ? 'gradient' : bad.join(' and ')
@@ -30,9 +31,9 @@ export class ActorCriticLoss {
   policyLoss = 0
   /** Mean squared error, without its coefficient. */
   valueLoss = 0
-  /** Nats. */
+  /** The policy's mean entropy in nats. */
   entropy = 0
-  /** Of the actions scored last [rows]. */
+  /** The log-probabilities of the actions last passed to `score` [rows]. */
   readonly logProbs: Float32Array
   readonly #network: EngineNetwork
   readonly #policy: PolicyHead
@@ -48,14 +49,14 @@ export class ActorCriticLoss {
     this.#dLogProbs = new Float32Array(rows)
   }
 
-  /** Log-probabilities and entropy of the policy of the last forward pass. */
+  /** Computes the log-probabilities of `actions`, and the entropy, from the last forward pass. */
   score(actions: Actions): void {
     this.entropy = this.#policy.evaluate(actions, this.logProbs)
   }
 
   /**
-   * Writes the gradients of the network's outputs for the actions scored last; false where a term is not finite. All arrays [rows]; rows whose flag in
-   * `absent` is 1 are left out.
+   * Writes the gradients of the network's outputs for the actions last passed to `score`. Returns false if a loss term is not finite. All
+   * arrays are [rows]. Rows whose flag in `absent` is 1 are left out.
    */
   differentiate(actions: Actions, advantages: Float32Array, targets: Float32Array, absent: Uint8Array | null = null): boolean {
     if (absent?.includes(1)) this.#differentiatePresent(actions, advantages, targets, absent)
@@ -96,12 +97,12 @@ export class ActorCriticLoss {
     return this.policyLoss + valueCoefficient * this.valueLoss - entropyCoefficient * this.entropy
   }
 
-  /** The terms that are not finite ("policy loss and value loss"); `gradient` where all are. */
+  /** Names the terms that are not finite, such as "policy loss and value loss". Returns "gradient" if all terms are finite. */
   badTerms(): string {
     return namedTerms(this.badMask)
   }
 
-  /** The same as a number, for shared memory: one bit for each term. */
+  /** The terms that are not finite as a bit mask, which can be stored in shared memory. */
   get badMask(): number {
     const terms = [this.policyLoss, this.valueLoss, this.entropy]
     return terms.reduce((mask, value, bit) => mask | (Number.isFinite(value) ? 0 : 1 << bit), 0)

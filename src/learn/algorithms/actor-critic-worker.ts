@@ -1,6 +1,6 @@
 /**
- * What A2C does once and A3C's workers do each on their own: a rollout from a vector of environments, n-step returns or generalised advantages,
- * and the gradient of the actor-critic loss. Who applies it to which parameters is not its business.
+ * The work that A2C and each A3C worker have in common: collect a rollout, compute n-step returns or generalised advantages, and compute
+ * the gradient of the actor-critic loss. The caller applies the gradient.
  */
 
 import type { Arena, EngineNetwork } from '../../engines/engine.ts'
@@ -27,19 +27,19 @@ type GradientSettings = Pick<
 export interface ActorCriticWorkerOptions {
   readonly settings: GradientSettings
   readonly environment: WrappedVector
-  /** Takes `actorCriticRows` rows. */
+  /** Must accept batches of `actorCriticRows` rows. */
   readonly network: EngineNetwork
   readonly episodes: EpisodeRecord
   readonly random: SeededRandom
-  /** Row i of the environments is seeded with `seed` + i. */
+  /** Environment i is seeded with `seed` + i. */
   readonly seed: number
-  /** Where its rollouts come from; absent: the environments, which it steps itself. */
+  /** The source of rollouts. By default the worker steps `environment` itself. */
   readonly rollout?: RolloutSource | null
 }
 
 export class ActorCriticWorker {
   rollout!: RolloutSource
-  /** Of the last `differentiate`. */
+  /** The gradient from the last call of `differentiate`. */
   readonly gradient: Arena
   loss!: ActorCriticLoss
   readonly #settings: GradientSettings
@@ -60,7 +60,7 @@ export class ActorCriticWorker {
     this.use(rollout ?? new Rollout({ environment, network, policy, episodes, random, length, gamma, seed }))
   }
 
-  /** From now on; no larger than the first. */
+  /** Switches to another rollout source, which must not have more rows than the first one. */
   use(rollout: RolloutSource): void {
     if (rollout === this.rollout) return
     const { rows } = rollout
@@ -70,14 +70,14 @@ export class ActorCriticWorker {
     this.#returns = new Float32Array(rows)
   }
 
-  /** The gradient of the loss of the rollout that was completed last, by `parameters`; false where the loss is not finite. */
+  /** Computes the gradient of the last completed rollout's loss with respect to `parameters`. Returns false if the loss is not finite. */
   differentiate(parameters: Arena): boolean {
     this.#score(parameters)
     if (this.#settings.normaliseAdvantages) standardisePresent(this.#advantages, this.rollout.absent)
     return this.#backward(parameters)
   }
 
-  /** The same, with advantages that are standardised over the whole group. */
+  /** Like `differentiate`, but advantages are standardised over the rollouts of all group members. */
   *differentiateTogether(parameters: Arena): Together<boolean> {
     this.#score(parameters)
     if (this.#settings.normaliseAdvantages) standardiseBy(this.#advantages, yield* summed(powerSums(this.#advantages, this.rollout.absent)))
@@ -102,7 +102,7 @@ export class ActorCriticWorker {
     return finite
   }
 
-  /** The loss reads the same settings. */
+  /** Changes the settings in place. The loss holds the same object, so it sees the change too. */
   tune(hyperparameters: object): void {
     this.rollout.gamma = Object.assign(this.#settings, hyperparameters).gamma
   }
@@ -117,7 +117,7 @@ export class ActorCriticWorker {
     return explainedVariance(ofPresent(values, absent), ofPresent(this.#returns, absent))
   }
 
-  /** False where its environments began anew. */
+  /** Saves or restores the rollout's state. Returns false if the environments' episodes cannot be continued. */
   state(fields: StateFields): boolean {
     return this.rollout.state(fields)
   }

@@ -1,9 +1,10 @@
 /**
- * What an algorithm is to the learner: it owns a replica (parameters, target, optimiser) and its environments, and turns experience into
- * updates of that replica. Between two calls of `iterate` its arenas may be read and added to.
+ * The interface between the learner and an algorithm. An algorithm owns a replica (parameters, target network, optimiser) and its
+ * environments, and turns experience into updates of that replica. Between two calls of `iterate`, the learner may read and change its
+ * parameter arenas.
  *
- *   const iteration = algorithm.iterate(stepsBehindSchedules, rateFactor)
- *   version += iteration.updates
+ *     const iteration = algorithm.iterate(scheduleSteps, rateFactor)
+ *     version += iteration.updates
  */
 
 import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
@@ -20,16 +21,16 @@ import type { Iteration, UpdateStep } from './update.ts'
 
 /** What an algorithm is built from. */
 export interface AlgorithmContext {
-  /** Its hyperparameters are valid and complete. */
+  /** The hyperparameters in these settings are validated and complete. */
   readonly settings: LearnerSettings
   readonly engine: Engine
-  /** Threads for actors; null: actors run in the learner's own. */
+  /** The threads for actors, or null if actors run in the learner's thread. */
   readonly threads: ActorThreads | null
   /** `count` environments of the run, wrapped, as one vector of `count` rows per agent. */
   makeEnvironments(count: number): WrappedVector
-  /** For an algorithm that changes their number. */
+  /** Recreates the environments, for an algorithm that changes their number. */
   readonly remaking: Remaking
-  /** The optimiser of its definition, on `parameters`, with the run's schedule. */
+  /** Creates the optimiser that the algorithm's definition names, for `parameters`, with the run's learning rate schedule. */
   makeUpdateStep(network: EngineNetwork, parameters: Arena): UpdateStep
 }
 
@@ -38,27 +39,35 @@ export interface Algorithm {
   readonly parameters: Arena
   /** Target network of value-based algorithms. */
   readonly target: Arena | null
-  /** The one that moves the parameters. */
+  /** The optimiser step that updates `parameters`. */
   readonly update: UpdateStep
   /** Steps and episodes of this peer. */
   readonly episodes: Episodes
-  /** What it does with other peers' experience; absent or null: nothing. */
+  /** How the algorithm uses other peers' experience. Absent or null if it does not. */
   readonly sharing?: Sharing | null
-  /** Absent or null: it cannot average gradients. */
+  /** How the algorithm averages gradients in a group. Absent or null if it cannot. */
   readonly group?: GroupAlgorithm | null
   /** Crashes and hangs of its actor threads; null without threads. */
   readonly actors?: Progress['actors']
-  /** What hindsight replay has found wrong with the rewards. */
+  /** A problem that hindsight replay has found with the environment's rewards. */
   readonly goalWarning?: Progress['goalWarning']
-  /** Collects what the next updates need and takes them; a bad update changes nothing. `steps`: environment steps behind the schedules; `rateFactor`: of the learning rate. */
+  /**
+   * Collects experience and makes the next updates. An update that is not finite changes nothing. `steps` is the position of the schedules
+   * in environment steps, and `rateFactor` multiplies the learning rate.
+   */
   iterate(steps: number, rateFactor: number): Iteration
-  /** Makes its rollouts and batches so many times smaller than its hyper-parameters say, from the next one on; absent: it cannot. */
+  /**
+   * From the next iteration on, divides the configured rollout size by `times` and the batch size by `batchTimes`. Absent if unsupported.
+   */
   shrink?(times: number, batchTimes: number): void
-  /** Takes complete hyperparameters that differ only in `mutable` ones, from the next iteration on; absent: its definition has no `search`. */
+  /**
+   * Applies a complete set of hyperparameters from the next iteration on. Only `mutable` ones may have changed. Absent if the algorithm's
+   * definition has no `search`.
+   */
   tune?(hyperparameters: LearnerSettings['algorithm']['hyperparameters']): void
-  /** Named statistics of the last update (`train/policy_loss`, ...), as Stable-Baselines3 names them; a fresh object. */
+  /** A new object with the statistics of the last update, under Stable-Baselines3's names (`train/policy_loss`, ...). */
   statistics(): Record<string, number>
-  /** All that changes beside parameters, target, optimiser and episodes; `replay`: the replay memory as well. */
+  /** Saves or restores all state other than parameters, target network, optimiser and episodes. `replay` includes the replay buffer. */
   state(fields: StateFields, replay: boolean): void
   dispose(): void
 }

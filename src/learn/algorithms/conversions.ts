@@ -1,4 +1,4 @@
-/** How an algorithm reads other libraries' settings that are more than another name of a hyperparameter. */
+/** Converts those settings of other libraries that need more than a renaming to become our hyperparameters. */
 import type { HyperValue } from '../../ports/learner-settings.ts'
 
 type Values = Readonly<Record<string, HyperValue>>
@@ -7,28 +7,31 @@ export type Conversions = readonly {
   readonly names: readonly string[]
   /** What is accepted, or what to use instead. */
   readonly about: string
-  /** Why this value is refused; absent: `about` says it. */
+  /** Explains why `value` is refused. If absent, `about` is used. */
   why?(value: HyperValue): string
-  /** Our settings with the same effect; null, or no function: there are none. `given`: all that was given, under their names and ours. */
+  /**
+   * Returns our settings with the same effect. If the result is null or the function is absent, the setting is refused. `given` has all
+   * settings that the user gave, under both the other library's names and ours.
+   */
   convert?(value: HyperValue, given: Values, preset: Values): Partial<Values> | null
 }[]
 
-/** For a setting whose one value describes what Grapevine always does. */
+/** A conversion that accepts only the one value that describes what Grapevine always does. */
 export function only(accepted: HyperValue): (value: HyperValue) => Values | null {
   return (value) => (value === accepted ? {} : null)
 }
 
-/** Of `4` and `(4, "step")`; NaN for anything else. */
+/** The steps in a `train_freq` such as `4` or `(4, "step")`. NaN for anything else. */
 function stepsOf(trainFreq: HyperValue): number {
   const [, plain, paired] = /^([1-9]\d*)$|^[[(]\s*([1-9]\d*)\s*,\s*["']?step["']?\s*[\])]$/.exec(String(trainFreq)) ?? []
   return Number(plain ?? paired)
 }
 
-/** Of algorithms with a replay buffer. `trainFreq`: Stable-Baselines3's default. */
+/** The conversions for algorithms with a replay buffer. `trainFreq` is Stable-Baselines3's default for `train_freq`. */
 export function offPolicyConversions(trainFreq: number): Conversions {
   const ratio = ({ rolloutLength = trainFreq, gradient_steps: updates = 1, environments = 1 }: Values) => {
     const updatesPerStep = updates === -1 ? 1 : Number(updates) / (Number(rolloutLength) * Number(environments))
-    // An invalid operand has its own message.
+    // An invalid operand is reported by its own validation, so nothing is set here.
     return updatesPerStep > 0 && Number.isFinite(updatesPerStep) ? { updatesPerStep } : {}
   }
   return [

@@ -16,72 +16,78 @@ import type { Conversions } from './conversions.ts'
 import type { DefaultRanges, HyperparameterRules } from './rules.ts'
 
 export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue>>> {
-  /** For `--algo` and manifests: a word in lower case. */
+  /** The algorithm's name in `--algo` and in manifests: one lower-case word. */
   readonly id: string
   /** Other names that `--algo` accepts. */
   readonly aliases?: readonly string[]
-  /** One sentence for the reference. */
+  /** One sentence for the hyperparameter reference in the manual. */
   readonly about: string
-  /** They include `environments` and `rolloutLength`. `finalX` is where the linear schedule of `x` ends. */
+  /** Must include `environments` and `rolloutLength`. A hyperparameter `finalX` is the end of the linear schedule of `x`. */
   readonly hyperparameters: HyperparameterRules
   readonly conversions?: Conversions
   readonly sb3?: Counterpart
-  /** What `--search` varies by default, all of it `mutable`; absent: it cannot search. */
+  /** The hyperparameters that `--search` varies by default, all of which must be `mutable`. Absent if search is not supported. */
   readonly search?: DefaultRanges
   readonly presets: Presets
-  /** Throws `action_space` for actions that it does not support. */
+  /** Builds the network's specification. Throws `action_space` for an unsupported action space. */
   network(plan: NetworkPlan, observationSpace: BoxSpace, actionSpace: Space): NetworkSpec
   optimiser(hyperparameters: Values): OptimiserSpec
-  /** The action spaces that it supports; `bounded`: continuous actions with finite bounds. */
+  /** The supported action spaces. `bounded` means continuous actions with finite bounds. */
   readonly actions: 'any' | 'discrete' | 'bounded'
-  /** What it can learn from other peers' experience; absent: nothing. */
+  /** How the algorithm can learn from other peers' experience. Absent if it cannot. */
   readonly sharing?: {
-    /** A share below 1: rows of each batch from the replay buffer, or whole rollouts with an off-policy correction. */
+    /** How an experience share below 1 is used: as rows of each replay batch, or as whole rollouts with an off-policy correction. */
     readonly sampled?: 'replay' | 'rollouts'
-    /** A share of 1: all peers learn from all experience. */
+    /** Set if an experience share of 1 is supported, with which all peers learn from all experience. */
     readonly pooled?: true
     /**
-     * A new run measures whether pooling pays, unless its creator chose. `modern`: not with `--preset classic` or a built-in environment, whose runs
-     * stay open to every release, nor with agents, which cannot be timed.
+     * Set if a new run measures whether pooling experience pays, unless its creator has chosen. `modern` makes exceptions for `--preset
+     * classic` and built-in environments, whose runs stay open to every release, and for external agents, which cannot be timed.
      */
     readonly automatic?: 'always' | 'modern'
   }
-  /** What its peers learn from the same start. Where that differs, they take rounds with a common start; absent: not measured. */
+  /**
+   * Whether peers that start from the same parameters make similar updates. If they `differ`, peers average in rounds with a common start.
+   * Absent if this was not measured.
+   */
   readonly changes?: 'differ' | 'agree'
-  /** Its algorithm has a `group`. */
+  /** Set if the algorithm implements `Algorithm.group`. */
   readonly averagesGradients?: true
-  /** It plays both sides of games in turns, as `Rollout` lets it; absent: they are refused. */
+  /** Set if the algorithm can play both sides of a turn-based game through `Rollout`. Otherwise games are refused. */
   readonly games?: true
-  /** It can train a recurrent layer (GRU). */
+  /** Set if the algorithm can train a recurrent layer (GRU). */
   readonly recurrent?: true
-  /** Its rollouts and batches can shrink as the swarm grows (`Algorithm.shrink`). */
+  /** Set if rollouts and batches can shrink as the swarm grows (`Algorithm.shrink`). */
   readonly shrinks?: true
   /**
-   * How a peer may run more environments than the manifest's; absent: it may not. `rollouts`: with a shorter `rolloutLength`, so that rollouts keep
-   * their size. `replay`: without more ado, since updates follow the steps.
+   * How a peer may run more environments than the manifest says; absent if it may not. `rollouts`: with a shorter `rolloutLength`, so that
+   * rollouts keep their size. `replay`: with no other change, because the number of updates follows the number of steps.
    */
   readonly widens?: 'rollouts' | 'replay'
-  /** Its network needs the engine wasm and the built-in layers: neither `--engine tfjs` nor `--network`. */
+  /** Set if the network needs the wasm engine and the built-in layers, which rules out `--engine tfjs` and `--network`. */
   readonly needsWasm?: true
   /**
-   * For environments without a preset. `running`: observations and rewards are normalised as they arrive. `deferred`: observations, and rewards where the
-   * preset says so, are stored raw and normalised when they are learned from. Absent: neither, since a replay buffer or actor threads would mix different scales.
+   * How environments without a preset are normalised. `running`: observations and rewards are normalised as they arrive. `deferred`:
+   * observations, and rewards if the preset says so, are stored raw and normalised when they are learned from. If absent, nothing is
+   * normalised, because a replay buffer or actor threads would mix different scales.
    */
   readonly normalisation?: 'running' | 'deferred'
-  /** How far replicas may be apart; absent: not measured, so the cautious levels hold. */
+  /** How far apart replicas may be. If this was not measured, it is absent and cautious default levels apply. */
   readonly consensus?: ConsensusLevels
-  /** The statistics of learn/statistics.ts that it reports, beside those that every algorithm does. */
+  /** The statistics from learn/statistics.ts that the algorithm reports in addition to the common ones. */
   readonly statistics?: readonly string[]
-  /** Share of random actions of an agent that acts with a copy of the policy; absent: the policy explores by itself. */
+  /**
+   * The fraction of random actions for an external agent that acts with a copy of the policy. Absent if the policy explores by sampling.
+   */
   epsilon?(hyperparameters: Values, seed: number, steps: number, horizonSteps: number): number
   load(): Promise<new (context: AlgorithmContext) => Algorithm>
-  /** What each of its actor threads runs (`--actors`); absent: it steps its environments in the learner's thread. */
+  /** Loads the loop that each actor thread runs (`--actors`). If absent, environments are stepped in the learner's thread. */
   loadActor?(): Promise<ActorLoop>
 }
 
-/** The algorithm's counterpart in Stable-Baselines3, from which an entry of rl-zoo3 starts. */
+/** The algorithm's counterpart in Stable-Baselines3. Its defaults are the base to which an rl-zoo3 entry is applied. */
 export interface Counterpart {
-  /** The defaults of its arguments, under their names. */
+  /** The default arguments, under Stable-Baselines3's names. */
   readonly defaults: Readonly<Record<string, HyperValue>>
   /** Further hyperparameters, under our names, that make the algorithm act like its counterpart. */
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
@@ -95,22 +101,23 @@ export interface Counterpart {
 }
 
 /**
- * An entry is named after its environment, or `*` for all others; further presets of an environment are "ENVIRONMENT NAME". Where `*` uses abilities
- * that released peers lack, "* classic" does without them. "* game" takes the place of `*` for games in turns, and "* goals" with hindsight replay.
+ * An algorithm's presets by name. A preset is named after its environment, and `*` serves all other environments. Further presets for an
+ * environment are named "ENVIRONMENT NAME". If `*` uses abilities that released peers lack, "* classic" does without them. "* game"
+ * replaces `*` for turn-based games, and "* goals" replaces it with hindsight replay.
  */
 export type Presets = Readonly<Record<string, Preset>> & { readonly '*': Preset }
 
-/** What a preset reached, and how to see it again. */
+/** The measured result of a preset, and the command that reproduces it. */
 interface PresetResult {
   /**
-   * Mean return at horizonSteps, its median over the seeds: of the last 100 training episodes, or, for apex and sac, whose actors explore, of
-   * greedy ones: 100, or as many as the command says.
+   * The median over the seeds of the mean return at `horizonSteps`. The mean is over the last 100 training episodes. For apex and sac,
+   * whose actors explore, it is over greedy episodes: 100, or as many as the command says.
    */
   readonly returnMean: number
   readonly seeds: number
   /**
-   * Environment steps until the environment's threshold was reached, for apex by 8 evaluations in a row: median and largest over the seeds;
-   * null where it has none.
+   * The environment steps until the threshold was reached (for apex, in 8 consecutive evaluations): the median and the maximum over the
+   * seeds. Null if the environment has no threshold.
    */
   readonly stepsMedian: number | null
   readonly stepsMax: number | null
@@ -120,11 +127,11 @@ interface PresetResult {
 export interface Preset {
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
   readonly network: NetworkPlan
-  /** Wrappers of the environment, innermost first; none when absent. Those of a task without a preset are chosen in task-plan.ts. */
+  /** The environment's wrappers, innermost first; none if absent. For an environment without a preset, task-plan.ts chooses them. */
   readonly wrappers?: readonly WrapperUse[]
-  /** Of `*`: learn/defaults fits its sizes and its network to the environment and the budget. */
+  /** For `*` only: learn/defaults adapts the preset's sizes and network to the environment and the step budget. */
   readonly adapts?: true
-  /** Of `*`: outliers are screened, and value targets are normalised in place of rewards. */
+  /** For `*` only: outliers are filtered, and value targets are normalised instead of rewards. */
   readonly normalisesValues?: true
   /** Steps per peer over which the schedules run. */
   readonly horizonSteps: number
@@ -132,13 +139,13 @@ export interface Preset {
   readonly period: number
   /** When absent, the learning rate does not rise with the number of peers. */
   readonly swarm?: {
-    /** How it does (peer/averaging/scaling.ts). */
+    /** How the learning rate rises with the number of peers (peer/averaging/scaling.ts). */
     readonly rate: { readonly rule: 'sqrt'; readonly from: number; readonly cap: number }
-    /** How many times smaller rollouts and batches get at most; when absent they stay. */
+    /** The largest factor by which rollouts and batches shrink. If absent, they keep their size. */
     readonly shrink?: number
     /** When absent, chosen by the size of the model. */
     readonly strategy?: 'broadcast' | 'pairwise'
   }
-  /** null: not measured yet. */
+  /** Null if the preset has not been measured. */
   readonly result: PresetResult | null
 }

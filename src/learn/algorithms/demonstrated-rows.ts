@@ -1,8 +1,8 @@
 /**
- * Demonstrations in an off-policy learner. They lie in a replay buffer of their own, which is never overwritten, and fill the last rows of every
- * batch. On those rows a further gradient holds the policy to the demonstrated actions, since values alone say nothing of actions that nobody took.
- * It is scaled by the learner's own gradient, so that the size of rewards does not matter, and fades over the first half of the schedules.
- * [After DQfD, arXiv 1704.03732, and TD3+BC, arXiv 2106.06860]
+ * Adds demonstrations to an off-policy learner. They are kept in a separate replay buffer that is never overwritten, and fill the last rows
+ * of every batch. On those rows an extra imitation gradient pulls the policy towards the demonstrated actions, because Q values alone say
+ * nothing about actions that were never taken. That gradient is scaled by the learner's own, so the scale of rewards does not matter, and
+ * it fades out over the first half of the schedules. [After DQfD, arXiv 1704.03732, and TD3+BC, arXiv 2106.06860]
  */
 import type { Demonstration } from '../../ports/demonstrations.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
@@ -17,29 +17,29 @@ import { rowsOfBatch } from '../sharing/transitions.ts'
 /** Share of the schedules over which imitation fades. */
 const IMITATED_SHARE = 0.5
 
-/** Pull on a continuous action that is off by 1, over the mean pull of the critics. */
+/** The imitation gradient for a continuous action that is off by 1, as a multiple of the mean magnitude of the critics' gradient. */
 const ACTION_PULL = 40
 
-/** Pull on a Q value within the margin, over the mean pull of the temporal-difference errors. */
+/** The imitation gradient for a Q value within the margin, as a multiple of the mean magnitude of the TD loss's gradient. */
 const MARGIN_PULL = 4
 
 interface Options {
   readonly demonstrationShare: number
   readonly nStep: number
-  /** With which transitions are stored. */
+  /** The discount factor with which n-step transitions are stored. */
   readonly gamma: number
 }
 
 export class DemonstratedRows {
-  /** The rows before them, which the learner fills. */
+  /** The batch's rows before the demonstrations, which the learner fills from its own replay buffer. */
   readonly rest: ReplayBatch<Actions>
   readonly #rows: ReplayBatch<Actions>
   readonly #replay: PrioritisedReplay
-  /** By slot; empty without masks. */
+  /** The action masks by replay slot. Empty without masks. */
   readonly #masks: Uint8Array[] = []
   readonly #fadingSteps: number
 
-  /** Null: this peer has no demonstrations, or the batch no row for them. */
+  /** Returns null if this peer has no demonstrations, or the batch has no row for them. */
   static of({ demonstrations, algorithm }: LearnerSettings, batch: ReplayBatch<Actions>, options: Options): DemonstratedRows | null {
     const { length } = batch.slots
     const first = Math.max(1, Math.floor(length * (1 - options.demonstrationShare)))
@@ -83,7 +83,9 @@ export class DemonstratedRows {
     this.#replay.sample(random, 0, this.#rows)
   }
 
-  /** Adds to `dMean` what draws tanh(mean) to the demonstrated actions. `dActions`: the critics' gradient. All are [n, a]. */
+  /**
+   * Adds to `dMean` a gradient that pulls tanh(mean) towards the demonstrated actions. `dActions` is the critics' gradient. All are [n, a].
+   */
   imitateActions(mean: Float32Array, dActions: Float32Array, dMean: Float32Array, scheduleSteps: number): void {
     const { actions } = this.#rows
     const first = this.rest.actions.length
@@ -91,7 +93,10 @@ export class DemonstratedRows {
     for (let i = 0; i < actions.length; i++) dMean[first + i]! += pull * (tanh(mean[first + i]!) - actions[i]!)
   }
 
-  /** Adds to `dQ` what keeps a demonstrated action ahead of the others, by the mean size of `tdErrors` [n]. `q` and `dQ` are [n, A]. */
+  /**
+   * Adds to `dQ` the gradient of a margin loss, which keeps a demonstrated action's Q value above the others by the mean magnitude of
+   * `tdErrors` [n]. `q` and `dQ` are [n, A].
+   */
   imitateChoices(q: Float32Array, tdErrors: Float32Array, dQ: Float32Array, scheduleSteps: number): void {
     const { actions, slots } = this.#rows
     const width = q.length / tdErrors.length

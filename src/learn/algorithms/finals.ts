@@ -1,4 +1,4 @@
-/** The ends of linear schedules, which follow their starts. */
+/** Scales the final value of a linear schedule when the user changes only its initial value. */
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import { algorithmNamed } from './registry.ts'
 
@@ -15,7 +15,10 @@ export function schedulesOf(algorithm: string): readonly (readonly [first: strin
     .filter(([, final]) => final in rules)
 }
 
-/** The final values for the first ones that are `given` alone, in the ratios of `base` (or of the defaults) and within their ranges, so that a schedule keeps its shape. */
+/**
+ * For each schedule whose initial value is `given` without a final one, returns a final value that keeps the ratio of `base` (or of the
+ * defaults), clamped to its valid range.
+ */
 export function scaledFinals(algorithm: string, base: Assigned, given: Assigned): Assigned {
   const rules = algorithmNamed(algorithm).hyperparameters
   const finals: Record<string, number> = {}

@@ -1,8 +1,10 @@
 /**
- * The samples of one rollout, dealt out as shuffled minibatches: every epoch each sample comes once, the last minibatch holds what is left. Where the
- * network has a memory, a minibatch has all steps of some environments, since what is remembered comes from the steps before.
- * `shuffle` copies the samples into the epoch's order, a column at a time while that is in the cache, and minibatches are views of the copy. Only long
- * observations are gathered by `take`, to where the network reads them, so a pass over others overwrites them.
+ * Splits the samples of one rollout into shuffled minibatches. Each sample appears once per epoch, and the last minibatch holds the
+ * remainder. With a recurrent network, a minibatch holds all steps of some environments, because the recurrent state depends on earlier
+ * steps.
+ *
+ * `shuffle` copies the samples into the epoch's order, one column at a time for cache locality, and minibatches are views of that copy.
+ * Long observations are instead gathered by `take` directly into the network's input, so any other forward pass overwrites them.
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import type { SeededRandom } from '../../util/random.ts'
@@ -14,54 +16,57 @@ import { randomField, type StateFields } from '../state.ts'
 export interface Samples {
   readonly observations: Float32Array
   readonly actions: Actions
-  /** What could be chosen; null: everything, always. */
+  /** The action masks, or null if all actions are always allowed. */
   readonly masks: Uint8Array | null
-  /** 1: the step of an agent that was absent, from which nothing is learned; null or left out: there are none. */
+  /** 1 for the step of an absent agent, from which nothing is learned. Null or missing if there are no such steps. */
   readonly absent?: Uint8Array | null
   /** Log-probabilities of the actions under the policy that took them. */
   readonly logProbs: Float32Array
-  /** Values by the network that acted. */
+  /** The critic's values when the samples were collected. */
   readonly values: Float32Array
   readonly advantages: Float32Array
   /** Value targets. */
   readonly returns: Float32Array
-  /** What a longer trace would add to the advantages; null or left out: lambda is not adapted. */
+  /** What a longer trace would add to the advantages. Null or missing if lambda is not adapted. */
   readonly tails?: Float32Array | null
-  /** Null: the network has none. */
+  /** Null if the network is not recurrent. */
   readonly memory: RolloutMemory | null
 }
 
-/** Floats of an observation from which on a call that copies them is faster than a loop, and a second copy of all is not worth its memory. */
+/**
+ * Observations with at least this many floats count as long: a bulk copy beats a loop, and a shuffled copy of all of them is not worth its
+ * memory.
+ */
 const LONG_ROW = 64
 
 const COLUMNS = ['observations', 'actions', 'masks', 'absent', 'logProbs', 'values', 'advantages', 'returns', 'tails'] as const
 
-/** So many minibatches of nearly equal size, which may be empty. `rank` shifts which ones get what is left over. */
+/** Asks for exactly `count` minibatches of nearly equal size, which may be empty. `rank` shifts which of them get the remainder. */
 export interface Dealing {
   readonly count: number
   readonly rank: number
 }
 
 export class Minibatches {
-  /** Minibatches of one epoch. */
+  /** The number of minibatches per epoch. */
   readonly count: number
   readonly #source: Samples
   #random: SeededRandom
-  /** Where in the order each minibatch begins, and the last one ends. */
+  /** The positions in `#order` at which each minibatch begins, followed by the end of the last one. */
   readonly #bounds: readonly number[]
-  /** Samples that stay together: the steps of one environment, or 1. */
+  /** The number of samples that stay together: one environment's steps for a recurrent network, otherwise 1. */
   readonly #steps: number
-  /** Numbers of samples, or of environments, in the order of this epoch. */
+  /** The indices of the samples (or of the environments, for a recurrent network) in this epoch's order. */
   readonly #order: Uint32Array
-  /** The samples in that order, without long observations, and the row of `source` that each came from. */
+  /** The samples in this epoch's order, without long observations. `#from` has the source row of each. */
   readonly #dealt: Samples
   readonly #from: Uint32Array
-  /** Those of the epoch; long observations come with `take`. */
+  /** The minibatches of this epoch. Long observations are filled in only by `take`. */
   readonly all: readonly Samples[]
 
   /**
-   * Minibatches of `size` samples of `source`, of all of them where it has fewer; with a memory those of one environment at least.
-   * `inputs`: room for the observations of one.
+   * Makes minibatches of `size` samples, or one of all samples if `source` has fewer. With a recurrent network, a minibatch holds at least
+   * one whole environment. `inputs` has room for the observations of one minibatch.
    */
   constructor(source: Samples, size: number, random: SeededRandom, inputs: Float32Array, dealing?: Dealing) {
     const rows = source.logProbs.length
@@ -88,13 +93,13 @@ export class Minibatches {
     })
   }
 
-  /** Forgets the orders so far: the next ones follow from `random` alone. */
+  /** Resets the order, so that later shuffles depend only on `random`. */
   begin(random: SeededRandom): void {
     this.#random = random
     for (let i = 0; i < this.#order.length; i++) this.#order[i] = i
   }
 
-  /** Begins an epoch: a new order of the samples, as they are now. [Fisher and Yates 1938] */
+  /** Begins an epoch: shuffles the order, and copies the samples' current values into it. [Fisher and Yates 1938] */
   shuffle(): void {
     const order = this.#order
     for (let i = order.length - 1; i > 0; i--) {
@@ -108,7 +113,8 @@ export class Minibatches {
 
   state(fields: StateFields): void {
     randomField(fields, 'random', this.#random)
-    // A shrunk rollout is rounded to whole steps of all environments, whose number differs from machine to machine.
+    // The saved order may have another length: a shrunk rollout is rounded to whole steps of all environments, whose number differs between
+    // machines.
     if (!fields.restoring || fields.has('order', this.#order.length)) fields.array('order', this.#order)
   }
 
@@ -162,7 +168,10 @@ function copyOf(samples: Samples): Samples {
   }
 }
 
-/** Views of the samples from row `first` to before row `end`. Those of a memory hold where these rows are whole sequences, as a minibatch's are. */
+/**
+ * Views of the rows from `first` up to, but not including, `end`. The recurrent state's views are valid only if these rows are whole
+ * sequences, as in a minibatch.
+ */
 export function rowsOf(samples: Samples, first: number, end: number): Samples {
   const all = samples.logProbs.length
   const view = <T extends Actions | Uint8Array>(array: T) => array.subarray((array.length * first) / all, (array.length * end) / all) as T

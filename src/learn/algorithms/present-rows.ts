@@ -1,15 +1,16 @@
 /**
- * The last forward pass of an actor-critic network, narrowed to the rows of agents that were present. A loss is computed on it as on a network whose
- * batch has those rows alone; `spread` then leaves its gradients where the network's backward pass reads them, with zeros for absent agents.
+ * The last forward pass of an actor-critic network, narrowed to the rows of agents that were present. A loss can treat it like a network
+ * whose batch has only those rows. `spread` then copies the gradients to where the network's backward pass reads them, with zeros for
+ * absent agents.
  */
 import type { EngineNetwork } from '../../engines/engine.ts'
 import type { Actions, Outputs, PolicyHead } from '../networks/heads/head.ts'
 
 export class PresentRows implements Outputs {
-  /** Works on the narrowed outputs. */
+  /** A policy head that works on the narrowed outputs. */
   readonly policy: PolicyHead
   readonly #network: EngineNetwork
-  /** Of each head, room for its narrowed output and gradient. Vectors belong to no row and are the network's own. */
+  /** Buffers for each head's narrowed output and gradient. Outputs without rows, such as `logStd`, use the network's own buffers. */
   readonly #heads = new Map<string, { readonly size: number; readonly output: Float32Array; readonly gradient: Float32Array }>()
   #rows: readonly number[] = []
 
@@ -22,14 +23,14 @@ export class PresentRows implements Outputs {
     this.policy = policy.on(this, maxRows)
   }
 
-  /** Narrows the last forward pass to the rows whose flag in `absent` [n] is 0; returns how many they are. */
+  /** Narrows the last forward pass to the rows whose flag in `absent` [n] is 0, and returns their number. */
   narrow(absent: Uint8Array): number {
     this.#rows = [...absent.keys()].filter((row) => absent[row] === 0)
     for (const [name, { size, output }] of this.#heads) output.set(this.of(this.#network.output(name), size))
     return this.#rows.length
   }
 
-  /** A copy of those rows of `values` [n, width]. */
+  /** A copy of the present rows of `values` [n, width]. */
   of<T extends Actions>(values: T, width = 1): T {
     const narrowed = values.slice(0, this.#rows.length * width) as T
     for (const [to, from] of this.#rows.entries()) for (let k = 0; k < width; k++) narrowed[to * width + k] = values[from * width + k]!
@@ -46,7 +47,7 @@ export class PresentRows implements Outputs {
     return head?.gradient.subarray(0, this.#rows.length * head.size) ?? this.#network.outputGradient(name)
   }
 
-  /** Writes the gradients of the network's outputs; all zeros where nobody was present. */
+  /** Writes the narrowed gradients back to the network's output gradients. They are all zero if no agent was present. */
   spread(): void {
     for (const { name } of this.#network.outputs) {
       const head = this.#heads.get(name)

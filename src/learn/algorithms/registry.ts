@@ -1,6 +1,7 @@
 /**
- * The algorithms that this thread knows. A new built-in one adds its definition to the list below and touches nothing else.
- * Definitions lead to the algorithms' code, so nothing that an algorithm imports (collect, replay, sharing) may import this file: that is a cycle.
+ * The algorithms that this thread knows. To add a built-in one, add its definition to the list below; nothing else changes. Definitions
+ * import the algorithms' code, so no module that an algorithm imports (collect, replay, sharing) may import this file. That would be a
+ * cycle.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { a2c } from './a2c/definition.ts'
@@ -16,22 +17,22 @@ const definitions = [a2c, a3c, apex, impala, ppo, sac] as AlgorithmDefinition<un
 const ids = definitions.map(({ id }) => id)
 const BUILT_IN_COUNT = ids.length
 
-/** Ids of all known algorithms; it grows with each registration. */
+/** The ids of all known algorithms. The array grows with each registration. */
 export const ALGORITHMS: readonly string[] = ids
 
-/** Where none is named, the presets of these compete; the earlier one wins a tie. */
+/** If the user names no algorithm, the presets of these are compared. The earlier one wins a tie. */
 export const PREFERRED_ALGORITHMS: readonly string[] = [a2c.id, ppo.id, apex.id]
 
-/** It learns most environments without tuning. */
+/** PPO is the default because it learns most environments without tuning. */
 export const DEFAULT_ALGORITHM = ppo.id
 
-/** For slow environments with continuous actions. */
+/** The algorithm that needs the fewest steps, for slow environments with continuous actions. */
 export const FEWEST_STEPS_ALGORITHM = sac.id
 
-/** The default of release 3afa0c7 for every environment; its command lines still mean it. */
+/** The default algorithm of release 3afa0c7 for every environment. Command lines of that release still select it. */
 export const FIRST_DEFAULT_ALGORITHM = a2c.id
 
-/** Undefined for an id that is not known here, such as that of another peer's manifest. */
+/** Undefined for an id that this thread does not know, such as one from another peer's manifest. */
 export function findAlgorithm(id: string): AlgorithmDefinition | undefined {
   return definitions.find((definition) => definition.id === id)
 }
@@ -43,18 +44,18 @@ export function algorithmNamed(id: string): AlgorithmDefinition {
   throw new GrapevineError('algorithm', 'local', `There is no algorithm '${id}'; there are: ${ALGORITHMS.join(', ')}.`, { algorithm: id })
 }
 
-/** Ids of the algorithms that have an ability, for messages. */
+/** The ids of the algorithms for which `ability` is truthy, for messages. */
 export function algorithmsWith(ability: (definition: AlgorithmDefinition) => unknown): readonly string[] {
   return definitions.filter(ability).map(({ id }) => id)
 }
 
-/** For `registerAlgorithm`, which has checked the definition. */
+/** Adds a definition that `registerAlgorithm` has validated. */
 export function addAlgorithm(definition: AlgorithmDefinition): void {
   definitions.push(definition)
   ids.push(definition.id)
 }
 
-/** Whether a program registered it, so that no other thread knows it. */
+/** Whether a user's program registered the algorithm, in which case no other thread knows it. */
 export function isCustomAlgorithm(id: string): boolean {
   return ids.indexOf(id) >= BUILT_IN_COUNT
 }

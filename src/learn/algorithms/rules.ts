@@ -7,26 +7,32 @@ import type { SearchScale } from '../../ports/search-space.ts'
 
 interface Described {
   readonly about: string
-  /** Its name in Stable-Baselines3, only where the meaning is the same. */
+  /** The hyperparameter's name in Stable-Baselines3, if one has the same meaning. */
   readonly sb3?: string
-  /** Its name in CleanRL, likewise. */
+  /** The hyperparameter's name in CleanRL, if one has the same meaning. */
   readonly cleanRl?: string
-  /** Values that are written differently under those names: theirs, as text, to ours. */
+  /** Maps values that the other libraries write differently, given as text, to ours. */
   readonly theirValues?: Readonly<Record<string, HyperValue>>
-  /** It may change during a run, so `--search` may vary it. */
+  /** Set if the value may change during a run, so that `--search` may vary it. */
   readonly mutable?: true
-  /** Released peers do not know it, so a manifest names it only where it differs from `initial`. It has an entry in wire/abilities.ts. */
+  /**
+   * Set if released peers do not know this hyperparameter. A manifest then lists it only if it differs from `initial`, and it needs an
+   * entry in wire/abilities.ts.
+   */
   readonly added?: true
-  /** Hyperparameters of which each takes this one's effect away where it is not null. */
+  /** This hyperparameter has no effect if any of the listed ones is not null. */
   readonly replacedBy?: readonly string[]
-  /** It describes a schedule over the run, so giving it makes the schedules end with the run, also where a preset has a horizon. */
+  /**
+   * Set if the hyperparameter describes a schedule over the whole run. Giving it makes the schedules end with the run, even if the preset
+   * has its own horizon.
+   */
   readonly endsWithRun?: true
 }
 
 export type HyperparameterRule = Described &
   (
     | { readonly kind: 'integer' | 'number'; readonly initial: number; readonly min: number; readonly max: number }
-    /** A number, or null to leave it out. */
+    /** A number, or null to turn the feature off. */
     | { readonly kind: 'optional'; readonly initial: number | null; readonly min: number; readonly max: number }
     | { readonly kind: 'boolean'; readonly initial: boolean }
     | { readonly kind: 'choice'; readonly initial: string; readonly choices: readonly string[] }
@@ -35,8 +41,8 @@ export type HyperparameterRule = Described &
 export type HyperparameterRules = Readonly<Record<string, HyperparameterRule>>
 
 /**
- * The range that `--search` takes where none is named: between `ends`, widened to hold the run's value, or over a `factor` with that value in the middle.
- * `unless`: a hyperparameter that takes this one's effect away where it is not null.
+ * The range that `--search` uses if the user gives none: either `ends`, widened to include the run's value, or a total span of `factor`
+ * centred on that value. The hyperparameter is not searched if the one named by `unless` is not null.
  */
 export type DefaultRange = { readonly scale: SearchScale; readonly unless?: string } & (
   | { readonly ends: readonly [low: number, high: number] }
@@ -58,7 +64,7 @@ type ValueOf<Rule> = Rule extends { kind: 'integer' | 'number' }
 /** A valid value for each rule. */
 export type ValuesOf<Rules extends HyperparameterRules> = { readonly [Name in keyof Rules]: ValueOf<Rules[Name]> }
 
-/** `given`, which is known to be valid, completed with the defaults. */
+/** Completes `given`, which must already be validated, with the defaults. */
 export function withDefaults<Rules extends HyperparameterRules>(
   rules: Rules,
   given: Readonly<Record<string, HyperValue>>,
@@ -66,7 +72,7 @@ export function withDefaults<Rules extends HyperparameterRules>(
   return { ...Object.fromEntries(Object.entries(rules).map(([name, { initial }]) => [name, initial])), ...given } as ValuesOf<Rules>
 }
 
-/** What several algorithms have. Each takes the rules that it needs, and gives them its own defaults. */
+/** Rules that several algorithms share. Each algorithm takes those that it needs, and may override their defaults. */
 export const COMMON = {
   environments: { kind: 'integer', initial: 8, min: 1, max: 4096, sb3: 'n_envs', cleanRl: 'num_envs', about: 'parallel environments' },
   rolloutLength: {
@@ -147,7 +153,7 @@ export const COMMON = {
   },
 } as const satisfies HyperparameterRules
 
-/** The same for algorithms with a replay buffer. */
+/** Rules that the algorithms with a replay buffer share. */
 export const OFF_POLICY = {
   demonstrationShare: {
     kind: 'number',
@@ -201,6 +207,6 @@ export const SEARCHED = {
   learningRate: { scale: 'log', factor: 1_000 },
   gamma: { scale: 'horizon', ends: [0.9, 0.999] },
   entropyCoefficient: { scale: 'log', ends: [1e-4, 0.1] },
-  // A narrow one, since the time of a step grows with it.
+  // A narrow range, because the time per environment step grows with this value.
   updatesPerStep: { scale: 'log', factor: 4 },
 } as const satisfies DefaultRanges

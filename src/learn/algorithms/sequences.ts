@@ -1,6 +1,6 @@
 /**
- * Rollouts of actors whose network has a memory, as their learner reads them: they come with what was remembered when they began, and the rest is
- * remembered anew under the parameters of now.
+ * Recomputes the recurrent state of actors' rollouts in the learner. A rollout carries the state from its first step; all later states are
+ * recomputed under the current parameters.
  */
 
 import type { Arena, EngineNetwork, Memory } from '../../engines/engine.ts'
@@ -10,10 +10,10 @@ export class Sequences {
   readonly #network: EngineNetwork
   readonly #units: number
   readonly #begins: Uint8Array
-  /** After each row [rows, units]. */
+  /** The recurrent state after each row [rows, units]. */
   readonly #states: Float32Array
 
-  /** Null: the network has no memory. `rows`: of a rollout. */
+  /** Returns null if the network is not recurrent. `rows` is the size of a rollout. */
   static of(network: EngineNetwork, rows: number): Sequences | null {
     const { memory } = network.spec
     return memory === undefined ? null : new Sequences(network, memory, rows)
@@ -26,7 +26,7 @@ export class Sequences {
     this.#states = new Float32Array(rows * units)
   }
 
-  /** What a pass over the whole rollout goes on from; the same object's arrays are overwritten by the next. */
+  /** The initial state and episode starts for a forward pass over the whole rollout. The next call overwrites the returned `begins`. */
   whole({ memory: states, terminated, truncated, shape }: Experience): Memory {
     for (let row = shape.environments; row < this.#begins.length; row++) {
       const before = row - shape.environments
@@ -35,7 +35,10 @@ export class Sequences {
     return { states, begins: this.#begins }
   }
 
-  /** For a look at what follows the rollout, and at the final observations of its truncated episodes, in their order. */
+  /**
+   * The recurrent states for bootstrapping: `last` for the observations after the rollout, and `finals` for the final observations of its
+   * truncated episodes, in row order.
+   */
   ends(parameters: Arena, experience: Experience): { readonly last: Memory; readonly finals: Memory } {
     const units = this.#units
     const { observations, truncated, shape } = experience

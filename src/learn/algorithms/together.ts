@@ -1,16 +1,22 @@
-/** What algorithms need to make an iteration together with others: they yield their part, and continue with the total. */
+/**
+ * Helpers for an iteration that a group makes together. The algorithm is a generator: it yields its contribution to an all-reduce, and
+ * resumes with the total.
+ */
 import type { GroupDescription, Part, Share } from '../../ports/group.ts'
 import { ofPresent } from '../maths/absent.ts'
 import type { Iteration } from './update.ts'
 
 export type Together<Result> = Generator<Part, Result, Part>
 
-/** The side of an algorithm that can average gradients. */
+/** The interface of an algorithm that can average gradients in a group. */
 export interface GroupAlgorithm {
   readonly description: GroupDescription
-  /** As `Algorithm.iterate`. It has collected when it yields first, and whether it yields again depends on totals alone. */
+  /**
+   * Like `Algorithm.iterate`. The rollout is collected before the first yield. Whether it yields again depends only on the totals, so all
+   * members yield equally often.
+   */
   iterate(steps: number, share: Share): Together<Iteration>
-  /** Beside the optimiser's state, what members must hold alike. */
+  /** Adaptive state, other than the optimiser's, that must be equal on all members. */
   readonly adapted?: { numbers: readonly number[] }
 }
 
@@ -20,7 +26,10 @@ export function* summed(numbers: readonly number[]): Together<readonly number[]>
   return [...(yield { weight: 0, sums: Float64Array.from(numbers), values: NO_VALUES }).sums]
 }
 
-/** Ends what is left of `work` without other members. `last`: the part that it has yielded already. */
+/**
+ * Runs the rest of `work` without other members: each total is its own contribution. `last` is the contribution that it has already
+ * yielded.
+ */
 export function alone<Result>(work: Together<Result>, last?: Part): Result {
   let next = work.next(last!)
   while (!next.done) next = work.next(next.value)
@@ -38,7 +47,10 @@ export function powerSums(values: Float32Array, absent: Uint8Array | null = null
   return [present.length, sum, squares]
 }
 
-/** As `standardise`, by the `powerSums` of all members. `widen` may raise their variance. `unit`: what counts as a size of 1. */
+/**
+ * Like `standardise`, but with the summed `powerSums` of all members. `widen` may raise their variance. `unit` is the scale of the values,
+ * which multiplies the epsilon.
+ */
 export function standardiseBy(
   values: Float32Array,
   [count = 0, sum = 0, squares = 0]: readonly number[],

@@ -1,10 +1,10 @@
 /**
- * The one way from a gradient to the parameters: the learning rate's schedule, clipping, the optimiser, and the count of what was taken or skipped.
- * An update whose loss or gradient is not finite changes nothing and is named in the iteration.
+ * The only path from a gradient to the parameters: the learning rate schedule, gradient clipping, the optimiser, and the count of updates.
+ * An update whose loss or gradient is not finite changes nothing, and is reported in the iteration.
  *
- *   const iteration = update.begin(steps, rateFactor)
- *   if (update.accepts(loss)) { network.backward(parameters, observations, rows, gradient); update.apply(gradient) }
- *   return iteration
+ *     const iteration = update.begin(steps, rateFactor)
+ *     if (update.accepts(loss)) { network.backward(parameters, observations, rows, gradient); update.apply(gradient) }
+ *     return iteration
  */
 
 import type { Arena, EngineNetwork, OptimiserSpec, OptimiserState } from '../../engines/engine.ts'
@@ -12,38 +12,44 @@ import type { Part } from '../../ports/group.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { linearSchedule } from '../maths/schedules.ts'
 
-/** What `iterate` did; one object, reused. */
+/** The result of `Algorithm.iterate`. The same object is reused for every iteration. */
 export interface Iteration {
   /** Optimiser steps taken. */
   updates: number
-  /** The terms of the loss that were not finite, for which an update was skipped ("value loss and gradient"); null when none was. */
+  /** The terms that were not finite in a skipped update, such as "value loss and entropy". Null if no update was skipped. */
   bad: string | null
-  /** Steps by which the schedules advance beyond those that its own environments made: learned from others, or, below 0, not yet learned from. Absent: none. */
+  /**
+   * Steps to add to the schedules beyond those of this peer's environments: positive for other peers' steps that were learned from,
+   * negative for own steps not yet learned from. Absent means 0.
+   */
   othersSteps?: number
 }
 
 interface StepSettings {
   readonly learningRate: number
-  /** Absent: the rate is constant. */
+  /** If absent, the learning rate is constant. */
   readonly finalLearningRate?: number
   /** Absent or null: no clipping. */
   readonly maxGradientNorm?: number | null
-  /** Steps of the critics for each one of the actor; absent: 1. */
+  /** The critics' updates per update of the actor. Default 1. */
   readonly actorPeriod?: number
 }
 
 export class UpdateStep {
   readonly optimiser: OptimiserState
   readonly iteration: Iteration = { updates: 0, bad: null }
-  /** Of the iteration under way. */
+  /** The learning rate of the current iteration. */
   learningRate = 0
-  /** Of the last gradient, before clipping. */
+  /** The norm of the last gradient, before clipping. */
   gradientNorm = 0
-  /** Says where the schedules stand if the run's horizon is more than `horizonSteps`; null: at the steps given to `begin`. */
+  /**
+   * Returns the schedules' position if the run's horizon is not simply `horizonSteps` own steps. If null, the position is the `steps` given
+   * to `begin`.
+   */
   countedSteps: (() => number) | null = null
-  /** Where a group has agreed that the schedules stand; null: this learner is in none. */
+  /** The schedules' position that the group has agreed on, or null outside a group iteration. */
   agreedSteps: number | null = null
-  /** Where the schedules stand in this iteration. */
+  /** The schedules' position in this iteration, in environment steps. */
   scheduleSteps = 0
   readonly #network: EngineNetwork
   readonly #parameters: Arena
@@ -51,7 +57,7 @@ export class UpdateStep {
   #canonical: Float32Array | null = null
   readonly #horizonSteps: number
 
-  /** The hyperparameters are complete. */
+  /** `hyperparameters` must be complete. */
   constructor(
     network: EngineNetwork,
     parameters: Arena,
@@ -65,7 +71,7 @@ export class UpdateStep {
     this.#horizonSteps = horizonSteps
   }
 
-  /** As `Algorithm.tune`. */
+  /** Applies new hyperparameters, as described at `Algorithm.tune`. */
   tune(hyperparameters: object): void {
     this.#settings = hyperparameters as StepSettings
   }
@@ -87,12 +93,12 @@ export class UpdateStep {
     return Number.isFinite(loss)
   }
 
-  /** For a loss that knows which of its `terms` were not finite. */
+  /** Records a skipped update. `terms` names the loss terms that were not finite. */
   skip(terms: string): void {
     this.iteration.bad = terms
   }
 
-  /** Replaces `gradient`, the mean over so many `samples`, by that of the whole group. */
+  /** Replaces `gradient`, a mean over `samples` samples, with the mean over the whole group. `sums` are added up in the same all-reduce. */
   *averaged(gradient: Arena, samples: number, sums: Float64Array): Generator<Part, Part, Part> {
     this.#canonical ??= new Float32Array(this.#network.parameterCount)
     if (samples === 0) this.#canonical.fill(0)
@@ -103,7 +109,7 @@ export class UpdateStep {
     return total
   }
 
-  /** One optimiser step; false, and nothing changed, where the gradient is not finite. */
+  /** Makes one optimiser step. If the gradient is not finite, changes nothing and returns false. */
   apply(gradient: Arena): boolean {
     const { maxGradientNorm = null, actorPeriod } = this.#settings
     this.gradientNorm = this.#network.step(this.optimiser, this.#parameters, gradient, this.learningRate, maxGradientNorm, actorPeriod)
@@ -113,7 +119,7 @@ export class UpdateStep {
     return finite
   }
 
-  /** A fresh object, for the algorithm to add its own. */
+  /** A new statistics object, to which the algorithm adds its own. */
   statistics(): Record<string, number> {
     return { 'train/gradient_norm': this.gradientNorm, 'train/learning_rate': this.learningRate }
   }

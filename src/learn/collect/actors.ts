@@ -1,6 +1,6 @@
 /**
- * Actor threads as algorithms see them. `learn` says what a thread does (a job, structured-cloneable, and the loop that runs it); whoever has
- * threads (src/platform/node) starts them, watches over them, and starts those again that crash or hang.
+ * The interface between algorithms and actor threads. `learn` defines what a thread does: a structured-cloneable job, and the loop that
+ * runs it. The platform (src/platform/node) starts the threads, supervises them, and restarts those that crash or hang.
  */
 
 import type { Engine } from '../../engines/engine.ts'
@@ -9,47 +9,47 @@ import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
-/** What the threads of one learner do, each with its own number. */
+/** The job that all actor threads of one learner get. Each thread also gets its own index. */
 export interface ActorJob {
   readonly settings: LearnerSettings
-  /** The learner's: arenas have the same address for all. */
+  /** The learner's WebAssembly memory, so that arenas have the same addresses in all threads. */
   readonly memory: WebAssembly.Memory
-  /** Addresses of arenas, and shared buffers, as the algorithm orders them. */
+  /** The addresses of arenas. Their order, like that of `buffers`, is up to the algorithm. */
   readonly addresses: readonly number[]
   readonly buffers: readonly SharedArrayBuffer[]
-  /** Of epsilon-greedy actors: a float64 epsilon for each row of all actors, which the learner keeps up to date. */
+  /** For epsilon-greedy actors: one float64 epsilon per row of all actors, which the learner updates. */
   readonly exploration?: SharedArrayBuffer | undefined
 }
 
-/** What a loop knows of its thread. */
+/** An actor loop's connection to its supervisor. */
 export interface ActorLife {
   readonly index: number
   /** How many times this actor was started before. */
   readonly restarts: number
   readonly stopped: boolean
-  /** Says that the environments still move; not called for long means hung. */
+  /** A heartbeat, to be called as the environments step. A thread that stops calling it counts as hung. */
   beat(): void
-  /** An environment was made anew, and why. */
+  /** Reports that an environment was recreated, and why. */
   tell(message: string): void
-  /** While resting (waiting for the learner) no beat is expected. */
+  /** Marks the thread as waiting for the learner. No heartbeat is expected while it rests. */
   rest(resting: boolean): void
 }
 
 export interface RunningActors {
   /** Crashes and hangs so far, after each of which the actor was started again. */
   readonly restarts: number
-  /** The last of them in words: which actor, and why. */
+  /** A description of the last crash or hang: which actor, and why. */
   readonly lastFault: string | null
-  /** Looks after the threads; called by the learner now and then. */
+  /** Checks the threads and restarts failed ones. The learner calls this regularly. */
   supervise(): void
   /** Ends all threads; idempotent. */
   stop(): void
 }
 
-/** Before any thread runs. */
+/** The fault counters before any thread has started. */
 export const NO_FAULTS = { restarts: 0, lastFault: null } as const
 
-/** Prepares one thread; each call of the function that it returns works on new environments until stopped, or throws what they threw. */
+/** Prepares one actor thread. Each call of the returned function runs on new environments until stopped, and passes on their errors. */
 export type ActorLoop = (job: ActorJob, engine: WasmEngine, life: ActorLife) => () => void
 
 export interface ActorThreads {
@@ -57,7 +57,7 @@ export interface ActorThreads {
   start(job: ActorJob): RunningActors
 }
 
-/** The engine, known to lie in memory that threads share. Throws GrapevineError `actors` for another one. */
+/** Returns `engine` as the wasm engine, whose memory threads can share. Throws the GrapevineError `actors` for any other engine. */
 export function requireShared(engine: Engine): WasmEngine {
   if ('memory' in engine) return engine as WasmEngine
   throw new GrapevineError(
@@ -67,7 +67,7 @@ export function requireShared(engine: Engine): WasmEngine {
   )
 }
 
-/** Throws GrapevineError `actors` where wrappers normalise: each thread would see moments of its own. */
+/** Throws the GrapevineError `actors` if there are normalising wrappers, because each thread would have its own statistics. */
 export function requireNoMoments(moments: readonly unknown[]): void {
   if (moments.length === 0) return
   throw new GrapevineError(

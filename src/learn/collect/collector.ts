@@ -1,9 +1,11 @@
 /**
- * The one loop that steps environments for training. It fills an `Experience` with T steps under a `RolloutPolicy`, and handles action masks,
- * recurrent state, absent agents, turns and final observations for every algorithm. Episodes continue across rollouts. Nothing is allocated per step.
+ * The only loop that steps environments for training. It fills an `Experience` with T steps under a `RolloutPolicy`, and handles action
+ * masks, recurrent state, absent agents, turns and final observations for every algorithm. Episodes continue across rollouts. Nothing is
+ * allocated per step.
  *
- * Where the environments are split into lanes, each makes its T steps at its own pace, and the policy acts in one while the others step. A lane that
- * is done may go on with the next rollouts, as far as the caller allows, while a slow one finishes. The order of random draws then depends on timing.
+ * If the environments are split into lanes (one per worker), each lane makes its T steps at its own pace, and the policy acts for one lane
+ * while the others step. While a slow lane finishes, the others may continue into the next rollouts, as far as the caller allows. The order
+ * of random draws then depends on timing.
  */
 
 import type { Arena, EngineNetwork } from '../../engines/engine.ts'
@@ -31,29 +33,32 @@ export interface EpisodeRecord {
   record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep, finalInfo?: FinalInfo): void
 }
 
-/** Another player in some rows of a game. */
+/** A second policy that plays one side in some rows of a game. */
 export interface OtherPlayer {
-  /** After the policy has acted in `step`: replaces the actions of its player, and flags them absent. May overwrite the outputs of `network`. */
+  /**
+   * Called after the policy has acted in `step`. Replaces the actions of this player's moves, and flags those rows absent. May overwrite
+   * the outputs of `network`.
+   */
   reply(step: ExperienceStep, turn: Turn, network: EngineNetwork, random: SeededRandom): void
 }
 
 export interface CollectorOptions {
   readonly environment: TrainingVector & { readonly rival?: OtherPlayer }
-  /** Takes at least as many rows as there are environments. */
+  /** Must accept at least as many rows as the environment has. */
   readonly network: EngineNetwork
   readonly random: SeededRandom
-  /** Row i of the environments is seeded with `seed` + i. */
+  /** Environment i is seeded with `seed` + i. */
   readonly seed: number
-  /** Receives each step once all environments have made it. Absent: the reader of the rollout counts. */
+  /** Receives each step once all environments have made it. If absent, the consumer of the rollout counts the episodes. */
   readonly episodes?: EpisodeRecord
 }
 
-/** The lane whose turn it is, or all environments, and the rollout that it writes to. */
+/** The rows for which the policy acts now (one lane, or all environments), and the rollout that they write to. */
 export interface Turn {
   readonly environment: WrappedVector
-  /** Rows of the lanes before it. */
+  /** The index of the lane's first row in the whole vector. */
   readonly first: number
-  /** Recurrent state of its rows; null: the network has none. */
+  /** The recurrent state of these rows, or null if the network is not recurrent. */
   readonly remembered: Remembered | null
   readonly into: Experience
   readonly parameters: Arena
@@ -61,22 +66,27 @@ export interface Turn {
 
 /** What differs between algorithms while they collect. */
 export interface RolloutPolicy {
-  /** Writes the actions of a step whose observations and masks are set. Where the environment has `taken`, those actions replace its own. */
+  /**
+   * Writes the actions of a step whose observations and masks are set. If the environment has `taken`, its actions replace the policy's.
+   */
   act(step: ExperienceStep, turn: Turn): void
-  /** What the environments are given for `actions`. */
+  /** Converts sampled `actions` to those that the environments receive. */
   executable(actions: Actions): Actions
-  /** The step truncated episodes: their final observations are rows `from` to before `to` of `into.finalObservations`. Recurrent state is not yet reset. */
+  /**
+   * Called if the step truncated episodes. Their final observations are the rows [from, to) of `into.finalObservations`. The recurrent
+   * state has not been reset yet.
+   */
   bootstrap?(step: ExperienceStep, turn: Turn, from: number, to: number): void
 }
 
 interface Part extends Turn {
   into: Experience
   parameters: Arena
-  /** Steps that it has made since the start of the rollout that is asked for. */
+  /** The steps that this lane has made since the start of the rollout being collected. */
   at: number
-  /** Whether it has acted in step `at`. */
+  /** True if the policy has acted for step `at`, and the step's result is outstanding. */
   stepping: boolean
-  /** Where its next rollout begins [rows, d]. */
+  /** The observations with which this lane's next rollout begins [rows, d]. */
   readonly current: Float32Array
 }
 
@@ -84,7 +94,7 @@ export class Collector {
   readonly #options: CollectorOptions
   readonly #parts: readonly Part[]
   readonly #policy: RolloutPolicy
-  /** The rollout that is asked for, then those that lanes have gone on with. */
+  /** The rollout being collected, followed by later ones that fast lanes have already begun. */
   readonly #open: Experience[] = []
   readonly #spare: Experience[] = []
   #fresh = true
@@ -99,14 +109,14 @@ export class Collector {
       const { count, observationSpace } = environment
       const current = new Float32Array(count * observationSpace.low.length)
       end += count
-      // `collect` sets the last two before anything reads them.
+      // `collect` sets `into` and `parameters` before anything reads them.
       const turn = { environment, first: end - count, remembered: Remembered.of(network, count), into: null!, parameters: null! }
       return { ...turn, current, at: 0, stepping: false }
     })
     this.#reset(seed)
   }
 
-  /** Recurrent state of all rows where the next rollout begins, as a copy; undefined: the network has none. */
+  /** A copy of all rows' recurrent state at the start of the next rollout. Undefined if the network is not recurrent. */
   get memory(): { readonly states: Float32Array } | undefined {
     if (this.#parts[0]!.remembered === null) return undefined
     const units = this.#options.network.spec.memory!
@@ -116,8 +126,8 @@ export class Collector {
   }
 
   /**
-   * Fills `into` with the next steps under `parameters`, the policy after `version` updates. `ahead`: rollouts of the same shape that lanes may go on
-   * with meanwhile; the next calls return those, with the version under which they were begun.
+   * Fills `into` with the next steps under `parameters`, the policy after `version` updates. Fast lanes may meanwhile continue into at most
+   * `ahead` further rollouts of the same shape. Later calls return those, with the version under which they were begun.
    */
   collect(parameters: Arena, version: number, into: Experience, ahead = 0): void {
     const { split } = this.#options.environment
@@ -141,7 +151,10 @@ export class Collector {
     this.#options.episodes?.signs?.noteActions(into.actions, this.#options.environment.actionSpace)
   }
 
-  /** Where the next rollout begins; false where the environments were reset instead, as lanes always are. */
+  /**
+   * Saves or restores the point at which the next rollout begins. Returns false if the episodes cannot be continued, which is always so
+   * with lanes; a restore then resets the environments.
+   */
   state(fields: StateFields): boolean {
     const { environment, random } = this.#options
     const { current, remembered } = this.#parts[0]!
@@ -164,7 +177,7 @@ export class Collector {
     for (const { environment, first, current } of this.#parts) environment.reset(seed + first, current)
   }
 
-  /** Makes `into` the first open rollout, with the steps that lanes have made of it already. */
+  /** Makes `into` the first open rollout, and copies into it any steps that lanes have already made of that rollout. */
   #take(into: Experience, version: number): void {
     const [begun] = this.#open
     this.#open[0] = into
@@ -176,7 +189,7 @@ export class Collector {
     this.#fresh = false
   }
 
-  /** Records the steps of the first open rollout, from `from` on, that all have made; returns how many those are in all. */
+  /** Records the steps of the first open rollout, starting at `from`, that all lanes have made. Returns the total number of such steps. */
   #record(from: number): number {
     const { steps } = this.#open[0]!
     let done = steps.length
@@ -188,7 +201,7 @@ export class Collector {
     return done
   }
 
-  /** Where step `at` of the part is written, in `part.into` from now on. */
+  /** The buffers for the lane's step `at`. Also points `part.into` at the rollout that holds them. */
   #stepOf(part: Part): ExperienceStep {
     const { length } = this.#open[0]!.steps
     part.into = this.#open[Math.floor(part.at / length)]!
@@ -210,7 +223,7 @@ export class Collector {
     }
     step.masks?.set(environment.actionMasks!.observations)
     step.absent?.fill(0)
-    // Who moves, until the step shows who is next.
+    // Temporarily store the player to move. `noteHandovers` converts the flags after the step.
     step.handedOver?.set(environment.movers!.observations)
     this.#policy.act(step, part)
     this.#options.environment.rival?.reply(step, part, this.#options.network, this.#options.random)
@@ -244,7 +257,7 @@ export class Collector {
   }
 }
 
-/** Turns `flags` from who made each step into whether the other player is next. */
+/** Converts `flags` from the player who made each step to 1 if the other player moves next. */
 function noteHandovers(flags: Uint8Array, { terminated, truncated }: VectorBuffers, movers: Movers): void {
   for (let row = 0; row < flags.length; row++) {
     const next = (truncated[row] === 1 ? movers.finalObservations : movers.observations)[row]
@@ -252,7 +265,10 @@ function noteHandovers(flags: Uint8Array, { terminated, truncated }: VectorBuffe
   }
 }
 
-/** Packs the final observations of the rows truncated in this step, and their masks, behind those there are. `first`: the step's row in `into`. */
+/**
+ * Appends to `into` the final observations and masks of the rows truncated in this step (and terminated ones, with `keepsTerminal`).
+ * `first` is the step's first row in `into`.
+ */
 function keepFinals({ out }: ExperienceStep, { actionMasks }: WrappedVector, into: Experience, first: number): void {
   for (let row = 0; row < out.truncated.length; row++) {
     if (out.truncated[row] !== 1 && !(into.shape.keepsTerminal && out.terminated[row] === 1)) continue
@@ -274,7 +290,7 @@ function copyRow<T extends Float32Array | Uint8Array>(from: T, row: number, into
   for (let i = 0; i < width; i++) into[to * width + i] = from[row * width + i]!
 }
 
-/** The shape of rollouts of `steps` steps of `environment`; `network`: whose memory they begin with. */
+/** The shape of a rollout of `steps` steps of `environment`. If `network` is recurrent, the rollout includes its initial state. */
 export function experienceShape(environment: TrainingVector, steps: number, network?: NetworkSpec): ExperienceShape {
   const { actionSpace, count, observationSpace } = environment
   return {

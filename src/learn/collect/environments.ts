@@ -1,4 +1,4 @@
-/** The environments that a learner's settings name, in their wrappers. */
+/** Creates the wrapped environments that a learner's settings name. */
 
 import { ATTRIBUTES_FILE } from '../../envs/python/tasks/attributes.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
@@ -12,8 +12,9 @@ import type { ActorLife } from './actors.ts'
 import { splitOf, type TrainingVector } from './lanes.ts'
 
 /**
- * `count` of them as one vector; with `faults`, those that throw are made anew. Throws GrapevineErrors of the registry and the wrappers, and
- * `network_mismatch`. Where several workers step them, they are split into lanes, unless the same curve is wanted twice or they save their state.
+ * Creates `count` environments as one vector. With `faults`, instances that throw are recreated. If several workers step the vector, it is
+ * split into lanes, unless the run is deterministic or the environments save their state. Throws the errors of the registry and the
+ * wrappers, and `network_mismatch`.
  */
 export function makeEnvironments(
   settings: LearnerSettings,
@@ -47,26 +48,26 @@ export function makeEnvironments(
   )
 }
 
-/** Those of the environment, for instances that follow `set_attr`. */
+/** The environment's options, plus the file through which Python training instances receive `set_attr`. */
 export function trainingOptions({ environment, attributesFile }: LearnerSettings): Readonly<Record<string, unknown>> {
   return attributesFile && sourceOf(environment.id).inPython
     ? { ...environment.options, [ATTRIBUTES_FILE]: attributesFile }
     : environment.options
 }
 
-/** `makeEnvironments` for an actor thread: each step is a sign of life. `first`: number of the first of them in their thread. */
+/** `makeEnvironments` for an actor thread: each step sends a heartbeat, and faults are reported through `life`. */
 export function livingEnvironments(settings: LearnerSettings, count: number, life: ActorLife): TrainingVector {
   const environment = makeEnvironments(settings, count, { first: 0, tell: (message) => life.tell(message) })
   return watchedEnvironments(environment, { begin: () => undefined, end: () => life.beat() })
 }
 
-/** Hears when environments are at work, so that whoever cannot look into their thread sees how far they are. */
+/** Is told when the environments work, so that another thread can follow their progress. */
 export interface StepWatch {
-  /** All of them begin a step or a reset. */
+  /** All environments begin a step or a reset. */
   begin(): void
-  /** One of them has made its step; not told where all step together. */
+  /** One environment has finished its step. Not called if all environments step as one vector. */
   stepped(): void
-  /** All have made a step, or a reset (`steps` 0). */
+  /** All environments have finished a step, or a reset (`steps` is then 0). */
   end(steps: number): void
 }
 
@@ -101,7 +102,7 @@ export function watchedEnvironments(environment: TrainingVector, watch: Omit<Ste
       watch.end((all - before) * count)
     }
   }
-  // A lane that is overdue may be given although it is not done.
+  // `next` may return an overdue lane that is not done yet, so the wait in `step` is watched too.
   const vectors = split.vectors.map(
     (lane): WrappedVector => ({ ...lane, step: (actions, out) => watched(() => lane.step(actions, out), 0) }),
   )

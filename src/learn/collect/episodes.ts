@@ -1,6 +1,7 @@
 /**
- * Environment steps and finished training episodes of one peer: raw returns, lengths and infos of the last 100, and when they first solved the task.
- * With several agents an episode is that of their environment, and each agent's row counts as a step. One record per vector step; nothing is allocated.
+ * Counts one peer's environment steps and training episodes. It keeps the raw returns, lengths and infos of the last 100 episodes, and when
+ * they first reached the threshold. With several agents, an episode is that of their environment, and each agent's row counts as a step.
+ * Nothing is allocated per step.
  */
 
 import { type FinalInfo, RunningEpisodes } from '../../envs/agents/running-episodes.ts'
@@ -18,9 +19,9 @@ export class Episodes {
   steps = 0
   /** Episodes finished. */
   finished = 0
-  /** When the mean of a full window first reached the threshold, without the returns that absurd rewards made; null before. */
+  /** When the mean of a full window first reached the threshold, not counting returns inflated by absurd rewards. Null until then. */
   solved: { readonly steps: number; readonly returnMean: number } | null = null
-  /** Whether the rows are games of a policy against itself, whose returns say nothing: only `recordFinished` fills the window then. */
+  /** True in self-play, whose returns say nothing about progress. Only `recordFinished` then adds episodes to the window. */
   isSelfPlay = false
   readonly signs = new Signs()
   readonly #threshold: number | null
@@ -30,11 +31,14 @@ export class Episodes {
   /** null until an episode has an info. */
   #lastInfos: InfoTable | null = null
 
-  /** Episodes behind the means so far. */
+  /** The number of episodes that have entered the window so far. */
   #recorded = 0
   #lowest = Number.POSITIVE_INFINITY
 
-  /** `environments` rows; `threshold` null: never solved; `counted` [rows]: 1 where returns and lengths enter the means (null: everywhere). */
+  /**
+   * `environments` is the number of rows. With a null `threshold`, the task is never solved. `counted` [rows] has a 1 for each row whose
+   * episodes enter the means; null means all rows.
+   */
   constructor(environments: number, threshold: number | null, counted: Uint8Array | null = null) {
     this.#threshold = threshold
     this.#running = new RunningEpisodes(environments, (row, episodeReturn, length, info) => {
@@ -48,24 +52,24 @@ export class Episodes {
     return this.#mean(this.#lastReturns)
   }
 
-  /** Mean length in steps over the same episodes. */
+  /** The mean length, in steps, of the last 100 finished episodes. */
   get lengthMean(): number | null {
     return this.#mean(this.#lastLengths)
   }
 
-  /** Whether there are such episodes, and all have the same return. */
+  /** True if the window has episodes, and all of them have the same return. */
   get haveOneReturn(): boolean {
     const returns = this.#lastReturns.subarray(0, this.#recorded)
     return returns.length > 0 && returns.every((each) => each === returns[0])
   }
 
-  /** The share of those episodes whose return is the lowest that any has had; 0 before the first. */
+  /** The share of the window's episodes whose return is the lowest ever seen. 0 before the first episode. */
   get shareOfLowest(): number {
     const returns = this.#lastReturns.subarray(0, this.#recorded)
     return returns.reduce((sum, each) => sum + Number(each === this.#lowest), 0) / Math.max(1, returns.length)
   }
 
-  /** Metrics from `info` over the same episodes. */
+  /** The metrics from `info` over the last 100 finished episodes. */
   get infos(): TrainingInfo {
     if (this.#lastInfos === null) return {}
     const { sum, count } = this.#lastInfos.successes()
@@ -82,7 +86,7 @@ export class Episodes {
     this.recordFrom(0, rewards, terminated, truncated, team, finalInfo)
   }
 
-  /** One step of the environments from row `first` on, as many as there are rewards. */
+  /** Records one step for `rewards.length` rows, starting at row `first`. */
   recordFrom(
     first: number,
     rewards: Float32Array,
@@ -95,18 +99,18 @@ export class Episodes {
     this.#running.add(rewards, terminated, truncated, team, finalInfo, first)
   }
 
-  /** Forgets the episodes that run in the `count` rows from `first` on: their environments began anew. */
+  /** Discards the running episodes of `count` rows starting at `first`, because their environments were reset. */
   forget(first: number, count: number): void {
     this.#running.forget(first, count)
   }
 
-  /** The means begin afresh: the policy is another one. */
+  /** Empties the window, because the policy has been replaced. */
   clear(): void {
     this.#recorded = 0
     this.#lastInfos = null
   }
 
-  /** Counters and means; episodes that run go on with `runningState`. */
+  /** Saves or restores the counters and the window. `runningState` covers the episodes in progress. */
   state(fields: StateFields): void {
     fields.array('returns', this.#lastReturns)
     fields.array('lengths', this.#lastLengths)
@@ -126,7 +130,7 @@ export class Episodes {
     )
   }
 
-  /** What `shareOfLowest` needs beside `state`. */
+  /** Saves or restores the lowest return, which `shareOfLowest` needs in addition to `state`. */
   lowestState(fields: StateFields): void {
     fields.numbers(
       'lowest',
@@ -137,7 +141,7 @@ export class Episodes {
     )
   }
 
-  /** Returns and lengths of the episodes that run. */
+  /** Saves or restores the returns and lengths of the episodes in progress. */
   runningState(fields: StateFields): void {
     const { returns, lengths, missed } = this.#running
     fields.array('running', returns)
@@ -146,7 +150,7 @@ export class Episodes {
     if (fields.restoring ? fields.has('missed') : missed.some((steps) => steps > 0)) fields.array('missed', missed)
   }
 
-  /** An episode that was counted elsewhere. */
+  /** Adds a finished episode to the window. Also used for episodes that were played elsewhere. */
   recordFinished(episodeReturn: number, length: number, info?: EpisodeInfo): void {
     this.#count(episodeReturn, length)
     const slot = this.#recorded++ % EPISODE_WINDOW
@@ -175,7 +179,10 @@ export class Episodes {
   }
 }
 
-/** The mean of `returns` without those that are many times as large as all others: a few, or more that are too large for the `threshold` as well. */
+/**
+ * The mean of `returns` without outliers. Up to MAX_ABSURD_RETURNS returns are dropped if they are many times larger in magnitude than all
+ * others. More are dropped, up to half, if they also dwarf `threshold`.
+ */
 function soundMean(returns: Float64Array, threshold: number | null): number {
   const sizes = returns.map(Math.abs).sort().reverse()
   const isAbsurd = (count: number): boolean => {
@@ -191,13 +198,13 @@ function soundMean(returns: Float64Array, threshold: number | null): number {
   return sum / (returns.length - absurd)
 }
 
-/** Mean return of a saved learner's last episodes, without those that absurd rewards made; null before there are enough to tell. */
+/** The mean return of a saved learner's last episodes, without outliers from absurd rewards. Null until the window is full. */
 export function savedReturnMean(state: LearnerState, threshold: number | null): number | null {
   const returns = savedReturns(state)
   return returns && soundMean(returns, threshold)
 }
 
-/** The returns of those episodes; null before the window is full. */
+/** The returns of a saved learner's last episodes. Null until the window is full. */
 export function savedReturns(state: LearnerState): Float64Array | null {
   const { 'episodes/counters': [, , recorded = 0] = [], 'episodes/returns': returns } = state
   return returns === undefined || recorded < returns.length ? null : Float64Array.from(returns)

@@ -1,6 +1,6 @@
 /**
- * Ape-X's rollout policy: epsilon-greedy, with one epsilon per environment. It records the Q values that it acted by, from which the initial
- * priorities come, so the rollout's shape needs `qValues`.
+ * Ape-X's rollout policy: epsilon-greedy, with one epsilon per environment. It records its Q values, from which the initial priorities are
+ * computed, so the rollout's shape needs `qValues`.
  */
 
 import type { Arena } from '../../engines/engine.ts'

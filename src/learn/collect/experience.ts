@@ -1,6 +1,7 @@
 /**
- * Rollouts on their way from actors to a learner: T steps of B environments under one policy, with all that off-policy correction needs.
- * One lies in one buffer, which may be shared between threads; row t * B + b. What the learner knows better by then (values) is left out.
+ * A rollout on its way from an actor to a learner: T steps of B environments under one policy, with everything that off-policy correction
+ * needs. A rollout occupies one buffer, which may be shared between threads. Step t of environment b is row t * B + b. Values are stored
+ * only if the shape asks for them.
  */
 
 import type { Arena } from '../../engines/engine.ts'
@@ -13,24 +14,24 @@ import type { Actions } from '../networks/heads/head.ts'
 import type { StateFields } from '../state.ts'
 
 export interface ExperienceShape {
-  /** T */
+  /** T, the steps per environment. */
   readonly steps: number
-  /** B */
+  /** B, the rows of the vector environment. */
   readonly environments: number
   /** Floats of one observation. */
   readonly observationSize: number
   /** Elements of one action. */
   readonly actionWidth: number
   readonly discrete: boolean
-  /** Flags of one action mask; absent or 0: every choice is always allowed. */
+  /** The flags in one action mask. Absent or 0 if all actions are always allowed. */
   readonly maskSize?: number
-  /** Rows of one environment, where it has several agents. */
+  /** The rows per environment, if it has several agents. */
   readonly agents?: number
-  /** Of a game in turns, which has no `agents`. */
+  /** Set for a turn-based game, which never has `agents`. */
   readonly players?: 2
-  /** Units of the network's memory; absent: it has none. */
+  /** The units of the network's recurrent layer, if it has one. */
   readonly memory?: number
-  /** Whether actors that choose by Q values leave those here. */
+  /** True if the actors record the Q values by which they chose. */
   readonly qValues?: boolean
   /** Whether the policy records state values as it acts. It then values final observations at once, so only those of one step are kept. */
   readonly values?: boolean
@@ -38,7 +39,7 @@ export interface ExperienceShape {
   readonly keepsTerminal?: true
 }
 
-/** Where step t of a rollout is written: what the policy saw and did, and what came of it. Final observations are overwritten by the next step. */
+/** The buffers of one step of a rollout: what the policy saw and did, and the result. The next step overwrites the final observations. */
 export interface ExperienceStep {
   readonly observations: Float32Array
   readonly actions: Actions
@@ -51,20 +52,20 @@ export interface ExperienceStep {
   readonly nextValues: Float32Array
   readonly out: VectorBuffers
   readonly team: TeamStep | undefined
-  /** Of a game, as in Experience; null elsewhere. */
+  /** In a game, this step's rows of `Experience.absent`; otherwise null. The same holds for `handedOver`. */
   readonly absent: Uint8Array | null
   readonly handedOver: Uint8Array | null
   readonly finalInfo: FinalInfo
-  /** As `writeGoalInfo` fills it; empty without `keepsTerminal`. */
+  /** The encoded infos, as `writeGoalInfo` writes them. Empty without `keepsTerminal`. */
   readonly goalInfos: Uint8Array
 }
 
-/** Floats of the head, two doubles: version of the policy, and whether its environments begin here. */
+/** The size of the header in float32 units. It holds two doubles: the policy's version, and the flag `fresh`. */
 const HEAD_FLOATS = 4
 
 export class Experience {
   readonly shape: ExperienceShape
-  /** Which of the learner's environments these are: the number of the first. */
+  /** The index of this rollout's first environment among all of the learner's environments. */
   readonly firstRow: number
   /** [T * B, d] */
   readonly observations: Float32Array
@@ -72,7 +73,7 @@ export class Experience {
   readonly lastObservations: Float32Array
   /** Actions as sampled [T * B, a]. */
   readonly actions: Actions
-  /** What could be chosen [T * B, m]; null: everything, always. */
+  /** The action masks [T * B, m], or null if all actions are always allowed. */
   readonly masks: Uint8Array | null
   /** Log-probabilities of the actions under the policy that took them [T * B]. */
   readonly logProbs: Float32Array
@@ -84,35 +85,37 @@ export class Experience {
   readonly terminated: Uint8Array
   /** [T * B], 0 or 1 */
   readonly truncated: Uint8Array
-  /** 1: a step that no loss counts, as that of an absent agent, or a move of another policy in a game [T * B]; null: there are no agents or players. */
+  /**
+   * 1 for a step that no loss counts: that of an absent agent, or another policy's move in a game [T * B]. Null without agents or players.
+   */
   readonly absent: Uint8Array | null
-  /** 1: the observation after the step, or the final one of a truncated game, is the other player's [T * B]; null: it is no game. */
+  /** 1 if the next observation (or the final one of a truncated game) is the other player's view [T * B]. Null unless this is a game. */
   readonly handedOver: Uint8Array | null
   /** The final observations of the truncated episodes, packed in the order of their rows: room for [T * B, d]. */
   readonly finalObservations: Float32Array
-  /** Largest Q value of each of those; empty without `qValues`. */
+  /** The largest Q value of each final observation. Empty without `qValues`. */
   readonly finalQ: Float32Array
-  /** What could have been chosen there [T * B, m]; null where `masks` are, and without `qValues`. */
+  /** The action masks of the final observations [T * B, m]. Null without masks or without `qValues`. */
   readonly finalMasks: Uint8Array | null
-  /** Value of each observation, and of what followed it [T * B]; empty without `values`. */
+  /** The value of each observation [T * B]; `nextValues` has that of its successor. Both are empty unless the shape has `values`. */
   readonly values: Float32Array
   readonly nextValues: Float32Array
-  /** What the actor's network remembered at the start [B, units]; empty without a memory. */
+  /** The actor's recurrent state at the start of the rollout [B, units]. Empty if the network is not recurrent. */
   readonly memory: Float32Array
   readonly steps: readonly ExperienceStep[]
-  /** Of the episodes that ended with one, by row. */
+  /** The final info of each episode that ended with one, by row. */
   readonly finalInfos = new Map<number, EpisodeInfo>()
-  /** All of it but those. */
+  /** The rollout's whole buffer. It holds everything except `finalInfos` and `finalRows`. */
   readonly bytes: Uint8Array
-  /** While it is written: the row of each final observation. */
+  /** The row of each final observation. Valid only while the rollout is being written. */
   finalRows: number[] = []
   readonly #head: Float64Array
-  /** As of TeamStep [T * B]. */
+  /** The `over` flags of TeamStep [T * B]. */
   readonly #over: Uint8Array | null
   readonly #goalInfos: Uint8Array
-  /** Of all steps: observations [(T + 1) * B, d], Q values, and where environments write final observations [B, d]. */
+  /** The arrays of which steps take views: observations [(T + 1) * B, d], Q values, and a scratch buffer for final observations [B, d]. */
   readonly #views: Readonly<Record<'observations' | 'bestQ' | 'actionQ' | 'finalObservations', Float32Array>>
-  /** Steps of some rows, by the first of them. */
+  /** A cache for `rows`, keyed by the first row. */
   readonly #rows = new Map<number, { readonly count: number; readonly steps: readonly ExperienceStep[] }>()
 
   /** `buffer` holds at least `experienceBytes(shape)` from `offset`, a multiple of 8. */
@@ -141,7 +144,7 @@ export class Experience {
     this.finalObservations = floats((shape.values ? count : rows) * width)
     this.values = floats(shape.values ? rows : 0)
     this.nextValues = floats(shape.values ? rows : 0)
-    // Of each observation acted in, of each action taken, and of final observations.
+    // The largest Q value of each observation, the Q value of each action taken, and the largest of each final observation.
     const bestQ = floats(qValues ? rows : 0)
     const actionQ = floats(qValues ? rows : 0)
     this.finalQ = floats(qValues ? rows : 0)
@@ -160,7 +163,7 @@ export class Experience {
     this.steps = this.rows(0, count)
   }
 
-  /** The steps of `count` of the environments, from number `first` on. */
+  /** The step buffers for `count` environments, starting at index `first`. */
   rows(first: number, count: number): readonly ExperienceStep[] {
     const known = this.#rows.get(first)
     if (known !== undefined && known.count === count) return known.steps
@@ -197,17 +200,17 @@ export class Experience {
     return steps
   }
 
-  /** Updates of the learner behind the policy that acted. */
+  /** The learner's update count for the policy that collected this rollout. */
   get version(): number {
     return this.#head[0]!
   }
 
-  /** Whether the environments were new or started again, so that no episode goes on from an earlier rollout. */
+  /** True if the environments were reset before this rollout, so that no episode continues from an earlier one. */
   get fresh(): boolean {
     return this.#head[1] === 1
   }
 
-  /** Another rollout is written here from now on. */
+  /** Begins a new rollout in this buffer. */
   begin(version: number, fresh: boolean): void {
     this.#head[0] = version
     this.#head[1] = fresh ? 1 : 0
@@ -215,7 +218,7 @@ export class Experience {
     if (this.finalInfos.size > 0) this.finalInfos.clear()
   }
 
-  /** Becomes `other`, which has the same shape. */
+  /** Copies `other`, which must have the same shape, into this rollout. */
   copy(other: Experience): void {
     this.bytes.set(other.bytes)
     this.finalRows = other.finalRows.slice()
@@ -223,7 +226,7 @@ export class Experience {
     for (const [row, info] of other.finalInfos) this.finalInfos.set(row, info)
   }
 
-  /** Brings final observations that were written in any order into that of their rows. */
+  /** Sorts the final observations, which lanes write in any order, by row. */
   sortFinals(): void {
     const { finalRows: rows, shape } = this
     const order = [...rows.keys()].sort((one, other) => rows[one]! - rows[other]!)
@@ -255,18 +258,18 @@ export function experienceBytes(shape: ExperienceShape): number {
   return Math.ceil((floats * Float32Array.BYTES_PER_ELEMENT + flags) / 8) * 8 + goalInfoBytes(shape)
 }
 
-/** Where a learner gets rollouts from: actors in its own thread, or in others. */
+/** A learner's source of rollouts: actors in the learner's own thread, or in other threads. */
 export interface ExperienceSource {
-  /** Makes `parameters`, the policy after `version` updates, the one that rollouts begin with from now on. */
+  /** Publishes `parameters`, the policy after `version` updates, for all rollouts that begin from now on. */
   publish(parameters: Arena, version: number): void
-  /** The next rollout, the caller's until it is released; null: none came for a while, and the caller may see to other things. */
+  /** The next rollout, which the caller owns until `release`. Null if none arrived in time, so that the caller can do other work. */
   take(): Experience | null
   release(experience: Experience): void
   /** Crashes and hangs of actor threads; null without threads. */
   readonly faults: Progress['actors']
-  /** Adds what is worth reporting. */
+  /** Adds this source's own statistics. */
   describe(statistics: Record<string, number>): void
-  /** False where environments began, or will begin, anew. */
+  /** Saves or restores the source's state. Returns false if the environments' episodes cannot be continued. */
   state(fields: StateFields): boolean
   stop(): void
 }

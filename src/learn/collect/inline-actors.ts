@@ -13,9 +13,9 @@ export class InlineActors implements ExperienceSource {
   readonly faults = null
   readonly #collector: Collector
   readonly #experience: Experience
-  /** Of the copies in `#policies`; null: that holds the live parameters. */
+  /** The network that allocated the copies in `#policies`. Null if `#policies` just holds the live parameters. */
   readonly #network: EngineNetwork | null
-  /** The last `lag` + 1 policies; the one after `version` updates at `version` modulo their number. */
+  /** A ring of the last `lag` + 1 policies, indexed by version modulo its length. */
   readonly #policies: Arena[]
   #first: number | null = null
   #version = 0
@@ -48,7 +48,7 @@ export class InlineActors implements ExperienceSource {
   describe(): void {}
 
   state(fields: StateFields): boolean {
-    // Saved by a learner whose actors were threads.
+    // A state without this field was saved by a learner whose actors were threads.
     if (fields.restoring && !fields.has('random')) return false
     if (this.#network !== null) {
       for (const [i, policy] of this.#policies.entries()) arenaField(fields, `policy/${i}`, this.#network, policy)

@@ -1,9 +1,12 @@
-/** How many instances an evaluation creates: of a custom environment no more than training does, because a simulator may have one port or one world. */
+/**
+ * Limits the instances that an evaluation creates. A custom environment gets no more than in training, because a simulator may have only
+ * one port or one world.
+ */
 
 import { sourceOf } from '../../envs/source.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 
-/** As a field of a policy's facts; none for a built-in environment, of which there can be any number. */
+/** The `instances` field for a policy's facts. Empty for a built-in environment, which can have any number of instances. */
 export function trainedInstances(id: string, { hyperparameters }: LearnerSettings['algorithm']): { readonly instances?: number } {
   const { environments } = hyperparameters
   return typeof environments === 'number' && sourceOf(id).kind !== 'builtin' ? { instances: environments } : {}

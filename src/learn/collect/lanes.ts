@@ -6,22 +6,22 @@ import type { ActionMasks, Lanes, Movers, VectorEnvironment } from '../../envs/t
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 
 export interface Split {
-  /** One for each lane, in order; all have `begin`. Their own `reset` only returns the observations of the `reset` below. */
+  /** One vector per lane, in order; all have `begin`. Their own `reset` only returns the observations from the last `Split.reset`. */
   readonly vectors: readonly WrappedVector[]
-  /** Begins new episodes in all at once; row i is seeded with `seed` + i. */
+  /** Begins new episodes in all lanes at once. Environment i is seeded with `seed` + i. */
   reset(seed: number): void
   /** See `Lanes.next`. */
   next(): number
 }
 
-/** What a collector steps: the lanes of `split` where there is one, and then never the vector itself. */
+/** The environment that a collector steps. If it has `split`, only those lanes are stepped, never the vector itself. */
 export interface TrainingVector extends WrappedVector {
   readonly split?: Split
-  /** As in ExperienceShape. */
+  /** See `ExperienceShape.keepsTerminal`. */
   readonly keepsTerminal?: true
 }
 
-/** `whole`: `inner` in its wrappers. `wrap` puts the same around a lane. */
+/** `whole` is `inner` with its wrappers. `wrap` applies the same wrappers to one lane. */
 export function splitOf(
   inner: VectorEnvironment,
   lanes: Lanes,

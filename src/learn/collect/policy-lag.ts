@@ -1,6 +1,6 @@
 import type { StateFields } from '../state.ts'
 
-/** How many updates old the policies behind the last rollouts were: mean and maximum over a window. */
+/** The number of recent rollouts over which the mean and maximum policy lag, in updates, are taken. */
 const WINDOW = 100
 
 export class LagWindow {
@@ -11,7 +11,7 @@ export class LagWindow {
     this.#lags[this.#count++ % WINDOW] = lag
   }
 
-  /** 0 before the first. */
+  /** The mean lag, or 0 before the first rollout. */
   get mean(): number {
     let sum = 0
     for (let i = 0; i < this.#size; i++) sum += this.#lags[i]!

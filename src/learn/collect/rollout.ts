@@ -1,6 +1,7 @@
 /**
- * On-policy rollouts: T steps of B environments under one set of parameters, with the values that advantages need; row t * B + b. The arrays are
- * reused by the next rollout. The final observation of a truncated episode is valued at once, while its recurrent state is still there.
+ * On-policy rollouts: T steps of B environments under one set of parameters, with the values that advantages need. Step t of environment b
+ * is row t * B + b. The next rollout reuses the arrays. The final observation of a truncated episode is valued at once, while its recurrent
+ * state is still available.
  */
 
 import type { Arena, EngineNetwork, Memory } from '../../engines/engine.ts'
@@ -15,40 +16,40 @@ import { Experience } from './experience.ts'
 import type { TrainingVector } from './lanes.ts'
 import { samplingPolicy } from './sampling-policy.ts'
 
-/** What the network remembered when a rollout of so many steps began, and where in it episodes begin. */
+/** The recurrent state at the start of a rollout of `steps` steps, and the rows at which episodes begin. */
 export interface RolloutMemory extends Required<Pick<Memory, 'states' | 'begins'>> {
   readonly steps: number
 }
 
-/** Where an algorithm that learns from its own policy has rollouts from: environments of its own, or those of several peers. */
+/** An on-policy algorithm's source of rollouts: its own environments, or those of several peers. */
 export interface RolloutSource {
-  /** Of the next rollout; absent: it cannot be changed. */
+  /** The discount factor for the next rollout. Absent if it cannot be changed. */
   gamma?: number
-  /** Absent: the rollout is made of parts that several peers collected. */
+  /** Absent if the rollout is made of parts that several peers collected. */
   readonly trajectory?: Trajectory
   readonly rows: number
   /** Observations in which a policy acted [rows, d] */
   readonly observations: Float32Array
   /** Actions as sampled [rows, a] */
   readonly actions: Actions
-  /** What the policy was allowed to choose [rows, m]; null: everything, always. */
+  /** The action masks [rows, m], or null if all actions are always allowed. */
   readonly masks: Uint8Array | null
-  /** 1: a step that no loss counts, as in Experience [rows]; null: there are no agents or players. */
+  /** 1 for a step that no loss counts, as in Experience [rows]. Null without agents or players. */
   readonly absent: Uint8Array | null
-  /** Values of the observations under the parameters of now [rows] */
+  /** The values of the observations under the current parameters [rows]. */
   readonly values: Float32Array
-  /** Log-probabilities of the actions under the policies that took them [rows]; null: this peer's current one did, and they were not asked for. */
-  readonly logProbs: Float32Array | null
-  /** Null: the network has none. */
-  readonly memory: RolloutMemory | null
   /**
-   * Steps environments; true where a rollout is complete then. `steps`: environment steps behind the schedules, beyond which `othersSteps` says how
-   * many more than its own there are.
+   * The log-probabilities of the actions under the policies that took them [rows]. Null if this peer's current policy took all actions and
+   * log-probabilities were not requested.
    */
+  readonly logProbs: Float32Array | null
+  /** Null if the network is not recurrent. */
+  readonly memory: RolloutMemory | null
+  /** Steps the environments, and returns true if a rollout is then complete. `steps` is the schedules' position in environment steps. */
   collect(parameters: Arena, steps: number): boolean
-  /** By how many steps more than it made itself the schedules go on with the last call of `collect`; less than 0: fewer. */
+  /** The steps by which the last `collect` advances the schedules beyond this peer's own steps. May be negative. */
   readonly othersSteps: number
-  /** Whether an episode of the complete rollout ended otherwise than by a time limit. */
+  /** Whether any episode in the completed rollout terminated, as opposed to being truncated. */
   readonly terminates: boolean
   /** Generalised advantages and value targets of the complete rollout [rows]. */
   estimate(lambda: number, advantages: Float32Array, returns: Float32Array, units?: ValueUnits): void
@@ -62,23 +63,26 @@ export interface RolloutOptions {
   readonly policy: PolicyHead
   readonly episodes: EpisodeRecord
   readonly random: SeededRandom
-  /** T */
+  /** T, the steps per environment. */
   readonly length: number
   readonly gamma: number
-  /** Row i of the environments is seeded with `seed` + i. */
+  /** Environment i is seeded with `seed` + i. */
   readonly seed: number
   /** Whether `logProbs` are recorded, as they always are with a recurrent layer. */
   readonly scores?: boolean
 }
 
 /**
- * A long rollout of small steps is collected in pieces of so many steps, and those are copied. Every step has a dozen views of its own: those of a
- * piece stay in the cache, whereas fetching those of 1,024 steps of four Pendulums takes as long as stepping them.
+ * A long rollout with small observations is collected in pieces of this many steps, which are then copied into place. Each step has a dozen
+ * array views. Those of one piece stay in the CPU cache, whereas fetching those of 1,024 steps of four Pendulums takes as long as stepping
+ * them.
  */
 const PIECE_STEPS = 32
-/** Floats of a step's observations up to which copying them costs less than that. */
+/**
+ * The most observation floats per vector step for which collecting in pieces pays. Beyond this, copying costs more than the cache misses.
+ */
 const SMALL_STEP = 256
-/** The arrays of an experience that are read here, and that have a row for each step. */
+/** The per-step arrays of an Experience that a Rollout reads, and so must copy from each piece. */
 const PER_STEP = [
   'observations',
   'actions',
@@ -108,10 +112,10 @@ export class Rollout implements RolloutSource {
   readonly #options: RolloutOptions
   readonly #collector: Collector
   readonly #experience: Experience
-  /** What the collector fills at a time; may be all. */
+  /** The buffer that the collector fills in one call: a short piece, or the whole rollout. */
   readonly #piece: Experience
 
-  /** `before`: a rollout of another length whose episodes continue in this one; without it the environments are reset. */
+  /** `before` is a rollout of another length whose episodes continue in this one. Without it, the environments are reset. */
   constructor(options: RolloutOptions, before: Rollout | null = null) {
     const { environment, network, policy, length } = options
     const experience = new Experience({ ...experienceShape(environment, length, network.spec), values: true })
@@ -181,7 +185,7 @@ export class Rollout implements RolloutSource {
     this.#collector.close()
   }
 
-  /** Copies the piece to where it belongs, from `step` on. */
+  /** Copies the piece into the whole rollout, starting at step `step`. */
   #place(step: number): void {
     const [piece, whole] = [this.#piece, this.#experience]
     for (const name of PER_STEP) whole[name]?.set(piece[name]!, (piece[name]!.length / PIECE_STEPS) * step)

@@ -4,7 +4,7 @@ import type { PolicyHead } from '../networks/heads/head.ts'
 import { createPolicyHead, forbidChoices } from '../networks/policy-head.ts'
 import type { CollectorOptions, RolloutPolicy } from './collector.ts'
 
-/** `scores`: whether it records the log-probabilities of its actions. */
+/** `scores` says whether the policy records the log-probabilities of its actions. */
 export function samplingPolicy(
   { environment: all, network, random }: CollectorOptions,
   head: PolicyHead = createPolicyHead(network, all.actionSpace, all.count),

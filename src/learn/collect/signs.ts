@@ -1,20 +1,20 @@
-/** Gathers the signs by which a run that does not learn is recognised. Training never reads them, and no checkpoint holds them. */
+/** Collects the signs by which a run that does not learn is recognised. They do not affect training, and are not saved in checkpoints. */
 
 import type { Space } from '../../envs/types.ts'
 import type { LearningSigns } from '../../ports/learner.ts'
 
-/** The fewest first episodes that later ones are compared with. A power of two. */
+/** The smallest number of initial episodes that later ones are compared with. Must be a power of two. */
 const FIRST_EPISODES = 4
 /** Standard errors by which later returns must exceed the first ones to count as better. */
 const STANDARD_ERRORS = 2
-/** Share of an action's range, at each end, that counts as its bound: tanh never quite gets there. */
+/** The share of an action's range, at each end, that counts as being at the bound, because tanh never quite reaches it. */
 const BOUND_MARGIN = 0.01
-/** Rows of a rollout that are looked at, so that the cost does not grow with it. */
+/** The rows of a rollout that are sampled, so that the cost does not grow with the rollout's size. */
 const SAMPLED_ROWS = 64
-/** About so many of the last sampled values make the share at the bounds. */
+/** `atBounds` is a moving average over about this many sampled action values. */
 const BOUND_WINDOW = 128
 
-/** Of returns, less the first one. */
+/** Running sums of the episodes' returns, each minus the first return. */
 interface Sums {
   count: number
   sum: number
@@ -22,10 +22,10 @@ interface Sums {
 }
 
 export class Signs {
-  /** Set directly where other threads see the actions. */
+  /** The share of recent action values at their bounds. Set directly if the actions are seen only in other threads. */
   atBounds = 0
   readonly #all: Sums = { count: 0, sum: 0, squares: 0 }
-  /** `#all` after 4, 8, 16, ... episodes. */
+  /** Copies of `#all` after 4, 8, 16, ... episodes. */
   readonly #marks: Sums[] = []
   #first: { readonly episodeReturn: number; readonly length: number } | null = null
   #lengthsDiffer = false
@@ -44,7 +44,7 @@ export class Signs {
   noteActions(actions: ArrayLike<number>, space: Space): void {
     if (space.kind !== 'box') return
     const { low, high } = space
-    // An odd number of rows, so as not to meet the same one of 2^n environments each time.
+    // The stride is an odd number of rows, so that it does not hit the same one of 2^n environments each time.
     const stride = low.length * (Math.ceil(actions.length / low.length / SAMPLED_ROWS) | 1)
     for (let at = 0; at < actions.length; at += stride) {
       for (let k = 0; k < low.length; k++) {
@@ -58,12 +58,14 @@ export class Signs {
   read(): LearningSigns {
     const { count, squares } = this.#all
     const same = squares === 0 ? (this.#first?.episodeReturn ?? null) : null
-    // The same return after fewer steps is worth more once discounted, so there is something to learn.
+    // Equal returns in episodes of different lengths differ once discounted, so there is still something to learn.
     const onlyReturn = same === 0 || !this.#lengthsDiffer ? same : null
     return { episodes: count, onlyReturn, isFlat: squares > 0 && this.#isFlat(), atBounds: this.atBounds }
   }
 
-  /** Whether the last half to three quarters of the episodes are no better than any of the beginnings before them. */
+  /**
+   * Whether the last half to three quarters of the episodes are not significantly better than any of the first 4, 8, 16, ... before them.
+   */
   #isFlat(): boolean {
     const beginnings = this.#marks.slice(0, -1)
     if (beginnings.length < 2) return false

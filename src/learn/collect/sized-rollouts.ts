@@ -1,6 +1,7 @@
 /**
- * Rollouts that are some times smaller than the hyperparameters say. A member of a group gets there with fewer environments rather than short
- * stretches. They are then created again, and their episodes begin again, so their number changes by halves and rises late.
+ * Rollouts that are smaller than the hyperparameters say, by a factor that may change. A group member uses fewer environments rather than
+ * very short rollouts. Changing their number recreates the environments and restarts their episodes, so the number changes only by halving
+ * or doubling, and rises only after a delay.
  */
 import { MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import type { EpisodeRecord } from './collector.ts'
@@ -8,15 +9,18 @@ import type { Episodes } from './episodes.ts'
 import type { TrainingVector } from './lanes.ts'
 import { Rollout, type RolloutOptions } from './rollout.ts'
 
-/** Steps beyond which advantages gain nothing from a longer stretch, whereas more environments step faster. */
+/** The rollout length beyond which advantages gain nothing, whereas more environments step faster. */
 const LONG_STRETCH = 128
-/** Of the wanted stretch: environments are halved below the first, and added above the second once it has lasted for so many rollouts. */
+/**
+ * Bounds on the rollout length, as multiples of the wanted length. Below `least`, the environments are halved. Above `most` for more than
+ * `patience` rollouts, environments are added.
+ */
 const STRETCH = { least: 0.625, most: 1.6, patience: 20 }
 
 export interface Remaking {
   /** The fewest environments that keep this machine's workers busy. */
   readonly least: number
-  /** In place of those before, which are closed, and with their normalisers. */
+  /** Creates `count` environments in place of the previous ones, which the caller has closed. The normalisers are carried over. */
   make(count: number): TrainingVector
 }
 
@@ -31,7 +35,7 @@ export class SizedRollouts {
   #count: number
   #longRollouts = 0
 
-  /** `environments`: how many `whole` has, which may have several rows each. */
+  /** `environments` is the number of environments in `whole`, each of which may have several rows. */
   constructor(whole: Options, environments: number, remaking: Remaking) {
     this.#whole = this.#options = whole
     this.#all = this.#count = environments
@@ -39,7 +43,7 @@ export class SizedRollouts {
     this.#rollout = new Rollout(whole)
   }
 
-  /** The same object while its size stays. */
+  /** A rollout `times` times smaller than configured. The same object is returned while the size stays the same. */
   next(times: number, inGroup = false): Rollout {
     const { length: usual, network } = this.#whole
     const isRecurrent = network.spec.memory !== undefined
@@ -51,7 +55,7 @@ export class SizedRollouts {
     this.#longRollouts = isLong ? this.#longRollouts + 1 : 0
     const remakes = wanted < this.#count || this.#longRollouts > STRETCH.patience
     if (remakes) this.#remake(wanted)
-    // The network has room for the usual sequence, and the usual rollout.
+    // The network's buffers hold at most the configured sequence length and the configured rollout size.
     const most = isRecurrent ? usual : Math.floor((usual * this.#all) / this.#count)
     const length = Math.max(1, Math.min(most, Math.round(stretch(this.#count))))
     if (remakes || length !== this.#rollout.trajectory.steps)
@@ -64,7 +68,7 @@ export class SizedRollouts {
     this.#rollout.dispose()
     all.forget(0, first.count)
     const made = this.#remaking.make(count)
-    // A resumed learner begins with all environments, which the state of fewer would not fit.
+    // Do not save the state of a reduced set: a resumed learner begins with all environments, which that state would not fit.
     const { saveState: _, ...unsaved } = made
     const episodes: EpisodeRecord = { signs: all.signs, record: (...step) => all.recordFrom(0, ...step) }
     const environment = count === this.#all ? made : unsaved

@@ -5,12 +5,12 @@ import { SquashedHead } from '../networks/heads/squashed.ts'
 import { requireBounds } from '../networks/networks.ts'
 import type { CollectorOptions, RolloutPolicy } from './collector.ts'
 
-/** `isTrained`: the policy is worth following from the first step. */
+/** `isTrained` is true if the policy is already trained, and so is followed from the first step. */
 export function squashedPolicy({ environment: all, network, random }: CollectorOptions, isTrained = false): RolloutPolicy {
   const { actionSpace, count, observationSpace, scaling } = all
   const { low, high } = requireBounds(actionSpace)
   const head = new SquashedHead(network, low, high)
-  // The rollout keeps observations unscaled.
+  // A scratch buffer for normalised observations, because the rollout stores them unnormalised.
   const room = new Float32Array(count * observationSpace.low.length)
   return {
     act({ observations, actions }, { environment, into, parameters }) {

@@ -1,6 +1,7 @@
 /**
- * Actors in threads of their own, as a source of rollouts: policies go out through slots in the engine's memory, rollouts come back through a ring
- * of each actor, oldest first. The threads start with the first policy. What one actor does is `actOn`.
+ * A source of rollouts from actors in their own threads. Policies reach the actors through slots in the engine's memory. Rollouts come back
+ * through one ring buffer per actor, and are taken oldest first. The threads start when the first policy is published, and each runs
+ * `actOn`.
  */
 
 import type { Arena } from '../../engines/engine.ts'
@@ -19,7 +20,7 @@ import { ARRIVALS, ExperienceRing, ringBytes, SHARED_WORDS } from './threads/exp
 import { PolicySlots, policySlotBuffer, policySlotCount } from './threads/policy-slots.ts'
 import { waitWhile } from './threads/waiting.ts'
 
-/** Whose actors collect rollouts. */
+/** The learner's side of the actor threads. */
 export class ThreadedActors implements ExperienceSource {
   readonly #threads: ActorThreads
   readonly #job: ActorJob
@@ -31,7 +32,7 @@ export class ThreadedActors implements ExperienceSource {
   #taken: ExperienceRing | null = null
   #waits = 0
 
-  /** `network` lies in `memory`; `shape` is that of one actor. */
+  /** `network` must be allocated in `memory`. `shape` is the shape of one actor's rollouts. */
   constructor(
     threads: ActorThreads,
     settings: LearnerSettings,
@@ -89,7 +90,7 @@ export class ThreadedActors implements ExperienceSource {
     statistics['actors/waits'] = this.#waits
   }
 
-  /** Rollouts on their way are lost with their threads. */
+  /** Nothing is saved: rollouts in transit are lost with their threads. */
   state(): boolean {
     return false
   }
@@ -103,7 +104,7 @@ export class ThreadedActors implements ExperienceSource {
     let least = 0
     for (const ring of this.#rings) {
       const number = ring.oldest
-      // Numbers wrap at 32 bits, so only their difference counts.
+      // Arrival numbers wrap at 32 bits, so they are compared by their difference.
       if (number === null || (found !== null && ((number - least) | 0) > 0)) continue
       found = ring
       least = number
@@ -112,7 +113,10 @@ export class ThreadedActors implements ExperienceSource {
   }
 }
 
-/** One actor: builds its network once; each call of the function it returns acts on new environments until stopped, or throws what they threw. */
+/**
+ * Prepares one actor thread. Each call of the returned function collects on new environments until stopped, and passes on their errors. The
+ * network is built only once.
+ */
 export function actOn(
   planOf: (settings: LearnerSettings) => ActorPlan,
   { settings, addresses, buffers }: ActorJob,
@@ -145,7 +149,7 @@ export function actOn(
   }
 }
 
-/** What the actors of one algorithm are made of. */
+/** The algorithm-specific parts of an actor. */
 export interface ActorPlan {
   readonly environments: number
   shape(environment: WrappedVector): ExperienceShape

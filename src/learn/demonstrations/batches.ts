@@ -1,4 +1,7 @@
-/** Minibatches of demonstrated steps: drawn uniformly, or for a recurrent layer as sequences that go on from one minibatch to the next. */
+/**
+ * Minibatches of demonstrated steps. Steps are drawn uniformly or, for a recurrent network, as sequences that continue from one minibatch
+ * to the next.
+ */
 import type { Memory } from '../../engines/engine.ts'
 import { allocateActions } from '../../envs/buffers.ts'
 import type { Space } from '../../envs/types.ts'
@@ -9,7 +12,7 @@ import { stepsOf } from './items.ts'
 
 export const BATCH_ROWS = 128
 
-/** Side by side in a recurrent minibatch, which leaves 16 steps to each. */
+/** The parallel sequences in a recurrent minibatch, which leaves 16 steps for each. */
 const SEQUENCES = 8
 
 export class Batches {
@@ -19,11 +22,11 @@ export class Batches {
   readonly memory: Memory | null = null
   readonly #random: SeededRandom
   readonly #episodes: readonly Demonstration[]
-  /** The episode of each step, so that long ones are drawn more often. */
+  /** The episode index of each step, so that episodes are drawn in proportion to their length. */
   readonly #owners: Int32Array
   readonly #cursors: { readonly episode: Demonstration; step: number }[] = []
 
-  /** `units`: of the recurrent layer. */
+  /** `units` is the size of the recurrent layer, if there is one. */
   constructor(episodes: readonly Demonstration[], space: Space, units: number | undefined, random: SeededRandom) {
     const { observations, masks, rewards } = episodes[0]!
     const lengthOf = (values: ArrayLike<number>) => (BATCH_ROWS * values.length) / (rewards.length + 1)
@@ -40,7 +43,7 @@ export class Batches {
     this.memory = { states, after: states.slice(), begins: new Uint8Array(BATCH_ROWS) }
   }
 
-  /** Fills its arrays. */
+  /** Fills `observations`, `actions`, `masks` and `memory` with the next minibatch. */
   draw(): void {
     const { memory } = this
     memory?.states.set(memory.after!)

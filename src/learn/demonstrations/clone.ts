@@ -1,6 +1,7 @@
 /**
- * Behaviour cloning: fits a run's policy to demonstrated actions. Trial fits on four fifths of the episodes show, by the loss on the rest, how many
- * updates pay and whether shuffled items (items.ts) do; the last fit takes all episodes. The same seed gives the same bits.
+ * Behaviour cloning: fits a run's policy to demonstrated actions. Trial fits train on four fifths of the episodes. Their loss on the rest
+ * decides how many updates to make, and whether shuffling items (items.ts) helps. The final fit uses all episodes. The same seed gives
+ * bit-identical results.
  */
 import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
 import type { Space } from '../../envs/types.ts'
@@ -15,16 +16,19 @@ import { CLONED_LOG_STD, cloningLoss } from './loss.ts'
 import type { Spaces } from './read.ts'
 import { wrapEpisodes } from './wrapped.ts'
 
-/** One episode in so many is held out of trial fits. */
+/** One in this many episodes is held out of the trial fits. */
 const HELD_OUT_EVERY = 5
 const HELD_OUT_BATCHES = 8
 
-/** Updates of a trial fit: between two looks at the held-out loss, without a gain until it ends, and at most. */
+/** In updates of a trial fit: the interval between checks of the held-out loss, the patience of early stopping, and the maximum. */
 const TRIAL = { period: 50, patience: 300, most: 3_000 }
-/** Fall of the held-out loss that counts as a gain. */
+/** The smallest fall of the held-out loss that counts as an improvement. */
 const LEAST_GAIN = 0.001
 
-/** Updates of the last fit: over those of the best trial, since its learning rate falls to 0; and with too few episodes for a trial. */
+/**
+ * The final fit makes `times` as many updates as the best trial, because its learning rate decays to 0. With too few episodes for a trial,
+ * it makes `untried` updates.
+ */
 const LAST = { times: 3, untried: 1_000 }
 
 const LEARNING_RATE = { dense: 0.003, convolutional: 0.0005 }
@@ -35,13 +39,13 @@ export interface Cloning {
   readonly spaces: Spaces
   readonly settings: Pick<LearnerSettings, 'wrappers' | 'network' | 'weightsSeed'>
   readonly engine: Engine
-  /** Canonical parameters to begin with. */
+  /** The initial parameters, in canonical order. */
   readonly initial: Float32Array
-  /** The user chose the standard deviation of continuous actions. */
+  /** True if the user chose the standard deviation of continuous actions, which cloning then keeps. */
   readonly keepsLogStd?: boolean
 }
 
-/** Pauses after each update. Throws `network_mismatch` for a network without a policy. */
+/** Yields after each update. Throws `network_mismatch` for a network without a policy. */
 export function* clonePolicy(cloning: Cloning): Generator<undefined, Replica> {
   const { episodes, spaces, settings, engine } = cloning
   const network = engine.build(settings.network, BATCH_ROWS)
@@ -84,7 +88,7 @@ class Fit {
     for (let i = offset; i < offset + length; i++) this.#initial[i] = Math.min(initial[i]!, CLONED_LOG_STD)
   }
 
-  /** The lowest loss on `held`, and after how many updates. */
+  /** Trains on `episodes` with early stopping. Returns the lowest loss on `held`, and the number of updates that reached it. */
   *trial(episodes: readonly Demonstration[], held: readonly Demonstration[]): Generator<undefined, { loss: number; updates: number }> {
     const update = this.#begin(episodes)
     let best = { loss: Infinity, updates: 0 }
@@ -107,7 +111,7 @@ class Fit {
     return parameters
   }
 
-  /** The function takes one update, with this share of the learning rate. */
+  /** Starts a fit from the initial parameters. The returned function makes one update, at the given share of the learning rate. */
   #begin(episodes: readonly Demonstration[]): (share: number) => undefined {
     const network = this.#network
     const optimiser = network.createOptimiser({ kind: 'adam', beta1: 0.9, beta2: 0.99, epsilon: 1e-5 })

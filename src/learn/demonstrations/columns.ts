@@ -1,19 +1,19 @@
-/** Which arrays of a file hold an environment's observations and actions, and how each becomes columns of our flat rows. Pure. */
+/** Pure functions that say which arrays of a demonstration file hold the observations and actions, and how each maps to our flat rows. */
 import { sizeOf } from '../../envs/spaces.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
 
 export interface Column {
-  /** What follows the array's name: empty, or "/KEY" for each level of a Dict or Tuple. */
+  /** The suffix of the array's name: empty, or "/KEY" for each level of a Dict or Tuple. */
   readonly path: string
-  /** Of one step. */
+  /** The shape of one step's value. */
   readonly shape: readonly number[]
-  /** Of discrete values: how many each element has, and its first. */
+  /** For discrete values: each element's number of options, and its first value. */
   readonly choices?: { readonly counts: readonly number[]; readonly starts: readonly number[] }
   /** An image whose channels come first in the file. */
   readonly channelsFirst?: boolean
 }
 
-/** As the Python bridge's stored_spaces.py writes a space of Gymnasium. */
+/** A Gymnasium space, as the Python bridge's stored_spaces.py serialises it. */
 interface Stored {
   readonly kind: string
   readonly keys?: readonly (string | number)[]
@@ -26,7 +26,7 @@ interface Stored {
   readonly high?: readonly string[]
 }
 
-/** As in the Python bridge's actions.py: a Box of integers with more values is continuous. */
+/** An integer Box with more values per element than this is treated as continuous. Must match the Python bridge's actions.py. */
 const CHOICES_MAX = 1_024
 
 export const elementsOf = (shape: readonly number[]) => shape.reduce((product, size) => product * size, 1)
@@ -47,7 +47,7 @@ export function asFound(column: Column, found: readonly number[]): Column {
 
 const squeezed = (axes: readonly number[]) => String(axes.filter((size) => size !== 1))
 
-/** `stored`: Gymnasium's space; undefined: the environment is not in Python, and its observations are one array. */
+/** `stored` is the Gymnasium space. It is undefined for a non-Python environment, whose observations are one array. */
 export function observationColumns(space: BoxSpace, stored: unknown): Column[] {
   if (stored === undefined) return [{ path: '', shape: space.axes ?? space.shape }]
   const all = leavesOf(stored as Stored).map(([path, leaf]) => columnOf(path, leaf))
@@ -60,7 +60,7 @@ export function observationColumns(space: BoxSpace, stored: unknown): Column[] {
   })
 }
 
-/** In the order of a row: discrete parts first. */
+/** The action's columns in the order of a flat row: discrete parts first. */
 export function actionColumns(space: Space, stored: unknown): Column[] {
   if (stored === undefined) return [{ path: '', shape: space.kind === 'discrete' ? [] : [sizeOf(space)] }]
   const all = leavesOf(stored as Stored).map(([path, leaf]): Column => {

@@ -1,6 +1,7 @@
 /**
- * Where a discrete action picks one of n items (jobs, machines, orders) and the observation describes each, their order may not matter, and one
- * episode then stands for many. These are the guesses that the spaces allow; clone.ts keeps one only if it predicts held-out episodes better.
+ * Data augmentation for behaviour cloning. If a discrete action picks one of n items (jobs, machines, orders) and the observation describes
+ * each item, their order may not matter, so one episode stands for many. This module guesses the item layouts that the spaces allow.
+ * clone.ts keeps a guess only if it predicts held-out episodes better.
  */
 import { sizeOf } from '../../envs/spaces.ts'
 import { spansOf } from '../../envs/wrappers/spans.ts'
@@ -11,13 +12,16 @@ import type { Spaces } from './read.ts'
 /** For each item, the elements of an observation that describe it. */
 export type Items = readonly (readonly number[])[]
 
-/** Fewer have too few orders to gain from. */
+/** Fewer items than this have too few permutations to help. */
 const LEAST_ITEMS = 3
 
-/** Shuffled copies are made up to so many steps, and floats of observations. */
+/** The limits on all shuffled copies together, in steps and in observation floats. */
 const COPIES = { steps: 30_000, floats: 8_000_000 }
 
-/** Each vector part as a table with a row for each item, or with a column; values that are left over come last. None where no copy would be made. */
+/**
+ * The possible layouts: every vector part is a table with one row per item, or with one column per item, and leftover values come last.
+ * Empty if the limits leave room for fewer than two copies.
+ */
 export function itemGuesses({ observationSpace, actionSpace }: Spaces, episodes: readonly Demonstration[]): Items[] {
   if (actionSpace.kind !== 'discrete' || actionSpace.n < LEAST_ITEMS || copiesOf(episodes, sizeOf(observationSpace)) < 2) return []
   const { n } = actionSpace

@@ -1,11 +1,16 @@
-/** Bytes of a file of demonstrations, also unpacked. It is held in memory while it is read. As BYTES_MAX in the Python bridge's demonstrations.py. */
+/**
+ * The largest demonstration file, packed or unpacked. The file is held in memory while it is read. Must equal BYTES_MAX in the Python
+ * bridge's demonstrations.py.
+ */
 export const MAX_FILE_BYTES = 512 * 1_048_576
 
-/** Bytes of their observations as float32, with stacked frames: 9,500 steps of Atari, or 2 million of 128 values. */
+/**
+ * The largest size of all demonstrated observations as float32, with stacked frames: 9,500 Atari steps, or 2 million steps of 128 values.
+ */
 export const MAX_INPUT_BYTES = 1_024 * 1_048_576
 
 /**
- * Episodes of a file. Each costs some KiB while the policy is cloned, however short it is. A million steps of D4RL have at most some ten thousand.
- * As EPISODES_MAX in the Python bridge's trajectories.py.
+ * The most episodes in a file. Each costs a few KiB during cloning, however short it is. A million steps of D4RL have at most a few tens of
+ * thousands. Must equal EPISODES_MAX in the Python bridge's trajectories.py.
  */
 export const MAX_EPISODES = 250_000

@@ -1,4 +1,7 @@
-/** The loss of behaviour cloning for each kind of policy. It needs a forward pass over a minibatch, and leaves the gradients of the policy's outputs. */
+/**
+ * The behaviour cloning loss for each kind of policy. It reads the last forward pass over a minibatch, and writes the gradients of the
+ * policy's outputs.
+ */
 import type { EngineNetwork } from '../../engines/engine.ts'
 import type { Space } from '../../envs/types.ts'
 import { tanh } from '../../util/maths.ts'
@@ -7,13 +10,13 @@ import type { Outputs } from '../networks/heads/head.ts'
 import { createPolicyHead, forbidChoices, isSquashed } from '../networks/policy-head.ts'
 import { BATCH_ROWS, type Batches } from './batches.ts'
 
-/** Of cloned continuous actions. A heuristic has no noise to imitate, and training needs some. */
+/** The log standard deviation of a cloned continuous policy. A scripted demonstrator has no noise to imitate, but training needs some. */
 export const CLONED_LOG_STD = -1.2
 
-/** Of the entropy bonus, without which a cloned discrete policy would never try another action. */
+/** The weight of the entropy bonus, without which a cloned discrete policy would never try another action. */
 const ENTROPY_COEFFICIENT = 0.2
 
-/** The function returns the mean loss. */
+/** Returns a function that computes a minibatch's mean loss and writes the output gradients. */
 export function cloningLoss(network: EngineNetwork, space: Space): (batch: Batches) => number {
   if (isSquashed(network)) return ({ actions }) => squashedLoss(network, actions)
   const has = (output: string) => network.outputs.some(({ name }) => name === output)
@@ -31,10 +34,10 @@ export function cloningLoss(network: EngineNetwork, space: Space): (batch: Batch
   }
 }
 
-/** Of an action at a bound, which tanh never reaches. */
+/** The target for an action at its bound, because tanh never reaches 1. */
 const MOST_SQUASHED = 0.98
 
-/** The squared error of tanh(mean). Its gradient leaves out the slope of tanh, so that a saturated mean can come back. */
+/** The squared error of tanh(mean). The gradient omits the slope of tanh, so that a saturated mean can recover. */
 function squashedLoss(network: Outputs, actions: ArrayLike<number>): number {
   const [mean, logStd] = [network.output('mean'), network.output('logStd')]
   const [dMean, dLogStd] = [network.outputGradient('mean'), network.outputGradient('logStd')]

@@ -1,7 +1,9 @@
-/** The arrays of a file under the names that libraries give them: Minari, Gymnasium, D4RL, Stable-Baselines, imitation, RLlib and RLDS. Pure. */
+/**
+ * Finds the arrays of a demonstration file under the names that Minari, Gymnasium, D4RL, Stable-Baselines, imitation, RLlib and RLDS use.
+ */
 import type { NamedArrays, NumericArray } from '../../ports/demonstrations.ts'
 
-/** Our name first. Where a file has several of one kind, the earliest is read. */
+/** The names for each kind of content, with ours first. If a file has several names of one kind, the earliest in the list is read. */
 const CONTENTS = [
   ['observations', 'observation', 'obs', 'states', 'state'],
   ['next_observations', 'next_observation', 'next_obs', 'obs_next', 'new_obs', 'next_states', 'next_state'],
@@ -13,11 +15,11 @@ const CONTENTS = [
 /** Arrays that say where and how episodes end. A file's names are matched in lower case and without punctuation, and every match is used. */
 const MARKS = {
   terminated: /^(is)?terminat(ed|ion)s?$/,
-  /** Some libraries set it at time limits too. */
+  /** Some libraries also set this flag at time limits. */
   terminal: /^(is)?terminals?$/,
   truncated: /^(is|timelimit)?(truncat(ed|ion)|timeout)s?$/,
   done: /^((is)?dones?|islast)$/,
-  /** Flags, or the numbers of rows. */
+  /** Either one flag per step, or row indices. */
   starts: /^(episodestarts?|isfirst)$/,
   ends: /^(episodeends?|indices)$/,
   lengths: /^(episode|ep|traj)?(lengths?|lens)$/,
@@ -26,13 +28,13 @@ const MARKS = {
 
 export type Mark = keyof typeof MARKS
 
-/** Names that may mean the end of an episode. */
+/** Names that suggest an end-of-episode flag. */
 const LIKE_A_MARK = /term|trunc|done|time.?(out|limit)|episode.?(start|end|over|begin|bound)|finish|reset/i
 
-/** Of a file's arrays, in a message. */
+/** The most array names that a message lists. */
 const NAMES_SHOWN = 12
 
-/** Decodes each array once. */
+/** The arrays of a file, under our names. Each is decoded once, on first use. */
 export class FileArrays {
   readonly #readers = new Map<string, { readonly given: string; readonly read: () => NumericArray }>()
   readonly #decoded = new Map<string, NumericArray>()
@@ -46,7 +48,7 @@ export class FileArrays {
     }
   }
 
-  /** Ours where an array has one, and otherwise the file's. */
+  /** All array names: ours for recognised arrays, otherwise the file's. */
   get names(): string[] {
     return [...this.#readers.keys()]
   }
@@ -55,7 +57,7 @@ export class FileArrays {
     return this.#readers.has(name)
   }
 
-  /** The array `stem`, or those of its parts. */
+  /** The names of the array `stem` and of its parts, "stem/KEY". */
   partsOf(stem: string): string[] {
     return this.names.filter((name) => stemOf(name) === stem)
   }
@@ -64,7 +66,7 @@ export class FileArrays {
     return this.names.filter((name) => MARKS[kind].test(name.toLowerCase().replace(/[^a-z/]/g, '')))
   }
 
-  /** As the file has it, in quotes. */
+  /** The array's original name in the file, in quotes. */
   quoted(name: string): string {
     return `"${this.#readers.get(name)?.given ?? name}"`
   }
@@ -76,7 +78,7 @@ export class FileArrays {
     return this.#decoded.get(name)!
   }
 
-  /** Null where it holds no numbers. */
+  /** Like `get`, but returns null if the array is missing or not numeric. */
   tryGet(name: string): NumericArray | null {
     try {
       return this.get(name)
@@ -96,7 +98,7 @@ export class FileArrays {
     return new Error(`there is no array ${what}, only ${there.join(', ')}; grapevine.record(...).save(FILE) writes all that are needed`)
   }
 
-  /** Those that are not read, although their name or their values (0 or 1 for each of `steps`) suggest a flag. */
+  /** The arrays that are not read, although their names or their values (0 or 1 for each of `steps` steps) suggest a flag. */
   unreadFlags(steps: number): string[] {
     const read = new Set([
       ...CONTENTS.flatMap(([ours]) => this.partsOf(ours)),

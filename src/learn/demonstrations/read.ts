@@ -1,6 +1,6 @@
 /**
- * From the arrays of a file (docs/sparse-rewards.md) to episodes that fit an environment. Pure. Throws Errors that name episode and step, both
- * counted from 0, and whose message follows "Cannot learn from ...: ".
+ * Converts the arrays of a demonstration file (docs/sparse-rewards.md) to episodes that fit an environment, without any I/O. Errors name
+ * the episode and step, both counted from 0, and their messages continue "Cannot learn from ...: ".
  */
 import { NUMBER_MAX } from '../../envs/limits.ts'
 import { choicesOf, sizeOf } from '../../envs/spaces.ts'
@@ -14,33 +14,33 @@ import { FileArrays } from './named-arrays.ts'
 import { badStep, type Span, type SpanOptions, spansOf } from './spans.ts'
 import { unstack } from './stacked.ts'
 
-/** Of an environment without its wrappers. */
+/** The spaces of an environment without its wrappers. */
 export interface Spaces {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   readonly masked: boolean
   readonly stored?: StoredSpaces | undefined
-  /** Steps after which its episodes are truncated; null or absent: no limit is known. */
+  /** The steps after which episodes are truncated. Null or absent if no limit is known. */
   readonly timeLimit?: number | null
 }
 
 const MASKS = ['action_masks', 'observations/action_mask']
 
-/** Share of a bound by which a continuous action may pass it through rounding. */
+/** The relative amount by which a continuous action may exceed its bound through rounding. */
 const ROUNDING = 1e-6
 
 export interface ReadOptions {
-  /** Gets a clause about something that may have been misread. */
+  /** Receives a clause about anything that may have been misread. */
   readonly warn?: (text: string) => void
-  /** Whether rewards and terminations are learned from, and not the actions alone. */
+  /** True if rewards and terminations are learned from, not only the actions. */
   readonly isReplayed?: boolean
   readonly maxEpisodes?: number
 }
 
-/** Writes one step of an episode, or its end, into a row. */
+/** Writes the values of one step of an episode, or of its final state, into a row. */
 type Writer = (span: Span, step: number, row: Float32Array) => void
 
-/** `inputSize`: floats of an observation as the network reads it. */
+/** `inputSize` is the number of floats in the network's input. */
 export function readEpisodes(file: NamedArrays, spaces: Spaces, inputSize: number, options: ReadOptions = {}): Demonstration[] {
   const { observationSpace, actionSpace, masked, stored, timeLimit = null } = spaces
   const { warn = () => undefined, isReplayed = false, maxEpisodes = MAX_EPISODES } = options
@@ -82,7 +82,7 @@ export function readEpisodes(file: NamedArrays, spaces: Spaces, inputSize: numbe
       const problem = actionProblem(episode, step, actionSpace)
       if (problem !== null) throw badStep(span, step, problem)
     }
-    // Where nothing is left to do, a truncated episode still needs an action to take its value from.
+    // The last mask may allow nothing, but a truncated episode still needs an action to bootstrap its value from.
     const last = episode.masks?.subarray(-choicesOf(actionSpace))
     if (last?.includes(1) === false) last.fill(1)
     return episode
@@ -106,7 +106,10 @@ class Table {
     this.spans = spansOf(arrays, { ...options, steps: this.steps })
   }
 
-  /** Arrays of a `state` may have a row for each episode's end as well, and their discrete values become one-hot. */
+  /**
+   * A writer for the arrays `name`. Those of a `state` may have an extra row for each episode's end, and their discrete values are one-hot
+   * encoded.
+   */
   writer(name: string, columns: readonly Column[], of: 'state' | 'step'): Writer {
     const sources = columns.map((wanted) => {
       const column = asFound(wanted, this.#arrays.get(name + wanted.path).shape.slice(1))
@@ -133,7 +136,7 @@ class Table {
     }
   }
 
-  /** Where the file has no final observation, the one before it stands in. */
+  /** Returns a function that finds a step's array and row. If the file has no final observation, the previous observation is used. */
   #locator(name: string, column: Column, of: 'state' | 'step'): (span: Span, step: number) => [ArrayLike<number>, number] {
     const { data, shape: found } = this.#shaped(name, column, of === 'state' ? [this.steps, this.steps + this.spans.length] : [this.steps])
     if (found[0] !== this.steps) return ({ from, episode }, step) => [data, from + episode + step]
@@ -158,13 +161,13 @@ function noEpisode(): Error {
   return new Error('there is no episode; record at least one')
 }
 
-/** Whether continuous actions all lie in [-1, 1] although their bounds are others. */
+/** Whether all continuous actions lie in [-1, 1] although the space has other bounds. */
 function looksScaled(episodes: readonly Demonstration[], space: Space): boolean {
   if (space.kind !== 'box' || space.low.every((low, i) => low === -1 && space.high[i] === 1)) return false
   return episodes.every(({ actions }) => actions.every((value) => Math.abs(value) <= 1))
 }
 
-/** Where element `i` of our row is in the file's. */
+/** The index in the file's row of element `i` of our row. */
 function placeOf({ channelsFirst, shape: [channels = 1] }: Column, i: number, size: number): number {
   return channelsFirst ? (i % channels) * (size / channels) + Math.floor(i / channels) : i
 }

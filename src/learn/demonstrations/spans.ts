@@ -1,10 +1,11 @@
 /**
- * Where the episodes of a file end, and whether they terminated. Every array that marks an end is used. A time limit is a truncation: where a file
- * does not tell the two apart, as with `dones` alone, the environment's time limit does. Pure.
+ * Finds where the episodes of a demonstration file end, and whether they terminated. Every array that marks an end is used. If the file
+ * does not separate truncation from termination, as with `dones` alone, an episode as long as the environment's time limit counts as
+ * truncated.
  */
 import { type FileArrays, isSameRow, type Mark } from './named-arrays.ts'
 
-/** An episode's rows in the arrays that have one for each step. */
+/** An episode's range of rows in the arrays that have one row per step. */
 export interface Span {
   readonly episode: number
   readonly from: number
@@ -14,22 +15,25 @@ export interface Span {
 
 export interface SpanOptions {
   readonly steps: number
-  /** Of the environment; null: none is known. */
+  /** The environment's time limit in steps, or null if none is known. */
   readonly timeLimit: number | null
   readonly maxEpisodes: number
-  /** The lengths of the rows of stacked arrays, which now follow each other. */
+  /** If the arrays were stacked, the length of each recording; `unstack` has concatenated them. Otherwise null. */
   readonly stacked: readonly number[] | null
   /** Whether terminations are learned from. */
   readonly isReplayed: boolean
-  /** Gets a clause. */
+  /** Receives a clause about anything that may have been misread. */
   readonly warn: (text: string) => void
 }
 
-/** What is known of a step, as bits. CUT: its recording ends there. LISTED: it ends an item of a list. RESTARTED: the next step begins an episode. */
+/**
+ * Bit flags for a step. The first four come from the file's flag arrays. CUT: its recording ends here. LISTED: an array of lengths, ids or
+ * indices ends an episode here. RESTARTED: the next step begins an episode.
+ */
 const [TERMINATED, TERMINAL, TRUNCATED, DONE, CUT, LISTED, RESTARTED] = [1, 2, 4, 8, 16, 32, 64]
 const FLAG_BITS = { terminated: TERMINATED, terminal: TERMINAL, truncated: TRUNCATED, done: DONE } as const
 
-/** Arrays are read as float32, which holds the numbers of rows exactly up to here. */
+/** Arrays are read as float32, which holds row indices exactly only up to this value. */
 const MAX_ROW_NUMBER = 16_777_216
 
 export function spansOf(arrays: FileArrays, options: SpanOptions): Span[] {
@@ -66,7 +70,7 @@ interface End {
   readonly mark: number
 }
 
-/** `kinds`: the bits of the flags that the file has. */
+/** Returns the rule that decides whether an episode terminated. `kinds` has the bits of the flag arrays that the file contains. */
 function terminationRule(ends: readonly End[], kinds: number, { timeLimit, isReplayed, warn }: SpanOptions): (end: End) => boolean {
   if (kinds & TERMINATED) return ({ mark }) => (mark & TERMINATED) !== 0
   const over = kinds & TERMINAL ? TERMINAL : DONE | RESTARTED
@@ -75,11 +79,11 @@ function terminationRule(ends: readonly End[], kinds: number, { timeLimit, isRep
     const includesLimits = over !== TERMINAL || ends.every(({ mark }) => !(mark & TRUNCATED) || mark & TERMINAL)
     return ({ mark }) => (mark & over) !== 0 && !(includesLimits && mark & TRUNCATED)
   }
-  // Beside `dones`, `terminals` is there to tell terminations from time limits.
+  // If a file has both `dones` and `terminals`, the latter exists to separate terminations from time limits.
   if (kinds === (TERMINAL | DONE)) return ({ mark }) => (mark & TERMINAL) !== 0
   const longest = ends.reduce((most, { steps }) => Math.max(most, steps), 0)
   if (kinds === 0 && !ends.some(({ mark }) => mark & RESTARTED)) {
-    // Only the lengths are known. Equal ones are those of a time limit, or of fragments.
+    // Only the lengths are known. If all are equal, they come from a time limit or from fixed-size fragments.
     const areEqual = ends.every(({ steps }) => steps === longest)
     return ({ steps, mark }) => !areEqual && (mark & LISTED) !== 0 && steps < (timeLimit ?? longest)
   }
@@ -89,10 +93,10 @@ function terminationRule(ends: readonly End[], kinds: number, { timeLimit, isRep
   return ({ steps, mark }) => (mark & over) !== 0 && steps !== timeLimit
 }
 
-/** So many episodes of the greatest length look like a time limit. */
+/** If at least this many episodes share the greatest length, that length looks like a time limit. */
 const SUSPECT_EPISODES = 3
 
-/** Marks the ends that are given without their reason. False: there is no such array. */
+/** Marks the episode ends from arrays that give no reason for the end. Returns false if the file has no such array. */
 function markBounds(marks: Uint8Array, arrays: FileArrays, { stacked, warn }: SpanOptions): boolean {
   if (stacked !== null) BOUNDS.lengths(marks, Float32Array.from(stacked))
   const hasFlags = Object.keys(FLAG_BITS).some((kind) => arrays.marks(kind as Mark).length > 0)
@@ -103,7 +107,7 @@ function markBounds(marks: Uint8Array, arrays: FileArrays, { stacked, warn }: Sp
       hasBounds ||= fits
       if (fits) continue
       const misfit = `${arrays.quoted(name)} does not divide the ${marks.length} steps into episodes`
-      // Beside flags, an array of such a name may mean something else.
+      // If the file also has flag arrays, an array with this name may mean something else, so it only causes a warning.
       if (!hasFlags) throw new Error(`${misfit}; correct it or leave it out`)
       warn(`${misfit}, and is not read`)
     }
@@ -111,7 +115,7 @@ function markBounds(marks: Uint8Array, arrays: FileArrays, { stacked, warn }: Sp
   return hasBounds
 }
 
-/** Each marks the ends that an array gives, or returns false and marks nothing where the array does not fit the steps. */
+/** Each function marks the episode ends from one kind of array. If the array does not fit the steps, it marks nothing and returns false. */
 const BOUNDS = {
   starts(marks, values) {
     if (values.length !== marks.length || !values.every(isFlag)) return markRows(marks, values)
@@ -140,7 +144,7 @@ const BOUNDS = {
   },
 } satisfies Partial<Record<Mark, (marks: Uint8Array, values: Float32Array) => boolean>>
 
-/** `rows`: the first rows of episodes, in order. */
+/** `rows` holds the index of each episode's first row, in ascending order. */
 function markRows(marks: Uint8Array, rows: Float32Array): boolean {
   const most = Math.min(marks.length, MAX_ROW_NUMBER)
   if (!rows.every((row, i) => Number.isInteger(row) && row > (rows[i - 1] ?? -1) && row <= most)) return false
@@ -157,7 +161,7 @@ function countOf(marks: Uint8Array): number {
 
 const isFlag = (value: number) => value === 0 || value === 1
 
-/** A flag has a value for each step, or for each of the episodes that are marked already. Returns the bits of those that the file has. */
+/** Marks the flag arrays, each of which has one value per step or one per episode already marked. Returns the bits of the kinds found. */
 function markFlags(marks: Uint8Array, arrays: FileArrays): number {
   const steps = marks.length
   const bounds = marks.slice()

@@ -1,6 +1,6 @@
 /**
- * Arrays with two leading axes: [episodes, steps, ...], perhaps padded, or [steps, n_envs, ...] as in Stable-Baselines3's buffers. They become arrays
- * with one row for each step, in which the recordings follow each other. Pure.
+ * Flattens arrays with two leading axes: [episodes, steps, ...], possibly padded, or [steps, n_envs, ...] as in Stable-Baselines3's
+ * buffers. The result has one row per step, with the recordings concatenated.
  */
 import type { NumericArray } from '../../ports/demonstrations.ts'
 import { type Column, elementsOf, fitsColumn } from './columns.ts'
@@ -8,13 +8,16 @@ import { type FileArrays, isSameRow } from './named-arrays.ts'
 import { requireEpisodes } from './spans.ts'
 
 export interface Unstacked {
-  /** Steps of each recording: an episode, or all that one of several environments did. */
+  /** The steps of each recording. A recording is one episode, or everything that one of several parallel environments did. */
   readonly lengths: readonly number[]
   /** Whether the first axis was time. */
   readonly isTimeMajor: boolean
 }
 
-/** Replaces the arrays. Null: they are not stacked. `seen` and `acted`: the first column of observations and of actions. */
+/**
+ * Flattens the stacked arrays in place, or returns null if they are not stacked. `seen` and `acted` are the first column of the
+ * observations and of the actions.
+ */
 export function unstack(arrays: FileArrays, seen: Column, acted: Column, maxEpisodes: number): Unstacked | null {
   const [observations, actions] = [arrays.get(`observations${seen.path}`), arrays.get(`actions${acted.path}`)]
   const nextName = `next_observations${seen.path}`
@@ -23,7 +26,8 @@ export function unstack(arrays: FileArrays, seen: Column, acted: Column, maxEpis
   const [moreRows, moreColumns] = [observations.shape[0]! - rows, observations.shape[1]! - columns]
   const isStacked = fitsColumn(seen, observations.shape.slice(2)) && fitsColumn(acted, actions.shape.slice(2))
   if (!isStacked || rows * columns === 0 || !['0,0', '0,1', '1,0'].includes(`${moreRows},${moreColumns}`)) return null
-  // An axis of length 1 is also that of a column vector, unless it is a replay buffer's n_envs or the one step of each episode.
+  // A second axis of length 1 usually just makes a column vector. It is a stacking axis only as a replay buffer's n_envs, or as the single
+  // step of each episode.
   if (columns === 1 && (observations.shape.length < 3 || moreRows === 1 || (moreColumns === 0 && next === null))) return null
 
   const stack = { arrays, rows, columns, observations, next }
@@ -31,7 +35,7 @@ export function unstack(arrays: FileArrays, seen: Column, acted: Column, maxEpis
   const isTimeMajor = moreColumns === 0 && (moreRows === 1 || columns === 1 || (followsTime(stack) ?? (padded === null && rows > columns)))
   const [count, most] = isTimeMajor ? [columns, rows] : [rows, columns]
   requireEpisodes(count, maxEpisodes)
-  /** The row of an array with `width` columns. */
+  /** The flat index of a step in an array whose second axis has length `width`. */
   const rowOf = (recording: number, step: number, width: number) => (isTimeMajor ? step * width + recording : recording * width + step)
   const filled = (recording: number) => filledSteps(stack, actions, most, (step, width) => rowOf(recording, step, width))
   const lengths = Array.from({ length: count }, (_, recording) => (isTimeMajor ? undefined : padded?.[recording]) ?? filled(recording))
@@ -66,7 +70,7 @@ interface Stack {
   readonly next: NumericArray | null
 }
 
-/** Whether next observations continue along the first axis rather than the second; undefined: they do not tell. */
+/** Whether the next observations continue along the first axis rather than the second. Undefined if they do not settle the question. */
 function followsTime({ rows, columns, observations, next }: Stack): boolean | undefined {
   if (rows === 1) return false
   if (next === null) return undefined
@@ -81,8 +85,8 @@ function followsTime({ rows, columns, observations, next }: Stack): boolean | un
 }
 
 /**
- * The steps of each row if rows are episodes: from an array of lengths, or up to the first flag (undefined without one). Null where rows are no
- * episodes, because real steps follow a flag or episodes start in the middle of a row.
+ * The length of each row, if the rows are padded episodes: from an array of lengths, or up to the row's first flag (undefined without one).
+ * Null if the rows are not episodes, because real steps follow a flag or an episode starts in the middle of a row.
  */
 function paddedLengths({ arrays, rows, columns, observations }: Stack): (number | undefined)[] | null {
   const [lengthsName] = arrays.marks('lengths')
@@ -100,7 +104,8 @@ function paddedLengths({ arrays, rows, columns, observations }: Stack): (number 
   for (let row = 0; row < rows; row++) {
     let last = 0
     while (last < columns && !flags.some((flag) => flag[row * columns + last] === 1)) last++
-    // With few columns there is no room to see padding, but one of several environments would seem to make an episode of one step.
+    // With few columns, padding cannot be recognised. A flag in the first column then more likely belongs to one of several parallel
+    // environments than to a one-step episode.
     if (last === 0 && rows > columns && width === columns) return null
     // The final observation may follow the last step.
     for (let at = row * width + last + 2; at < (row + 1) * width; at++)
@@ -110,10 +115,10 @@ function paddedLengths({ arrays, rows, columns, observations }: Stack): (number 
   return lengths
 }
 
-/** Of the `most` steps of a recording, those before a tail of zeros or NaN, which is padding or the unused part of a replay buffer. */
+/** How many of a recording's `most` steps come before a tail of zeros or NaN, which is padding or the unused part of a replay buffer. */
 function filledSteps(stack: Stack, actions: NumericArray, most: number, rowOf: (step: number, width: number) => number): number {
   const { arrays, observations, next } = stack
-  // A single 0 is an ordinary observation.
+  // An observation of a single value may really be 0, so padding cannot be recognised.
   if (next === null && sizeOfRow(observations) === 1) return most
   const rewards = arrays.has('rewards') ? arrays.get('rewards') : null
   const isUnused = (step: number, array: NumericArray | null) =>
@@ -121,7 +126,7 @@ function filledSteps(stack: Stack, actions: NumericArray, most: number, rowOf: (
   let steps = most
   while (steps > 0 && [observations, next, actions, rewards].every((array) => isUnused(steps - 1, array))) steps--
   const hasFinals = observations.shape[0] !== actions.shape[0] || observations.shape[1] !== actions.shape[1]
-  // The last observation that is filled in is then the final one, in which nobody acted.
+  // In that case the last filled observation is the final one, which has no action.
   return hasFinals && steps > 0 && isUnused(steps, observations) && isUnused(steps - 1, actions) ? steps - 1 : steps
 }
 

@@ -1,4 +1,4 @@
-/** Episodes as a learner would have seen them: played back through the run's own wrappers. */
+/** Plays demonstrated episodes back through the run's wrappers, so that they look as a learner would have seen them. */
 import { allocateActions, allocateBuffers } from '../../envs/buffers.ts'
 import { sizeOf } from '../../envs/spaces.ts'
 import type { Space, VectorEnvironment } from '../../envs/types.ts'
@@ -10,16 +10,16 @@ import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { Normaliser } from '../../ports/replica.ts'
 import type { Spaces } from './read.ts'
 
-/** They decide what happens in an episode, and these have happened. */
+/** These wrappers change what happens in an episode, so they do not apply to recorded ones. */
 const LEFT_OUT = ['timeLimit', 'stickyActions', 'clipAction']
 
 export interface Wrapped {
   readonly episodes: readonly Demonstration[]
-  /** Of all the episodes, each of which is scaled by them. */
+  /** The statistics over all episodes, with which every episode was normalised. */
   readonly normalisers: readonly Normaliser[]
 }
 
-/** `deferred`: observations are left for the learner to normalise. */
+/** With `deferred`, observations are left unnormalised, for the learner to normalise later. */
 export function wrapEpisodes(
   episodes: readonly Demonstration[],
   { observationSpace, actionSpace }: Spaces,
@@ -28,7 +28,7 @@ export function wrapEpisodes(
 ): Wrapped {
   const size = sizeOf(observationSpace)
   let [playing, at] = [episodes[0]!, 0]
-  // An episode never ends here, so that its final observation comes like any other.
+  // The playback never signals an episode's end, so the final observation passes through the wrappers like any other.
   const playback: VectorEnvironment = {
     ...{ count: 1, observationSpace, actionSpace, close: () => undefined },
     reset: (_, observations) => observations.set(playing.observations.subarray(0, size)),
@@ -67,7 +67,9 @@ export function wrapEpisodes(
   return { episodes: episodes.map(play), normalisers }
 }
 
-/** From the environment's continuous actions to the policy's. `to` null: those from -1 to 1 of a squashed policy. */
+/**
+ * Maps the environment's continuous actions to the policy's action space `to`. A null `to` means the range [-1, 1] of a squashed policy.
+ */
 function rescaling(from: Space, to: Space | null): (value: number, index: number) => number {
   const [own, theirs, width] = [actionBounds(from), to && actionBounds(to), sizeOf(from)]
   return (value, index) => {

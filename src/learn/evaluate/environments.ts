@@ -6,7 +6,7 @@ import { instancesWithin, trainedInstances } from '../collect/instances.ts'
 import { EVALUATION_ROWS } from '../limits.ts'
 import { type PlayedVector, playedVector } from './match.ts'
 
-/** `faults` and `workers`: as of `makeVectorEnv`. */
+/** `faults` and `workers` are passed to `makeVectorEnv`. */
 export function evaluationEnvironments(settings: LearnerSettings, faults?: FaultTeller, workers?: number): PlayedVector {
   const { environment, algorithm } = settings
   const rows = instancesWithin(EVALUATION_ROWS, trainedInstances(environment.id, algorithm))

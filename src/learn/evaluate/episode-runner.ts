@@ -1,14 +1,15 @@
 /**
- * The one loop that plays episodes outside training, for evaluation, the dashboard and animations: a replica acts with frozen parameters and
- * normalisers in environments of its own. It handles action masks and recurrent state, and adds up raw returns (with several agents, their mean).
- * In a game it plays one side against an opponent: a step is one move of either, and returns are those of its side.
+ * The only loop that plays episodes outside training, for evaluation, the dashboard and animations. A replica acts with frozen parameters
+ * and normalisers in separate environments. The runner handles action masks and recurrent state, and adds up raw returns (with several
+ * agents, their mean). In a game the replica plays one side against an opponent: a step is one move of either player, and returns are those
+ * of the replica's side.
  *
- *   runner.load(replica)
- *   runner.reset(seed)
- *   while (playing) {
- *     runner.observe()
- *     runner.step(random)
- *   }
+ *     runner.load(replica)
+ *     runner.reset(seed)
+ *     while (playing) {
+ *       runner.observe()
+ *       runner.step(random)
+ *     }
  */
 
 import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
@@ -31,9 +32,9 @@ import type { PlayedVector } from './match.ts'
 
 /** The part of a replica that acts. */
 export interface ActingReplica {
-  /** Canonical parameters; those of critics, behind what acts, may be left out. */
+  /** The parameters in canonical order. The critics' parameters, which come last, may be left out. */
   readonly parameters: Float32Array
-  /** What its normalising wrappers know, innermost first; empty without such wrappers. */
+  /** The statistics of the normalising wrappers, innermost first. Empty without such wrappers. */
   readonly normalisers: readonly Moments[]
 }
 
@@ -41,18 +42,21 @@ export class EpisodeRunner {
   readonly environment: PlayedVector
   readonly network: EngineNetwork
   readonly policy: ActingPolicy
-  /** Of the last step, as sampled. */
+  /** The actions of the last step, as sampled. */
   readonly actions: Actions
   readonly running: RunningEpisodes
   readonly #parameters: Arena
-  /** Room for the parameters and actions of a snapshot, once one has played. */
+  /** Buffers for the parameters and actions of a snapshot opponent, allocated when one first plays. */
   #snapshot: { readonly parameters: Arena; readonly actions: Actions } | null = null
   #hasSnapshot = false
   readonly #remembered: Remembered | null
   readonly #out: VectorBuffers
   readonly #finalInfo: FinalInfo = (row) => readInfo(this.environment.finalInfo?.(row))
 
-  /** Takes over the environment and freezes its normalisers. Throws `network_mismatch` when the network's outputs do not fit its actions. */
+  /**
+   * Takes ownership of the environment and freezes its normalisers. Throws `network_mismatch` if the network's outputs do not fit its
+   * actions.
+   */
   constructor(environment: PlayedVector, network: NetworkSpec, engine: Engine, ended: EpisodeEnd) {
     if (environment.movers !== undefined && environment.match === undefined) throw new Error('a game is played through playedVector')
     const { count, observationSpace } = environment
@@ -75,8 +79,8 @@ export class EpisodeRunner {
   }
 
   /**
-   * The replica that acts from the next step on, and in a game the parameters of a `snapshot` that takes the opponent's place. Throws GrapevineError
-   * `shape` where they do not fit.
+   * Sets the replica that acts from the next step on. In a game, `snapshot` holds parameters that replace the opponent. Throws the
+   * GrapevineError `shape` if the parameters do not fit.
    */
   load({ parameters, normalisers }: ActingReplica, snapshot?: Float32Array): void {
     this.#hasSnapshot = snapshot !== undefined
@@ -88,7 +92,7 @@ export class EpisodeRunner {
     for (const [i, moments] of this.environment.moments.entries()) moments.setOwn(normalisers[i] ?? nothing(moments.size))
   }
 
-  /** Begins new episodes everywhere; row i is seeded with `seed` + i. */
+  /** Begins new episodes in all rows. Environment i is seeded with `seed` + i. */
   reset(seed: number): void {
     this.running.forget()
     this.#remembered?.clear()
@@ -107,7 +111,7 @@ export class EpisodeRunner {
     this.network.forward(this.#parameters, this.#out.observations, this.environment.count, this.#remembered)
   }
 
-  /** Acts on the last `observe` and steps all rows; `random` null: greedy actions. */
+  /** Chooses actions from the last `observe`, and steps all rows. With a null `random`, the actions are greedy. */
   step(random: Random | null): void {
     const { environment, policy, actions } = this
     const { rewards, terminated, truncated } = this.#out
@@ -134,15 +138,15 @@ export class EpisodeRunner {
 }
 
 interface ActingPolicy {
-  /** Whether it draws its actions where it is asked to, so that acting greedily is another policy. */
+  /** True if the policy can sample its actions, so that acting greedily gives different behaviour. */
   readonly samples: boolean
   allocate(rows: number): Actions
-  /** One action per row of the last forward, of those that the environment allows where it stands; `random` null: the best ones. */
+  /** Writes one allowed action per row of the last forward pass. With a null `random`, the actions are greedy. */
   act(random: Random | null, actions: Actions): void
   executable(actions: Actions): Actions
 }
 
-/** By what the network puts out: `advantage` of value-based algorithms, else a policy. */
+/** A greedy policy if the network has the `advantage` output of value-based algorithms, otherwise the network's policy head. */
 function actingPolicy(network: EngineNetwork, { actionMasks, actionSpace, count }: WrappedVector): ActingPolicy {
   const masks = actionMasks?.observations ?? null
   if (network.outputs.some(({ name }) => name === 'advantage')) {

@@ -1,12 +1,12 @@
 /**
- * Evaluation of a replica: whole episodes under its frozen policy and frozen normalisers, in environments and on random streams of its own,
- * so that training neither notices nor learns anything. Returns are raw, before any wrapper changed the rewards.
+ * Evaluates a replica over whole episodes with frozen parameters and normalisers. The evaluator has its own environments and random
+ * streams, so training is not affected. Returns are raw, before any wrapper changed the rewards.
  *
- *   const evaluator = new Evaluator(wrapVector(makeVectorEnv(id, 20), wrappers), spec, engine)
- *   const { returns } = evaluator.evaluate(replica, { episodes: 100, deterministic: true, seed: 7 })
+ *     const evaluator = new Evaluator(wrapVector(makeVectorEnv(id, 20), wrappers), spec, engine)
+ *     const { returns } = evaluator.evaluate(replica, { episodes: 100, deterministic: true, seed: 7 })
  *
- * Each environment plays a fixed share of the episodes, because taking those that end first would favour short ones. With several agents an
- * episode's return is the mean over them. In a game the policy is player k % 2 in episode k. Knows no time.
+ * Each environment plays a fixed share of the episodes, because taking those that end first would favour short ones. With several agents,
+ * an episode's return is the mean over them. In a game, the policy is player k % 2 in episode k. This module never reads a clock.
  */
 
 import type { Engine } from '../../engines/engine.ts'
@@ -23,50 +23,56 @@ import type { PlayedVector } from './match.ts'
 import { type GameResults, gameResults } from './results.ts'
 import { cutWarning, repeatsWarning } from './warnings.ts'
 
-/** `steps`: of all environments. `what`: which of several evaluations it is. */
+/** `steps` is the total over all environments. `what` says which of several evaluations is running. */
 export type EvaluationProgress = (
   now: { readonly played: number; readonly episodes: number; readonly steps: number },
   what?: string,
 ) => void
 
 export interface EvaluationOptions {
-  /** How many, over all environments. */
+  /** The total number of episodes, over all environments. */
   readonly episodes: number
-  /** The most probable actions instead of samples. Replicas that learn from a replay memory take the best either way. */
+  /** Takes the most probable actions instead of sampling. Policies of the algorithms with a replay buffer act greedily either way. */
   readonly deterministic: boolean
-  /** Of environments and actions: row i of the environments is seeded with `seed` + i. Equal seeds give equal evaluations. */
+  /** The seed for environments and actions; environment i gets `seed` + i. Equal seeds give equal evaluations. */
   readonly seed: number
-  /** Of a game: parameters of the same network that play in the opponent's place. */
+  /** In a game: parameters for the same network that play in place of the opponent. */
   readonly snapshot?: Float32Array
-  /** Hears of each episode that counts. */
+  /** Called for each episode that counts towards the result. */
   readonly ended?: EpisodeEnd
-  /** Where all environments played the same few episodes, they play on, uncounted, until it is clear whether they repeat each other. */
+  /**
+   * If true and all environments played the same few episodes, they play extra, uncounted episodes until it is clear whether they repeat
+   * each other.
+   */
   readonly probes?: boolean
   /** Called after each step. */
   readonly progress?: EvaluationProgress | undefined
 }
 
 export interface Evaluation extends InfoMetrics {
-  /** Raw returns [episodes], in the order of the environments, each one's in the order played. */
+  /** The raw returns [episodes], ordered by environment and then by time. */
   readonly returns: Float64Array
   /** Lengths in steps [episodes]. */
   readonly lengths: Int32Array
   readonly mean: number
-  /** Standard deviation of the returns over the episodes; 0 for one. */
+  /** The sample standard deviation of the returns, or 0 for a single episode. */
   readonly deviation: number
-  /** Of a game. */
+  /** Set for a game. */
   readonly games?: GameResults
   readonly warnings: readonly EvaluationWarning[]
 }
 
 export class Evaluator {
   readonly #runner: EpisodeRunner
-  /** [rows] 1: all its episodes are played. */
+  /** [rows] 1 once a row has played all its episodes. */
   readonly #played: Uint8Array
-  /** Of the evaluation in progress. */
+  /** The end-of-episode handler of the evaluation in progress. */
   #finish: EpisodeEnd | null = null
 
-  /** Takes over the environment and freezes its normalisers. Throws `network_mismatch` when the network's outputs do not fit its actions. */
+  /**
+   * Takes ownership of the environment and freezes its normalisers. Throws `network_mismatch` if the network's outputs do not fit its
+   * actions.
+   */
   constructor(environment: PlayedVector, network: NetworkSpec, engine: Engine) {
     this.#runner = new EpisodeRunner(environment, network, engine, (...episode) => this.#finish?.(...episode))
     this.#played = new Uint8Array(environment.count)
@@ -80,8 +86,9 @@ export class Evaluator {
   }
 
   /**
-   * Plays the episodes. Throws GrapevineError `shape` where the replica does not fit. An environment without a time limit of its own is left
-   * once an episode has EVALUATION_EPISODE_STEPS steps; that episode counts as it stands, and those it did not begin are missing from the result.
+   * Plays the episodes. Throws the GrapevineError `shape` if the replica does not fit. An environment without a time limit is abandoned
+   * once an episode reaches EVALUATION_EPISODE_STEPS steps. That episode counts with its return so far, and the environment's remaining
+   * episodes are missing from the result.
    */
   evaluate(replica: ActingReplica, options: EvaluationOptions): Evaluation {
     const playing = this.play(replica, options)
@@ -91,7 +98,7 @@ export class Evaluator {
     }
   }
 
-  /** The same with a pause after each step of all rows, for a caller that has other things to do as well. One evaluation at a time. */
+  /** Like `evaluate`, but yields after each vector step, so that the caller can do other work. Only one evaluation may run at a time. */
   *play(
     replica: ActingReplica,
     { episodes, deterministic, seed, snapshot, ended, probes, progress }: EvaluationOptions,
@@ -103,7 +110,7 @@ export class Evaluator {
     const lengths = new Int32Array(episodes)
     const agents = environment.team?.agents ?? 1
     const count = rows / agents
-    // Environment i plays the episodes next[i] to before end[i].
+    // Environment i plays the episodes from next[i] up to, but not including, end[i].
     const end = Int32Array.from({ length: count }, (_, i) => Math.ceil(((i + 1) * episodes) / count))
     const next = Int32Array.of(0, ...end.subarray(0, count - 1))
     const random = deterministic ? null : seededRandom(seed, 'evaluation')
@@ -112,7 +119,8 @@ export class Evaluator {
     let cut = 0
     const now = { played: 0, episodes, steps: 0 }
     const distinct = new Set<number>()
-    // Sampled actions make equal problems end differently, and some problems differ only in how they end. Games have `distinct` instead.
+    // Repeats are detected by starts and by outcomes: sampled actions make equal problems end differently, and some problems differ only in
+    // how they end. Games use `distinct` instead.
     const [starts, outcomes] = [new Repeats(count), new Repeats(count)]
     const isProbing = (i: number) => probes === true && match === undefined && (outcomes.needsMore(i) || starts.needsMore(i))
     const began = new Int32Array(count)

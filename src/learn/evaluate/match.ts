@@ -1,6 +1,7 @@
 /**
- * A policy against an opponent in the rows of a game: who sits where, the opponent's moves, and rewards from the policy's side. In each row the
- * policy changes seats after every game. The opponent sees observations before any wrapper, and has a random stream for each row.
+ * Plays a policy against an opponent in the rows of a game: tracks the seats, makes the opponent's moves, and converts rewards to the
+ * policy's side. In each row the policy changes seats after every game. The opponent sees unwrapped observations, and has one random stream
+ * per row.
  */
 import { allocateActions } from '../../envs/buffers.ts'
 import { hashed } from '../../envs/module/repeats.ts'
@@ -17,19 +18,19 @@ import { seededRandom } from '../../util/random.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import { type NamedOpponent, type OpponentChoice, opponentOf } from './opponents.ts'
 
-/** What a policy is, and where it acts. */
+/** The settings that define a policy's network and the environment in which it acts. */
 export type Played = Pick<LearnerSettings, 'environment' | 'wrappers' | 'network'>
 
 export interface PlayedVector extends WrappedVector {
-  /** Of a game. */
+  /** Set for a game. */
   readonly match?: Match
-  /** Whether its episodes are sure to end. */
+  /** Whether the environment has a time limit, so that every episode ends. */
   hasTimeLimit?(): boolean
 }
 
 /**
- * `inner` as a policy plays it outside training. A game gets `opponent`, by default the one that it names. `disturbed` changes what the policy sees,
- * and not what the opponent does. Takes over `inner`; throws `opponent`.
+ * Wraps `inner` for playing a policy outside training, and takes ownership of it. A game gets `opponent`, by default the one named in the
+ * settings. `disturbed` changes the policy's observations, but not the opponent's. Throws `opponent`.
  */
 export function playedVector(
   { environment, wrappers, network }: Played,
@@ -52,14 +53,14 @@ export function playedVector(
 }
 
 export class Match {
-  /** What is to be wrapped and stepped. */
+  /** The environment that the caller must wrap and step. It records the raw observations for the opponent. */
   readonly game: VectorEnvironment
   readonly opponent: NamedOpponent
-  /** [rows] The player that the policy is. */
+  /** [rows] Which player the policy is. */
   readonly seats: Uint8Array
   /** [rows] A hash of the seat, positions and moves of the game that ended last. */
   readonly ended: Int32Array
-  /** [rows] Rows whose flag is 1 are not looked at any more, and the opponent is not asked there. */
+  /** [rows] 1 for rows that are no longer read. The opponent does not move in those. */
   idle: Uint8Array | null = null
   readonly #running: Int32Array
   readonly #observations: Float32Array
@@ -86,7 +87,7 @@ export class Match {
     this.game = overlay(inner, changingObservations(inner, unchanged, keep))
   }
 
-  /** With a reset of the game. The policy is player 0 everywhere until `seats` is written. */
+  /** Call this with each reset of the game. The policy is player 0 in all rows until `seats` is written. */
   begin(seed: number): void {
     this.seats.fill(0)
     this.#running.fill(0)
@@ -98,8 +99,8 @@ export class Match {
   }
 
   /**
-   * Before a step: replaces the policy's `actions` where the opponent moves, by its moves or by those rows of `instead`. Throws `opponent` where it
-   * throws or makes a move that is not allowed.
+   * Call this before a step. In the rows where the opponent is to move, replaces the policy's `actions` with the opponent's moves, or with
+   * those in `instead`. Throws `opponent` if the opponent throws or makes an illegal move.
    */
   reply(actions: Actions, instead: Actions | null): void {
     const width = sizeOf(this.game.actionSpace)
@@ -114,7 +115,7 @@ export class Match {
     this.#hash(actions)
   }
 
-  /** After it: the movers' `rewards` as the policy's, in an array that the next call overwrites. */
+  /** Call this after a step. Converts the movers' `rewards` to the policy's side, in an array that the next call overwrites. */
   settle(rewards: Float32Array, { terminated, truncated }: VectorBuffers): Float32Array {
     for (let row = 0; row < rewards.length; row++) {
       this.#rewards[row] = this.#signs[row]! * rewards[row]!
@@ -146,7 +147,7 @@ export class Match {
     return new GrapevineError('opponent', 'local', `The opponent ${name} ${what}; correct it, or choose another one.`, { opponent: name })
   }
 
-  /** `values` [rows, width] go into the hashes of the running games. */
+  /** Mixes `values` [rows, width] into the hashes of the running games. */
   #hash(values: Actions): void {
     const bits = new Int32Array(values.buffer, values.byteOffset, values.length)
     const width = bits.length / this.seats.length

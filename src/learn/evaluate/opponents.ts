@@ -1,4 +1,4 @@
-/** The fixed opponents of a game, by name: `random`, and those that its environment brings. */
+/** The fixed opponents of a game, by name: `random`, and those that its environment provides. */
 import { findEnvironment, takesTurns } from '../../envs/registry.ts'
 import { sampleAction } from '../../envs/spaces.ts'
 import type { Opponent, Space } from '../../envs/types.ts'
@@ -10,21 +10,21 @@ export const DEFAULT_OPPONENT = 'random'
 type Game = LearnerSettings['environment']
 
 export interface NamedOpponent {
-  /** For people and reports. */
+  /** The name shown in messages and reports. */
   readonly name: string
   readonly act: Opponent
 }
 
-/** One of the game's by its name, or one from elsewhere. */
+/** Either the name of one of the game's opponents, or an opponent supplied by the caller. */
 export type OpponentChoice = string | NamedOpponent
 
-/** Throws `opponent` where the environment is no game. */
+/** Throws `opponent` if the environment is not a game. */
 export function opponentNames({ id, options }: Game): readonly string[] {
   if (takesTurns(id, options)) return [...new Set([DEFAULT_OPPONENT, ...Object.keys(findEnvironment(id, options).opponents ?? {})])]
   throw new GrapevineError('opponent', 'local', `${id} is not a two-player game in turns, so it has no opponent; leave the opponent out.`)
 }
 
-/** Throws `opponent` unless the game has the one that it names. `otherwise`: a clause on what else may be given. */
+/** Throws `opponent` unless the game has the opponent named in `game`. `otherwise` is a clause about what else may be given. */
 export function requireOpponent(game: Game, otherwise = ''): void {
   const { id, opponent = DEFAULT_OPPONENT } = game
   const names = opponentNames(game)
@@ -33,7 +33,7 @@ export function requireOpponent(game: Game, otherwise = ''): void {
   throw new GrapevineError('opponent', 'local', message, { opponent })
 }
 
-/** For actions of `space`; by default the one that `game` names. Throws as `requireOpponent` does. */
+/** Resolves an opponent for the action space `space`, by default the one named in `game`. Throws like `requireOpponent`. */
 export function opponentOf(game: Game, space: Space, chosen: OpponentChoice = game.opponent ?? DEFAULT_OPPONENT): NamedOpponent {
   if (typeof chosen !== 'string') return chosen
   requireOpponent({ ...game, opponent: chosen })

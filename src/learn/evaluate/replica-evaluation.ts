@@ -1,6 +1,6 @@
 /**
- * What evaluation beside training plays: EVALUATION_EPISODES episodes with the likeliest actions and, where the policy samples, as many with
- * sampled ones, in environments of their own that are seeded apart from those of training. In pieces, for whoever has other things to do.
+ * The evaluation that runs beside training: EVALUATION_EPISODES episodes with greedy actions and, if the policy samples, as many with
+ * sampled actions. It uses separate environments, seeded differently from those of training, and can be run in slices.
  */
 
 import { createEngine } from '../../engines/create.ts'
@@ -14,13 +14,13 @@ import { evaluationEnvironments } from './environments.ts'
 import type { ActingReplica } from './episode-runner.ts'
 import { Evaluator } from './evaluate.ts'
 
-/** An evaluator of the replicas that a learner with these settings makes. Throws what its environments and engine throw. */
+/** Creates an evaluator for the replicas of a learner with these settings. Passes on the errors of its environments and engine. */
 export async function evaluatorFor(settings: LearnerSettings): Promise<Evaluator> {
   const { network, engine, backend, deterministic } = settings
   return new Evaluator(evaluationEnvironments(settings), network, await createEngine(engine, { backend, deterministic, threads: 1 }))
 }
 
-/** One evaluation; pauses after each step of its environments. */
+/** Runs the greedy and the sampled evaluation, yielding after each vector step. */
 export function* playBoth(evaluator: Evaluator, replica: ActingReplica, seed: number): Generator<undefined, EvaluationReturns> {
   const options = (deterministic: boolean) => ({
     episodes: EVALUATION_EPISODES,
@@ -39,7 +39,7 @@ export function* playBoth(evaluator: Evaluator, replica: ActingReplica, seed: nu
   }
 }
 
-/** In the caller's own thread, a slice at a time between what else it has to do; takes none of the clock's time. */
+/** Evaluates in the caller's thread, in slices between which other tasks can run. Its pauses have zero length on the clock. */
 export class InlineEvaluator implements ReplicaEvaluator {
   readonly #settings: LearnerSettings
   readonly #clock: Clock
@@ -65,7 +65,7 @@ export class InlineEvaluator implements ReplicaEvaluator {
         if (step % EVALUATION_SLICE_STEPS === 0) await this.#clock.sleep(0, this.#stopping.signal)
       }
     } finally {
-      // What threw, or was stopped, is not used again.
+      // An evaluator that threw or was stopped is not reused.
       if (this.#evaluator === null || this.#stopping.signal.aborted) this.#dispose(evaluator)
     }
   }

@@ -9,15 +9,21 @@ export interface Outcomes {
 
 export interface GameResults extends Outcomes {
   readonly opponent: string
-  /** As player 0 and as player 1; `mean` is the mean return, null without a game in that seat. */
+  /** The results as player 0 and as player 1. `mean` is the mean return, or null if no game was played in that seat. */
   readonly seats: readonly (Outcomes & { readonly mean: number | null })[]
-  /** Games that differ in seat, a position or a move. */
+  /** The number of distinct games: those that differ in the seat, a position or a move. */
   readonly distinctGames: number
-  /** Of a saved policy in a game that computes it: what a best response wins against it, with the evaluation's kind of actions. */
+  /**
+   * What a best response wins against the policy, acting greedily or by sampling as in this evaluation. Set only for a saved policy in a
+   * game that computes it.
+   */
   readonly exploitability?: number
 }
 
-/** `returns` [games]: the policy is player k % 2 in game k, which was not played where `lengths` has 0. `hashes`: of those that ended. */
+/**
+ * `returns` has one entry per game. The policy is player k % 2 in game k, and a length of 0 marks a game that was not played. `hashes`
+ * identifies the games that ended.
+ */
 export function gameResults(opponent: string, returns: Float64Array, lengths: Int32Array, hashes: ReadonlySet<number>): GameResults {
   const seats = [0, 1].map((seat) => {
     const own = returns.filter((_, game) => game % 2 === seat && lengths[game]! > 0)

@@ -1,4 +1,4 @@
-/** What makes the result of an evaluation misleading, for a person. */
+/** Warnings for the user about what makes an evaluation's result misleading. */
 import type { EvaluationWarning } from '../../ports/evaluator.ts'
 import { assignment, byCaller } from '../../util/advice.ts'
 import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
@@ -11,7 +11,7 @@ export function cutWarning(cut: number, played: number, wanted: number): Evaluat
   return { code: 'evaluation_cut', message }
 }
 
-/** Of episodes in another environment than that of training, whose time limit of `steps` still held. None where no episode reached it. */
+/** Warns if episodes reached `steps`, the time limit of training, in an environment that differs from that of training. Otherwise empty. */
 export function keptLimitWarnings(lengths: Int32Array, steps: number | undefined): EvaluationWarning[] {
   const cut = lengths.filter((length) => length === steps).length
   const message = `${cut} of ${lengths.length} episodes were cut at the time limit of training, ${steps} steps; set another with ${assignment('env.maxEpisodeSteps', 'N')}.`

@@ -3,13 +3,13 @@ import { exp } from '../../util/maths.ts'
 
 const POINTS_PER_NAT = 400 / Math.LN10
 
-/** Beyond the others' ratings no result of a few thousand games reaches. */
+/** How far beyond the opponents' ratings the search looks. No result of a few thousand games implies a rating further away. */
 const REACH_POINTS = 2_000
 const BISECTIONS = 40
 
 /**
- * The score from 0 to 1 of games with these returns. Where all stakes are equal it is the share of wins and half the draws; where they differ, as
- * in poker, a game counts by its stake, so that the score is above a half where the mean return is above 0.
+ * The score, from 0 to 1, of games with these returns. With equal stakes it is the share of wins plus half the share of draws. With unequal
+ * stakes, as in poker, games are weighted by their stakes, so the score exceeds 0.5 if the mean return is positive.
  */
 export function scoreOf(returns: Float64Array): number {
   const decided = returns.filter((value) => value !== 0)
@@ -19,7 +19,10 @@ export function scoreOf(returns: Float64Array): number {
   return 0.5 + (0.5 * (sum / stakes) * decided.length) / returns.length
 }
 
-/** The most likely rating of a player with these scores, each over `games` games. One more draw against each keeps it finite where all are won. */
+/**
+ * The maximum-likelihood rating of a player with these scores, each from `games` games. One extra draw against each opponent keeps the
+ * rating finite if all games were won.
+ */
 export function ratingFrom(results: readonly { readonly rating: number; readonly score: number }[], games: number): number {
   const scored = results.reduce((sum, { score }) => sum + (score * games + 0.5) / (games + 1), 0)
   const ratings = results.map(({ rating }) => rating)

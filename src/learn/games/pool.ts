@@ -1,7 +1,8 @@
 /**
- * Earlier snapshots of a policy, with their Elo ratings. The first is the untrained network, rated 0. A new snapshot plays each of the others, one
- * match at a time so that the learner is never held up for long, and then once more the one that beat it most clearly, if any did. Where it loses
- * that rematch too, the winner is the `rival` until the next snapshot is rated. A full pool thins out where its snapshots lie closest.
+ * Earlier snapshots of a policy, with their Elo ratings. The first is the untrained network, rated 0. A new snapshot plays each of the
+ * others, one match per call so that the learner is never held up for long. If any beat it, it plays a rematch against the clearest winner.
+ * If it loses that too, the winner becomes the `rival` until the next snapshot is rated. A full pool drops a snapshot where they are most
+ * closely spaced.
  */
 import type { Evaluation } from '../evaluate/evaluate.ts'
 import type { StateFields } from '../state.ts'
@@ -10,14 +11,14 @@ import { FIRST_SNAPSHOT_STEPS, LOST_BY_ERRORS, MAX_POOL_BYTES, MAX_SNAPSHOTS, RA
 
 interface Snapshot {
   readonly parameters: Float32Array
-  /** Of this peer, when it was taken. */
+  /** This peer's steps when the snapshot was taken. */
   steps: number
   rating: number
-  /** Of the newest snapshot against this one. */
+  /** The newest snapshot's score against this one. */
   score: number
 }
 
-/** Plays so many games of `parameters` against `snapshot`. */
+/** Plays `games` games of `parameters` against `snapshot`. */
 export type PlayMatch = (parameters: Float32Array, snapshot: Float32Array, games: number) => Evaluation
 
 const NONE = -1
@@ -26,11 +27,11 @@ export class Pool {
   /** Oldest first. */
   #snapshots: Snapshot[]
   readonly #most: number
-  /** Matches that the newest snapshot has played; NONE: it is rated. */
+  /** The matches that the newest snapshot has played so far, or NONE once it is rated. */
   #played = NONE
-  /** Steps at which the next one is taken. */
+  /** The step count at which the next snapshot is taken. */
   #dueSteps = FIRST_SNAPSHOT_STEPS
-  /** Place of the rival. */
+  /** The rival's index in `#snapshots`, or NONE. */
   #rival = NONE
 
   constructor(initial: Float32Array) {
@@ -38,17 +39,17 @@ export class Pool {
     this.#most = Math.max(2, Math.min(MAX_SNAPSHOTS, Math.floor(MAX_POOL_BYTES / initial.byteLength)))
   }
 
-  /** Of the newest snapshot that is rated. */
+  /** The rating of the newest rated snapshot. */
   get rating(): number {
     return this.#snapshots.at(this.#played === NONE ? -1 : -2)!.rating
   }
 
-  /** Parameters of the snapshot that beat that one; null: none did. */
+  /** The parameters of the snapshot that beat the newest rated one, or null if none did. */
   get rival(): Float32Array | null {
     return this.#snapshots[this.#rival]?.parameters ?? null
   }
 
-  /** Plays one match, where one is due after so many `steps`. `current` copies the parameters of now. */
+  /** Plays one match if one is due at `steps`. `current` returns a copy of the current parameters. */
   advance(steps: number, current: () => Float32Array, play: PlayMatch): void {
     if (this.#played === NONE) {
       if (steps < this.#dueSteps) return
@@ -104,7 +105,9 @@ function isLost({ mean, deviation, returns }: Evaluation): boolean {
   return mean + (LOST_BY_ERRORS * deviation) / Math.sqrt(returns.length) < 0
 }
 
-/** Place of the snapshot whose neighbours are closest in steps; the oldest where there is only `kept` between the ends. */
+/**
+ * The index of the inner snapshot, other than `kept`, whose neighbours are closest in steps. 0 (the oldest) if there is no such snapshot.
+ */
 function mostCrowded(snapshots: readonly Snapshot[], kept: Snapshot | null): number {
   let [found, least] = [0, Number.POSITIVE_INFINITY]
   for (let i = 1; i < snapshots.length - 1; i++) {

@@ -8,15 +8,15 @@ import { createPolicyHead, forbidChoices } from '../networks/policy-head.ts'
 import { RIVAL_EVERY_ROWS } from './limits.ts'
 
 export class Rival implements OtherPlayer {
-  /** Canonical; null: the policy plays itself everywhere. */
+  /** The rival's parameters in canonical order. Null if the policy plays itself in all games. */
   parameters: Float32Array | null = null
-  /** The player that it is in the first of its environments; in the next it is the other one. */
+  /** Which player the rival is in the first of its environments. Its seat alternates from one of its environments to the next. */
   seat = 0
-  /** What was written to the arena last. */
+  /** The parameters that were last written to the arena. */
   #written: Float32Array | null = null
   #acting: { readonly arena: Arena; readonly head: PolicyHead; readonly actions: Actions } | null = null
 
-  /** Of the games in so many environments. */
+  /** The share of `rows` environments in which the rival plays. */
   shareOf(rows: number): number {
     return this.parameters === null ? 0 : Math.ceil(rows / RIVAL_EVERY_ROWS) / rows
   }

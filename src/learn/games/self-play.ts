@@ -1,7 +1,7 @@
 /**
- * What tells how self-play is going, whose own mean return is 0 whatever is learned. Between iterations the learner plays a bounded number of
- * games in environments of their own: against the fixed opponent, whose returns fill the window of episodes, and against earlier snapshots, for
- * the Elo rating. A function of the seeds and the steps, so a resumed learner goes on bit for bit.
+ * Measures the progress of self-play, whose own mean return is 0 whatever is learned. Between iterations, the learner plays a bounded
+ * number of games in separate environments. Games against the fixed opponent fill the window of episode returns, and games against earlier
+ * snapshots give the Elo rating. Everything follows from the seeds and the step count, so a resumed learner continues bit-identically.
  */
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
 import { seededRandom } from '../../util/random.ts'
@@ -16,7 +16,7 @@ import { MOST_SCORED_MOVES, RATED_SHARE, RATING_GAMES, SCORED_SHARE } from './li
 import { Pool } from './pool.ts'
 import { Rival } from './rival.ts'
 
-/** In two steps: training's environments get the `rival` before the learner is built. */
+/** Sets up self-play in two stages, because the training environments need the `rival` before the learner is built. */
 export function selfPlay(): { readonly rival: Rival; begin(parts: LearnerParts): SelfPlay } {
   const rival = new Rival()
   return { rival, begin: (parts) => new SelfPlay(parts, rival) }
@@ -32,7 +32,10 @@ export class SelfPlay {
   /** Steps at which the next games against the fixed opponent are due. */
   #dueSteps = 0
 
-  /** Of a learner that has its initial weights, and whose environments have `rival`. Throws `opponent` where the game has none of the run's name. */
+  /**
+   * The learner must have its initial weights, and its environments must use `rival`. Throws `opponent` if the game lacks the run's
+   * opponent.
+   */
   constructor(parts: LearnerParts, rival: Rival) {
     requireOpponent(parts.settings.environment)
     this.#parts = parts
@@ -43,13 +46,13 @@ export class SelfPlay {
     this.#exploitability = Exploitability.of(parts.settings, parts.engine)
   }
 
-  /** Throws what the environments and the opponent throw. */
+  /** Plays the games that are due. Passes on the errors of the environments and the opponent. */
   afterIteration(): void {
     const { episodes } = this.#algorithm
     for (let played = 0; this.#dueSteps < episodes.steps && played < EPISODE_WINDOW; ) played += this.#score(played)
-    // More games of the same policy would only push these out of the window.
+    // Drop any backlog: more games of the same policy would only push these out of the window.
     this.#dueSteps = Math.max(this.#dueSteps, episodes.steps)
-    // Long games put off the first rating, which would otherwise take longer than all training before it.
+    // With long games the first rating is delayed, because it would otherwise take longer than all training before it.
     if (episodes.steps * RATED_SHARE < RATING_GAMES * episodes.lengthMean!) return
     this.#pool.advance(
       episodes.steps,
@@ -88,11 +91,12 @@ export class SelfPlay {
 
   #seatRival(): void {
     this.#rival.parameters = this.#pool.rival
-    // Any number that is fixed between two ratings: a few environments then have it in both seats over time.
+    // The rating serves as an arbitrary number that is constant between two ratings. So even with few environments, the rival gets both
+    // seats over time.
     this.#rival.seat = Math.abs(Math.round(this.#pool.rating)) % 2
   }
 
-  /** Returns how many games it played: as many in each seat, and two while their length is unknown. */
+  /** Plays games against the fixed opponent, equally many in each seat, and returns their number: two while their length is unknown. */
   #score(played: number): number {
     const pairs = Math.floor(MOST_SCORED_MOVES / (2 * (this.#algorithm.episodes.lengthMean ?? MOST_SCORED_MOVES)))
     const games = Math.min(2 * Math.max(1, pairs), EVALUATION_EPISODES)
@@ -104,7 +108,7 @@ export class SelfPlay {
     return games
   }
 
-  /** With sampled actions, as in training. Snapshots see observations as they are normalised now. */
+  /** Plays with sampled actions, as in training. Snapshots see observations normalised with the current statistics. */
   #play(parameters: Float32Array, options: Omit<EvaluationOptions, 'deterministic' | 'seed'>, purpose: string): Evaluation {
     const { settings, core } = this.#parts
     const seed = seededRandom(settings.actorSeed, purpose, core.steps).below(MAX_ENVIRONMENT_SEED)

@@ -1,7 +1,8 @@
 /**
- * Advantage actor-critic, synchronous [Mnih et al. 2016, arXiv 1602.01783]: every update takes a short rollout from a vector of environments,
- * n-step returns or generalised advantages, and one optimiser step on policy loss + value loss - entropy bonus, averaged over the rollout.
- * Needs the outputs `logits` (or `mean` and `logStd`) and `value`. An update whose loss or gradient is not finite is skipped and named.
+ * Synchronous advantage actor-critic [Mnih et al. 2016, arXiv 1602.01783]. Each update takes a short rollout from a vector environment,
+ * computes n-step returns or generalised advantages, and makes one optimiser step on policy loss + value loss - entropy bonus, averaged
+ * over the rollout. The network needs the outputs `logits` (or `mean` and `logStd`) and `value`. An update whose loss or gradient is not
+ * finite is skipped and reported.
  */
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
@@ -19,7 +20,10 @@ import type { GroupAlgorithm, Together } from '../together.ts'
 import type { Iteration, UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS } from './hyperparameters.ts'
 
-/** Iterations after which a part of a shared rollout is dropped. Updates are small, and some thirty pass while a lost message is requested again. */
+/**
+ * A part of a shared rollout is dropped once it is this many iterations old. A2C's updates are small, and about thirty of them pass while a
+ * lost message is requested again.
+ */
 const MAX_PART_LAG = 32
 
 export class A2C implements Algorithm {
@@ -30,7 +34,7 @@ export class A2C implements Algorithm {
   readonly episodes: Episodes
   readonly sharing: SharedRollouts | null
   readonly group: GroupAlgorithm | null
-  /** Null: they are shared. */
+  /** Null if rollouts are shared with other peers. */
   readonly #rollouts: SizedRollouts | null
   readonly #worker: ActorCriticWorker
 
@@ -64,7 +68,7 @@ export class A2C implements Algorithm {
     const { rollout, gradient, loss } = this.#worker
     rollout.collect(this.parameters, steps)
     if (!(yield* this.#worker.differentiateTogether(this.parameters))) this.update.skip(loss.badTerms())
-    // A loss that is not finite keeps this gradient out of the total.
+    // If the loss is not finite, the all-reduce leaves this member's gradient out of the total.
     const { weight, sums } = yield* this.update.averaged(
       gradient,
       ofPresent(rollout.values, rollout.absent).length,

@@ -20,7 +20,7 @@ export const a2c: AlgorithmDefinition<Hyperparameters> = {
   averagesGradients: true,
   recurrent: true,
   normalisation: 'running',
-  // Measured with 8 peers on CartPole: about five times as sensitive as PPO.
+  // Measured with 8 peers on CartPole: A2C is about five times as sensitive as PPO to differences between replicas.
   consensus: { target: 0.03, danger: 0.1 },
   widens: 'rollouts',
   statistics: [

@@ -1,11 +1,12 @@
 /**
- * Asynchronous advantage actor-critic [Mnih et al. 2016, arXiv 1602.01783]: workers with environments of their own each copy the shared parameters,
- * compute a gradient on the copy, and apply it to the shared ones as they are by then, without a lock (Hogwild), with one shared RMSprop state.
- * Needs the outputs `logits` (or `mean` and `logStd`) and `value`. An update whose loss or gradient is not finite is skipped and named.
+ * Asynchronous advantage actor-critic [Mnih et al. 2016, arXiv 1602.01783]. Each worker has its own environments. It copies the shared
+ * parameters, computes a gradient on the copy, and applies that gradient to the current shared parameters without a lock (Hogwild), using
+ * one shared RMSprop state. The network needs the outputs `logits` (or `mean` and `logStd`) and `value`. An update whose loss or gradient
+ * is not finite is skipped and reported.
  *
- * With threads each of them is a worker and runs freely during `iterate`; a gate keeps them from the shared arenas between two calls. Without,
- * `workers` of them take turns drawn from the seed, each applying the gradient that it computed in its last turn: what delay does to learning
- * is there, and the same seeds give the same curve.
+ * With actor threads, each thread is a worker and runs freely during `iterate`; between calls, a gate keeps the threads away from the
+ * shared parameters. Without threads, `workers` workers take turns in a seeded random order, each applying the gradient from its previous
+ * turn. That reproduces the effect of stale gradients, and the same seeds give the same learning curve.
  */
 
 import { type Arena, copyArena, type EngineNetwork } from '../../../engines/engine.ts'
@@ -45,7 +46,7 @@ export class A3C implements Algorithm {
       this.#workers = new InlineWorkers(own, settings, environments, this)
     } else {
       const environment = makeEnvironments(own.environments)
-      // It tells what there is to know of it: threads make their own.
+      // This instance was needed only for its spaces and wrappers. The threads create their own environments.
       environment.close()
       requireNoMoments(environment.moments)
       const shared = requireShared(engine)
@@ -86,12 +87,12 @@ export class A3C implements Algorithm {
   }
 }
 
-/** A worker of the inline form: its copy of the parameters, and whether the gradient of its last turn waits to be applied. */
+/** A worker that runs in the learner's thread. `pending` is true if the gradient from its last turn has yet to be applied. */
 interface Turn {
   readonly worker: ActorCriticWorker
   readonly copy: Arena
   pending: boolean
-  /** Updates of all when the copy was taken. */
+  /** The total number of updates, by all workers, when the copy was taken. */
   version: number
 }
 
@@ -140,7 +141,7 @@ class InlineWorkers implements A3CWorkers {
   }
 
   state(fields: StateFields): void {
-    // Saved by a learner whose workers were threads.
+    // A state without this field was saved by a learner whose workers were threads.
     if (fields.restoring && !fields.has('order')) return
     randomField(fields, 'order', this.#order)
     this.#lags.state(fields)
@@ -173,7 +174,7 @@ class InlineWorkers implements A3CWorkers {
     for (const { worker } of this.#turns) worker.dispose()
   }
 
-  /** Applies what the worker computed in its last turn, then computes on a copy of what there is now. */
+  /** Applies the gradient from the worker's last turn, then computes a new one on a copy of the current parameters. */
   #turn(turn: Turn): void {
     const { update, parameters } = this.#shared
     const { worker, copy } = turn

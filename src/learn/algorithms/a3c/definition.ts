@@ -9,7 +9,7 @@ export const a3c: AlgorithmDefinition<Hyperparameters> = {
   id: 'a3c',
   about: 'Asynchronous advantage actor-critic: workers update shared parameters without a lock.',
   hyperparameters: HYPERPARAMETERS,
-  // It has no choice of optimiser.
+  // A3C always uses RMSprop, so the conversions that select an optimiser are left out.
   conversions: CONVERSIONS.filter(({ convert }) => convert === undefined),
   presets: presets as unknown as Presets,
   network: actorCriticNetwork,

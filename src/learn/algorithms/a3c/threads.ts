@@ -1,6 +1,7 @@
 /**
- * A3C's workers in threads of their own, on the learner's arenas. The learner opens a gate for FREE_RUN_MS at a time; in between, nobody touches
- * the shared parameters, so that it may copy, mix and replace them. What one thread does is `workFreely`.
+ * Runs A3C's workers in their own threads, directly on the learner's parameters. The learner opens a gate for FREE_RUN_MS at a time. While
+ * the gate is closed, no worker touches the shared parameters, so the learner can copy, average and replace them. Each thread runs
+ * `workFreely`.
  */
 
 import type { OptimiserState } from '../../../engines/engine.ts'
@@ -25,9 +26,9 @@ import { withDefaults } from '../rules.ts'
 import type { UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS } from './hyperparameters.ts'
 
-/** What applies updates to the shared parameters: threads, or turns. */
+/** The workers that update the shared parameters, either in threads or by taking turns in the learner's thread. */
 export interface A3CWorkers {
-  /** Lets workers update for a while at the rate of the iteration: as many updates as they come to, one at least unless something is wrong. */
+  /** Lets the workers update for a while at this iteration's learning rate. They make at least one update unless something is wrong. */
   run(): void
   /** Crashes and hangs of threads; null without threads. */
   readonly faults: Progress['actors']
@@ -36,7 +37,10 @@ export interface A3CWorkers {
   stop(): void
 }
 
-/** Addresses of a job: parameters and mean square. Buffers: gate, learning rate (a double), then a report of each thread. */
+/**
+ * In the job that the threads get, `addresses` holds the parameters and RMSprop's mean square. `buffers` holds the gate, the learning rate
+ * (a double), and then one report per thread.
+ */
 export class ThreadedWorkers implements A3CWorkers {
   readonly #update: UpdateStep
   readonly #threads: ActorThreads
@@ -45,10 +49,10 @@ export class ThreadedWorkers implements A3CWorkers {
   readonly #gate: Gate
   readonly #learningRate: Float64Array
   readonly #reports: readonly WorkerReport[]
-  /** A word that nobody changes, to sleep on. */
+  /** A word that never changes, so that waiting on it is a plain sleep. */
   readonly #still = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
   #running: RunningActors | null = null
-  /** Of an earlier life. */
+  /** The steps counted before the run was resumed. */
   #stepsBefore = 0
   #updates = 0
   #bad = 0
@@ -113,7 +117,7 @@ export class ThreadedWorkers implements A3CWorkers {
     statistics['actors/skipped_updates'] = this.#bad
   }
 
-  /** Threads begin new episodes; what they have counted is in the record of episodes. */
+  /** After a restore the threads begin new episodes. Their earlier counts are already in `Episodes`. */
   state(fields: StateFields): void {
     if (fields.restoring) this.#stepsBefore = this.#episodes.steps
   }
@@ -129,7 +133,10 @@ export class ThreadedWorkers implements A3CWorkers {
   }
 }
 
-/** One worker: builds its network once; each call of the function it returns works on new environments until stopped, or throws what they threw. */
+/**
+ * Prepares one worker thread. Each call of the returned function trains on new environments until stopped, and passes on their errors. The
+ * network is built only once.
+ */
 export function workFreely({ settings, addresses, buffers }: ActorJob, engine: WasmEngine, life: ActorLife): () => void {
   const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
   const [gateWords, learningRate, ...reports] = buffers
@@ -179,7 +186,7 @@ export function workFreely({ settings, addresses, buffers }: ActorJob, engine: W
     return all.reduce((sum, each) => sum + each.get('updates'), 0)
   }
 
-  /** `version`: updates of all when the parameters of this gradient were copied. */
+  /** Records an update. `version` is the total number of updates when this gradient's parameters were copied. */
   function count(norm: number, version: number): void {
     report.set('gradientNorm', norm)
     if (!Number.isFinite(norm)) {
@@ -192,7 +199,7 @@ export function workFreely({ settings, addresses, buffers }: ActorJob, engine: W
     report.add('updates', 1)
   }
 
-  /** No term at all: the gradient. */
+  /** Records a skipped update. A `badMask` of 0 means that the gradient was not finite, although the loss was. */
   function skip(badMask: number): void {
     report.set('badTerms', badMask)
     report.add('bad', 1)

@@ -1,8 +1,10 @@
 /**
- * IMPALA [Espeholt et al. 2018, arXiv 1802.01561]: actors collect rollouts with policies that are some updates old, and V-trace corrects for that
- * lag; every rollout is one optimiser step on policy loss + value loss - entropy bonus. The paper sums its losses over the rollout, these are
- * means: a sum is a mean at a rate larger by the number of samples. Needs the outputs `logits` (or `mean` and `logStd`) and `value`.
- * A rollout more than `maxPolicyLag` updates old is dropped and counted. An update whose loss or gradient is not finite is skipped and named.
+ * IMPALA [Espeholt et al. 2018, arXiv 1802.01561]. Actors collect rollouts with policies that are a few updates old, and V-trace corrects
+ * for that lag. Each rollout gives one optimiser step on policy loss + value loss - entropy bonus. The paper sums its losses over the
+ * rollout, whereas these are means; the paper's learning rate must be multiplied by the number of samples to match.
+ *
+ * The network needs the outputs `logits` (or `mean` and `logStd`) and `value`. A rollout more than `maxPolicyLag` updates old is dropped
+ * and counted. An update whose loss or gradient is not finite is skipped and reported.
  */
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
@@ -42,18 +44,18 @@ export class Impala implements Algorithm {
   readonly update: UpdateStep
   readonly episodes: Episodes
   readonly sharing: OthersRollouts | null
-  /** Whether each update counts for the schedules, whoever collected its rollout. */
+  /** True if all peers learn from all rollouts. Other peers' rollouts then advance the schedules too. */
   readonly #together: boolean
   readonly #settings: Hyperparameters
   readonly #actionSpace: Space
   readonly #gradient: Arena
   readonly #source: ExperienceSource
-  /** The rollout at hand as V-trace reads it: its rewards and ends copied, its values under the parameters of now. */
+  /** The current rollout as V-trace reads it: copies of its rewards and episode ends, and values under the current parameters. */
   readonly #trajectory: Trajectory
-  /** Null: the network has no memory. */
+  /** Null if the network is not recurrent. */
   readonly #sequences: Sequences | null
   readonly #loss: ActorCriticLoss
-  /** Of the same rollout; null: its rows are no agents. */
+  /** The current rollout's flags for absent agents. Null for a single-agent environment. */
   readonly #absent: Uint8Array | null
   readonly #logRhos: Float32Array
   readonly #targets: Float32Array
@@ -76,7 +78,7 @@ export class Impala implements Algorithm {
       this.network = engine.build(settings.network, rows)
       this.#source = inlineActors(own, settings, environment, this.network)
     } else {
-      // It has told what there is to know of it: threads make their own.
+      // This instance was needed only for its spaces and wrappers. The threads create their own environments.
       environment.close()
       requireNoMoments(environment.moments)
       const shared = requireShared(engine)
@@ -110,7 +112,10 @@ export class Impala implements Algorithm {
     return this.#source.faults
   }
 
-  /** Takes one rollout and one update from it, and from other peers' where it is their turn; none where no rollout came for a while. */
+  /**
+   * Takes one rollout and updates on it, then updates on any rollouts from other peers that are due. May return without an update if no
+   * rollout arrives in time.
+   */
   iterate(steps: number, rateFactor: number): Iteration {
     const iteration = this.update.begin(steps, rateFactor)
     this.#source.publish(this.parameters, this.#version)
@@ -207,7 +212,10 @@ export class Impala implements Algorithm {
     this.sharing?.updated()
   }
 
-  /** Values under the parameters of now of what follows the last step, and of the final observations of truncated episodes. */
+  /**
+   * Computes bootstrap values under the current parameters: for the observations after the last step, and for the final observations of
+   * truncated episodes.
+   */
   #valueEnds(experience: Experience): void {
     const { lastObservations, finalObservations, truncated, shape } = experience
     const { network, parameters } = this
@@ -224,7 +232,7 @@ export class Impala implements Algorithm {
     for (let i = 0, final = 0; i < truncated.length; i++) if (truncated[i] === 1) nextValues[i] = values[final++]!
   }
 
-  /** The rest of the trajectory, and the log ratios of the policy of now to the one that acted, from the last forward pass. */
+  /** Fills in the rest of the trajectory from the last forward pass, and the log ratios of the current policy to the behaviour policy. */
   #complete({ rewards, terminated, truncated, absent, logProbs, shape }: Experience): void {
     const trajectory = this.#trajectory
     const { values, nextValues } = trajectory
@@ -245,12 +253,12 @@ export class Impala implements Algorithm {
       present++
       divergence += exp(logRho) - 1 - logRho
     }
-    // The low-variance estimate of KL(policy that acted, policy of now). [Schulman, "Approximating KL divergence"]
+    // The low-variance estimate of KL(behaviour policy, current policy). [Schulman, "Approximating KL divergence"]
     this.#last.approximateKl = divergence / Math.max(1, present)
   }
 }
 
-/** Null: nothing is shared. */
+/** Returns null if no experience is shared. */
 function othersRollouts(
   { experienceShare: share = 0, actorSeed }: LearnerSettings,
   own: Hyperparameters,

@@ -1,9 +1,10 @@
 /**
- * Rollouts of one actor on their way to the learner: a ring of ROLLOUTS_AHEAD in shared memory with one writer and one reader. A full ring holds
- * its actor back. All rings of one learner share two words: numbers of arrival given out, and rollouts that can be read, at which the learner wakes.
+ * Carries one actor's rollouts to the learner: a ring buffer of ROLLOUTS_AHEAD slots in shared memory, with one writer and one reader. A
+ * full ring makes its actor wait. All rings of one learner share two words: the next arrival number, and a count of committed rollouts, on
+ * which the learner waits.
  *
- * Words of a ring: rollouts written, rollouts read, then for each place the number at which its rollout arrived, then for each whether it
- * has infos. Those lie in a table behind the rollouts, a slot for each row.
+ * A ring's own words are: rollouts written, rollouts read, each slot's arrival number, and each slot's flag for having infos. The infos are
+ * in a table after the rollouts, with one entry per row.
  */
 
 import { InfoTable, infoTableBytes } from '../../../envs/infos/table.ts'
@@ -11,7 +12,7 @@ import { ROLLOUTS_AHEAD } from '../../limits.ts'
 import { Experience, type ExperienceShape, experienceBytes } from '../experience.ts'
 import { waitWhile } from './waiting.ts'
 
-/** Of the words that all rings share. */
+/** Indices of the words that all rings share. */
 const NUMBERS = 0
 export const ARRIVALS = 1
 export const SHARED_WORDS = 2
@@ -31,11 +32,13 @@ export class ExperienceRing {
   readonly #words: Int32Array
   readonly #arrivals: Int32Array
   readonly #places: readonly Experience[]
-  /** Of one rollout. */
+  /** The rows per rollout. */
   readonly #rows: number
   readonly #infos: InfoTable
 
-  /** `buffer`: ringBytes(shape); `arrivals`: SHARED_WORDS words; `firstRow`: the number of the actor's first environment. */
+  /**
+   * `buffer` has ringBytes(shape) bytes, and `arrivals` has SHARED_WORDS words. `firstRow` is the index of the actor's first environment.
+   */
   constructor(shape: ExperienceShape, firstRow: number, buffer: SharedArrayBuffer, arrivals: Int32Array) {
     const bytes = experienceBytes(shape)
     this.#words = new Int32Array(buffer, 0, WORDS)
@@ -45,7 +48,7 @@ export class ExperienceRing {
     this.#infos = new InfoTable(ROLLOUTS_AHEAD * this.#rows, buffer, HEAD_BYTES + ROLLOUTS_AHEAD * bytes)
   }
 
-  /** The actor's: the place to write the next rollout to; null: all are full, after a wait. */
+  /** For the actor: the slot for the next rollout. If the ring is full, waits briefly and returns null. */
   next(): Experience | null {
     const written = Atomics.load(this.#words, WRITTEN)
     const read = Atomics.load(this.#words, READ)
@@ -54,7 +57,7 @@ export class ExperienceRing {
     return null
   }
 
-  /** The actor's: the rollout that `next` gave a place to is complete. */
+  /** For the actor: marks the rollout in the slot from `next` as complete. */
   commit(): void {
     const written = Atomics.load(this.#words, WRITTEN)
     const at = place(written)
@@ -67,14 +70,14 @@ export class ExperienceRing {
     Atomics.notify(this.#arrivals, ARRIVALS)
   }
 
-  /** The learner's: the number at which the oldest rollout arrived; null where there is none. */
+  /** For the learner: the arrival number of the oldest unread rollout, or null if there is none. */
   get oldest(): number | null {
     const read = Atomics.load(this.#words, READ)
     if (Atomics.load(this.#words, WRITTEN) === read) return null
     return this.#words[ARRIVED + place(read)]!
   }
 
-  /** The learner's: the oldest rollout, where there is one; it stays as it is until `release`. */
+  /** For the learner: the oldest unread rollout, which must exist. It stays unchanged until `release`. */
   peek(): Experience {
     const at = place(Atomics.load(this.#words, READ))
     const experience = this.#places[at]!
@@ -87,7 +90,7 @@ export class ExperienceRing {
     return experience
   }
 
-  /** The learner's: the oldest rollout was used, its place may be written again. */
+  /** For the learner: frees the oldest rollout's slot. */
   release(): void {
     Atomics.add(this.#words, READ, 1)
     Atomics.notify(this.#words, READ)

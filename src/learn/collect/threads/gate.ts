@@ -1,6 +1,7 @@
 /**
- * A gate before an arena that threads write without a lock: closed, nobody is inside and the keeper may read and write in peace. Threads go in
- * only for the moment in which they take a copy or apply an update, so that closing takes no longer than that and hung environments hold up nobody.
+ * Guards an arena that several threads write without a lock. While the gate is closed, no thread is inside, and the owner (the learner) can
+ * read and write the arena safely. A thread enters only to take a copy or apply an update, so closing is quick, and a hung environment does
+ * not delay it.
  *
  * Words: whether the gate is open, then for each thread whether it is inside.
  */
@@ -21,10 +22,11 @@ export class Gate {
     this.#words = new Int32Array(buffer)
   }
 
-  /** A thread's: true once inside; false where the gate stayed shut for a while. */
+  /** For a thread: returns true once inside. If the gate is closed, waits briefly and returns false. */
   enter(thread: number): boolean {
     Atomics.store(this.#words, INSIDE + thread, 1)
-    // The keeper may have shut it just before: it looks at the threads after that, and the thread at the gate after its own sign.
+    // The thread sets its flag before it reads the gate, and the owner closes the gate before it reads the flags, so one of them always
+    // sees the other.
     if (Atomics.load(this.#words, OPEN) === 1) return true
     this.leave(thread)
     waitWhile(this.#words, OPEN, 0)
@@ -36,13 +38,15 @@ export class Gate {
     if (Atomics.load(this.#words, OPEN) === 0) Atomics.notify(this.#words, INSIDE + thread)
   }
 
-  /** The keeper's. */
+  /** For the owner: lets the threads in. */
   open(): void {
     Atomics.store(this.#words, OPEN, 1)
     Atomics.notify(this.#words, OPEN)
   }
 
-  /** The keeper's: returns once nobody is inside. A thread that died there, and so never leaves, is put out after a while. */
+  /**
+   * For the owner: closes the gate, and returns once no thread is inside. The flag of a thread that died inside is cleared after a timeout.
+   */
   close(): void {
     Atomics.store(this.#words, OPEN, 0)
     for (let i = INSIDE; i < this.#words.length; i++) this.#awaitLeaving(i)

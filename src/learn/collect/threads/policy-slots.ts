@@ -1,9 +1,9 @@
 /**
- * Policies on their way from the learner to actors: `actors + 2` arenas and the number of the current one. The learner writes only a slot that is
- * neither current nor held; an actor takes hold of the current one, looks again whether it still is, and keeps it for a rollout. Each actor holds
- * at most one, so a free slot always exists, and what a dead actor held can be let go for it.
+ * Carries policies from the learner to actors, in `actors + 2` arenas (slots) of which one is current. The learner writes only to a slot
+ * that is neither current nor held. An actor marks the current slot as held, checks that it is still current, and keeps it for one rollout.
+ * Each actor holds at most one slot, so a free one always exists, and a dead actor's slot can be released on its behalf.
  *
- * Words: the current slot (-1: none yet), then for each actor the slot it holds (-1: none).
+ * Words: the current slot (-1 before the first), then for each actor the slot that it holds (-1 for none).
  */
 import type { Arena } from '../../../engines/engine.ts'
 import { waitWhile } from './waiting.ts'
@@ -12,12 +12,12 @@ const CURRENT = 0
 const HELD = 1
 const NONE = -1
 
-/** Slots for so many actors: one current, one to write, one for each actor. */
+/** The number of slots: one current, one to write, and one per actor. */
 export function policySlotCount(actors: number): number {
   return actors + 2
 }
 
-/** The shared buffer for so many actors. */
+/** Allocates and initialises the shared buffer. */
 export function policySlotBuffer(actors: number): SharedArrayBuffer {
   const buffer = new SharedArrayBuffer(versionsOffset(actors) + policySlotCount(actors) * Float64Array.BYTES_PER_ELEMENT)
   new Int32Array(buffer, 0, HELD + actors).fill(NONE)
@@ -26,7 +26,7 @@ export function policySlotBuffer(actors: number): SharedArrayBuffer {
 
 export interface HeldPolicy {
   readonly arena: Arena
-  /** Updates behind it. */
+  /** The learner's update count for this policy. */
   version: number
 }
 
@@ -36,7 +36,7 @@ export class PolicySlots {
   readonly #versions: Float64Array
   readonly #held: readonly HeldPolicy[]
 
-  /** `arenas`: policySlotCount of them, the same in every thread. */
+  /** `arenas` has `policySlotCount` entries, which must be the same in every thread. */
   constructor(arenas: readonly Arena[], buffer: SharedArrayBuffer) {
     const actors = arenas.length - 2
     this.#arenas = arenas
@@ -45,7 +45,7 @@ export class PolicySlots {
     this.#held = arenas.map((arena) => ({ arena, version: 0 }))
   }
 
-  /** The learner's: copies `parameters` into a free slot and makes it current. */
+  /** For the learner: copies `parameters` into a free slot, and makes that slot current. */
   publish(parameters: Arena, version: number): void {
     const slot = this.#free()
     this.#arenas[slot]!.data.set(parameters.data)
@@ -54,7 +54,9 @@ export class PolicySlots {
     Atomics.notify(this.#words, CURRENT)
   }
 
-  /** An actor's: the current policy, which stays as it is until `release`; null: there is none yet, after a wait. */
+  /**
+   * For an actor: holds the current policy, which stays unchanged until `release`. If there is none yet, waits briefly and returns null.
+   */
   hold(actor: number): HeldPolicy | null {
     for (;;) {
       const slot = Atomics.load(this.#words, CURRENT)
@@ -63,7 +65,7 @@ export class PolicySlots {
         return null
       }
       Atomics.store(this.#words, HELD + actor, slot)
-      // The learner may have moved on and be writing this slot already: then it is not current any more.
+      // If the slot is no longer current, the learner may already be overwriting it, so try again.
       if (Atomics.load(this.#words, CURRENT) !== slot) continue
       const held = this.#held[slot]!
       held.version = this.#versions[slot]!
@@ -77,7 +79,7 @@ export class PolicySlots {
 
   #free(): number {
     const current = Atomics.load(this.#words, CURRENT)
-    // An actor may take hold of a slot for the moment until it sees that it is not current: another round finds a free one.
+    // An actor may briefly hold a stale slot, until it sees that the slot is not current. So repeat the search until one is free.
     for (;;) {
       for (let slot = 0; slot < this.#arenas.length; slot++) if (slot !== current && !this.#isHeld(slot)) return slot
     }
@@ -89,7 +91,7 @@ export class PolicySlots {
   }
 }
 
-/** Doubles lie at multiples of 8. */
+/** The byte offset of the versions, aligned to 8 because they are doubles. */
 function versionsOffset(actors: number): number {
   return Math.ceil(((HELD + actors) * Int32Array.BYTES_PER_ELEMENT) / 8) * 8
 }

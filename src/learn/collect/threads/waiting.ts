@@ -1,7 +1,9 @@
-/** Waiting on shared words: a short spin, then sleep. Blocks its thread; never call it where an event loop must turn. */
+/**
+ * Waits on a shared word with a short spin and then a sleep. This blocks the thread, so never use it where an event loop must keep running.
+ */
 import { SLEEP_MS, SPINS_BEFORE_SLEEP } from '../../limits.ts'
 
-/** Returns once `words[index]` is not `value` any more, or after SLEEP_MS; which of them, the caller looks. */
+/** Returns once `words[index]` differs from `value`, or after SLEEP_MS. The caller must check which of the two happened. */
 export function waitWhile(words: Int32Array, index: number, value: number): void {
   for (let i = 0; i < SPINS_BEFORE_SLEEP; i++) if (Atomics.load(words, index) !== value) return
   Atomics.wait(words, index, value, SLEEP_MS)

@@ -1,9 +1,9 @@
 /**
- * What a worker thread of A3C tells its learner: counters and statistics of its own, and its finished episodes through a ring. One writer, one
- * reader. A full ring holds the worker back until the learner has read.
+ * What an A3C worker thread reports to its learner: counters, statistics, and finished episodes in a ring buffer. There is one writer and
+ * one reader. A full ring makes the worker wait until the learner has read it.
  *
- * Doubles: the counters in the order of COUNTERS, then for each place of the ring a return and a length. Words: episodes written, and read.
- * Then a table with the info of each place.
+ * Layout: doubles for the counters in the order of COUNTERS, then a return and a length per ring slot; two words for the episodes written
+ * and read; then a table with each slot's info.
  */
 
 import { type FinalInfo, RunningEpisodes } from '../../../envs/agents/running-episodes.ts'
@@ -15,7 +15,7 @@ import type { EpisodeRecord } from '../collector.ts'
 import { Signs } from '../signs.ts'
 import { waitWhile } from './waiting.ts'
 
-/** Environment steps, updates, and bad updates of the thread; which terms the last bad one had; the statistics of its last update. */
+/** The thread's environment steps, updates and skipped updates; the non-finite terms of the last skipped one; and its latest statistics. */
 const COUNTERS = [
   'steps',
   'updates',
@@ -52,7 +52,7 @@ export class WorkerReport {
     this.#infos = new InfoTable(EPISODES_AHEAD, buffer, INFOS_AT)
   }
 
-  /** One writer, so that a reader is off by the last change at most. */
+  /** Not atomic. There is only one writer, so a reader misses at most the latest change. */
   get(counter: Counter): number {
     return this.#doubles[COUNTERS.indexOf(counter)]!
   }
@@ -65,7 +65,7 @@ export class WorkerReport {
     this.#doubles[COUNTERS.indexOf(counter)]! += value
   }
 
-  /** The worker's: false where the ring is full, after a wait. */
+  /** For the worker: adds a finished episode. If the ring is full, waits briefly and returns false. */
   push(episodeReturn: number, length: number, info?: EpisodeInfo): boolean {
     const written = Atomics.load(this.#words, WRITTEN)
     const read = Atomics.load(this.#words, READ)
@@ -81,7 +81,7 @@ export class WorkerReport {
     return true
   }
 
-  /** The learner's: hands over all finished episodes. */
+  /** For the learner: passes all unread episodes to `take`. */
   drain(take: (episodeReturn: number, length: number, info?: EpisodeInfo) => void): void {
     let read = Atomics.load(this.#words, READ)
     const written = Atomics.load(this.#words, WRITTEN)
