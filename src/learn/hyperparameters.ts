@@ -1,6 +1,6 @@
 /**
- * Validation of hyperparameters against the rules of their algorithm's definition. They travel in the manifest as flat values; whatever arrives,
- * from a flag or from a peer, passes `resolveHyperparameters` before anything is built from it.
+ * Validates hyperparameters against the rules in their algorithm's definition. The manifest holds them as flat values. Whether they come
+ * from a flag or from a peer, they pass `resolveHyperparameters` before anything is built from them.
  */
 
 import { momentKinds } from '../engines/optimisers.ts'
@@ -21,7 +21,7 @@ export function hyperparameterRules(algorithm: string): HyperparameterRules {
   return algorithmNamed(algorithm).hyperparameters
 }
 
-/** What is wrong with `given`, one sentence each; empty when it is valid. Missing names take their defaults and are no fault. */
+/** One sentence per invalid entry of `given`; empty if all are valid. Missing names are not an error, because they take their defaults. */
 export function hyperparameterFaults(algorithm: string, given: Readonly<Record<string, HyperValue>>): readonly string[] {
   const rules = hyperparameterRules(algorithm)
   const faults: string[] = []
@@ -43,19 +43,22 @@ export function resolveHyperparameters(algorithm: string, given: Readonly<Record
   return withDefaults(hyperparameterRules(algorithm), given) as Resolved
 }
 
-/** All hyperparameters of the algorithm, but for `added` ones that have their default. */
+/**
+ * The hyperparameters for a manifest: `given` over `preset` over the defaults. Those marked `added` are left out if they have their
+ * default.
+ */
 export function overPreset(algorithm: string, preset: Values, given: Values): Values {
   const rules = algorithmNamed(algorithm).hyperparameters
   const all = withDefaults(rules, { ...preset, ...given, ...scaledFinals(algorithm, preset, given) })
   return Object.fromEntries(Object.entries(all).filter(([name, value]) => !rules[name]?.added || value !== rules[name].initial))
 }
 
-/** The hyperparameter among `values` that takes the effect of `name` away; undefined: there is none. */
+/** The hyperparameter in `values` that makes `name` ineffective, or undefined if there is none. */
 export function replacementOf(algorithm: string, name: string, values: Values): string | undefined {
   return hyperparameterRules(algorithm)[name]?.replacedBy?.find((other) => (values[other] ?? null) !== null)
 }
 
-/** Moments that the optimiser of an algorithm with these hyperparameters keeps. */
+/** The kinds of moments that the algorithm's optimiser keeps with these hyperparameters. */
 export function momentsOf(algorithm: string, given: Readonly<Record<string, HyperValue>>): readonly MomentKind[] {
   const { optimiser, hyperparameters } = algorithmNamed(algorithm)
   return momentKinds(optimiser(withDefaults(hyperparameters, given)))
@@ -80,7 +83,7 @@ function within(rule: { readonly min: number; readonly max: number }, value: num
   return value >= rule.min && value <= rule.max
 }
 
-/** Its valid values, in words. */
+/** Describes a rule's valid values, for messages. */
 export function rangeOf(rule: HyperparameterRule): string {
   switch (rule.kind) {
     case 'boolean':

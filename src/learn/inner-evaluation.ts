@@ -1,4 +1,4 @@
-/** Evaluation inside a learner's thread, between its iterations: for the members of a search, and for games. */
+/** Evaluation inside a learner's thread, between its iterations. It is used for the candidates of a search, and for games. */
 import type { Engine } from '../engines/engine.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { RoundStart } from '../ports/learner.ts'
@@ -10,7 +10,7 @@ import { evaluationEnvironments } from './evaluate/environments.ts'
 import { Evaluator } from './evaluate/evaluate.ts'
 
 export interface LearnerParts {
-  /** With complete hyperparameters. */
+  /** The settings, with complete hyperparameters. */
   readonly settings: LearnerSettings
   readonly core: {
     readonly steps: number
@@ -21,16 +21,16 @@ export interface LearnerParts {
   }
   readonly algorithm: Algorithm
   readonly engine: Engine
-  /** Those of training, and each of their lanes. */
+  /** The training environments, and each of their lanes. */
   readonly environments: readonly WrappedVector[]
   readonly watch: StepWatch | undefined
-  /** Is told when an environment was made anew. */
+  /** Receives a message when an environment was recreated. */
   readonly tell: (message: string) => void
 }
 
 export function evaluatorInLearner({ settings, engine, watch, tell }: LearnerParts): Evaluator {
   const made = evaluationEnvironments(settings, { first: 0, tell }, settings.machine?.workers)
-  // A step that hangs is noticed as in training, but none is counted.
+  // A hung step is detected as in training, but evaluation steps are not counted.
   const watched = watch === undefined ? made : watchedEnvironments(made, { begin: () => watch.begin(), end: () => watch.end(0) })
   return new Evaluator(watched, settings.network, engine)
 }

@@ -1,6 +1,6 @@
 /**
- * The synchronous core of a learner: one algorithm on one replica, its counters, and what happens at update boundaries (snapshot, mix, adopt).
- * Threads and the simulator wrap it; it knows neither time nor messages. All vectors that pass here are canonical.
+ * The synchronous core of a learner: one algorithm on one replica, its counters, and the operations between updates (snapshot, mix, adopt).
+ * The learner thread and the simulator wrap it; it uses neither clocks nor messages. All parameter vectors here are in canonical order.
  */
 
 import { createEngine } from '../engines/create.ts'
@@ -34,11 +34,11 @@ import { type Population, populationOf } from './search/population.ts'
 import { requireSharing } from './sharing-support.ts'
 import { arenaField, optimiserFields, type Room, RUN_TIME_FIELD, restoreFields, type StateFields, saveFields } from './state.ts'
 
-/** Where a snapshot is written: arrays of the caller. */
+/** The caller's arrays into which a snapshot is written. */
 export interface SnapshotTarget {
   readonly parameters: Float32Array
   readonly target: Float32Array | null
-  /** The optimiser's, as its description lists them; absent: nobody asks for them. */
+  /** The optimiser's moments, in the order of the learner's description. Absent if the caller does not need them. */
   readonly moments?: Float32Array | null
 }
 
@@ -46,13 +46,13 @@ export class LearnerCore {
   readonly description: LearnerDescription
   /** Whether the replica includes a target network. */
   readonly hasTarget: boolean
-  /** The members that take turns here; null: the run is no search. */
+  /** The search candidates that take turns in this learner. Null unless the run is a search. */
   population: Population | null = null
-  /** null: the environment is no game. */
+  /** Null unless the environment is a game. */
   selfPlay: SelfPlay | null = null
-  /** The absurd values that its environments gave; their owner keeps the count. */
+  /** The absurd values that the environments returned. `createLearner` keeps this record up to date. */
   absurd: NonNullable<Progress['absurd']> = { count: 0, last: '' }
-  /** null: it cannot average gradients. */
+  /** Null if the algorithm cannot average gradients. */
   readonly member: GroupMember | null
   readonly #algorithm: Algorithm
   readonly #normalisers: readonly RunningMoments[]
@@ -65,24 +65,30 @@ export class LearnerCore {
   #updates = 0
   #badUpdates = 0
   #badInARow = 0
-  /** Updates and steps behind the replica that are not our own: of the one that was adopted, and of others whose rollouts it learned from. */
+  /**
+   * The replica's updates that this peer did not make, because it adopted the replica. `#adoptedSteps` is the same for steps, and also
+   * counts other peers' steps that were learned from.
+   */
   #adoptedVersion = 0
   #adoptedSteps = 0
   #adoptedNormalisers: readonly Normaliser[] = []
   #others: OthersSteps = { sum: 0, lead: 0 }
-  /** `#totalSteps` after the last update, so that only an update ends a learner that is under way; null before the first. */
+  /**
+   * `#totalSteps` after the last update, or null before the first. The step limit is checked against this value, so a running learner stops
+   * only after an update.
+   */
   #totalAtUpdate: number | null = null
-  /** The run's time, as the peer told it last. */
+  /** The run's elapsed time, as the peer last reported it. */
   #runMs = 0
   #rateFactor = 1
-  /** Of the last update that somebody asked for. */
+  /** The statistics from the last `progress` call that fell between two updates. */
   #statistics: Record<string, number> = {}
-  /** Own steps before the update under way. */
+  /** This peer's steps before the update in progress. */
   #stepsBefore = 0
   /** Whether a mix resets the optimiser's moments. */
   readonly #resetMoments: boolean
 
-  /** `normalisers`: those of the environments' wrappers; `faults`: what their owner keeps count of as they crash. */
+  /** `normalisers` are those of the environments' wrappers. `faults` counts the environments' crashes, and is updated by the caller. */
   constructor(
     algorithm: Algorithm,
     engine: Engine,
@@ -98,7 +104,7 @@ export class LearnerCore {
     this.#untilTotal = settings.untilTotal ?? Number.POSITIVE_INFINITY
     this.#horizon = settings.algorithm
     this.#deterministic = settings.deterministic
-    // Each member of a search has a place of its own in the schedules.
+    // In a search, each candidate has its own position in the schedules.
     if (settings.search === undefined) algorithm.update.countedSteps = () => this.#schedulePosition
     this.#mostShrink = mostShrink(settings)
     this.hasTarget = target !== null
@@ -133,7 +139,7 @@ export class LearnerCore {
     return this.#algorithm.episodes.steps
   }
 
-  /** Whether the step limit is reached, so that the learner holds. */
+  /** Whether the step limit is reached, so that the learner pauses. */
   get exhausted(): boolean {
     if (this.member?.isIterating) return false
     return this.#settledTotal >= this.#untilTotal || (this.#untilSteps !== null && this.steps >= this.#untilSteps)
@@ -143,7 +149,10 @@ export class LearnerCore {
     return this.#totalAtUpdate ?? this.scheduleSteps
   }
 
-  /** Of all trusted peers. Heartbeats are seconds old, so the replica's count is ahead of them where it learns from everybody's steps. */
+  /**
+   * The steps of all trusted peers. Heartbeats are seconds old, so if the replica learns from all peers' steps, its own count is more
+   * recent.
+   */
   get #totalSteps(): number {
     return Math.max(this.steps + this.#others.sum, this.scheduleSteps)
   }
@@ -169,29 +178,29 @@ export class LearnerCore {
     return this.#algorithm.episodes.solved
   }
 
-  /** Number of updates behind the replica. */
+  /** The number of updates that produced the replica, including those before it was adopted. */
   get version(): number {
     return this.#adoptedVersion + this.#updates
   }
 
-  /** Environment steps behind the replica's schedules. */
+  /** The environment steps that the replica has learned from, including other peers'. */
   get scheduleSteps(): number {
     return this.#adoptedSteps + this.steps
   }
 
-  /** Goes on to the next update boundary. Throws GrapevineError `diverged` after ten bad updates in a row. */
+  /** Runs one iteration. Throws the GrapevineError `diverged` after MAX_BAD_UPDATES consecutive updates that were not finite. */
   update(): void {
     if (this.population === null) this.learn(this.scheduleSteps)
     else this.population.update()
   }
 
-  /** The algorithm's part of that, with so many steps behind its schedules. */
+  /** Runs one iteration of the algorithm, with the schedules at `scheduleSteps`. */
   learn(scheduleSteps: number): void {
     this.#stepsBefore = this.steps
     this.count(this.#algorithm.iterate(scheduleSteps, this.#rateFactor))
   }
 
-  /** After an iteration. Throws as `update`. */
+  /** Updates the counters after an iteration. Throws like `update`. */
   count({ updates, bad, othersSteps = 0 }: Iteration): void {
     this.#stepsBefore = this.steps
     this.#updates += updates
@@ -211,7 +220,10 @@ export class LearnerCore {
     )
   }
 
-  /** `within`: steps made since the last update boundary, where an update is under way; null: none is. Statistics are of the last update. */
+  /**
+   * `within` is the steps made so far in an update that is in progress, or null between updates. The statistics are those of the last
+   * update.
+   */
   progress(holding: boolean, cpuMs: number | null, within: number | null = null): Progress {
     const { episodes } = this.#algorithm
     const { returnMean, lengthMean, infos } = episodes
@@ -250,12 +262,12 @@ export class LearnerCore {
     }
   }
 
-  /** Of the optimiser: what its moments are of. */
+  /** The optimiser's step count, to which its moments belong. */
   get optimiserSteps(): number {
     return this.#algorithm.update.optimiser.count
   }
 
-  /** Writes the replica into arrays of the caller [parameterCount]. */
+  /** Copies the replica into the caller's arrays [parameterCount]. */
   snapshot(into: SnapshotTarget): void {
     const { network, parameters, target, update } = this.#algorithm
     network.read(parameters, into.parameters)
@@ -263,7 +275,10 @@ export class LearnerCore {
     if (into.moments != null) readMoments(network, update.optimiser, into.moments)
   }
 
-  /** Adds `delta` [parameterCount] to the parameters, and `moments` to the optimiser's; it begins anew where the run says so. */
+  /**
+   * Adds `delta` [parameterCount] to the parameters, and `moments` to the optimiser's moments. Resets the optimiser if the run's settings
+   * say so.
+   */
   mix(delta: Float32Array, moments?: MomentMix): void {
     const { network, parameters } = this.#algorithm
     const { optimiser } = this.#algorithm.update
@@ -274,24 +289,24 @@ export class LearnerCore {
     optimiser.count = 0
   }
 
-  /** What is worth showing to others of what is new since the last call; null: nothing. */
+  /** New experience since the last call that is worth sending to other peers, or null. */
   offerExperience(most: number): SharedExperience | null {
     return this.#algorithm.sharing?.offer(most) ?? null
   }
 
-  /** Keeps another peer's experience; false where it cannot be true, or nothing is shared. */
+  /** Stores another peer's experience. Returns false if it is implausible, or if the run shares no experience. */
   takeExperience(author: string, experience: SharedExperience): boolean {
     return this.#algorithm.sharing?.take(author, experience) ?? false
   }
 
-  /** What this peer's environments showed its normalisers, and what it knows in all; copies. */
+  /** Copies of the normaliser statistics: `own` from this peer's environments only, and `all` including other peers'. */
   normalisers(): { readonly own: readonly Normaliser[]; readonly all: readonly Normaliser[] } {
     return { own: this.#normalisers.map((moments) => moments.own()), all: this.#normalisers.map((moments) => moments.all()) }
   }
 
   /**
-   * Replaces what others' normalisers have seen: one list for each peer. Throws `moments` where they do not fit. A joiner hears little of each at
-   * first, and its observations would change their scale: until it has heard more, what it took over stays in their place.
+   * Replaces the normaliser statistics of other peers, given as one list per peer. Throws `moments` if they do not fit. A joiner keeps the
+   * adopted replica's statistics until the peers have reported more samples than those, so that its observations do not change scale.
    */
   mergeNormalisers(others: readonly (readonly Normaliser[])[]): void {
     for (const [i, moments] of this.#normalisers.entries()) {
@@ -302,7 +317,7 @@ export class LearnerCore {
     }
   }
 
-  /** Of the learning rates of the updates to come. Throws `rate` where it is not a positive number. */
+  /** Sets the factor for the learning rate of later updates. Throws `rate` unless it is a finite positive number. */
   setRateFactor(factor: number): void {
     if (!(factor > 0) || !Number.isFinite(factor)) {
       throw new GrapevineError('rate', 'local', `A learning rate cannot be multiplied by ${factor}; this is a bug of ours.`, { factor })
@@ -310,7 +325,7 @@ export class LearnerCore {
     this.#rateFactor = factor
   }
 
-  /** Algorithms without rollouts of some length have nothing to shrink. */
+  /** Shrinks rollouts and batches by these factors. Does nothing if the algorithm cannot shrink. */
   setShrink(times: number, batchTimes = times): void {
     this.#algorithm.shrink?.(Math.min(times, this.#mostShrink), batchTimes)
   }
@@ -329,7 +344,10 @@ export class LearnerCore {
     return this.population?.answer(call) ?? null
   }
 
-  /** Replaces the replica and takes up its place in the schedules. Optimiser moments stay; its normalisers count as another peer's. */
+  /**
+   * Replaces the replica, and takes over its position in the schedules. The optimiser's moments are kept. The replica's normaliser
+   * statistics count as another peer's.
+   */
   adopt(replica: Replica): void {
     const { network, parameters, target } = this.#algorithm
     network.write(parameters, replica.parameters)
@@ -340,7 +358,7 @@ export class LearnerCore {
     this.population?.adopted()
   }
 
-  /** The replica is now one with so many updates and steps behind it. */
+  /** Sets the replica's update count and step count. */
   place(version: number, scheduleSteps: number): void {
     this.#adoptedVersion = version - this.#updates
     this.#adoptedSteps = scheduleSteps - this.steps
@@ -372,7 +390,7 @@ export class LearnerCore {
         },
       )
     episodes.state(fields.under('episodes'))
-    // Before the environments, which may begin anew and count what they see then.
+    // Restore the normalisers before the environments, which may reset and add their first observations to the statistics.
     for (const [i, { memory }] of this.#normalisers.entries()) {
       for (const [part, array] of memory.entries()) fields.array(`normaliser/${i}/${part}`, array)
     }
@@ -381,12 +399,12 @@ export class LearnerCore {
     this.population?.state(fields.under('search'))
   }
 
-  /** In arrays of its own, unless there is other `room`. */
+  /** Saves the learner into new arrays, or into those that `room` provides. */
   saveState({ replay }: SaveOptions, room?: Room): LearnerState {
     return saveFields((fields) => this.#state(fields, replay), room)
   }
 
-  /** Of a learner that has not updated yet. Throws `state` where the saved one does not fit; nothing can be done with the learner then. */
+  /** Restores a learner that has not updated yet. Throws `state` if the saved state does not fit, after which the learner is unusable. */
   restoreState(state: LearnerState): void {
     restoreFields(state, (fields) => this.#state(fields, false))
   }
@@ -399,9 +417,9 @@ export class LearnerCore {
 }
 
 /**
- * Builds environments, network and algorithm as `settings` say. Throws GrapevineErrors of the registry, the engine, `hyperparameter` and
- * `network_mismatch`. `engine` replaces the one that the settings name; `threads` is needed for `settings.actors` above 0; `watch` hears of the
- * environments in the learner's own thread; `before`: what happened to them in threads that this learner replaces.
+ * Builds the environments, network and algorithm that `settings` describe. `engine` replaces the one that the settings name. `threads` is
+ * needed if `settings.actors` is above 0. `watch` is told of the environments' steps in the learner's own thread. `before` has the faults
+ * counted in threads that this learner replaces. Throws the errors of the registry and the engine, `hyperparameter` and `network_mismatch`.
  */
 export async function createLearner(
   settings: LearnerSettings,
@@ -464,7 +482,7 @@ function throttled(group: GroupDescription, { maxStepsPerSecond }: LearnerSettin
   return maxStepsPerSecond ? { ...group, throttledMs: (1_000 * group.steps) / maxStepsPerSecond } : group
 }
 
-/** Only what a message may carry: the threads themselves stay. */
+/** Copies only the counters. The original may hold thread handles, which cannot be sent in a message. */
 function copyOf(actors: Progress['actors']): Progress['actors'] {
   return actors === null ? null : { restarts: actors.restarts, lastFault: actors.lastFault }
 }

@@ -1,7 +1,7 @@
 /**
- * Holds a learner to its peer's rounds (`Learner.iterate`): it makes the iterations that were asked for, hands in its work, and stands until it is
- * asked again or released. Whoever paces the learner asks `stands` before each iteration and calls `iterated` after it. Where there is a `stage` of
- * a group's iteration (`Learner.inGroup`), `makeStage` takes the iteration's place.
+ * Paces a learner by its peer's rounds (`Learner.iterate`): the learner makes the requested iterations, reports its work, and waits until
+ * it is asked again or released. The update loop checks `stands` before each iteration, and calls `iterated` after it. If a `stage` of a
+ * group iteration is pending (`Learner.inGroup`), the loop calls `makeStage` instead of making an iteration.
  */
 import type { GroupAnswer, GroupOrder } from '../ports/group.ts'
 import type { RoundWork } from '../ports/learner.ts'
@@ -16,7 +16,7 @@ interface Order extends Pick<RoundWork, 'start' | 'scheduleSteps'> {
 
 export class Leash {
   readonly #core: LeashedCore
-  /** Iterations left of this round; null: the learner goes at its own pace. */
+  /** The iterations left in this round, or null if the learner runs at its own pace. */
   #left: number | null = null
   #order: Order | null = null
   #stage: { readonly order: GroupOrder; readonly settle: (answer: GroupAnswer | null) => void } | null = null
@@ -37,12 +37,12 @@ export class Leash {
     return this.#stage?.order ?? null
   }
 
-  /** Whether what comes next steps the environments. */
+  /** Whether the next iteration or stage steps the environments. */
   get collectsNext(): boolean {
     return this.#stage === null || this.#stage.order.kind === 'begin'
   }
 
-  /** `settle` as of `order`. */
+  /** Queues one stage of a group iteration. `settle` is called once: with the answer, or with null if the learner is released first. */
   orderStage(order: GroupOrder, settle: (answer: GroupAnswer | null) => void): void {
     if (!this.stands) this.release()
     this.#left = 0
@@ -56,7 +56,7 @@ export class Leash {
     settle(answer)
   }
 
-  /** `settle` is called once: with the work, or with null where the learner is released first. */
+  /** Starts a round of `iterations` iterations. `settle` is called once: with the work, or with null if the learner is released first. */
   order(iterations: number, settle: Order['settle']): void {
     const { steps, scheduleSteps } = this.#core
     this.release()

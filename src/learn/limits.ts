@@ -1,131 +1,197 @@
 /** Limits of the learning part, each with its unit and reason. */
 
-/** Floats that all layers of a policy that is run on its own make of one observation: four of the largest layer; a file cannot ask for more memory. */
+/**
+ * The most activations that a standalone policy may compute for one observation: four times the largest layer. This bounds the memory that
+ * a policy file can demand.
+ */
 export const MAX_GRAPH_FLOATS = 16 * 1_048_576
 
-/** Multiplications that orthogonal initialisation spends on one kernel (rows x columns x the smaller): about 3 s; a 1024x1024 kernel takes half of it. */
+/**
+ * The most multiplications (rows x columns x the smaller of them) that orthogonal initialisation spends on one kernel: about 3 s. A 1024 x
+ * 1024 kernel takes half of this.
+ */
 export const MAX_ORTHOGONAL_WORK = 2_147_483_648
 
-/** Bytes of one replay memory, 2 GiB: twenty million observations of a small task, 2 million of MinAtar as bytes; larger ones are likely slips. */
+/**
+ * The largest replay buffer, 2 GiB: twenty million observations of a small task, or 2 million of MinAtar as bytes. A larger size is
+ * probably a mistake.
+ */
 export const MAX_REPLAY_BYTES = 2_048 * 1_048_576
 
-/** How many times the mean priority of a replay memory (or 1) a transition may have: enough for what is rare and matters; one in ten thousand is then drawn in one of a hundred samples. */
+/**
+ * The highest priority of a transition, as a multiple of the buffer's mean priority (or of 1). It is enough for rare, important
+ * transitions: one in ten thousand is then drawn in one of a hundred samples.
+ */
 export const MAX_PRIORITY_RATIO = 100
 
-/** Bytes of the observations of one rollout, and of a replay memory, where a task without a preset has large ones: a peer may use 2 GiB in all. */
+/**
+ * The observation bytes of one rollout, and below of a replay buffer, for an environment with large observations and no preset. A peer may
+ * use 2 GiB in total.
+ */
 export const MAX_ROLLOUT_BYTES = 256 * 1_048_576
 export const DEFAULT_REPLAY_BYTES = 1_024 * 1_048_576
 
-/** Steps of one rollout, of all its environments: at least 1.75 GiB of the smallest observations, and a thousand times what tuned settings have. */
+/**
+ * The most steps in one rollout, over all environments. That is at least 1.75 GiB even with the smallest observations, and a thousand times
+ * what tuned settings use.
+ */
 export const MAX_ROLLOUT_STEPS = 67_108_864
 
-/** Episodes behind the mean return that is reported and compared with the threshold: Gymnasium's definition of solved. */
+/** The episodes in the mean return that is reported and compared with the threshold, as in Gymnasium's definition of solved. */
 export const EPISODE_WINDOW = 100
 
-/** Returns of that window that one absurd reward each may have made: so many more than this would be no accident. They do not count towards `solved`. */
+/**
+ * The most returns among the last EPISODE_WINDOW that may be discarded as outliers from one absurd reward each. More would be no accident.
+ * Discarded returns do not count towards `solved`.
+ */
 export const MAX_ABSURD_RETURNS = 5
 
-/** How many times as large as all others they are: policies that solve a task differ by less. */
+/** A return is an outlier if it is this many times as large as all others. The returns of a policy that solves a task differ by less. */
 export const ABSURD_RETURN_RATIO = 10
 
 /**
- * How many times the threshold, and all others, returns are absurd however many there are: environments that step side by side meet the same absurd
- * reward at once. Where more than MAX_ABSURD_RETURNS of the window make up the threshold, 17 times of it is enough.
+ * Returns that exceed both the threshold and all other returns by this factor are outliers even if there are more than MAX_ABSURD_RETURNS,
+ * because parallel environments can meet the same absurd reward at once. Real returns need not be nearly so large: six returns of 17 times
+ * the threshold already bring the mean of 100 episodes to the threshold.
  */
 export const ABSURD_THRESHOLD_RATIO = 100
 
-/** Bad updates in a row after which the learner gives up: one may be an unlucky batch, ten are a replica beyond repair. */
+/**
+ * The learner gives up after this many consecutive updates that are not finite. One may be an unlucky batch; ten mean that the replica is
+ * beyond repair.
+ */
 export const MAX_BAD_UPDATES = 10
 
-/** Milliseconds after which a time counts half in what is said of a learner's collecting: half a minute after a peer came, it is right again. */
+/** The half-life of the measurements of a learner's collecting share. Half a minute after a peer joins, the share is accurate again. */
 export const COLLECTING_MEMORY_MS = 10_000
 
 /** Milliseconds between two progress reports, so that a fast learner does not flood its listeners. */
 export const PROGRESS_INTERVAL_MS = 100
 
-/** Steps after which an evaluation cuts an episode that has no time limit: two years of minutes, and about a minute of play in Python. */
+/**
+ * The steps after which an evaluation cuts off an episode that has no time limit: two years of one-minute steps, and about a minute of play
+ * in Python.
+ */
 export const EVALUATION_EPISODE_STEPS = 1_100_000
 
-/** Episodes of each of the two evaluations beside training: as many as the benchmark's evaluations on the way, so that figures compare. */
+/**
+ * The episodes of each of the two evaluations beside training (greedy and sampled). The benchmarks' interim evaluations use as many, so the
+ * figures are comparable.
+ */
 export const EVALUATION_EPISODES = 20
 
-/** Environments in which evaluations beside training play side by side: two episodes each; more would only be idle towards the end. */
+/** The parallel environments of an evaluation beside training, which play two episodes each. More would only be idle towards the end. */
 export const EVALUATION_ROWS = 10
 
-/** Steps of those environments before an evaluation looks up: of a small task about a tenth of a millisecond. */
+/** The vector steps after which an inline evaluation yields to other tasks: about a tenth of a millisecond for a small environment. */
 export const EVALUATION_SLICE_STEPS = 32
 
-/** Rollouts that each actor thread may have collected ahead of the learner: one is read while the next is written; more would only be older. */
+/**
+ * The rollouts that each actor thread may collect ahead of the learner: one is read while the next is written. More would only add policy
+ * lag.
+ */
 export const ROLLOUTS_AHEAD = 2
 
-/** Least steps of one rollout of Ape-X's actor threads: waking the learner for each single step would cost more than the step. */
+/** The fewest steps in one rollout of Ape-X's actor threads. Waking the learner for every step would cost more than the step. */
 export const THREAD_ROLLOUT_STEPS = 16
 
-/** Finished episodes that a worker thread may have told nobody about: a hundredth of a second of the shortest episodes; then it waits. */
+/**
+ * The finished episodes that a worker thread can buffer before it waits for the learner: a hundredth of a second of the shortest episodes.
+ */
 export const EPISODES_AHEAD = 4_096
 
-/** Looks at a shared word before a thread goes to sleep on it: some microseconds, what waking it would take. */
+/** The reads of a shared word before a thread sleeps on it. They take a few microseconds, about as long as waking the thread would. */
 export const SPINS_BEFORE_SLEEP = 200
 
-/** Longest sleep on a shared word, in milliseconds, after which a thread looks again whether it is to stop, or the learner what else there is to do. */
+/** The longest sleep on a shared word. An actor then checks whether it should stop, and the learner checks for other work. */
 export const SLEEP_MS = 20
 
-/** Sleeps after which a thread inside a gate counts as dead, half a second in all: inside it only copies and applies, which takes a millisecond. */
+/**
+ * A thread that stays inside a gate for this many sleeps (half a second) counts as dead. Inside, it only copies parameters and applies an
+ * update, which takes a millisecond.
+ */
 export const GATE_PATIENCE_SLEEPS = 25
 
-/** Milliseconds that A3C's threads update freely between two looks of the learner at requests, schedules and finished episodes. */
+/** How long A3C's threads update freely before the learner attends to requests, schedules and finished episodes. */
 export const FREE_RUN_MS = 10
 
-/** Most actor threads of one learner: what large machines have cores for. */
+/** The most actor threads of one learner: the number of cores of a large machine. */
 export const MAX_ACTORS = 256
 
-/** Episodes that an evaluation plays side by side: enough for the kernels, few enough that a hundred episodes are shared evenly. */
+/** The most parallel environments of an evaluation: enough for efficient batches, and few enough to share a hundred episodes evenly. */
 export const MAX_EVALUATION_ROWS = 20
 
-/** Parts of an observation that are shuffled one by one to see what a policy looks at; of more, neighbours go together. Each costs a whole evaluation. */
+/**
+ * The most observation parts that are shuffled separately to measure their importance; beyond this, neighbours are grouped. Each part costs
+ * a whole evaluation.
+ */
 export const MAX_EXPLAINED_PARTS = 64
 
-/** Observations remembered for that, from which shuffled values are drawn: enough for any distribution of one part, 16 MiB for large pictures. */
+/**
+ * The most observations recorded as the source of shuffled values when measuring importance: enough for any distribution of one part. Large
+ * images are limited to 16 MiB instead.
+ */
 export const MAX_REMEMBERED_ROWS = 4_096
 export const MAX_REMEMBERED_BYTES = 16 * 1_048_576
 
-/** Largest share of what a learner learns from that may be others' experience, and of one author's: a liar moves one sample in twenty. */
+/**
+ * The largest share of a learner's samples that may come from other peers, and below from any one peer. A dishonest peer controls at most
+ * one sample in twenty.
+ */
 export const MAX_FOREIGN_SHARE = 0.2
 export const MAX_AUTHOR_SHARE = 0.05
 
-/** Parts of a rollout that peers collect together, at most: eight peers then bring four each, and little is under way when there are enough. */
+/** The most parts of a shared rollout. Eight peers then contribute four each, and few parts are in transit when the rollout is complete. */
 export const PARTS_OF_ROLLOUT = 32
 
-/** Least environment steps of a part: a message for fewer costs more than making them. */
+/** The fewest environment steps in a part of a shared rollout. Sending fewer costs more than collecting them. */
 export const PART_ROWS = 16
 
-/** Rollouts of parts that may wait beyond an algorithm's MAX_PART_LAG: what others collect while a long update is under way, and a bound for their memory. */
+/**
+ * How many rollouts' worth of parts may wait beyond an algorithm's MAX_PART_LAG. This holds what other peers collect during a long update,
+ * and bounds the memory.
+ */
 export const SPARE_WAITING_ROLLOUTS = 2
 
-/** Authors whose experience is kept; the one heard least recently gives way. Four fill the largest share, and they take turns. */
+/**
+ * The most peers whose experience is kept; the one heard from least recently is dropped. Four peers fill MAX_FOREIGN_SHARE, so the peers
+ * take turns.
+ */
 export const MAX_FOREIGN_AUTHORS = 16
 
-/** Updates between two own rollouts that others' steps pay for: a learner that is slower than all environments together learns from each step less often. */
+/**
+ * The most updates between two own rollouts that other peers' steps can add. A learner that is slower than all environments together then
+ * makes fewer updates per step.
+ */
 export const MAX_UPDATES_DUE = 64
 
-/** Transitions kept of one author, and bytes of all authors' together, which bounds them where observations are large. */
+/** The transitions kept per other peer. MAX_FOREIGN_BYTES bounds those of all peers together if observations are large. */
 export const FOREIGN_TRANSITIONS = 1_024
 export const MAX_FOREIGN_BYTES = 64 * 1_048_576
 
-/** Transitions that are offered at a time: the best of some hundred; more would not be drawn before the next come. */
+/**
+ * The transitions offered to other peers at a time: the highest-priority ones among a few hundred. More would not be sampled before the
+ * next offer arrives.
+ */
 export const OFFERED_TRANSITIONS = 64
 
-/** A reward of others beyond this multiple of the largest own one, or of 1, cannot be true: no task pays a thousand times what it showed. */
+/**
+ * Another peer's reward is implausible beyond this multiple of the largest own reward (or of 1). No task pays a thousand times more than it
+ * has shown.
+ */
 export const MAX_REWARD_RATIO = 1_000
 
-/** Steps that a learner with a limit of steps per second may be late by and still make up for, in milliseconds: a hiccup, not a pause. */
+/** The longest delay that a learner with a steps-per-second limit still catches up on: a hiccup, but not a pause. */
 export const MAX_CATCH_UP_MS = 1_000
 
-/** Seeds of environments are 32-bit words, and rows add their number. */
+/** The exclusive upper bound for environment seeds. Seeds are 32-bit words, and each environment adds its index. */
 export const MAX_ENVIRONMENT_SEED = 2_147_483_648
 
-/** Steps by which workers of an off-policy algorithm may get ahead of a slow one: more would leave actors further behind the policy than threads are. */
+/**
+ * The steps by which an off-policy algorithm's workers may get ahead of a slow one. More would give a larger policy lag than actor threads
+ * have.
+ */
 export const AHEAD_STEPS = 64
 
-/** Bytes of the rollouts that workers have gone on with while a slow one finishes: bounds them where observations are images. */
+/** The most bytes of the later rollouts that fast workers fill while a slow one finishes. This bounds them if observations are images. */
 export const AHEAD_BYTES = 64 * 1_048_576

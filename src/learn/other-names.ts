@@ -4,12 +4,12 @@ import { ALGORITHMS, algorithmNamed } from './algorithms/registry.ts'
 /** Short forms and spellings that are no library's name, by bare name. */
 const INFORMAL: Readonly<Record<string, string>> = { batch: 'batchSize', lr: 'learningRate', optimizer: 'optimiser' }
 
-/** As names are compared here: in small letters, without hyphens and underscores. */
+/** Normalises a name for comparison: lower case, without hyphens and underscores. */
 export function bareName(word: string): string {
   return word.toLowerCase().replace(/[-_]/g, '')
 }
 
-/** The hyper-parameter of any algorithm that `word` means, however it is written; null: none. */
+/** The hyperparameter, of any algorithm, that `word` means in any spelling. Null if there is none. */
 export function hyperparameterMeant(word: string): string | null {
   const bare = bareName(word)
   const rules = ALGORITHMS.flatMap((id) => Object.entries(algorithmNamed(id).hyperparameters))

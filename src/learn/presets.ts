@@ -1,6 +1,4 @@
-/**
- * Presets: tuned settings per algorithm and environment, data files with the result that each reached.
- */
+/** Looks up presets: tuned settings per algorithm and environment, stored in data files with the result that each reached. */
 
 import { isGame } from '../envs/python/tasks/atari.ts'
 import { makeVectorEnv } from '../envs/registry.ts'
@@ -14,19 +12,22 @@ import type { Preset } from './algorithms/definition.ts'
 import { algorithmNamed, DEFAULT_ALGORITHM } from './algorithms/registry.ts'
 import type { NetworkPlan } from './networks/networks.ts'
 
-/** What the first preset of a pair is called. */
+/** The name of the default preset for an algorithm and an environment. */
 export const DEFAULT_PRESET = 'default'
 
-/** The defaults of version 0.2.0, tuned presets included. With SAC that version had the name already, for the general settings before it. */
+/**
+ * The defaults of version 0.2.0, including its tuned presets. For SAC, 0.2.0 already used this name, for the general settings that preceded
+ * it.
+ */
 export const CLASSIC_PRESET = 'classic'
 
-/** The general preset, also where the default is another. */
+/** The general preset, which can be chosen even if another one is the default. */
 export const MODERN_PRESET = 'modern'
 
-/** Stands for the environment where a run has trials, which no tuned preset suits. */
+/** Used in place of the environment's id if a run has trials, because no tuned preset suits trials. */
 export const TRIALS = 'trials'
 
-/** Whether `algorithm` was tuned for `environment`, under that name. Throws `algorithm`. */
+/** Whether `algorithm` has a tuned preset called `name` for `environment`. Throws `algorithm`. */
 export function hasPreset(algorithm: string, environment: string, name = DEFAULT_PRESET): boolean {
   return Object.hasOwn(algorithmNamed(algorithm).presets, entryOf(algorithm, environment, name))
 }
@@ -39,24 +40,30 @@ function entryOf(algorithm: string, environment: string, name: string): string {
   return isDefault ? nativeId(environment) : named
 }
 
-/** The presets for any environment, by name. A run of a built-in one stays open to released peers unless its creator chooses otherwise. */
+/**
+ * The general presets by name. A built-in environment defaults to `classic`, so that released peers can join unless the run's creator
+ * chooses otherwise.
+ */
 function generalPresets(algorithm: string, environment: string, game = false): Readonly<Record<string, Preset>> {
   const { '*': modern, '* classic': classic, '* game': ofGames } = algorithmNamed(algorithm).presets
   if (game && ofGames !== undefined) return { [DEFAULT_PRESET]: ofGames, classic: ofGames }
   if (classic === undefined) return { [DEFAULT_PRESET]: modern, classic: modern }
-  // Trials size their rollouts themselves.
+  // Trials choose their own rollout size, so they do not use the adaptive preset.
   if (environment === TRIALS) return { [DEFAULT_PRESET]: classic, classic }
   return { [DEFAULT_PRESET]: sourceOf(environment).kind === 'builtin' ? classic : modern, classic, modern }
 }
 
-/** What presets are kept under: Gymnasium's own environments, in Python, are the same tasks as those that come along, and Atari's games share one entry. */
+/**
+ * The key under which an environment's presets are stored. Gymnasium's Python environments share those of the built-in ones with the same
+ * id, and all Atari games share one entry.
+ */
 function nativeId(environment: string): string {
   return isGame(environment) ? 'Atari' : environment.replace(/^gym:/, '')
 }
 
 /**
- * The preset of `algorithm` for `environment` called `name`; the default one may be that for environments without their own, or with `game` for such games in turns.
- * Throws `algorithm`, and `unknown_preset` whose message names the choices.
+ * The preset of `algorithm` for `environment` called `name`. Without a tuned one, the general preset is used, or with `game` the one for
+ * turn-based games. Throws `algorithm`, and `unknown_preset` with a message that lists the choices.
  */
 export function preset(algorithm: string, environment: string, name = DEFAULT_PRESET, game = false): Preset {
   if (hasPreset(algorithm, environment, name)) return algorithmNamed(algorithm).presets[entryOf(algorithm, environment, name)]!
@@ -71,13 +78,13 @@ export function preset(algorithm: string, environment: string, name = DEFAULT_PR
   )
 }
 
-/** `usual`, or with hindsight replay the algorithm's preset for that in the place of its general one. */
+/** With hindsight replay, replaces the general preset by the algorithm's preset for goals. Otherwise returns `usual`. */
 export function forHindsight(algorithm: string, usual: Preset, hindsight: unknown): Preset {
   const { '*': general, '* goals': ofGoals = usual } = algorithmNamed(algorithm).presets
   return hindsight === true && usual === general ? ofGoals : usual
 }
 
-/** Agents are one row for their learner, whose rollouts are as long as those of environments that are stepped side by side are together. */
+/** Adapts a preset to external agents, which are one row for their learner. The rollout keeps its total number of steps. */
 function inOneRow({ hyperparameters, ...rest }: Preset): Preset {
   const { environments, rolloutLength, workers } = hyperparameters
   const one = {
@@ -97,9 +104,8 @@ export function presetNames(algorithm: string, environment: string, game = false
 }
 
 /**
- * The network that `algorithm` builds from a preset's plan for the spaces of an environment in its wrappers (made once with
- * `options`, to see them).
- * Throws `algorithm`, `unknown_environment`, and `action_space` where the algorithm cannot act.
+ * The network that `algorithm` builds from a preset's plan for a wrapped environment, which is created once with `options` to read its
+ * spaces. Throws `algorithm`, `unknown_environment`, and `action_space` for unsupported actions.
  */
 export function presetNetwork(
   algorithm: string,
@@ -127,7 +133,7 @@ export function networkFor(
   { observationSpace, actionSpace }: Pick<VectorEnvironment, 'observationSpace' | 'actionSpace'>,
 ): NetworkSpec {
   const { network, actions } = algorithmNamed(algorithm)
-  // First, since an algorithm may have a more helpful message than the one below.
+  // Build the network before checking the actions, because the algorithm may throw a more helpful message than the one below.
   const spec = network(plan, observationSpace, actionSpace)
   if (actions === 'any' || (actions === 'discrete' ? actionSpace.kind === 'discrete' : hasBoundedActions(actionSpace))) return spec
   const supported = actions === 'discrete' ? 'discrete actions' : 'continuous actions with finite bounds'

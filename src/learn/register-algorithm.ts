@@ -1,10 +1,10 @@
-/** Algorithms from outside Grapevine: what a program gives is checked once, here, so that a mistake is named before a run is created. */
+/** Registers custom algorithms. A definition is validated once, here, so that mistakes are reported before a run is created. */
 import { GrapevineError } from '../util/errors.ts'
 import type { AlgorithmDefinition } from './algorithms/definition.ts'
 import { addAlgorithm, algorithmsWith } from './algorithms/registry.ts'
 import { isValid } from './hyperparameters.ts'
 
-/** Sizes of rollouts and the update step read them. */
+/** Every algorithm needs these, because the rollout sizing and the update step read them. */
 const REQUIRED_HYPERPARAMETERS = ['environments', 'rolloutLength', 'learningRate']
 
 /**

@@ -8,7 +8,7 @@ import { algorithmNamed, algorithmsWith } from './algorithms/registry.ts'
 import { MAX_AUTHOR_SHARE } from './limits.ts'
 import { foreignRows, sharesAll } from './sharing/sharing.ts'
 
-/** Why it cannot, as a sentence; null: it can. `hyperparameters` are valid ones. */
+/** A sentence that says why the algorithm cannot use this `share`, or null if it can. `hyperparameters` must be valid. */
 export function sharingFault(algorithm: string, hyperparameters: Readonly<Record<string, HyperValue>>, share: number): string | null {
   const { pooled, sampled } = algorithmNamed(algorithm).sharing ?? {}
   const able = (how: 'pooled' | 'sampled') => listed(algorithmsWith(({ sharing }) => sharing?.[how]))
@@ -25,7 +25,7 @@ export function sharingFault(algorithm: string, hyperparameters: Readonly<Record
   return `A share of ${share} (${flag('share-experience')}), of which one peer may have ${Math.min(share, MAX_AUTHOR_SHARE)}, is less than one row of a batch of ${batchSize}; make ${assignedName('batchSize')} larger${share < MAX_AUTHOR_SHARE ? ', or the share' : ''}.`
 }
 
-/** Throws GrapevineError `experience` with what `sharingFault` says. */
+/** Throws the GrapevineError `experience` if `sharingFault` finds a problem. */
 export function requireSharing(algorithm: string, hyperparameters: Readonly<Record<string, HyperValue>>, share: number): void {
   const fault = sharingFault(algorithm, hyperparameters, share)
   if (fault !== null) throw new GrapevineError('experience', 'local', fault)

@@ -1,7 +1,7 @@
 /**
- * What a part of a learner needs to go on, described once for both directions: a part names its fields in `state(fields)`; saving copies them
- * out and restoring copies them back, so that what is written is what is read. A restored part goes on bit for bit where the saved one stood.
- * Errors: `state` where a saved state does not fit what is restored (another count of environments, another algorithm).
+ * Saves and restores a learner from one description. Each component names its fields in `state(fields)`; saving copies them out and
+ * restoring copies them back, so the fields written are always those read. A restored component continues bit-identically. Throws `state`
+ * if a saved state does not fit, for example with another number of environments or another algorithm.
  */
 
 import type { Arena, EngineNetwork, OptimiserState } from '../engines/engine.ts'
@@ -18,22 +18,22 @@ export interface StateFields {
   readonly restoring: boolean
   /** Whether the saved state that is being restored has this field, with `length` elements where that is given; false while saving. */
   has(name: string, length?: number): boolean
-  /** The elements of `array`, whose length stays. */
+  /** Saves or restores the elements of `array`, whose length must not change. */
   array(name: string, array: StateArray): void
-  /** `length` numbers that lie elsewhere in another order. */
+  /** Saves or restores `length` floats that are stored in another layout, through `read` and `write`. */
   floats(name: string, length: number, read: (into: Float32Array) => void, write: (values: Float32Array) => void): void
-  /** A few numbers that lie in no array of their own. */
+  /** Saves or restores a few numbers that are not in an array of their own. */
   numbers(name: string, read: () => readonly number[], write: (values: readonly number[]) => void): void
-  /** Bytes of any length. */
+  /** Saves or restores bytes of any length. */
   bytes(name: string, read: () => Uint8Array, write: (bytes: Uint8Array) => void): void
   /** Fields whose names begin with `name` and a slash. */
   under(name: string): StateFields
 }
 
-/** Where the elements of a field are saved: [length], of the kind of `like`. */
+/** Provides the array into which a field is saved: `length` elements of the same type as `like`. */
 export type Room = (name: string, like: StateArray, length: number) => StateArray
 
-/** A copy of everything that `describe` names; in arrays of its own, unless there is other `room`. */
+/** Copies all fields that `describe` names into new arrays, or into those that `room` provides. */
 export function saveFields(describe: (fields: StateFields) => void, room: Room = newArray): LearnerState {
   const saved: Record<string, StateArray> = {}
   describe(new SavingFields(saved, '', room))
@@ -152,8 +152,9 @@ const NUMBERS = new Float64Array(0)
 const BYTES = new Uint8Array(0)
 
 /**
- * A saved learner whose environments begin new episodes and whose draws are others than those that followed: what led to a crash or a hang need not
- * happen again. `life` tells apart those who start from the same state. Fields of environments and random streams are named as below.
+ * Changes a saved learner so that its environments begin new episodes and its random streams differ, so that whatever led to a crash or a
+ * hang is not replayed. Each value of `life` gives different streams. This relies on the field names "environments" and "random" (see
+ * `environmentFields` and `randomField`).
  */
 export function begunAnew(state: LearnerState, life: number): LearnerState {
   const entries = Object.entries(state).filter(([name]) => !name.endsWith('/environments'))
@@ -166,10 +167,13 @@ export function begunAnew(state: LearnerState, life: number): LearnerState {
   )
 }
 
-/** Odd and far from every small multiple. */
+/** An odd, large multiplier, so that different values of `life` give unrelated random states. */
 const LIFE_STRIDE = 0x9e3779b1
 
-/** How far a saved learner is: updates behind its replica, and its own steps, updates and episodes. As LearnerCore and Episodes name them. */
+/**
+ * A saved learner's counters: the replica's version, and this peer's own steps, updates and episodes. The field names and orders are those
+ * of LearnerCore and Episodes.
+ */
 export function savedCounters(state: LearnerState): {
   readonly version: number
   readonly steps: number
@@ -187,15 +191,15 @@ export function savedScheduleSteps(state: LearnerState): number {
   return adoptedSteps + savedCounters(state).steps
 }
 
-/** Only in runs whose schedules follow the clock. */
+/** The field for the run's elapsed time. It is saved only in runs whose schedules follow the clock. */
 export const RUN_TIME_FIELD = 'runMs'
 
-/** The run's time when the learner was saved, in milliseconds; 0 where it keeps none. */
+/** The run's elapsed time when the learner was saved, in milliseconds, or 0 if it was not saved. */
 export function savedRunMs(state: LearnerState): number {
   return state[RUN_TIME_FIELD]?.[0] ?? 0
 }
 
-/** Whether a snapshot is made of this field of a saved learner. */
+/** Whether `savedSnapshot` needs this field of a saved learner. */
 export function isOfSnapshot(name: string): boolean {
   return /^(parameters|target|counters|episodes\/counters|normaliser\/.*|optimiser\/.*)$/.test(name)
 }
@@ -228,7 +232,7 @@ function savedNormalisers(state: LearnerState): readonly RunningMoments[] {
   return normalisers
 }
 
-/** What acting needs of a replica, under the names of a saved learner. */
+/** The parts of a replica that acting needs, under the field names of a saved learner. */
 export function replicaState({ parameters, target, normalisers }: Replica): LearnerState {
   const state: Record<string, StateArray> = { parameters: parameters.slice(), ...(target === null ? {} : { target: target.slice() }) }
   for (const [i, { count, mean, m2 }] of normalisers.entries()) {
@@ -238,7 +242,7 @@ export function replicaState({ parameters, target, normalisers }: Replica): Lear
   return state
 }
 
-/** A parameter-like vector, in canonical order. */
+/** Saves or restores a parameter-shaped vector, in canonical order. */
 export function arenaField(fields: StateFields, name: string, network: EngineNetwork, arena: Arena): void {
   fields.floats(
     name,
@@ -248,7 +252,7 @@ export function arenaField(fields: StateFields, name: string, network: EngineNet
   )
 }
 
-/** Moments as `name/0` and so on, and the number of steps. */
+/** Saves or restores the optimiser's moments, as the fields "0", "1" and so on, and its step count. */
 export function optimiserFields(fields: StateFields, network: EngineNetwork, optimiser: OptimiserState): void {
   for (const [i, moment] of optimiser.moments.entries()) arenaField(fields, String(i), network, moment)
   fields.numbers(
@@ -271,8 +275,8 @@ export function randomField(fields: StateFields, name: string, random: SeededRan
 }
 
 /**
- * Environments, the observations [n, d] that they stand at, and what is allowed there. Where they cannot save their state, or none was saved,
- * restoring begins new episodes everywhere, seeded from `random`, and returns false.
+ * Saves or restores the environments with their current observations [n, d], action masks and players to move. Returns false if they cannot
+ * save their state, or none was saved; a restore then begins new episodes, seeded from `random`.
  */
 export function environmentFields(
   fields: StateFields,
@@ -290,7 +294,7 @@ export function environmentFields(
       (bytes) => restoreState.call(environment, bytes),
     )
     fields.array('observations', observations)
-    // Single environments tell what is allowed, and who moves, when they begin or step, and not when they are restored.
+    // Single environments report their masks and the player to move only in `reset` and `step`, not on restore, so those are saved here.
     if (masked) fields.array('masks', actionMasks.observations)
     if (movers !== undefined) fields.array('movers', movers.observations)
     return true

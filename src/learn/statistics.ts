@@ -1,13 +1,13 @@
 /**
- * Every training statistic that a learner reports: its name, what it means, and its unit. Names are Stable-Baselines3's where it has one, else
- * CleanRL's (`losses/...`); policy lag and sample age are what Sample Factory watches. Glossaries are made from this table.
- * An algorithm's definition lists those that it reports; the others are reported by all.
+ * Every training statistic that a learner reports, with its meaning and unit. Names are Stable-Baselines3's if it has one, else CleanRL's
+ * (`losses/...`); policy lag and sample age follow Sample Factory. The glossaries are generated from this table. An algorithm's definition
+ * lists the statistics specific to it; all algorithms report the rest.
  */
 
 export interface StatisticSpec {
   readonly meaning: string
   readonly unit: string
-  /** What CleanRL calls it. */
+  /** CleanRL's name for the statistic. */
   readonly cleanRl?: string
 }
 

@@ -1,7 +1,7 @@
 /**
- * Holds a learner to at most so many environment steps a second, for a machine that has other things to do, or a fair comparison. It is asked before
- * each update how long to wait; an update may overshoot, and the next one waits for it. What a learner missed while it held, or was slow, it makes
- * up for at most MAX_CATCH_UP_MS. Knows no clock: times are the caller's, in milliseconds.
+ * Limits a learner's environment steps per second, to leave a machine free for other work or for a fair comparison. The learner asks before
+ * each update how long to wait. An update may overshoot, and the next one then waits longer. A learner that was paused or slow catches up
+ * on at most MAX_CATCH_UP_MS. The caller supplies all times, in milliseconds.
  */
 import { MAX_CATCH_UP_MS } from './limits.ts'
 
@@ -9,7 +9,7 @@ export class StepPace {
   readonly #stepsPerMs: number
   #from: { readonly atMs: number; readonly steps: number } | null = null
 
-  /** `maxStepsPerSecond` null: as fast as it can. */
+  /** A null `maxStepsPerSecond` means no limit. */
   constructor(maxStepsPerSecond: number | null) {
     this.#stepsPerMs = (maxStepsPerSecond ?? Number.POSITIVE_INFINITY) / 1_000
   }

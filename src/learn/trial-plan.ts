@@ -14,32 +14,36 @@ type Options = Readonly<Record<string, unknown>>
 /** Units of the recurrent layer. */
 export const TRIAL_MEMORY_UNITS = 64
 
-/** Random play that shows how long episodes are ends after so many episodes, or so many steps. */
+/** The random play that measures the episode length ends after this many episodes, or after PLAYED_STEPS steps. */
 const PLAYED_EPISODES = 8
 const PLAYED_STEPS = 512
 
-/** Steps of a rollout that the number of environments aims at, and the least and most of those: a trial's return is mostly its variant's luck. */
+/**
+ * The target size of a rollout in steps, and below the range for the number of environments. Many environments are needed because a trial's
+ * return depends mostly on its variant.
+ */
 const ROLLOUT_STEPS = 1_280
 const ENVIRONMENTS = { least: 8, most: 64 }
 
-/** Of PPO's rollout. */
+/** The minibatches per PPO rollout. */
 const MINIBATCHES = 4
 
-/** The environment whose presets a run takes: those that were tuned for one do not suit its trials. */
+/** The key under which a run's presets are looked up. Presets that were tuned for an environment do not suit its trials. */
 export function presetSubject(environment: string, options: Options): string {
   return hasTrials(options) ? TRIALS : environment
 }
 
-/** The general `preset` as it suits these trials. Plays a few episodes; throws what the environment throws. */
+/** Adapts the general preset to these trials. Plays a few episodes, and passes on the environment's errors. */
 export function trialPreset({ hyperparameters: preset, swarm, ...rest }: Preset, id: string, options: Options): Preset {
   const { steps, observationBytes } = episodeOf(id, withoutTrials(options))
   const trialSteps = Math.min(steps * Number(options[TRIAL_EPISODES]), TRIAL_EPISODES_MAX)
   const rolloutLength = trialSteps * Math.ceil(ROLLOUT_STEPS / ENVIRONMENTS.most / trialSteps)
-  // With one update for each rollout, large ones leave too few updates to find out that the last reward matters.
+  // Without epochs there is only one update per rollout, and large rollouts would leave too few updates to learn that the last reward
+  // matters.
   const hasEpochs = 'epochs' in preset
   const wanted = Math.max(ENVIRONMENTS.least, hasEpochs ? Math.floor(ROLLOUT_STEPS / rolloutLength) : 0)
   const environments = Math.max(1, Math.min(wanted, Math.floor(MAX_ROLLOUT_BYTES / observationBytes / rolloutLength)))
-  // What is found out in the first episode pays in the last.
+  // The horizon must span the trial, because what the policy finds out in the first episode pays in the last.
   const gamma = Math.max(Number(preset.gamma), 1 - 1 / trialSteps)
   const batchSize = Math.min(rolloutLength * Math.ceil(environments / MINIBATCHES), TRIAL_EPISODES_MAX)
   const rates = { learningRate: 0.003, finalLearningRate: 0.0001 }
@@ -47,7 +51,10 @@ export function trialPreset({ hyperparameters: preset, swarm, ...rest }: Preset,
   return { ...rest, hyperparameters, ...(swarm && { swarm: { ...swarm, shrink: 1 } }) }
 }
 
-/** `steps`: the length of all episodes where random ones have the same; else the time limit, or without one twice the longest. */
+/**
+ * `steps` is the episode length if all random episodes have the same one. Otherwise it is the time limit, or without one twice the longest
+ * episode.
+ */
 function episodeOf(id: string, options: Options): { readonly steps: number; readonly observationBytes: number } {
   const { maxEpisodeSteps: limit = findEnvironment(id, options).maxEpisodeSteps } = options as { maxEpisodeSteps?: number | null }
   const vector = makeVectorEnv(id, 1, options, { first: 0, tell: () => undefined })

@@ -1,7 +1,7 @@
 /**
- * How many environment workers, environments and kernel threads a peer runs: a pure function of what was measured, the same for Python and modules.
- * Collecting and updating take turns, so workers and kernel threads may each use all of `cores`. A worker that waits counts as the part of a core
- * that it keeps busy.
+ * Plans how many environment workers, environments and kernel threads a peer runs. The plan is a pure function of measurements, and the
+ * same for Python environments and modules. Collecting and updating take turns, so workers and kernel threads may each use all `cores`. A
+ * worker that mostly waits counts as only the fraction of a core that it keeps busy.
  */
 import { usefulThreads } from '../../engines/capabilities.ts'
 import type { MachinePlan, MachineReason, StepCost } from '../../ports/machine.ts'
@@ -19,19 +19,19 @@ export interface Workload {
   readonly cores: number
   /** Bytes that the workers of one vector may take together. */
   readonly memoryBytes: number
-  /** null: not measured. */
+  /** The cost of one environment step, or null if it was not measured. */
   readonly step: StepCost | null
-  /** Milliseconds of updates in one thread for each environment step; 0 where it was not measured. */
+  /** The single-threaded update time per environment step, or 0 if it was not measured. */
   readonly updateMs: number
-  /** Samples of an update. */
+  /** The samples in one update's batch. */
   readonly batch: number
-  /** Cores that actor threads leave to the kernels; 1 where the engine has no threads. */
+  /** The cores that actor threads leave for the kernels; 1 if the engine has no threads. */
   readonly kernelCores: number
-  /** The manifest's. */
+  /** The number of environments in the manifest. */
   readonly environments: number
-  /** How many times as many the run can use, ascending from 1. */
+  /** The factors by which the run may multiply `environments`, ascending from 1. */
   readonly widenings: readonly number[]
-  /** What the user chose, which wins. */
+  /** The user's choices, which override the plan. */
   readonly given: {
     readonly workers?: number | undefined
     readonly threads?: number | undefined
@@ -50,7 +50,7 @@ export function planMachine(workload: Workload): MachinePlan {
   return { cores, workers, environments: widening * environments, widening, threads, reason: limit, step }
 }
 
-/** Whether steps that cost so much go to workers. */
+/** Whether a step is slow enough for workers to pay off. */
 export function paysForWorkers(step: StepCost | null): step is StepCost {
   return step !== null && step.stepMs >= WORKER_STEP_MS
 }
@@ -78,7 +78,7 @@ function planWorkers(workload: Workload): Workers {
 }
 
 interface Spread extends Workers {
-  /** Wall time of collecting for each environment step. */
+  /** The wall time of collecting, per environment step. */
   readonly collectMs: number
 }
 

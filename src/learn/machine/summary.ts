@@ -6,7 +6,10 @@ import type { MachinePlan, MachineReason } from '../../ports/machine.ts'
 import { flag } from '../../util/advice.ts'
 import { mostlyWaits } from './plan.ts'
 
-/** `vectors`: how many such vectors the learner has; `actors`: actor threads that step them, or 0. */
+/**
+ * `vectors` is the number of planned vector environments that the learner has. `actors` is the number of actor threads that step them, or
+ * 0.
+ */
 export function summaryOf(plan: MachinePlan, { environment, maxStepsPerSecond }: LearnerSettings, vectors: number, actors: number): string {
   const { cores, workers, environments, threads, step } = plan
   const { inPython } = sourceOf(environment.id)

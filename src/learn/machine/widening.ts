@@ -1,4 +1,7 @@
-/** How many times the manifest's environments a peer may run, and what its algorithm is given then. */
+/**
+ * Widening: a peer may run a multiple of the manifest's number of environments. This module finds the allowed factors, and adjusts the
+ * hyperparameters.
+ */
 
 import { hasIndex } from '../../envs/indexed.ts'
 import { findEnvironment } from '../../envs/registry.ts'
@@ -13,8 +16,9 @@ import { MIN_SHRUNK_STRETCH_STEPS, MIN_STRETCH_STEPS, WIDENINGS } from './limits
 type Hyperparameters = Readonly<Record<string, HyperValue>>
 
 /**
- * Ascending from 1. The manifest's number stays where it decides what is learned (`--deterministic`, or a recurrent layer, which is
- * trained over a stretch), and where the user counts the instances by `{index}` or gave a number that would change, as any but a default is taken to be.
+ * The allowed factors, ascending from 1. Only 1 is allowed if the number of environments affects what is learned (`--deterministic`, or a
+ * recurrent layer, which is trained over whole rollouts), if the user numbers the instances with `{index}`, or if the user set a size that
+ * would change. Any size that is not a default counts as set by the user.
  */
 export function wideningsOf({ algorithm, environment, network, deterministic, chosen }: LearnerSettings): readonly number[] {
   const { widens } = algorithmNamed(algorithm.id)
@@ -27,7 +31,7 @@ export function wideningsOf({ algorithm, environment, network, deterministic, ch
   return WIDENINGS.filter((times) => times === 1 || widens === 'replay' || divides(times))
 }
 
-/** What each preset would have made of this size. */
+/** The values that the presets would give the size `name` in this run. */
 function defaultsOf(
   name: Chosen,
   { algorithm, environment, network }: Pick<LearnerSettings, 'algorithm' | 'environment' | 'network'>,
@@ -37,7 +41,8 @@ function defaultsOf(
   return presetNames(id, environment.id).flatMap((each) => {
     const { adapts, hyperparameters: values } = forHindsight(id, preset(id, environment.id, each), hyperparameters.hindsight)
     if (!adapts) return Number(resolveHyperparameters(id, values)[name])
-    // Runs of other presets name none of the hyperparameters that came with this one.
+    // Skip an adaptive preset if the run has none of the hyperparameters that were introduced with it, because the run then used another
+    // preset.
     if (!Object.keys(values).some((key) => rules[key]?.added && key in hyperparameters)) return []
     if (name !== 'rolloutLength') return Number(values[name])
     const layers = [...network.torso, ...(network.parts ?? []).flatMap((part) => part.layers)]
@@ -51,7 +56,7 @@ export function changedByWidening(id: string): readonly Chosen[] {
   return algorithmNamed(id).widens === 'rollouts' ? ['environments', 'rolloutLength'] : ['environments']
 }
 
-/** Those with which the algorithm `id` runs `times` as many environments. */
+/** The hyperparameters with which the algorithm `id` runs `times` as many environments. */
 export function widened(id: string, hyperparameters: Hyperparameters, times = 1): Hyperparameters {
   if (times === 1) return hyperparameters
   const { environments, rolloutLength } = hyperparameters
@@ -59,7 +64,7 @@ export function widened(id: string, hyperparameters: Hyperparameters, times = 1)
   return { ...hyperparameters, environments: Number(environments) * times, ...shorter }
 }
 
-/** How many times smaller the rollouts of such settings may get as the swarm grows: widening has shortened their stretches already. */
+/** The largest factor by which rollouts may shrink as the swarm grows. It is limited if widening has already shortened them. */
 export function mostShrink({ algorithm, machine }: LearnerSettings): number {
   const times = machine?.widening ?? 1
   return times === 1

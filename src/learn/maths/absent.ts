@@ -1,6 +1,6 @@
 /**
- * Batches in which some rows are steps of absent agents (`absent` [n], 1 for such a row; null: there are none). Those rows keep their place, so that
- * shapes and the sequences of a recurrent layer stay as they are, and add nothing to a loss, a gradient or a statistic.
+ * Helpers for batches in which some rows are steps of absent agents. `absent` [n] has a 1 for each such row, or is null if there are none.
+ * Those rows keep their position, so that shapes and recurrent sequences stay intact, but add nothing to a loss, a gradient or a statistic.
  */
 import { standardise } from './returns.ts'
 

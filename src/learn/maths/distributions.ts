@@ -1,8 +1,10 @@
 /**
- * Actions from a network's outputs, as pure functions over a batch that need no kernels, which the policy loader does not have; see also log-probs.ts.
- * Categorical over `classes` logits, and diagonal Gaussian with a mean per sample and one log standard deviation per action dimension.
- * All maths is our own, so equal inputs and an equal random stream give equal actions on every machine. Nothing is allocated.
- * A logit of minus infinity is a choice that is not allowed (masks.ts): it has probability 0 and is never taken.
+ * Chooses actions from a network's outputs, as pure functions over a batch. They need no kernels, because the policy loader has none; see
+ * also log-probs.ts. The distributions are categorical over `classes` logits, and diagonal Gaussian with a mean per sample and one log
+ * standard deviation per action dimension.
+ *
+ * All maths functions are our own, so equal inputs and an equal random stream give equal actions on every machine. Nothing is allocated. A
+ * logit of minus infinity marks a forbidden action (masks.ts), which has probability 0 and is never taken.
  */
 import type { Random } from '../../ports/random.ts'
 import { exp } from '../../util/maths.ts'
@@ -22,7 +24,7 @@ export function sampleCategorical(logits: Float32Array, classes: number, random:
     for (let j = 0; j < classes; j++) sum += exp(logits[row + j]! - largest)
     let left = random.uniform() * sum
     let action = 0
-    // The last class takes what rounding leaves over; logits that are not numbers fall through to class 0.
+    // The last class takes any remainder from rounding. If the logits are NaN, class 0 is chosen.
     for (; action < classes - 1; action++) {
       left -= exp(logits[row + action]! - largest)
       if (!(left >= 0)) break
@@ -31,7 +33,7 @@ export function sampleCategorical(logits: Float32Array, classes: number, random:
   }
 }
 
-/** The most probable class of each row of `logits` [n, classes] into `actions` [n]; the first of equals. */
+/** Writes the most probable class of each row of `logits` [n, classes] into `actions` [n]. Ties go to the first. */
 export function likeliestCategorical(logits: Float32Array, classes: number, actions: Int32Array): void {
   const n = actions.length
   requireLength('logits', logits, n * classes)

@@ -1,8 +1,8 @@
 /**
- * How much each environment of a peer explores. Ape-X gives actor i of N epsilon = base^(1 + exponent i / (N - 1)) [Horgan et al. 2018,
- * arXiv 1803.00933, 4.1]; a swarm has no fixed N, so here i / (N - 1) becomes u = (offset + van der Corput(j)) mod 1 for environment j, with
- * an offset per peer: every peer spans the ladder by itself, and peers that come or go change nobody's place on it.
- * With DQN's schedule, all environments have one epsilon instead.
+ * The exploration rate of each of a peer's environments. Ape-X gives actor i of N epsilon = base^(1 + exponent i / (N - 1)) [Horgan et al.
+ * 2018, arXiv 1803.00933, 4.1]. A swarm has no fixed N, so here i / (N - 1) becomes u = (offset + van der Corput(j)) mod 1 for environment
+ * j, with one offset per peer. Every peer then covers the whole range of epsilons (the ladder) by itself, and peers that join or leave
+ * change no other peer's epsilons. With DQN's schedule, all environments share one epsilon instead.
  */
 
 import { pow } from '../../util/maths.ts'
@@ -19,7 +19,7 @@ interface Schedule {
   readonly learningStarts: number
 }
 
-/** Epsilon after `steps` of the schedules, 1 before `learningStarts` as in Stable-Baselines3; null: there is no schedule. */
+/** Epsilon at `steps`. As in Stable-Baselines3, it is 1 before `learningStarts`. Null if no exploration schedule is set. */
 export function scheduledEpsilon(schedule: Schedule, steps: number, horizonSteps: number): number | null {
   const { explorationFraction: fraction, explorationInitialEps: initial, explorationFinalEps: final } = schedule
   if ((fraction ?? initial ?? final) === null) return null
@@ -40,18 +40,21 @@ export function vanDerCorput(index: number): number {
   return value
 }
 
-/** Epsilon at place `u` of the ladder, 0 <= u <= 1: of the paper's (base 0.4, exponent 7) from 0.4 down to 0.4^8. */
+/** Epsilon at position `u` of the ladder, 0 <= u <= 1. With the paper's base 0.4 and exponent 7, it falls from 0.4 to 0.4^8. */
 export function ladderEpsilon(u: number, { epsilonBase, epsilonExponent }: LadderShape): number {
   return pow(epsilonBase, 1 + epsilonExponent * u)
 }
 
-/** One epsilon per row [count], for the peer whose actors have `seed`. The `agents` rows of one environment share theirs, as they share a return. */
+/**
+ * One epsilon per row [count], for the peer whose actors have `seed`. The `agents` rows of one environment share an epsilon, because they
+ * share a return.
+ */
 export function ladder(count: number, seed: number, shape: LadderShape, agents = 1): Float64Array {
   const offset = seededRandom(seed, 'epsilon').uniform()
   return Float64Array.from({ length: count }, (_, j) => ladderEpsilon((offset + vanDerCorput(Math.floor(j / agents))) % 1, shape))
 }
 
-/** Flags [n]: 1 for the third (rounded up) of `epsilons` that explores least. Their returns stand for the policy's. */
+/** Flags [n] with 1 for the third (rounded up) of the rows with the lowest `epsilons`. Their returns are reported as the policy's. */
 export function lowestThird(epsilons: Float64Array): Uint8Array {
   const order = Array.from(epsilons.keys()).sort((a, b) => epsilons[a]! - epsilons[b]!)
   const flags = new Uint8Array(epsilons.length)

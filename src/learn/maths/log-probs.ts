@@ -1,7 +1,7 @@
 /**
- * The action distributions as learners need them, computed by the kernels: log-probabilities, entropies, their derivatives by the network's outputs,
- * and Gaussian samples. Pure functions over a batch; a wrong length throws GrapevineError `shape`.
- * A logit of minus infinity is a choice that is not allowed (masks.ts): its probability and its gradient are 0.
+ * The action distributions for learners, computed by the kernels: log-probabilities, entropies, their derivatives with respect to the
+ * network's outputs, and Gaussian samples. These are pure functions over a batch; a wrong length throws the GrapevineError `shape`. A logit
+ * of minus infinity marks a forbidden action (masks.ts), whose probability and gradient are 0.
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import type { Random } from '../../ports/random.ts'
@@ -10,8 +10,8 @@ import { requireLength } from '../../util/shapes.ts'
 const HALF_LOG_TWO_PI = 0.9189385332046727
 
 /**
- * Of `actions` [n] under softmax(logits [n, classes]): log-probabilities [n] and entropies [n] in nats; `logPolicy` [n, classes] receives the
- * log-softmax, which `categoricalGradient` needs.
+ * Writes the log-probabilities [n] of `actions` [n] under softmax(logits [n, classes]), and the entropies [n] in nats. `logPolicy` [n,
+ * classes] receives the log-softmax, which `categoricalGradient` needs.
  */
 export function categoricalLogProbs(
   logits: Float32Array,

@@ -1,7 +1,7 @@
 /**
- * Losses of actor-critic algorithms as pure functions over a batch of n samples. Each returns a mean over the batch and writes its derivative
- * by the policy's log-probabilities or by the values into an array of the caller; log-probs.ts carries those on to the network's outputs.
- * A wrong length throws GrapevineError `shape`.
+ * The losses of actor-critic algorithms, as pure functions over a batch of n samples. Each computes a mean over the batch, and writes its
+ * derivative with respect to the log-probabilities or the values into the caller's array. log-probs.ts propagates those derivatives to the
+ * network's outputs. A wrong length throws the GrapevineError `shape`.
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import { exp } from '../../util/maths.ts'
@@ -29,7 +29,7 @@ export function valueLoss(values: Float32Array, returns: Float32Array, coefficie
   return squaredError(values, null, returns, 0, coefficient, dValues)
 }
 
-/** What `clippedSurrogateLoss` found; one object, reused. */
+/** The results of `clippedSurrogateLoss`. The caller reuses one such object. */
 export interface SurrogateStatistics {
   loss: number
   /** Mean of (ratio - 1) - log ratio, the low-variance estimate of KL(old, new). [Schulman, "Approximating KL divergence"] */
@@ -54,7 +54,7 @@ export function clippedSurrogateLoss(
   requireLength('oldLogProbs', oldLogProbs, n)
   requireLength('advantages', advantages, n)
   requireLength('dLogProbs', dLogProbs, n)
-  // In double precision, as the releases compute it: a deterministic run of theirs resumes on the same course.
+  // Computed in double precision, as in earlier releases, so that their deterministic runs resume with identical results.
   let loss = 0
   let kl = 0
   let outside = 0

@@ -1,11 +1,11 @@
 /**
- * Action masks: which choices an environment allows (1) and which not (0). What a network says of a choice that is not allowed becomes minus
- * infinity. From there on its probability and its gradient are exactly 0, and no choice falls on it, so that nothing else needs to know of masks.
+ * Action masks, with 1 for an allowed action and 0 for a forbidden one. The network's output for a forbidden action is set to minus
+ * infinity. Its probability and gradient are then exactly 0 and it is never chosen, so no other code needs to know about masks.
  */
 import type { VectorEnvironment } from '../../envs/types.ts'
 import { requireLength } from '../../util/shapes.ts'
 
-/** Flags of one action mask; 0: every choice is always allowed. */
+/** The number of flags in one action mask, or 0 if the environment has no masks. */
 export function maskSize({ actionMasks, count }: Pick<VectorEnvironment, 'actionMasks' | 'count'>): number {
   return actionMasks === undefined ? 0 : actionMasks.observations.length / count
 }
@@ -13,7 +13,10 @@ export function maskSize({ actionMasks, count }: Pick<VectorEnvironment, 'action
 /** The lowest finite float32. */
 const LOWEST = -3.4028234663852886e38
 
-/** Makes those of `values` (logits or Q values, [n, m]) minus infinity that `masks` [n, m] do not allow, and only those. */
+/**
+ * Sets the `values` (logits or Q values, [n, m]) that `masks` [n, m] forbid to minus infinity. Allowed values are kept above minus
+ * infinity.
+ */
 export function forbid(values: Float32Array, masks: Uint8Array): void {
   requireLength('masks', masks, values.length)
   for (let i = 0; i < values.length; i++) {
@@ -22,7 +25,10 @@ export function forbid(values: Float32Array, masks: Uint8Array): void {
   }
 }
 
-/** `choice`, where it is not forbidden; else the last of the `count` choices from `offset` on that is not: what rounding or broken values led to. */
+/**
+ * Returns `choice` if it is allowed, otherwise the last allowed one of the `count` values from `offset` on. Only rounding or NaN values can
+ * lead to a forbidden choice.
+ */
 export function possible(values: Float32Array, offset: number, count: number, choice: number): number {
   if (values[offset + choice] !== Number.NEGATIVE_INFINITY) return choice
   let last = count - 1

@@ -35,7 +35,7 @@ export function duelingGradient(dQ: Float32Array, dValues: Float32Array, dAdvant
   }
 }
 
-/** The action of the largest of `actions` values from `offset` on, the first of equals; where none is a number, one that is allowed (masks.ts). */
+/** The argmax of the `actions` values from `offset` on; ties go to the first. If all are NaN, an allowed action is returned (masks.ts). */
 export function bestAction(q: Float32Array, offset: number, actions: number): number {
   let best = 0
   for (let a = 1; a < actions; a++) if (q[offset + a]! > q[offset + best]!) best = a
@@ -43,8 +43,9 @@ export function bestAction(q: Float32Array, offset: number, actions: number): nu
 }
 
 /**
- * Double-Q targets G_i = R_i + d_i Q_target(s'_i, argmax_a Q(s'_i, a)) into `targets` [n]: `selectors` [n, A] choose, `evaluations` [n, A]
- * value. R [n] and d [n] are the m-step sum and gamma^m; where d is 0, nothing of s' enters. [van Hasselt et al. 2016, arXiv 1509.06461]
+ * Writes the double-Q targets G_i = R_i + d_i Q_target(s'_i, argmax_a Q(s'_i, a)) into `targets` [n]. `selectors` [n, A] choose the action,
+ * and `evaluations` [n, A] give its value. R [n] is the m-step reward sum, and d [n] is gamma^m. If d is 0, s' is ignored. [van Hasselt et
+ * al. 2016, arXiv 1509.06461]
  */
 export function doubleQTargets(
   rewards: Float32Array,

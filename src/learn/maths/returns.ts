@@ -8,21 +8,24 @@ import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import { RAW_UNITS, type ValueUnits } from '../../envs/wrappers/value-units.ts'
 import { requireLength } from '../../util/shapes.ts'
 
-/** Experience in time: T steps of B environments. */
+/** T consecutive steps of B environments. */
 export interface Trajectory {
-  /** T */
+  /** T, the steps per environment. */
   readonly steps: number
-  /** B */
+  /** B, the number of environments. */
   readonly environments: number
   /** r_t [T, B] */
   readonly rewards: Float32Array
-  /** [T, B]: gamma, or 0 where step t terminated its episode; -gamma where the other player of a game is next */
+  /** [T, B]: gamma; 0 if step t terminated its episode; -gamma if the other player of a game moves next. */
   readonly discounts: Float32Array
   /** [T, B], 0 or 1 */
   readonly truncated: Uint8Array
-  /** v_tm1 [T, B]: value of the observation in which step t acted */
+  /** v_tm1 [T, B]: the value of the observation before step t. */
   readonly values: Float32Array
-  /** v_t [T, B]: value of the observation that followed; of the final one where step t was truncated; ignored where its discount is 0 */
+  /**
+   * v_t [T, B]: the value of the observation after step t, or of the final observation if the step was truncated. Ignored if the discount
+   * is 0.
+   */
   readonly nextValues: Float32Array
 }
 
@@ -83,11 +86,11 @@ export function nStepReturns(trajectory: Trajectory, n: number, returns: Float32
 }
 
 /**
- * Generalised advantage estimates into `advantages` [T, B] and the value targets A + v_tm1 into `returns` [T, B]:
- * delta_t = r_t + d_t v_t - v_tm1; A_t = delta_t + d_t lambda A_{t+1}, where the sum stops after a truncated step.
- * `ahead` [B]: the advantages of what follows the last step, where that is known (zeros where not); those of the first step are left in it.
- * The trajectory's values are in the critic's units, which the last argument gives; the results are in those of the rewards.
- * [Schulman et al. 2016, arXiv 1506.02438]
+ * Writes generalised advantage estimates into `advantages` [T, B], and the value targets A + v_tm1 into `returns` [T, B]: delta_t = r_t +
+ * d_t v_t - v_tm1; A_t = delta_t + d_t lambda A_{t+1}, where the sum stops after a truncated step. [Schulman et al. 2016, arXiv 1506.02438]
+ *
+ * On entry, `ahead` [B] holds the advantages of the step after the last one, or zeros if they are unknown. On return it holds those of the
+ * first step. The trajectory's values are in the critic's units, which the last argument describes; the results are in the rewards' units.
  */
 export function generalisedAdvantages(
   trajectory: Trajectory,
@@ -108,7 +111,7 @@ export function generalisedAdvantages(
       const v_tm1 = deviation * values[i]! + mean
       const r_t = rewards[i]! - centre
       const target = discount === 0 ? r_t : r_t + discount * (deviation * nextValues[i]! + mean)
-      // Not even infinity passes from the next episode.
+      // An explicit test, because multiplying by 0 would let an infinite advantage of the next episode through as NaN.
       const trace = truncated[i] === 1 || discount === 0 ? 0 : discount * lambda * next
       next = target - v_tm1 + trace
       advantages[i] = next
@@ -119,8 +122,9 @@ export function generalisedAdvantages(
 }
 
 /**
- * Discounts into `discounts`: gamma, or 0 where terminated. In a zero-sum game, rewards and values are those of the player to move, so the discount is
- * -gamma where the turn was `handedOver`: what follows counts against the player who made the step. All of one length.
+ * Writes the discounts: gamma, or 0 for a terminated step. In a zero-sum game, rewards and values are those of the player to move. So the
+ * discount is -gamma if the turn was `handedOver`, because what follows counts against the player who moved. All arrays have the same
+ * length.
  */
 export function discountsOf(terminated: Uint8Array, gamma: number, discounts: Float32Array, handedOver: Uint8Array | null = null): void {
   requireLength('discounts', discounts, terminated.length)

@@ -5,8 +5,8 @@
 import { requireLength } from '../../util/shapes.ts'
 
 /**
- * Targets y = R + d (min(Q1', Q2') - temperature log p') into `targets` [n], from target critics at the next observations and an action that the policy
- * takes there; where d is 0, nothing of these enters.
+ * Writes the targets y = R + d (min(Q1', Q2') - temperature log p') into `targets` [n]. Q1' and Q2' are the target critics' values for the
+ * next observation and an action that the policy samples there. If d is 0, they are ignored.
  */
 export function softTargets(
   rewards: Float32Array,
@@ -67,7 +67,10 @@ export function actorLoss(
   return sum / n
 }
 
-/** dL/d(log temperature) of L = -log temperature (mean log p + target entropy): it rises while the policy is less random than that. */
+/**
+ * dL/d(log temperature) for L = -log temperature (mean log p + target entropy). The temperature rises while the policy's entropy is below
+ * the target.
+ */
 export function temperatureGradient(logProbs: Float32Array, targetEntropy: number): number {
   let sum = 0
   for (let i = 0; i < logProbs.length; i++) sum += logProbs[i]!

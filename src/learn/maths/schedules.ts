@@ -9,7 +9,7 @@ export function linearSchedule(initial: number, final: number, horizonSteps: num
   return initial + (final - initial) * (step / horizonSteps)
 }
 
-/** The step at which the schedules stand after `steps` environment steps and `runMs` of the run's time. */
+/** The schedules' position, in steps, after `steps` environment steps and `runMs` of the run's time. */
 export function schedulePosition(
   { horizonSteps, horizonCounts, horizonSeconds, horizonOpen }: Horizon,
   steps: number,
@@ -21,8 +21,9 @@ export function schedulePosition(
 }
 
 /**
- * Follows the steps for half of `horizonSteps`. From there, with the same slope, the part of a schedule that is left falls as the inverse square root of
- * the steps: to 29 % at `horizonSteps`, 8 % at ten times as many, and 2.5 % at a hundred times.
+ * The schedules' position in a run without an end. It equals `steps` for the first half of `horizonSteps`. From there, starting with the
+ * same slope, the remaining part of a schedule falls as the inverse square root of the steps: to 29 % at `horizonSteps`, 8 % at ten times
+ * as many, and 2.5 % at a hundred times.
  */
 export function openPosition(horizonSteps: number, steps: number): number {
   if (2 * steps <= horizonSteps) return steps

@@ -1,6 +1,6 @@
 /**
- * Samples of a Gaussian that tanh squashes (squashed.ts) as learners need them, computed by the kernels: with their log-densities and the way back
- * through the sample. Mean, log standard deviation and noise are [n, width]; a wrong length throws GrapevineError `shape`.
+ * Samples of a tanh-squashed Gaussian (squashed.ts) for learners, computed by the kernels, with their log-densities and reparameterised
+ * gradients. Mean, log standard deviation and noise are [n, width]. A wrong length throws the GrapevineError `shape`.
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import type { Random } from '../../ports/random.ts'
@@ -9,7 +9,7 @@ import { LOG_STD_BOUNDS } from './squashed.ts'
 
 const [LEAST, MOST] = LOG_STD_BOUNDS
 
-/** Standard normal numbers. */
+/** Fills `noise` with standard normal samples. */
 export function drawNoise(random: Random, noise: Float32Array): void {
   const space = workspace()
   space.take(space.noise(random, noise.length), noise)

@@ -1,13 +1,16 @@
 /**
- * Acting by a Gaussian that tanh squashes into -1 to 1: a = tanh(mean + std noise). Needs no kernels, as saved policies play without them; learners
- * have squashed-samples.ts. [Haarnoja et al. 2018, arXiv 1801.01290, appendix C]
+ * Samples actions from a Gaussian that tanh squashes into [-1, 1]: a = tanh(mean + std noise). This needs no kernels, because saved
+ * policies run without them; learners use squashed-samples.ts. [Haarnoja et al. 2018, arXiv 1801.01290, appendix C]
  */
 import type { Random } from '../../ports/random.ts'
 import { exp, tanh } from '../../util/maths.ts'
 import { standardNormal } from '../../util/normal.ts'
 import { requireLength } from '../../util/shapes.ts'
 
-/** Log standard deviations count as at least and at most this: beyond, all actions are the same, or all lie at the bounds. [Stable-Baselines3] */
+/**
+ * Log standard deviations are clamped to this range. Below it all actions are the same, and above it all lie at the bounds.
+ * [Stable-Baselines3]
+ */
 export const LOG_STD_BOUNDS = [-20, 2] as const
 const [LEAST_LOG_STD, MOST_LOG_STD] = LOG_STD_BOUNDS
 

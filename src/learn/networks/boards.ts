@@ -1,24 +1,27 @@
-/** The network of a game in turns whose observation is a board, [height, width, planes]. */
+/** The network for a turn-based game whose observation is a board, [height, width, planes]. */
 import type { BoxSpace } from '../../envs/types.ts'
 import type { NetworkPlan } from './networks.ts'
 
-/** Cells along a side: below the least there is no pattern to find, and beyond the most an observation is an image and read as one. */
+/** The range of a board's side, in cells. A smaller board has no spatial pattern to find, and a larger observation is read as an image. */
 const LEAST_SIDE = 3
 const MOST_SIDE = 32
 
-/** The kernel sees four in a row at once. */
+/** The kernel's side, which is large enough to see four in a row. */
 const KERNEL = 4
 
-/** Filters times the places where they are applied, which the dense layer reads: 64 filters for Connect Four, within the bounds below. */
+/**
+ * The target for filters times output positions, which is the dense layer's input. It gives Connect Four 64 filters. The next two constants
+ * bound the filters.
+ */
 const FEATURES = 768
 const LEAST_FILTERS = 32
 const MOST_FILTERS = 128
-/** Filters come in whole tiles of the engine's kernels. */
+/** The number of filters is a multiple of this, to fill whole tiles of the engine's kernels. */
 const FILTER_STEP = 16
 
 const UNITS = 128
 
-/** One convolution and a dense layer, shared by policy and value; null: the observation is no board. */
+/** One convolution and a dense layer, shared by policy and value. Null if the observation is not a board. */
 export function boardPlan({ shape }: BoxSpace): NetworkPlan | null {
   const [height = 0, width = 0] = shape
   if (shape.length !== 3 || Math.min(height, width) < LEAST_SIDE || Math.max(height, width) > MOST_SIDE) return null

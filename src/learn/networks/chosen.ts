@@ -5,7 +5,10 @@ import { assignedName } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { isConvolutional } from './pictures.ts'
 
-/** Of the dense layers that `layers` sets: the heads' or, where they have none, the torso's. Throws `usage` where there are none. */
+/**
+ * Sets the activation of the dense layers that the setting `layers` controls: the heads' or, if they have none, the torso's. Throws `usage`
+ * if there are no such layers.
+ */
 export function withActivation(network: NetworkSpec, activation: Activation | undefined): NetworkSpec {
   if (activation === undefined) return network
   const { torso, heads, critics, own } = network
@@ -22,7 +25,7 @@ export function withActivation(network: NetworkSpec, activation: Activation | un
   }
 }
 
-/** Throws `usage` where the standard deviation is no parameter of its own. */
+/** Sets the initial log standard deviation. Throws `usage` if the network has no state-independent standard deviation. */
 export function withLogStd(network: NetworkSpec, initial: number | undefined): NetworkSpec {
   if (initial === undefined) return network
   const { heads, vectors } = network
@@ -33,7 +36,7 @@ export function withLogStd(network: NetworkSpec, initial: number | undefined): N
   return { ...network, vectors: vectors.map((vector) => (isLogStd(vector) ? { ...vector, initial } : vector)) }
 }
 
-/** Throws `usage` where Stable-Baselines3's `policy`, or layers of a critic, do not describe this network. */
+/** Throws `usage` if Stable-Baselines3's `policy` argument, or the critic layers that the user gave, do not fit this network. */
 export function requireChosen(network: NetworkSpec, convolves: boolean | undefined, hasCritic: boolean): void {
   if (convolves === !isConvolutional(network))
     throw refusal(

@@ -14,7 +14,7 @@ const FIELD = 'criticStatistics'
 
 export class CriticStatistics {
   readonly #ofBatch: Critics['batchStatistics']
-  /** The arrays of `#ofBatch`, one after the other; all zero before the first update. */
+  /** The running means of the arrays in `#ofBatch`, concatenated. All zero before the first update. */
   readonly #running: Float32Array
 
   constructor({ batchStatistics }: Pick<Critics, 'batchStatistics'>) {
@@ -22,7 +22,7 @@ export class CriticStatistics {
     this.#running = new Float32Array(batchStatistics.reduce((sum, { length }) => sum + length, 0))
   }
 
-  /** Counts the batch of the critics' last forward pass. */
+  /** Adds the batch statistics of the critics' last forward pass to the running ones. */
   track(): void {
     const running = this.#running
     const weight = isTracked(running) ? MOMENTUM : 1
@@ -36,7 +36,7 @@ export class CriticStatistics {
   }
 }
 
-/** For each normalised layer, the means [units] and then 1 / standard deviation [units]; null: the saved learner has none. */
+/** For each normalised layer, the means [units] and then 1 / standard deviation [units]. Null if the saved learner has no statistics. */
 export function savedCriticStatistics(state: LearnerState): Float32Array | null {
   const saved = state[`algorithm/${FIELD}`]
   return saved instanceof Float32Array && isTracked(saved) ? saved : null

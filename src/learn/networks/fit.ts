@@ -17,7 +17,7 @@ export function fitted(network: NetworkSpec, { observationSpace, actionSpace }: 
   return { ...network, input: observationSpace.shape, heads: network.heads.map(resize), vectors: network.vectors.map(resize) }
 }
 
-/** Why a policy with this network cannot act in these spaces, as a clause; null: it can. */
+/** A clause that says why a policy with this network cannot act in these spaces, or null if it can. */
 export function spacesFault(network: NetworkSpec, spaces: Spaces): string | null {
   const needed = fitted(network, spaces)
   if (String(needed.input) !== String(network.input))

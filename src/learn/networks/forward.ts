@@ -1,6 +1,7 @@
 /**
- * The forward pass of one observation in plain TypeScript, for trained policies: small, without a kernel or a library, the same bits on every
- * machine (sums in float64 in a fixed order, the functions of util/maths). Engines agree with it to float32 rounding.
+ * The forward pass for one observation in plain TypeScript, for trained policies. It is small, needs no kernel or library, and gives
+ * bit-identical results on every machine (float64 sums in a fixed order, and the functions of util/maths). The engines agree with it up to
+ * float32 rounding.
  */
 
 import { GATES, gruStep } from '../../engines/gru.ts'
@@ -12,19 +13,22 @@ import { exp, log, tanh } from '../../util/maths.ts'
 import { requireLength } from '../../util/shapes.ts'
 import { graphOf, type ResolvedLayer, resolveGraph, type Shape, span } from './graph.ts'
 
-/** Reads the arrays of its inputs and fills that of its value. */
+/** Computes one layer: reads its input arrays and fills its output array. */
 type Step = () => void
 type Of<K extends GraphLayer['kind']> = Extract<GraphLayer<Slice>, { kind: K }>
 
 export class ForwardPass {
-  /** What its memory holds, which each run changes and an episode begins with zeros in; empty without one. */
+  /** The recurrent state, which each `run` changes. It must be zero at the start of an episode, and is empty without a recurrent layer. */
   readonly memory: Float64Array
   readonly #input: Float64Array
   readonly #steps: readonly Step[]
   readonly #heads: readonly { readonly name: string; readonly value: Float64Array; readonly output: Float32Array }[]
   readonly #vectors = new Map<string, Float32Array>()
 
-  /** `parameters`: canonical [parameterCount]. `needed`: the outputs to compute; all when absent. Throws `bad_network` and `shape`. */
+  /**
+   * `parameters` [parameterCount] are in canonical order. `needed` names the outputs to compute; null means all. Throws `bad_network` and
+   * `shape`.
+   */
   constructor(policy: Pick<PolicyFacts, 'network' | 'graph'>, parameters: Float32Array, needed: readonly string[] | null = null) {
     const { slices, vectors, parameterCount, inputSize } = layout(policy.network)
     const graph = graphOf(policy)
@@ -64,14 +68,14 @@ export class ForwardPass {
   }
 }
 
-/** What these outputs come from. */
+/** The indices of all values that `outputs` depend on. */
 function valuesRead(layers: readonly ResolvedLayer[], outputs: readonly { readonly value: number }[]): ReadonlySet<number> {
   const read = new Set(outputs.map(({ value }) => value))
   for (let i = layers.length - 1; i >= 0; i--) if (read.has(i + 1)) for (const value of layers[i]!.layer.inputs) read.add(value)
   return read
 }
 
-/** `state`: of a layer with a memory. */
+/** `state` is the recurrent state, and is used only by a recurrent layer. */
 function stepOf(
   { layer, from, shape }: ResolvedLayer,
   inputs: readonly Float64Array[],
@@ -137,12 +141,12 @@ function stepOf(
   }
 }
 
-/** Units whose sums are kept in registers together. */
+/** The number of units whose sums are computed together, in registers. */
 const BLOCK = 4
 
 function dense(inputs: number, units: number, kernel: Float64Array, bias: Float64Array, x: Float64Array, out: Float64Array): Step {
   const blocks = Math.ceil(units / BLOCK)
-  // [blocks, inputs, BLOCK]; what is left of the last block is 0.
+  // The kernel repacked as [blocks, inputs, BLOCK], with the last block zero-padded.
   const packed = new Float64Array(blocks * inputs * BLOCK)
   for (let i = 0; i < inputs; i++) {
     for (let unit = 0; unit < units; unit++) {
@@ -228,7 +232,10 @@ function pool({ of, size, strides, padding }: Of<'pool'>, input: Shape, x: Float
   }
 }
 
-/** What each place of a window covers along one axis: `count` values from `from` on, after `skipped` of its own that lie outside. */
+/**
+ * For each position of a window along one axis: it covers `count` input values starting at `from`, after `skipped` window elements that lie
+ * in the padding.
+ */
 function covered(length: number, size: number, stride: number, padding: 'valid' | 'same') {
   const { places, before } = span(length, size, stride, padding)
   return Array.from({ length: places }, (_, place) => {
@@ -238,7 +245,7 @@ function covered(length: number, size: number, stride: number, padding: 'valid' 
   })
 }
 
-/** Each run of as many values as `gain` has. */
+/** Layer normalisation over each run of `gain.length` values. */
 function norm(epsilon: number, gain: Float64Array, bias: Float64Array, x: Float64Array, out: Float64Array): Step {
   const width = gain.length
   return () => {
@@ -254,7 +261,7 @@ function norm(epsilon: number, gain: Float64Array, bias: Float64Array, x: Float6
   }
 }
 
-/** `runs`: how many values of each input lie side by side. */
+/** `runs` has, for each input, the length of its contiguous blocks in the output. */
 function concatenate(runs: readonly number[], inputs: readonly Float64Array[], out: Float64Array): Step {
   return () => {
     for (let to = 0, block = 0; to < out.length; block++) {
@@ -283,7 +290,7 @@ const ACTIVATIONS: Readonly<Record<GraphActivation, ((z: number) => number) | nu
   elu: (z) => (z > 0 ? z : exp(z) - 1),
   sigmoid: (z) => 1 / (1 + exp(-z)),
   silu: (z) => z / (1 + exp(-z)),
-  // Beyond 40 it is z in float64.
+  // Above 40, softplus(z) equals z in float64.
   softplus: (z) => (z > 40 ? z : log(1 + exp(z))),
   tanh,
 }

@@ -1,9 +1,10 @@
 /**
- * The layers of a trained network one by one, for those that run it without an engine: the small loader and the writer of ONNX. Networks of
- * Grapevine's own layers and models of one's own come as the same description (NetworkGraph); `resolveGraph` gives its layers their weights and
- * shapes (those of one row).
+ * A trained network as a list of layers, for code that runs it without an engine: the small policy loader and the ONNX export. Built-in
+ * networks and custom models have the same description (NetworkGraph). `resolveGraph` attaches the weights and shapes (without a batch
+ * axis) to its layers.
  *
- * A description may come out of a file of others: whatever does not fit throws GrapevineError `bad_network`, before anything large is allocated.
+ * A description may come from an untrusted file. Anything that does not fit throws the GrapevineError `bad_network`, before anything large
+ * is allocated.
  */
 
 import type { Layer, MemoryCell } from '../../engines/layout/layers.ts'
@@ -19,12 +20,12 @@ export type Shape = readonly number[]
 
 export interface ResolvedLayer {
   readonly layer: GraphLayer<Slice>
-  /** Of its inputs. */
+  /** The shapes of the layer's inputs. */
   readonly from: readonly Shape[]
   readonly shape: Shape
 }
 
-/** Throws `bad_network` for a model of one's own whose layers were not described. */
+/** Throws `bad_network` for a custom model whose layers were not described. */
 export function graphOf({ network, graph }: Pick<PolicyFacts, 'network' | 'graph'>): NetworkGraph {
   if (network.own === undefined) return layerGraph(network)
   if (graph !== undefined) return graph
@@ -37,7 +38,7 @@ function layerGraph(network: NetworkSpec): NetworkGraph {
   const layers: GraphLayer[] = []
   const add = (layer: GraphLayer) => layers.push(layer)
   const flattened = (value: number, size: number) => add({ name: 'flatten', inputs: [value], kind: 'reshape', shape: [size] })
-  /** `from`: a value, and whether it is flat; the same of what the layers make. */
+  /** Appends the layers `chained` after the value `from`. Returns the last value's index, and whether that value is flat. */
   const chain = (chained: readonly Layer[], from: { readonly value: number; readonly flat: boolean }) => {
     let { value, flat } = from
     for (const layer of chained) {
@@ -76,7 +77,7 @@ function described(layer: Layer, value: number): GraphLayer {
   return { ...common, kind: 'conv', kernel: layer.kernel.name, strides: [layer.stride, layer.stride], padding: 'valid', activation }
 }
 
-/** `input`: shape of the observation; `slices`: of the network. Outputs are flat. */
+/** `input` is the observation's shape, and `slices` are the network's parameter slices. All outputs must be flat. */
 export function resolveGraph({ layers, outputs }: NetworkGraph, input: Shape, slices: readonly Slice[]): readonly ResolvedLayer[] {
   if (!Array.isArray(layers) || !Array.isArray(outputs)) throw bad('its description is no list of layers and outputs')
   const shapes: Shape[] = [input]
@@ -196,7 +197,7 @@ function places({ strides, padding }: WindowedLayer, x: Shape, size: Shape, amis
   return [0, 1].map((axis) => span(x[axis]!, size[axis]!, strides[axis]!, padding).places)
 }
 
-/** How often a window of `size` fits into `length`, and what padding comes before and after. */
+/** The number of positions of a window of `size` along an axis of `length`, and the padding before and after. */
 export function span(length: number, size: number, stride: number, padding: 'valid' | 'same') {
   if (padding === 'valid') return { places: Math.floor((length - size) / stride) + 1, before: 0, after: 0 }
   const places = Math.ceil(length / stride)

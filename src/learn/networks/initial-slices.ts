@@ -1,9 +1,12 @@
-/** Weights of an earlier run as the first ones of a new run: slices whose name and shape agree are taken over, the rest stay as they are. */
+/**
+ * Initialises a new run with an earlier run's weights. Slices with the same name and shape are copied; the others keep their initial
+ * values.
+ */
 import type { Slice } from '../../ports/model.ts'
 import type { Tensor } from '../../ports/tensors.ts'
 
 export interface TakenOver {
-  /** Canonical, a copy. */
+  /** A new array, in canonical order. */
   readonly parameters: Float32Array
   readonly taken: readonly string[]
   /** Slices of the network that keep their initial values, each with the reason. */

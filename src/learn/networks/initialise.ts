@@ -1,8 +1,10 @@
 /**
- * Initial weights: the same bits on every machine for the same spec and seed (own logarithm and cosine, sums in a fixed order, one stream per slice).
- * Kernels are orthogonal [Saxe et al. 2013, arXiv 1312.6120] with gain sqrt(2) under tanh, ReLU and SiLU, 1 under a linear hidden layer, and the
- * head's own gain for its output, and biases are 0. Or kernels and biases are uniform within 1 / sqrt(inputs), as PyTorch's Linear and Conv2d draw
- * them. Gains of layer normalisation are 1, free vectors their `initial`.
+ * Initial weights that are bit-identical on every machine for the same spec and seed: they use our own logarithm and cosine, sums in a
+ * fixed order, and one random stream per slice.
+ *
+ * In the orthogonal scheme [Saxe et al. 2013, arXiv 1312.6120], kernels have gain sqrt(2) before tanh, ReLU and SiLU, 1 in a linear hidden
+ * layer, and the head's own gain in its output layer; biases are 0. In the uniform scheme, kernels and biases lie within +-1 /
+ * sqrt(inputs), as in PyTorch's Linear and Conv2d. Layer normalisation gains are 1, and free vectors start at their `initial` value.
  */
 
 import type { Layer } from '../../engines/layout/layers.ts'

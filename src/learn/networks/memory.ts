@@ -1,14 +1,14 @@
 /**
- * What whoever acts remembers: the states of a network's memory, a row for each environment, zero where an episode begins.
+ * An actor's recurrent state: one row per environment, zero at the start of an episode.
  *
- *   const remembered = Remembered.of(network, rows)             // null: the network has no memory
- *   network.forward(parameters, observations, rows, remembered)
- *   remembered?.forget(terminated, truncated)                   // after the step
+ *     const remembered = Remembered.of(network, rows)             // null if the network is not recurrent
+ *     network.forward(parameters, observations, rows, remembered)
+ *     remembered?.forget(terminated, truncated)                   // after the step
  */
 import type { EngineNetwork, Memory } from '../../engines/engine.ts'
 
 export class Remembered implements Memory {
-  /** [rows, units]; each pass leaves those of the next step. */
+  /** [rows, units] Each forward pass replaces these with the states for the next step. */
   readonly states: Float32Array
   readonly #units: number
 
@@ -25,12 +25,12 @@ export class Remembered implements Memory {
     return this.states
   }
 
-  /** Episodes begin everywhere. */
+  /** Zeroes the state of all rows. */
   clear(): void {
     this.states.fill(0)
   }
 
-  /** Episodes begin in the rows that ended. */
+  /** Zeroes the state of the rows whose episode ended. */
   forget(terminated: Uint8Array, truncated: Uint8Array): void {
     const units = this.#units
     for (let i = 0; i < terminated.length; i++) {
@@ -38,7 +38,7 @@ export class Remembered implements Memory {
     }
   }
 
-  /** For a look at what follows, which changes nothing here: the states of the rows with a flag, one after the other. */
+  /** A packed copy of the flagged rows' states, for a forward pass that must not change the real state. */
   ahead(flags: Uint8Array): Memory {
     const units = this.#units
     const rows = [...flags.keys()].filter((row) => flags[row] === 1)

@@ -1,6 +1,6 @@
 /**
- * The optimiser's moments as they travel: read for a snapshot, averaged in a mix. Averages are of what the optimiser keeps; Adam's count of steps,
- * by which it corrects them, is averaged in the same sense.
+ * Reads the optimiser's moments for a snapshot, and averages them with other peers'. The raw moments are averaged, without bias correction.
+ * Adam's step count, which its bias correction uses, is averaged to match.
  */
 
 import type { EngineNetwork, OptimiserState } from '../../engines/engine.ts'
@@ -8,14 +8,15 @@ import { momentKinds } from '../../engines/optimisers.ts'
 import type { MomentMix } from '../../ports/replica.ts'
 import { log, pow } from '../../util/maths.ts'
 
-/** One moment after the other into `into` [k n], canonical. */
+/** Writes the k moments, one after the other and each in canonical order, into `into` [k * parameterCount]. */
 export function readMoments(network: EngineNetwork, { moments }: OptimiserState, into: Float32Array): void {
   for (const [i, moment] of moments.entries()) network.read(moment, part(into, i, network.parameterCount))
 }
 
 /**
- * m += delta. Own updates went on since `delta` was made, and where they made a square smaller the sum could fall below zero, or to zero beside a
- * mean that is none, and the step would explode: a square keeps at least the own share of itself, which is what others that know only zeros leave.
+ * Adds `delta` to the moments. This peer has kept updating since `delta` was computed. If that made a second moment smaller, the sum could
+ * become negative, or zero beside a nonzero first moment, and the next step would explode. So a second moment keeps at least this peer's
+ * averaging weight times its value, which is the result if all other peers have zeros.
  */
 export function mixMoments(network: EngineNetwork, optimiser: OptimiserState, { delta, others }: MomentMix): void {
   const ownShare = Math.max(0, 1 - others.reduce((sum, { weight }) => sum + weight, 0))
@@ -33,12 +34,13 @@ export function mixMoments(network: EngineNetwork, optimiser: OptimiserState, { 
 }
 
 /**
- * Zeros that moments began with are left in them in the proportion beta2^steps (of the squares, the slower ones). The average has that proportion's
- * average, and so many steps have left as much. Where all have taken as many steps, it is that many.
+ * The step count that matches averaged moments. After n steps, the initial zeros still have the weight beta2^n in the second moments, which
+ * decay slowest. The result is the n that gives the average of the peers' weights. If all peers have the same count, that count is
+ * returned.
  */
 function averagedSteps(beta2: number, steps: number, ownShare: number, others: MomentMix['others']): number {
   const left = others.reduce((sum, other) => sum + other.weight * pow(beta2, other.steps), ownShare * pow(beta2, steps))
-  // From here on nothing is left that float64 could see: more steps change nothing.
+  // Beyond this count, beta2^steps is below float64's precision, so more steps change nothing.
   const settled = Math.ceil(log(Number.EPSILON) / log(beta2))
   return Math.min(Math.max(steps, settled), left > 0 ? Math.round(log(left) / log(beta2)) : settled)
 }

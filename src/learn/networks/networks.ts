@@ -1,6 +1,4 @@
-/**
- * From a plan (which layers) to a network spec for one algorithm and the spaces of one environment: input shape, heads, free vectors.
- */
+/** Builds a network spec (input shape, heads, free vectors) from a plan of layers, for one algorithm and one environment's spaces. */
 
 import type { Critics, EngineNetwork } from '../../engines/engine.ts'
 import { layout } from '../../engines/layout/layout.ts'
@@ -20,19 +18,22 @@ export interface NetworkPlan {
   readonly head: readonly LayerSpec[]
   /** The critic's layers in place of `head` or, where that is empty, of the torso's dense ones. */
   readonly critic?: readonly LayerSpec[]
-  /** Layers that each picture passes before the torso; absent: what suits its size. */
+  /** The layers that each image passes through before the torso. By default they are chosen for its size. */
   readonly pictures?: readonly LayerSpec[]
-  /** Units of a memory between torso and heads, for actor-critic algorithms; absent: none. */
+  /** The units of a recurrent layer (GRU) between torso and heads, for actor-critic algorithms. None by default. */
   readonly memory?: number
-  /** Log standard deviation of actions at the start, where they are numbers and the algorithm is an actor-critic one; absent: 0. */
+  /** The initial log standard deviation of continuous actions, for actor-critic algorithms. Default 0. */
   readonly logStd?: number
-  /** Of the initial weights of an actor-critic's value output; absent: 1. */
+  /** The gain of the initial weights of an actor-critic's value output. Default 1. */
   readonly valueGain?: number
-  /** Of critics of actions; absent: plain layers, and an entropy coefficient that begins at 1. */
+  /** For SAC's critics. By default they have no batch normalisation, and the entropy coefficient starts at 1. */
   readonly critics?: { readonly batchNorm: boolean; readonly logTemperature: number }
 }
 
-/** Policy and value heads for actor-critic algorithms: outputs `logits` (of choices), `mean` and the vector `logStd` (of numbers), and `value`. */
+/**
+ * Policy and value heads for actor-critic algorithms. The outputs are `logits` for discrete actions, `mean` and the vector `logStd` for
+ * continuous ones, and `value`.
+ */
 export function actorCriticNetwork(plan: NetworkPlan, observationSpace: BoxSpace, actionSpace: Space): NetworkSpec {
   const shared = plan.critic && plan.head.length === 0 ? plan.torso.findLastIndex(({ kind }) => kind === 'conv') + 1 : plan.torso.length
   const policy = policyOutputs(actionSpace, [...plan.torso.slice(shared), ...plan.head], plan.logStd)
@@ -57,9 +58,9 @@ export function duelingNetwork(plan: NetworkPlan, observationSpace: BoxSpace, ac
 }
 
 /**
- * For SAC: outputs `mean` and `logStd`, both of the observation, and twin critics `q1` and `q2` with the layers of the actor, each its own; the layers up to
- * the last convolution, which read pictures, they share. `logTemperature` stands with the critics. Throws `action_space` for other actions than
- * numbers between bounds.
+ * SAC's network. The actor's outputs `mean` and `logStd` both depend on the observation. The twin critics `q1` and `q2` each have their own
+ * layers of the same form as the actor's, but share with each other the layers up to the last convolution. `logTemperature` is stored with
+ * the critics. Throws `action_space` unless the actions are continuous and bounded.
  */
 export function softActorCriticNetwork(plan: NetworkPlan, observationSpace: BoxSpace, actionSpace: Space): NetworkSpec {
   const size = requireBounds(actionSpace).low.length
@@ -88,7 +89,7 @@ export function softActorCriticNetwork(plan: NetworkPlan, observationSpace: BoxS
   }
 }
 
-/** The bounds of an action's numbers. Throws GrapevineError `action_space` where there are choices, or numbers without bounds. */
+/** Returns `space` as a bounded box. Throws the GrapevineError `action_space` for discrete or unbounded actions. */
 export function requireBounds(space: Space): BoxSpace {
   if (space.kind === 'box' && actionBounds(space).every((bounds) => bounds !== null)) return space
   const problem =
@@ -98,7 +99,10 @@ export function requireBounds(space: Space): BoxSpace {
   throw new GrapevineError('action_space', 'local', `sac needs bounded continuous actions, and ${problem}.`)
 }
 
-/** Throws GrapevineError `network_mismatch` unless the network has what SAC needs for such observations, and actions of `width` numbers. */
+/**
+ * Returns the network's critics. Throws the GrapevineError `network_mismatch` unless the network has SAC's outputs and critics for these
+ * observations and for actions of `width` values.
+ */
 export function requireCritics(network: EngineNetwork, observationSize: number, width: number): Critics {
   requireOutput(network, 'mean', width)
   requireOutput(network, 'logStd', width)
@@ -116,7 +120,7 @@ export function requireCritics(network: EngineNetwork, observationSize: number, 
   )
 }
 
-/** The number of actions. Throws GrapevineError `action_space` where they are continuous, or several choices and numbers at once. */
+/** The number of discrete actions. Throws the GrapevineError `action_space` for a continuous or composite action space. */
 export function requireDiscrete(space: Space): number {
   if (space.kind === 'discrete') return space.n
   const are = space.kind === 'box' ? 'are continuous' : 'are multi-discrete or mixed'

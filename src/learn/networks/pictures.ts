@@ -1,12 +1,12 @@
-/** From an observation to a network's input: pictures pass through convolutions that suit their size, vectors go as they are beside them. */
+/** Builds a network's input stage. Images pass through convolutions that suit their size, and vector parts bypass them. */
 import { GRID_SIDE_MAX } from '../../envs/limits.ts'
 import type { BoxSpace, ObservationPart } from '../../envs/types.ts'
 import type { LayerSpec, NetworkSpec, PartSpec } from '../../ports/model.ts'
 
-/** Places that the convolutions leave for the dense layer behind them: 9 x 9 of Atari's 84 x 84, and 10 x 10 of 96 x 96. */
+/** The most output positions that the convolutions leave for the dense layer: 9 x 9 for Atari's 84 x 84, and 10 x 10 for 96 x 96. */
 const MOST_PLACES = 100
 
-/** Units of the dense layer that sums up a picture. */
+/** The units of the dense layer that summarises an image. */
 const PICTURE_UNITS = 128
 export const SUMMARY: readonly LayerSpec[] = [{ kind: 'dense', units: PICTURE_UNITS, activation: 'relu' }, { kind: 'layerNorm' }]
 
@@ -14,17 +14,20 @@ type Conv = Extract<LayerSpec, { kind: 'conv' }>
 
 const conv = (filters: number, kernel: number, stride: number): Conv => ({ kind: 'conv', filters, kernel, stride, activation: 'relu' })
 
-/** Those of the first DQN for large pictures [Mnih et al. 2013, arXiv 1312.5602], that of MinAtar's for small ones. */
+/**
+ * The first convolutions, by the image's shorter side: those of the original DQN for large images [Mnih et al. 2013, arXiv 1312.5602], and
+ * MinAtar's for small ones.
+ */
 const FIRST: readonly { readonly from: number; readonly layers: readonly Conv[] }[] = [
   { from: 36, layers: [conv(16, 8, 4), conv(32, 4, 2)] },
   { from: 16, layers: [conv(16, 4, 2), conv(32, 3, 1)] },
   { from: 0, layers: [conv(16, 3, 1)] },
 ]
 
-/** More of them until few places are left. */
+/** This convolution is repeated until at most MOST_PLACES positions are left. */
 const FURTHER = conv(32, 4, 2)
 
-/** The layers that a picture [height, width, channels] passes before anything else. They read every pixel. */
+/** The first layers for an image [height, width, channels]. They read every pixel. */
 export function pictureLayers([height = 1, width = 1]: readonly number[]): readonly LayerSpec[] {
   const layers: Conv[] = []
   let [rows, columns] = [height, width]
@@ -39,7 +42,10 @@ export function pictureLayers([height = 1, width = 1]: readonly number[]): reado
   return [...layers, ...SUMMARY]
 }
 
-/** The side nearest to `kernel` whose last stride ends at the edge of an input of `length`. Convolutions have no padding, so any other side crops the input. */
+/**
+ * The kernel side nearest to `kernel` whose last stride ends at the edge of an input of `length`. Convolutions have no padding, so any
+ * other side would crop the input.
+ */
 function coveringSide(length: number, { kernel, stride }: Conv): number {
   const leftOver = (length - kernel) % stride
   return kernel + (leftOver > stride / 2 ? leftOver - stride : leftOver)
@@ -53,12 +59,12 @@ function gridLayers(shape: readonly number[], summary: readonly LayerSpec[]): re
   return [conv(16, 3, 1), ...(halves ? [conv(16, 4 - (height % 2), 2)] : []), ...summary]
 }
 
-/** Whether there is something for convolutions: a picture, or a board that somebody wants to be seen as one. */
+/** Whether the observation suits convolutions: it has an image part, or is a three-dimensional array such as a board. */
 export function hasPicture({ shape, parts }: BoxSpace): boolean {
   return parts?.some(({ kind }) => kind === 'picture') ?? shape.length === 3
 }
 
-/** For a network that reads images as vectors. */
+/** Relabels image parts as vectors, for a network without convolutions. */
 export function withoutPictures(space: BoxSpace): BoxSpace {
   return space.parts
     ? { ...space, parts: space.parts.map((part) => (part.kind === 'picture' ? { ...part, kind: 'vector' } : part)) }
@@ -69,7 +75,10 @@ export function isConvolutional({ parts = [], torso }: NetworkSpec): boolean {
   return [...parts.flatMap(({ layers }) => layers), ...torso].some(({ kind }) => kind === 'conv')
 }
 
-/** `pictures`: layers of each picture instead of those that suit its size. A torso that begins with convolutions reads a picture itself. */
+/**
+ * `pictures`, if given, replaces the layers that are chosen for each image's size. A torso that begins with a convolution reads the image
+ * itself.
+ */
 export function networkInput(
   space: BoxSpace,
   torso: readonly LayerSpec[],
@@ -77,7 +86,7 @@ export function networkInput(
 ): Pick<NetworkSpec, 'input' | 'parts' | 'torso'> {
   const { shape, parts = [] } = space
   const isPicture = ({ kind }: ObservationPart) => kind === 'picture'
-  // The torso sums up a grid together with the other parts.
+  // If there are several parts and a torso, a grid needs no summary layer of its own, because the torso summarises all parts together.
   const summary = parts.length > 1 && torso.length > 0 ? [] : SUMMARY
   const layersOf = (part: ObservationPart) => pictures ?? (part.isGrid ? gridLayers(part.shape, summary) : pictureLayers(part.shape))
   if (parts.length === 0 && pictures !== undefined && hasPicture(space)) return { input: shape, torso: [...pictures, ...torso] }
@@ -87,7 +96,7 @@ export function networkInput(
   for (const [i, part] of parts.entries()) {
     const before = joined.at(-1)
     const size = part.shape.reduce((product, length) => product * length, 1)
-    // The environment's own word for it, where a network can have it.
+    // Use the environment's name for the part if it is valid and unique in a network.
     const fits = /^[A-Za-z][A-Za-z0-9_.-]{0,50}$/.test(part.name) && !joined.some(({ name }) => name === part.name)
     const name = fits ? part.name : `part${i + 1}`
     if (isPicture(part)) joined.push({ name, shape: part.shape, layers: layersOf(part) })

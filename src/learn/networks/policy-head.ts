@@ -1,6 +1,6 @@
 /**
- * The policy part of a network as algorithms use it: one class per kind of action space, and which outputs each needs: `logits` of its choices,
- * `mean` and the vector `logStd` of its numbers.
+ * Chooses the policy head for an action space, and the outputs that it needs: `logits` for discrete actions, and `mean` and the vector
+ * `logStd` for continuous ones.
  */
 
 import type { EngineNetwork } from '../../engines/engine.ts'
@@ -14,7 +14,7 @@ import { GaussianHead } from './heads/gaussian.ts'
 import type { ActingHead, Outputs, PolicyHead } from './heads/head.ts'
 import { SquashedHead } from './heads/squashed.ts'
 
-/** The outputs that a policy over `actionSpace` needs on top of a network's torso. `logStd`: of the numbers of an action at the start. */
+/** The outputs that a policy over `actionSpace` needs on top of a network's torso. `logStd` is the initial value for continuous actions. */
 export function policyOutputs(
   actionSpace: Space,
   layers: HeadSpec['layers'],
@@ -32,7 +32,7 @@ export function policyOutputs(
 /** Gain of the policy's last layer: actions start almost uniform. ["The 37 implementation details of PPO", 2] */
 export const POLICY_GAIN = 0.01
 
-/** All that there is to choose from in one action: as many as an action mask has flags. */
+/** The total number of options over all discrete components, which is also the length of an action mask. */
 function choicesOf(actionSpace: Space): number {
   if (actionSpace.kind === 'discrete') return actionSpace.n
   return actionSpace.kind === 'composite' ? actionSpace.choices.reduce((sum, n) => sum + n, 0) : 0
@@ -47,19 +47,22 @@ export function createPolicyHead(network: EngineNetwork, actionSpace: Space, max
   return new GaussianHead(network, actionSpace.low, actionSpace.high)
 }
 
-/** The same for whoever only acts, with any policy. */
+/** Like `createPolicyHead`, for acting only. It also supports SAC's squashed policy. */
 export function createActingHead(network: EngineNetwork, actionSpace: Space, maxRows: number): ActingHead {
   if (!isSquashed(network) || actionSpace.kind !== 'box') return createPolicyHead(network, actionSpace, maxRows)
   for (const name of ['mean', 'logStd']) requireOutput(network, name, actionSpace.low.length)
   return new SquashedHead(network, actionSpace.low, actionSpace.high)
 }
 
-/** Whether tanh squashes what it puts out (SAC): then `logStd` is a head, and not a vector. */
+/** Whether the policy is a tanh-squashed Gaussian (SAC), which shows in `logStd` being a head instead of a vector. */
 export function isSquashed({ outputs }: Pick<EngineNetwork, 'outputs'>): boolean {
   return outputs.some(({ name, kind }) => name === 'logStd' && kind === 'head')
 }
 
-/** From the last forward pass on until the next, choices that `masks` [n, m] do not allow are impossible to every policy head; null: all are allowed. */
+/**
+ * Masks the logits of the last forward pass, so that no policy head can choose an action that `masks` [n, m] forbid. Null allows all
+ * actions.
+ */
 export function forbidChoices(network: Outputs, masks: Uint8Array | null): void {
   if (masks !== null) forbid(network.output('logits'), masks)
 }

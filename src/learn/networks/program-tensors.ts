@@ -1,17 +1,17 @@
-/** The tensors of a training loop are those of a run by name, in any order, with or without `torch.compile`. */
+/** Matches the tensors of a user's training loop to those of a run by name, in any order, with or without `torch.compile`. */
 
 interface Named {
   readonly name: string
 }
 
 export interface Counterparts<T> {
-  /** Each tensor of the run, in its order, with the loop's of that name; undefined: the loop has none. */
+  /** Each tensor of the run, in the run's order, with the loop's tensor of the same name, or undefined if the loop has none. */
   readonly matched: readonly { readonly theirs: T; readonly ours: T | undefined }[]
   /** The loop's tensors that the run does not have. */
   readonly extra: readonly T[]
 }
 
-/** What `torch.compile` puts into the names of a module. The Python package leaves it out, and stored runs may have it. */
+/** The prefix that `torch.compile` inserts into a module's tensor names. The Python package strips it, but stored runs may have it. */
 const COMPILED = /(?<=^|\.)_orig_mod\./g
 
 export function counterparts<T extends Named>(own: readonly T[], ofRun: readonly T[]): Counterparts<T> {

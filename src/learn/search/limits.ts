@@ -1,43 +1,53 @@
 /** Limits of population-based training: each with its unit and the reason for its value. */
 
-/** Members that a search has at least, on however few peers: with fewer, the worse half has nobody to choose from. */
+/**
+ * The fewest candidates (`members` in the code) of a search, however few peers it has. With fewer, the worse half has too little to choose
+ * from.
+ */
 export const LEAST_MEMBERS = 4
 
-/** Selections within `horizonSteps`. More favour what pays at once, such as a falling learning rate. [MF-PBT] */
+/** The selection rounds within `horizonSteps`. More rounds favour changes that pay at once, such as a falling learning rate. [MF-PBT] */
 export const SELECTIONS = 10
 
-/** Of those, how many pass before a peer's members are judged: early returns say little of values. */
+/** The selection round from which a peer's candidates are judged, because early returns say little about hyperparameters. */
 export const FIRST_SELECTION = 2
 
-/** Standard errors by which a score must lie above another to be worth checking. */
+/** The standard errors by which a score must exceed another one to be worth checking. */
 export const NOMINATION_ERRORS = 1.5
 
-/** Standard errors by which a candidate must beat a member on the same fresh episodes: an equal one does so once in 26 checks of ten episodes. */
+/**
+ * The standard errors by which a challenger must beat a candidate on the same fresh episodes. An equally good one does so once in 26 checks
+ * of ten episodes.
+ */
 export const CHECK_ERRORS = 2
 
-/** Standard errors of a check by which a claim may lie above it. Both are noisy, and the best of many claims is a lucky one. */
+/**
+ * The standard errors by which a claimed score may exceed the result of checking it. Both are noisy, and the best of many claims is a lucky
+ * one.
+ */
 export const CLAIM_ERRORS = 6
 
-/** Episodes for each environment of an evaluation, at most; fewer where they would take more steps than a turn. */
+/** The most episodes per environment in a candidate's evaluation. Fewer are played if they would take more steps than a training turn. */
 export const MOST_EPISODES_EACH = 4
 
-/** Scores that a member keeps: more than a run of `horizonSteps` gives it. */
+/** The scores that a candidate keeps: more than it gets in a run of `horizonSteps`. */
 export const KEPT_SCORES = 48
 
-/** Events that a learner keeps for its peer, which looks ten times a second: those of a whole run. */
+/** The events that a learner keeps for its peer to read, which happens ten times a second. This is enough for a whole run. */
 export const KEPT_EVENTS = 64
 
-/** Times in a row that members may diverge without finishing a turn. Beyond, the environment is at fault, and the run ends. */
+/** The most consecutive divergences without a finished turn. Beyond this, the environment is assumed to be at fault, and the run ends. */
 export const MOST_DIVERGENCES = 12
 
-/** Perturbations of which a copier takes the one that leads furthest away from the values that it gives up. */
+/** A candidate that copies another draws this many perturbations, and takes the one that leads furthest from its own old values. */
 export const PERTURBATIONS = 4
 
 /**
- * Where in its range the first members beside the creator's draw their learning rate, as shares from which on. Three free draws miss the top sixth of it
- * six times in ten, and perturbations do not cross a stretch of rates that are all bad.
+ * The positions in the learning rate's range, as shares of it, from which the first candidates other than the creator's own draw their
+ * rate. Three free draws miss the top sixth of the range six times in ten, and perturbations do not cross a stretch of rates that are all
+ * bad.
  */
 export const RATE_PLACES = [0.9, 0, 0.67, 0.23] as const
 export const RATE_PLACE_WIDTH = 0.1
-/** The first so many of them are the ends of the range. */
+/** The first this many entries of RATE_PLACES are the ends of the range. */
 export const END_PLACES = 2

@@ -1,9 +1,10 @@
 /**
- * One peer's members of a search. They take turns in its learner, on the same environments and replay buffer; a turn ends with a score on fresh
- * episodes. After a turn of each, those that are behind copy one that is ahead here. Candidates of other peers come through `answer`.
+ * Population-based training on one peer. Its candidates (`members` in the code) take turns in one learner, on the same environments and
+ * replay buffer. Each turn ends with a score on fresh episodes. After every candidate has had a turn, those that are behind copy a local
+ * one that is ahead. Other peers' candidates arrive through `answer`.
  *
- * A member's schedules advance by the steps of all that share the learner, so they end with the peer's `horizonSteps`. Synchronous, and a function of
- * the seeds and the calls.
+ * A candidate's schedules advance by the steps of all candidates that share the learner, so they end at the peer's `horizonSteps`.
+ * Everything here is synchronous, and follows from the seeds and the calls.
  */
 import type { Copy, Finding, MemberState, SearchAnswer, SearchCall, SearchEvent, SearchProgress } from '../../ports/search.ts'
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
@@ -19,15 +20,18 @@ import { drawValues, perturbValues, withinSpace } from './space.ts'
 import { Trainee } from './trainee.ts'
 import { nextValues, placed, spreadValues } from './tuning.ts'
 
-/** Null where the run is no search. */
+/** Returns null unless the run is a search. */
 export function populationOf(parts: LearnerParts): Population | null {
   return parts.settings.search === undefined ? null : new Population(parts)
 }
 
-/** Of the creator's further members. The one that stays beside a first joiner leaves the first place to that. */
+/**
+ * The indices in RATE_PLACES for the creator's additional candidates. The one that remains when a first peer joins takes index 1, which
+ * leaves index 0 to that peer.
+ */
 const CREATOR_PLACES = [1, 0, 2]
 
-/** Whom a member copies. */
+/** The candidate that is copied, and its state. */
 interface Source extends Pick<Copy, 'fromPeer' | 'fromMember'> {
   readonly state: MemberState
 }
@@ -41,7 +45,7 @@ export class Population {
   /** The weights that the run began with. */
   readonly #origin: MemberState
   #roster: Roster
-  /** Members that this peer should have. */
+  /** The number of candidates that this peer should have. */
   #wanted = LEAST_MEMBERS
 
   constructor(parts: LearnerParts) {
@@ -65,13 +69,13 @@ export class Population {
     this.#trainee.tune(this.#current.values)
   }
 
-  /** All members begin with the replica that the learner has adopted. */
+  /** Restarts all candidates from the replica that the learner has just adopted. */
   adopted(): void {
     const state = this.#trainee.read(this.#current.values, this.#parts.core.scheduleSteps)
     this.#roster.members = this.#roster.members.map((member) => ({ ...member, state: { ...state, values: member.values } }))
   }
 
-  /** One iteration of the member whose turn it is, and all that the end of a turn brings. Throws `diverged` where no member gets on. */
+  /** Runs one iteration of the current candidate, and ends its turn if that is due. Throws `diverged` if no candidate makes progress. */
   update(): void {
     const { core } = this.#parts
     try {
@@ -126,7 +130,10 @@ export class Population {
     return scheduleSteps + (this.#parts.core.scheduleSteps - steps) * this.#roster.members.length
   }
 
-  /** The second member of a joiner, if it has one, takes the place after the next joiner's. */
+  /**
+   * Gives a joiner's first candidate the learning rate position `place`. Its second candidate, if any, takes the position after the next
+   * joiner's.
+   */
   #place(place: number): void {
     const random = this.#random('place')
     const given = this.#origin.values
@@ -137,7 +144,10 @@ export class Population {
     this.#trainee.tune(this.#current.values)
   }
 
-  /** Members that have not had a turn go at once; the others stay until all have a score to go by. */
+  /**
+   * Adjusts the wanted number of candidates to `peers`. Surplus ones that have not had a turn are dropped at once; the others stay until
+   * all have a score.
+   */
   #expect(peers: number): void {
     const { members, current } = this.#roster
     this.#wanted = membersEach(peers)
@@ -152,7 +162,7 @@ export class Population {
     const { member, values, scores } = this.#current
     const state = this.#trainee.read(values, this.#scheduleSteps)
     const { steps } = state
-    // All members play the same episodes at the same steps.
+    // All candidates play the same episodes at the same step count.
     const common = seededRandom(settings.weightsSeed, 'score', Math.floor(steps / turnSteps(this.#horizonSteps, LEAST_MEMBERS)))
     const played = this.#trainee.isSound(state, this.#origin) ? meanAndError(this.#play(state, this.#episodes, common.uint32())) : null
     if (played === null || !Number.isFinite(played.error)) {
@@ -191,7 +201,10 @@ export class Population {
     this.#begin(roster.members[0]!)
   }
 
-  /** From the best other member here; else from its own last turn with other values, and if that fails too, from the run's first weights. */
+  /**
+   * Replaces a diverged candidate by the best other local one. Without one, it restarts from its own last turn with new values, and if that
+   * diverges too, from the run's initial weights.
+   */
   #recover(): void {
     const member = this.#current
     const [best] = bestFirst(this.#roster.members.filter((other) => other !== member && other.scores.length > 0))
@@ -204,7 +217,7 @@ export class Population {
     this.#copy(member, { ...this.#sourceOf(member), state }, drawValues(this.#space, random), 'diverged')
   }
 
-  /** Plays both on the same fresh episodes, and copies a source that is better. */
+  /** Plays `member` and `source` on the same fresh episodes, and copies the source if it is better. */
   #check(member: Member, source: Source, claimed: number | null): Finding {
     const [episodes, seed] = [this.#episodes, this.#random('check').uint32()]
     const own = this.#play(member.member === this.#roster.current ? this.#trainee.read(member.values, 0) : member.state, episodes, seed)
@@ -250,7 +263,7 @@ export class Population {
     return { fromPeer: this.#self, fromMember: member, state }
   }
 
-  /** Of an evaluation. */
+  /** The number of episodes in one evaluation. */
   get #episodes(): number {
     const each = Math.floor(this.#turnSteps / (EVALUATION_ROWS * (this.#roster.episodeSteps ?? Number.POSITIVE_INFINITY)))
     return EVALUATION_ROWS * Math.min(Math.max(each, 1), MOST_EPISODES_EACH)
@@ -262,7 +275,7 @@ export class Population {
     return returns
   }
 
-  /** Another stream after every step and event, so that there is none to save. */
+  /** A stream derived from the step and event counts, so that there is no random state to save. */
   #random(purpose: string): SeededRandom {
     return seededRandom(this.#parts.settings.actorSeed, purpose, this.#parts.core.steps, this.#roster.eventCount)
   }
@@ -273,7 +286,7 @@ export class Population {
   }
 }
 
-/** By their latest scores. */
+/** Sorts candidates by their latest score, best first. */
 function bestFirst(members: readonly Member[]): Member[] {
   const mean = ({ scores }: Member) => scores.at(-1)?.mean ?? -Number.MAX_VALUE
   return members.toSorted((a, b) => mean(b) - mean(a))

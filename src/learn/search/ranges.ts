@@ -1,4 +1,4 @@
-/** Which search spaces an algorithm can have: its default one, one of named ranges, and what is wrong with one that a person or a peer gave. */
+/** Builds and validates an algorithm's search space: the default one, one from named ranges, or one that a user or a peer gave. */
 
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { SearchRange, SearchScale, SearchSpace } from '../../ports/search-space.ts'
@@ -10,7 +10,7 @@ import { replacementOf } from '../hyperparameters.ts'
 
 export type Ends = readonly [low: number, high: number]
 
-/** Of the ends of a range around a given value, which people read. */
+/** The significant digits of a range's ends when they are computed from a given value, so that they stay readable. */
 const END_DIGITS = 2
 
 /** The hyperparameters that a search may vary. */
@@ -19,7 +19,7 @@ export function searchable(algorithm: string): string[] {
   return Object.keys(rules).filter((name) => rules[name]!.mutable)
 }
 
-/** The definition's space, which holds the run's `hyperparameters`. */
+/** The algorithm's default search space, widened to include the run's `hyperparameters`. */
 export function defaultSpace(algorithm: string, hyperparameters: Readonly<Record<string, HyperValue>>): SearchSpace {
   const { search = {}, hyperparameters: rules } = algorithmNamed(algorithm)
   const given = withDefaults(rules, hyperparameters)
@@ -38,14 +38,17 @@ function endsAround(range: DefaultRange, given: number, rule: HyperparameterRule
   return [Math.max(min, Math.min(low, given)), Math.min(max, Math.max(high, given))]
 }
 
-/** On the scale that the definition has for this hyperparameter; without one, logarithmic unless it has negative values. */
+/**
+ * A range on the scale that the definition gives this hyperparameter. Without one, the scale is logarithmic unless the range has negative
+ * values.
+ */
 export function namedRange(algorithm: string, name: string, [low, high]: Ends): SearchRange {
   const { search = {}, hyperparameters: rules } = algorithmNamed(algorithm)
   const scale: SearchScale = search[name]?.scale ?? (low < 0 ? 'linear' : 'log')
   return { low, high, scale, ...(rules[name]?.kind === 'integer' ? { whole: true } : {}) }
 }
 
-/** Why this algorithm cannot search that space, a sentence each without its full stop; empty where it can. */
+/** The reasons why the algorithm cannot search this space, each a sentence without a full stop. Empty if it can. */
 export function spaceFaults(algorithm: string, space: SearchSpace): string[] {
   const { search, hyperparameters: rules } = algorithmNamed(algorithm)
   if (search === undefined)

@@ -1,29 +1,34 @@
 /**
- * The rule of selection, as pure functions [DexPBT, arXiv 2305.12127]. Scores only nominate: a member is compared with what the others scored after no
- * more steps than its own, so neither speed nor an early start counts. A check on fresh episodes decides.
+ * The selection rule of population-based training, as pure functions [DexPBT, arXiv 2305.12127]. Scores only nominate. A candidate is
+ * compared with what the others scored after no more steps than its own, so neither speed nor an early start counts. A check on fresh
+ * episodes then decides.
  */
 import type { Finding, Score } from '../../ports/search.ts'
 import { CHECK_ERRORS, CLAIM_ERRORS, LEAST_MEMBERS, NOMINATION_ERRORS, SELECTIONS } from './limits.ts'
 
-/** Members of each of `peers` peers. */
+/** The number of candidates per peer in a search of `peers` peers. */
 export function membersEach(peers: number): number {
   return Math.ceil(LEAST_MEMBERS / peers)
 }
 
-/** Steps of a member between two of its scores. Those for 4, 2 and 1 members are multiples of each other, so scores fall on the same steps. */
+/**
+ * A candidate's steps between two of its scores. The results for 4, 2 and 1 candidates are multiples of each other, so scores fall on the
+ * same steps.
+ */
 export function turnSteps(horizonSteps: number, members: number): number {
   return horizonSteps / (SELECTIONS * members)
 }
 
 export interface Nominee<Other> {
   readonly other: Other
-  /** Its score at no more steps than the member's. */
+  /** The nominee's latest score at no more steps than the judged candidate has. */
   readonly claim: Score
 }
 
 /**
- * Whom a member with the latest score `own` should check, in that order; none unless it is in the worse half. They are clearly ahead of it, the best
- * first; `pick` in [0, 1) chooses the very first among the best quarter, so that not all copy the same one.
+ * The others that a candidate with the latest score `own` should check, in order. Empty unless the candidate is in the worse half. Only
+ * those clearly ahead are listed, best first, except that `pick` in [0, 1) chooses the very first among the best quarter, so that not all
+ * copy the same one.
  */
 export function nominees<Other extends { readonly scores: readonly Score[] }>(
   own: Score,
@@ -31,7 +36,7 @@ export function nominees<Other extends { readonly scores: readonly Score[] }>(
   horizonSteps: number,
   pick: number,
 ): Nominee<Other>[] {
-  // Turns end with an update, a little after their steps.
+  // Allow half a turn of slack, because a turn ends with an update, a little after its nominal steps.
   const steps = own.steps + turnSteps(horizonSteps, LEAST_MEMBERS) / 2
   const rivals = others.flatMap((other) => {
     const claim = other.scores.findLast((score) => score.steps <= steps)
@@ -46,7 +51,10 @@ export function nominees<Other extends { readonly scores: readonly Score[] }>(
   return [...first, ...ahead]
 }
 
-/** Of the returns [episodes] of a member and a candidate on the same episodes. `claimed`: the mean that nominated it; null: it was measured here. */
+/**
+ * Compares the returns [episodes] of a candidate (`own`) and its challenger (`candidate`) on the same episodes. `claimed` is the mean that
+ * the challenger's peer reported, or null if it was measured locally.
+ */
 export function finding(own: Float64Array, candidate: Float64Array, claimed: number | null): Finding {
   const played = meanAndError(candidate)
   if (!Number.isFinite(played.mean)) return 'overstated'
@@ -55,7 +63,7 @@ export function finding(own: Float64Array, candidate: Float64Array, claimed: num
   return gain.mean > CHECK_ERRORS * gain.error ? 'better' : 'no_better'
 }
 
-/** Share by which equal returns may differ: scores travel rounded, and machines round differently. */
+/** The relative amount by which equal returns may differ, because scores are rounded for sending and machines round differently. */
 const ROUNDING = 1e-3
 
 /** The mean of at least two values, and its standard error. */

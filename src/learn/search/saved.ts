@@ -1,26 +1,29 @@
-/** A peer's members in the state of its learner, under `search/`: their arrays as fields, and all else as JSON. */
+/**
+ * Saves a peer's search candidates (`members` in the code) in its learner's state, under `search/`: their arrays as fields, and everything
+ * else as JSON.
+ */
 import type { LearnerState, Normaliser } from '../../ports/replica.ts'
 import type { MemberStanding, MemberState, SearchEvent } from '../../ports/search.ts'
 import type { SearchValues } from '../../ports/search-space.ts'
 import { type StateFields, savedSnapshot } from '../state.ts'
 
 export interface Member extends Pick<MemberStanding, 'member' | 'values' | 'scores'> {
-  /** After its last turn or copy; never written to, so members may share it. */
+  /** The state after the candidate's last turn or copy. It is never modified, so candidates may share it. */
   readonly state: MemberState
-  /** Its latest score is of its own values, and late enough to be judged. */
+  /** True if the candidate's latest score was earned with its current values, and late enough in the run to be judged. */
   readonly isDue: boolean
 }
 
-/** All that a population needs to go on. */
+/** Everything that a population needs in order to resume. */
 export interface Roster {
   /** In the order of their turns. */
   members: Member[]
-  /** The number of the one whose turn it is. */
+  /** The number of the candidate whose turn it is. */
   current: number
-  /** The latest, and how many there were in all. */
+  /** The latest events. `eventCount` counts all events so far. */
   events: SearchEvent[]
   eventCount: number
-  /** Since the last turn that was finished. */
+  /** The divergences since the last finished turn. */
   divergences: number
   /** Mean steps of an episode in the last evaluation; null before the first. */
   episodeSteps: number | null
@@ -66,14 +69,14 @@ function withArrays(saved: MemberState, like: MemberState): MemberState {
   }
 }
 
-/** What plays, with the values that it last learned with. */
+/** A saved candidate's policy, with the values that it last trained with. */
 export interface SavedMember extends MemberStanding {
   readonly values: SearchValues
   readonly parameters: Float32Array
   readonly normalisers: readonly Normaliser[]
 }
 
-/** The members of a saved learner, the one whose turn it was as it stood; none where the run is no search. */
+/** The candidates of a saved learner; the current one has the learner's own parameters. Empty unless the run is a search. */
 export function savedMembers(saved: LearnerState): SavedMember[] {
   const bytes = saved[`search/${ROSTER}`]
   if (bytes === undefined) return []

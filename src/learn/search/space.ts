@@ -1,6 +1,6 @@
 /**
- * Values in a search space: the first ones, drawn ones, perturbed ones. Pure functions that give the same bits on every machine, whatever the order of
- * the space's names. Every result has each name of the space and no other, and lies inside it.
+ * Clamps, draws and perturbs values in a search space. These pure functions give bit-identical results on every machine, whatever the order
+ * of the space's names. Every result has exactly the names of the space, and lies inside it.
  */
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { SearchRange, SearchSpace, SearchValues } from '../../ports/search-space.ts'
@@ -11,22 +11,22 @@ interface Chance {
   uniform(): number
 }
 
-/** A logarithmic range that reaches 0 is spread over this factor below its other end, as the default one of the learning rate is. */
+/** A logarithmic range that starts at 0 is treated as spanning this factor below its upper end, like the learning rate's default range. */
 const OPEN_RANGE_FACTOR = 1_000
 
-/** Significant digits of a chosen value: people read and type them, and no search tells finer ones apart. */
+/** The significant digits of a chosen value. Users read and type these values, and no search can tell finer ones apart. */
 const DIGITS = 3
 
-/** Chance that a perturbation changes a value. DexPBT takes 0.15 over hundreds of selections; a run here has about ten. */
+/** The probability that a perturbation changes a value. DexPBT uses 0.15 over hundreds of selections; a run here has about ten. */
 const CHANGE_CHANCE = 0.5
 
-/** Least and largest factor of a change on a logarithmic scale. */
+/** The smallest and largest factor of a change on a logarithmic scale. */
 const CHANGE_FACTORS = [1.2, 2] as const
 
-/** The same on a linear one, as shares of the range. */
+/** The smallest and largest change on a linear scale, as shares of the range. */
 const CHANGE_SHARES = [0.05, 0.25] as const
 
-/** The nearest values inside the space. One that is missing or no finite number becomes the middle of its range. */
+/** The nearest values inside the space. A missing or non-finite value becomes the middle of its range. */
 export function withinSpace(space: SearchSpace, values: Readonly<Record<string, HyperValue | undefined>>): SearchValues {
   return mapped(space, (range, name) => {
     const value = values[name]
@@ -34,10 +34,10 @@ export function withinSpace(space: SearchSpace, values: Readonly<Record<string, 
   })
 }
 
-/** Each value evenly over the scale of its range. */
+/** Draws each value uniformly on the scale of its range. */
 export function drawValues(space: SearchSpace, random: Chance): SearchValues {
   return mapped(space, (range) => {
-    // Rounding would give the two ends half the chance of the others.
+    // Rounding a continuous draw would give the two ends half the probability of the other integers.
     if (range.whole && range.scale === 'linear') return range.low + Math.floor(random.uniform() * (range.high - range.low + 1))
     return valueAt(range, random.uniform())
   })
@@ -57,7 +57,7 @@ export function perturbValues(space: SearchSpace, values: SearchValues, random: 
   })
 }
 
-/** `size` in [0, 1) chooses between the least and the largest change. */
+/** Moves `value` one step in `direction`. `size` in [0, 1) interpolates between the smallest and the largest change. */
 function stepped(range: SearchRange, value: number, size: number, direction: number): number {
   const [from, to] = [position(range, range.low), position(range, range.high)]
   const step = range.scale === 'linear' ? between(...CHANGE_SHARES, size) : log(between(...CHANGE_FACTORS, size)) / (to - from)
@@ -65,7 +65,7 @@ function stepped(range: SearchRange, value: number, size: number, direction: num
   return range.whole && moved === value ? inside(range, value + direction) : moved
 }
 
-/** On the range's scale; it rises with the value. */
+/** Maps a value to the range's scale. The result rises with the value. */
 function position({ low, high, scale }: SearchRange, value: number): number {
   if (scale === 'log') return log(Math.max(value, low > 0 ? low : high / OPEN_RANGE_FACTOR))
   if (scale === 'horizon') return -log(Math.max(1 - value, high < 1 ? 1 - high : (1 - low) / OPEN_RANGE_FACTOR))
@@ -80,12 +80,12 @@ function valueAt(range: SearchRange, share: number): number {
   return inside(range, range.whole ? exact : rounded(exact, Math.min(range.high - range.low, sizeOn(range, exact))))
 }
 
-/** What the digits of a value are counted from. */
+/** The magnitude from which a value's significant digits are counted. */
 function sizeOn({ scale }: SearchRange, value: number): number {
   return scale === 'log' ? value : scale === 'horizon' ? 1 - value : Number.POSITIVE_INFINITY
 }
 
-/** To the decimal place of the last significant digit of `size`. */
+/** Rounds `value` to the decimal place of the last of DIGITS significant digits of `size`. */
 function rounded(value: number, size: number): number {
   const exponent = Number(size.toExponential().split('e')[1]) - DIGITS + 1
   return Number(`${Math.round(value / Number(`1e${exponent}`))}e${exponent}`)

@@ -1,4 +1,7 @@
-/** A learner as its population uses it: members are put into it and taken out, and played in environments of their own, in the learner's thread. */
+/**
+ * The learner as a search's population uses it: candidates are loaded into it and read back, and are evaluated in separate environments in
+ * the learner's thread.
+ */
 
 import { momentKinds } from '../../engines/optimisers.ts'
 import type { MemberState } from '../../ports/search.ts'
@@ -17,7 +20,7 @@ export class Trainee {
     this.#parts = parts
   }
 
-  /** A copy of what learns now. */
+  /** A copy of the state of the candidate that is in the learner now. */
   read(values: SearchValues, scheduleSteps: number): MemberState {
     const { algorithm, core } = this.#parts
     const { network, update } = algorithm
@@ -49,7 +52,7 @@ export class Trainee {
     if (values.gamma !== undefined) for (const environment of environments) environment.discount?.(values.gamma)
   }
 
-  /** Whether `state` has the shapes of `like`, and numbers that one can learn on from. */
+  /** Whether `state` has the shapes of `like`, only finite numbers, and no negative second moments. */
   isSound(state: MemberState, like: MemberState): boolean {
     const arrays = ({ parameters, target, moments, normalisers }: MemberState): readonly (Float32Array | Float64Array)[] => [
       ...[parameters, target ?? new Float32Array(0), moments.values],
@@ -64,8 +67,8 @@ export class Trainee {
   }
 
   /**
-   * On-policy members sample their actions, as in training: greedy ones hide how little a small learning rate has taught. Off-policy members act
-   * greedily, since their exploration is among what is searched.
+   * Evaluates a candidate. On-policy candidates sample their actions as in training, because greedy actions hide how little a small
+   * learning rate has taught. Off-policy candidates act greedily, because their exploration is among the searched values.
    */
   play(replica: ActingReplica, episodes: number, seed: number): Evaluation {
     this.#evaluator ??= evaluatorInLearner(this.#parts)

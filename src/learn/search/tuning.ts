@@ -1,4 +1,4 @@
-/** The values that members begin with and go on with, and the hyperparameters that they make. Pure functions. */
+/** Pure functions that choose a search candidate's initial and next values, and turn them into hyperparameters. */
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
 import type { SeededRandom } from '../../util/random.ts'
@@ -8,12 +8,15 @@ import { drawValues, perturbValues } from './space.ts'
 
 type Hyperparameters = Readonly<Record<string, HyperValue>>
 
-/** The run's complete `hyperparameters` with a member's `values`. The end of a schedule keeps its ratio to the start, unless it is among them. */
+/**
+ * The run's complete `hyperparameters` with a candidate's `values` applied. A schedule's final value keeps its ratio to the initial one,
+ * unless it is searched itself.
+ */
 export function tuned(algorithm: string, hyperparameters: Hyperparameters, values: SearchValues): Hyperparameters {
   return { ...hyperparameters, ...values, ...scaledFinals(algorithm, hyperparameters, values) }
 }
 
-/** `count` draws that cover every range: each has another of its `count` equal parts (a Latin hypercube). */
+/** `count` draws that cover every range: each falls into a different one of the range's `count` equal parts (a Latin hypercube). */
 export function spreadValues(space: SearchSpace, count: number, random: SeededRandom): SearchValues[] {
   const shifts = Object.keys(space).map(() => random.below(count))
   return Array.from({ length: count }, (_, i) => {
@@ -23,8 +26,9 @@ export function spreadValues(space: SearchSpace, count: number, random: SeededRa
 }
 
 /**
- * The `drawn` values with the learning rate of that place in RATE_PLACES; unchanged beyond them, and where the rate is not searched. At the ends of the
- * range the other values are the `given` ones: such a member wins only where the given rate is far off, and should not then lose by an unlucky draw.
+ * The `drawn` values, with the learning rate redrawn at position `place` of RATE_PLACES. They are unchanged if `place` is beyond that list,
+ * or the rate is not searched. At the ends of the range, the other values are the `given` ones: such a candidate wins only if the given
+ * rate is far off, and should not then lose through an unlucky draw.
  */
 export function placed(space: SearchSpace, given: SearchValues, drawn: SearchValues, place: number, random: SeededRandom): SearchValues {
   const [{ learningRate }, share] = [space, RATE_PLACES[place]]
@@ -33,7 +37,7 @@ export function placed(space: SearchSpace, given: SearchValues, drawn: SearchVal
   return { ...values, ...drawValues({ learningRate }, { uniform: () => share + RATE_PLACE_WIDTH * random.uniform() }) }
 }
 
-/** A perturbation of the `winner`'s values that tends to go on in the direction from the `loser`'s to them. */
+/** A perturbation of the `winner`'s values that tends to continue in the direction from the `loser`'s values to the winner's. */
 export function nextValues(space: SearchSpace, winner: SearchValues, loser: SearchValues, random: SeededRandom): SearchValues {
   const onwards = (values: SearchValues) =>
     Object.keys(space).reduce((sum, name) => sum + Math.sign(values[name]! - winner[name]!) * Math.sign(winner[name]! - loser[name]!), 0)

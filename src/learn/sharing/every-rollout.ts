@@ -1,6 +1,6 @@
 /**
- * Rollouts that several peers collect together, for an algorithm that corrects by importance weights: every peer makes one update of each rollout,
- * whoever collected it, in the order in which they come. One that is too old when its turn comes is dropped.
+ * Shared rollouts for an algorithm that corrects with importance weights. Every peer makes one update from each rollout, whichever peer
+ * collected it, in the order of arrival. A rollout that is too old by its turn is dropped.
  */
 import type { RolloutFormat, SharedExperience } from '../../ports/experience.ts'
 import { seededRandom } from '../../util/random.ts'
@@ -13,10 +13,10 @@ import { arePlausible, fill, formatOf, largestReward, sharedRollout } from './sh
 export class EveryRollout implements OthersRollouts {
   readonly format: RolloutFormat
   readonly #maxLag: number
-  /** Tells this peer's rollouts from others'. */
+  /** Distinguishes this peer's rollouts from other peers'. */
   readonly #id: number
   readonly #next: Experience
-  /** In the order in which they came, with the updates made then. */
+  /** The rollouts in order of arrival, each with the update count at its arrival. */
   readonly #waiting: { readonly rollout: Part; readonly since: number }[] = []
   readonly #unshown: Part[] = []
   #number = 0
@@ -42,7 +42,7 @@ export class EveryRollout implements OthersRollouts {
     this.#updates++
   }
 
-  /** Overwritten by the next. */
+  /** The next waiting rollout, in a buffer that the next call overwrites. */
   next(): Experience | null {
     for (let first = this.#waiting.shift(); first !== undefined; first = this.#waiting.shift()) {
       if (this.#updates - first.since > this.#maxLag) {

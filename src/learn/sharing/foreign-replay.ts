@@ -1,7 +1,8 @@
 /**
- * A replay memory that draws a fixed share of each batch from other peers' transitions. Each author has a small memory of its own, so that
- * none can push another's out or outshine it by inventing errors: priorities count only among one author's transitions, and importance
- * weights only within what was drawn of it. Authors take turns where there are more than places. Without a share it is the own memory alone.
+ * A replay buffer that draws a fixed share of each batch from other peers' transitions. Each sending peer (author) has its own small
+ * buffer, so that none can displace another's transitions or outweigh them with invented TD errors. Priorities count only within one
+ * author's buffer, and importance weights only within the rows drawn from it. If there are more authors than sections in the batch, they
+ * take turns. With a share of 0, only this peer's own buffer is used.
  */
 import type { SharedExperience, SharedTransitions, TransitionFormat } from '../../ports/experience.ts'
 import type { Random } from '../../ports/random.ts'
@@ -18,9 +19,9 @@ export interface ForeignReplayOptions {
   readonly format: TransitionFormat
   /** Exponent of the priorities. */
   readonly alpha: number
-  /** Share of a batch that may be others'. */
+  /** The share of a batch that may come from other peers. */
   readonly share: number
-  /** Observations pushed last that may belong to no complete transition yet. */
+  /** The number of most recently pushed observations that may not yet belong to a complete transition. */
   readonly open: number
 }
 
@@ -29,13 +30,13 @@ export class ForeignReplay implements Sharing {
   readonly #options: ForeignReplayOptions
   readonly #rowsOfOne: number
   readonly #places: number
-  /** In the order in which they were last heard. */
+  /** Each author's buffer, ordered from least to most recently heard. */
   readonly #authors = new Map<string, PrioritisedReplay>()
-  /** What of the batch is own, by the number of authors in it. */
+  /** Views of this peer's own rows of the batch, indexed by the number of authors in the batch. */
   readonly #own: readonly ReplayBatch<Actions>[]
-  /** Parts of the batch by author's place, counted from the end. */
+  /** Views of the batch's sections for authors, counted from the end of the batch. */
   readonly #parts: readonly ReplayBatch<Actions>[]
-  /** Whose transitions are in the batch, by place. */
+  /** The buffer from which each author section of the current batch was drawn. */
   #drawn: readonly PrioritisedReplay[] = []
   #turn = 0
   #offeredTo = 0
@@ -53,19 +54,19 @@ export class ForeignReplay implements Sharing {
     this.#parts = Array.from({ length: this.#places }, (_, place) => rowsOfBatch(batch, from(place + 1), from(place)))
   }
 
-  /** Slots of the batch that lie in the own memory. */
+  /** The batch's slots in this peer's own buffer. */
   get ownSlots(): Int32Array {
     return this.#own[this.#drawn.length]!.slots
   }
 
-  /** Steps of others that pay for updates: theirs are a part of what own steps pay for. */
+  /** Other peers' steps that add updates: none here, because their transitions only fill part of the batches that own steps call for. */
   heard(): number {
     return 0
   }
 
   /** Fills the batch. */
   sample(random: Random, beta: number): void {
-    // One with fewer transitions than rows would repeat itself.
+    // Skip authors with fewer transitions than rows, which would be drawn repeatedly. A transition takes two slots.
     const ready = [...this.#authors.values()].filter((memory) => memory.size >= 2 * this.#rowsOfOne)
     const places = Math.min(this.#places, ready.length)
     this.#drawn = Array.from({ length: places }, (_, place) => ready[(this.#turn + place) % ready.length]!)
@@ -74,7 +75,7 @@ export class ForeignReplay implements Sharing {
     for (const [place, memory] of this.#drawn.entries()) memory.sample(random, beta, this.#parts[place]!)
   }
 
-  /** Gives what was drawn the priorities of its new errors, in the order of the batch. */
+  /** Updates the priorities of the drawn transitions from `tdErrors`, which are in batch order. */
   update(tdErrors: Float32Array): void {
     const { slots } = this.#own[this.#drawn.length]!
     this.#options.own.update(slots, tdErrors.subarray(0, slots.length))
@@ -84,7 +85,7 @@ export class ForeignReplay implements Sharing {
     }
   }
 
-  /** Those of highest priority among what is new since the last offer. */
+  /** The highest-priority transitions among those that are new since the last offer. */
   offer(most: number): SharedTransitions | null {
     const { own, open, format } = this.#options
     const to = Math.max(this.#offeredTo, own.settled(open))

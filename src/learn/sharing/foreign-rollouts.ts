@@ -1,6 +1,7 @@
 /**
- * Other peers' rollouts, for an algorithm that corrects by importance weights: the newest of each author waits for its turn. Of any 1 / share
- * updates in a row at most one is made from a foreign rollout, and of any 1 / MAX_AUTHOR_SHARE at most one from an author's.
+ * Other peers' rollouts, for an algorithm that corrects with importance weights. The newest rollout of each sending peer (author) waits for
+ * its turn. At most one in any 1 / share consecutive updates uses another peer's rollout, and at most one in any 1 / MAX_AUTHOR_SHARE uses
+ * one author's.
  */
 import type { Space } from '../../envs/types.ts'
 import type { RolloutFormat, SharedExperience, SharedRollout } from '../../ports/experience.ts'
@@ -8,13 +9,13 @@ import { Experience, type ExperienceShape } from '../collect/experience.ts'
 import { MAX_AUTHOR_SHARE, MAX_FOREIGN_SHARE } from '../limits.ts'
 import { arePlausible, fill, forgetOldest, formatOf, largestReward, type Sharing, sharedRollout } from './sharing.ts'
 
-/** Others' rollouts as the algorithm sees them. */
+/** The interface through which an algorithm gets other peers' rollouts. */
 export interface OthersRollouts extends Sharing {
-  /** An own rollout, of which an update was or will be made. */
+  /** Reports one of this peer's own rollouts, which was or will be used for an update. */
   saw(experience: Experience): void
-  /** One update was made, of whatever rollout. */
+  /** Reports that an update was made, from any rollout. */
   updated(): void
-  /** Whose rollout the next update may be made from; null: nobody's. */
+  /** Another peer's rollout for the next update, or null if none is due. */
   next(): Experience | null
 }
 
@@ -29,7 +30,7 @@ export interface ForeignRolloutsOptions {
 
 interface Waiting {
   readonly experience: Experience
-  /** Updates made when it came. */
+  /** The update count when the rollout arrived. */
   readonly since: number
 }
 
@@ -42,7 +43,7 @@ export class ForeignRollouts implements OthersRollouts {
   /** Update at which each author had its last turn. */
   readonly #lastOf = new Map<string, number>()
   readonly #own: Experience
-  /** Whether nobody was shown `#own` yet. */
+  /** True until `#own` has been offered to other peers. */
   #isNew = false
   #largestReward = 0
   #last = Number.NEGATIVE_INFINITY
@@ -101,7 +102,7 @@ export class ForeignRollouts implements OthersRollouts {
     if (!arePlausible(rollout.rewards, this.#largestReward)) return false
     const experience = new Experience(this.#options.shape)
     fill(experience, rollout)
-    // Who waits longest comes first, with its newest.
+    // An author keeps its position in the queue, but its rollout is replaced by the newest.
     const since = this.#updates
     this.#waiting.set(author, { experience, since })
     forgetOldest(this.#waiting)

@@ -1,8 +1,8 @@
 /**
- * Lets a late part of a shared rollout count as if it had come in time, for an algorithm that clips the ratio to the policy that acted. The updates
- * since then have used up the clip range, so such a part could only pull the policy back. Its log-probabilities are therefore moved by as much as
- * this replica's have moved. What remains of the ratio is the difference between the replicas, by which the clip keeps them together.
- * [The proximal policy of Hilton et al. 2021, arXiv 2110.00641, without its importance weights]
+ * Corrects a late part of a shared rollout so that it counts as if it had arrived in time, for an algorithm that clips the ratio to the
+ * behaviour policy. The updates since then have used up the clip range, so the part could only pull the policy back. Its log-probabilities
+ * are therefore shifted by as much as this replica's have changed since. The remaining ratio is the difference between the replicas,
+ * through which the clip keeps them together. [The proximal policy of Hilton et al. 2021, arXiv 2110.00641, without its importance weights]
  */
 import { type Arena, copyArena, type EngineNetwork } from '../../engines/engine.ts'
 import type { Actions, PolicyHead } from '../networks/heads/head.ts'
@@ -11,7 +11,7 @@ import type { Part } from './parts.ts'
 
 export interface ClippedPolicy {
   readonly policy: PolicyHead
-  /** The largest batch that it evaluates. */
+  /** The largest batch that `policy` can evaluate. */
   readonly rows: number
 }
 
@@ -19,7 +19,7 @@ export class LateParts {
   readonly #network: EngineNetwork
   readonly #clipped: ClippedPolicy
   readonly #maxLag: number
-  /** This replica before each of its last iterations, the oldest first. */
+  /** This replica's parameters before each of its last iterations, oldest first. */
   readonly #earlier: { readonly steps: number; readonly parameters: Arena }[] = []
 
   constructor(network: EngineNetwork, clipped: ClippedPolicy, maxLag: number) {
@@ -28,7 +28,10 @@ export class LateParts {
     this.#maxLag = maxLag
   }
 
-  /** Before each iteration. `logProbs`: those of `parts`, side by side; `parameters` and `steps`: of now. */
+  /**
+   * Call this before each iteration. `logProbs` holds those of all `parts`, concatenated, and is corrected in place. `parameters` and
+   * `steps` are the current ones.
+   */
   correct(parts: readonly Part[], logProbs: Float32Array, parameters: Arena, steps: number): void {
     for (const [i, part] of parts.entries()) {
       const then = this.#earlier.find((earlier) => part.part.steps <= earlier.steps && earlier.steps < steps)

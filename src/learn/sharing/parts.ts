@@ -1,28 +1,28 @@
 /**
- * Parts of rollouts that peers pass on to each other until there are enough of them for an iteration. All peers that have the same parts choose the
- * same ones, in the same order. "Steps" here are environment steps behind the schedules, which all peers of a run count alike.
+ * Queues the parts of shared rollouts, which peers send each other, until there are enough for an iteration. All peers that have the same
+ * parts choose the same ones, in the same order. "Steps" here are positions in the schedules, which all peers of a run count alike.
  */
 import type { RolloutPart, SharedRollout } from '../../ports/experience.ts'
 import { SPARE_WAITING_ROLLOUTS } from '../limits.ts'
 
-/** A rollout of a few steps, and where it belongs. */
+/** A rollout of a few steps, with its collector and its position in that collector's sequence. */
 export interface Part extends SharedRollout {
   readonly part: RolloutPart
 }
 
 export interface PartsOptions {
-  /** Parts of one iteration. */
+  /** The parts per iteration. */
   readonly count: number
-  /** Steps of one iteration. */
+  /** The steps per iteration. */
   readonly rows: number
-  /** Iterations since the policy of a part acted, after which it is dropped. */
+  /** A part is dropped once its policy is more than this many iterations old. */
   readonly maxLag: number
 }
 
 export class Parts {
   readonly #options: PartsOptions
   #waiting: Part[] = []
-  /** Parts that were too old when their turn would have come. */
+  /** The number of parts dropped because they were too old, or the queue was full. */
   dropped = 0
 
   constructor(options: PartsOptions) {
@@ -40,7 +40,10 @@ export class Parts {
     this.dropped++
   }
 
-  /** What the next iteration learns from, one collector's after the other's; null: there is not enough yet. `steps`: of now; `count`: of parts. */
+  /**
+   * Takes the `count` oldest parts for the next iteration, sorted by collector. Null if there are not enough yet. `steps` is the current
+   * position in the schedules.
+   */
   take(steps: number, count = this.#options.count): readonly Part[] | null {
     const { rows, maxLag } = this.#options
     const fresh = this.#waiting.filter(({ part }) => steps - part.steps <= maxLag * rows)
@@ -52,17 +55,17 @@ export class Parts {
   }
 }
 
-/** Whether an episode that `one` leaves open goes on in `next`. */
+/** Whether `next` directly continues `one`, so that the episodes still running at the end of `one` go on in it. */
 export function goesOn({ part: one }: Part, next: Part | undefined): boolean {
   return next !== undefined && next.part.collector === one.collector && next.part.number === one.number + 1
 }
 
-/** Those of the oldest policy first. */
+/** Sorts the parts of the oldest policy first. */
 function byAge({ part: one }: Part, { part: other }: Part): number {
   return one.steps - other.steps || byTurn(one, other)
 }
 
-/** Of every collector its first, then of every collector its second, as far as their numbers go. */
+/** Sorts by part number and then by collector, so that the collectors alternate. */
 function byTurn(one: RolloutPart, other: RolloutPart): number {
   return one.number - other.number || one.collector - other.collector
 }

@@ -1,7 +1,7 @@
 /**
- * A replay memory that several peers fill together, for peers that trust each other: each transition is collected once, and all learn from it. What others
- * collected lies in a memory beside the own one, and each batch draws from the two in proportion to what they hold. Others' steps pay for updates as own
- * ones do.
+ * A replay buffer that trusted peers fill together: each transition is collected once, and all peers learn from it. Other peers'
+ * transitions are kept in a second buffer, and each batch draws from both in proportion to their sizes. Other peers' steps call for updates
+ * just as own steps do.
  */
 import type { SharedExperience, SharedTransitions, TransitionFormat } from '../../ports/experience.ts'
 import type { Random } from '../../ports/random.ts'
@@ -17,9 +17,9 @@ export class SharedReplay implements Sharing {
   readonly format: TransitionFormat
   readonly #options: Omit<ForeignReplayOptions, 'share'>
   readonly #others: PrioritisedReplay
-  /** The batch in its two parts, by the rows that are others'; made when first drawn. */
+  /** A cache of views that split the batch into own and other peers' rows, keyed by the number of the latter. */
   readonly #splits = new Map<number, { readonly own: ReplayBatch<Actions>; readonly others: ReplayBatch<Actions> }>()
-  /** Rows of the batch that are others'. */
+  /** The number of rows in the current batch that come from other peers. */
   #foreign = 0
   #offeredTo = 0
   #heard = 0
@@ -33,12 +33,12 @@ export class SharedReplay implements Sharing {
     this.#others = new PrioritisedReplay({ capacity: 2 * Math.min(own.capacity, Math.max(1, most >> 1)), ...shape, alpha })
   }
 
-  /** Slots of the batch that lie in the own memory. */
+  /** The batch's slots in this peer's own buffer. */
   get ownSlots(): Int32Array {
     return this.#split(this.#foreign).own.slots
   }
 
-  /** Steps of others since the last call. */
+  /** The number of other peers' steps received since the last call. */
   heard(): number {
     const steps = this.#heard
     this.#heard = 0
@@ -49,7 +49,7 @@ export class SharedReplay implements Sharing {
   sample(random: Random, beta: number): void {
     const { own, batch } = this.#options
     const rows = batch.slots.length
-    // Others' transitions take two places each.
+    // Each transition of another peer takes two slots.
     const theirs = this.#others.ready ? this.#others.size / 2 : 0
     this.#foreign = Math.min(rows - 1, Math.round((rows * theirs) / (own.size + theirs)))
     const split = this.#split(this.#foreign)
@@ -57,14 +57,14 @@ export class SharedReplay implements Sharing {
     if (this.#foreign > 0) this.#others.sample(random, beta, split.others)
   }
 
-  /** Gives what was drawn the priorities of its new errors, in the order of the batch. */
+  /** Updates the priorities of the drawn transitions from `tdErrors`, which are in batch order. */
   update(tdErrors: Float32Array): void {
     const { own, others } = this.#split(this.#foreign)
     this.#options.own.update(own.slots, tdErrors.subarray(0, own.slots.length))
     if (this.#foreign > 0) this.#others.update(others.slots, tdErrors.subarray(own.slots.length))
   }
 
-  /** What is new since the last offer, the oldest first in line. */
+  /** The oldest transitions that have not been offered yet, at most `most` of them. */
   offer(most: number): SharedTransitions | null {
     const { own, open, format } = this.#options
     const from = Math.max(this.#offeredTo, own.pushed - own.capacity)
@@ -95,7 +95,7 @@ export class SharedReplay implements Sharing {
   }
 }
 
-/** What an algorithm with a replay memory draws its batches from, by the share that may be others'. */
+/** The source of an off-policy algorithm's batches, chosen by the share that may come from other peers. */
 export function replaySharing({ share, ...options }: ForeignReplayOptions): ForeignReplay | SharedReplay {
   return sharesAll(share) ? new SharedReplay(options) : new ForeignReplay({ ...options, share })
 }

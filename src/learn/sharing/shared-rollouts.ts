@@ -1,10 +1,12 @@
 /**
- * Rollouts that several peers collect together, for algorithms that learn from what their own policy just did. Each peer steps its environments a
- * few steps at a time and passes on what it saw; every peer learns from the whole rollout once enough parts of it are there, whoever made them. So a
- * peer never waits: what others do not bring in time it collects itself, and a fast peer collects more. A part that comes late counts for the next
- * rollout, and one that is too old is dropped. Values are this peer's; log-probabilities stay those of the policies that acted, by which the
- * algorithm corrects for them. PPO's clip then also keeps each replica near the others' policies: with its own log-probabilities in their place,
- * replicas drift apart between rounds and end worse than one peer alone.
+ * Shared rollouts for on-policy algorithms. Each peer steps its environments a few steps at a time, and sends the result to the others as a
+ * part. Every peer learns from a whole rollout as soon as it has enough parts, whoever collected them. So a peer never waits: it collects
+ * whatever the others do not deliver in time, and a fast peer collects more. A late part counts for the next rollout, and one that is too
+ * old is dropped.
+ *
+ * Values come from this peer's critic. Log-probabilities stay those of the behaviour policies, which the algorithm uses to correct for
+ * them. PPO's clip then also keeps each replica near the others' policies. With a replica's own log-probabilities instead, replicas drift
+ * apart between averaging rounds and end worse than one peer alone.
  */
 
 import type { Arena } from '../../engines/engine.ts'
@@ -33,13 +35,13 @@ interface SharedRolloutsOptions extends CollectorOptions {
   readonly gamma: number
   /** The largest batch that the network takes. */
   readonly maxRows: number
-  /** Iterations since the policy of a part acted, after which it is dropped. */
+  /** A part is dropped once its policy is more than this many iterations old. */
   readonly maxLag: number
-  /** Of an algorithm that clips its ratios (late-parts.ts). */
+  /** Set for an algorithm that clips its probability ratios (late-parts.ts). */
   readonly clipped?: ClippedPolicy
 }
 
-/** Between the numbers of parts of two groups of environments: no group ever counts as far. */
+/** The offset between the part numbers of two sets of environments (see `#groups`). No set ever produces this many parts. */
 const GROUP_NUMBERS = 1e12
 
 export class SharedRollouts implements RolloutSource, Sharing {
@@ -56,27 +58,30 @@ export class SharedRollouts implements RolloutSource, Sharing {
   gamma: number
   readonly #options: SharedRolloutsOptions
   readonly #collector: Collector
-  /** Tells this peer's parts from others'. */
+  /** Distinguishes this peer's parts from other peers'. */
   readonly #id: number
-  /** Where the environments write. */
+  /** The buffer into which this peer's collector writes. */
   readonly #experience: Experience
-  /** How many times the manifest's environments these are. Each such group makes parts of its own, so that all peers' parts look alike. */
+  /**
+   * This peer's environments as a multiple of the manifest's number. Each such set makes its own parts, so that all peers' parts have the
+   * same shape.
+   */
   readonly #groups: number
   /** Steps of one part. */
   readonly #partRows: number
   readonly #parts: Parts
   readonly #late: LateParts | null
-  /** As long as a rollout that has not shrunk. */
+  /** The buffers at the full, unshrunk size of a rollout. */
   readonly #room: Pick<SharedRollouts, 'rows' | 'observations' | 'actions' | 'masks' | 'absent' | 'logProbs'>
   readonly #whole: Trajectory
-  /** Of each part, as views. */
+  /** Views of `#whole`, one per part. */
   readonly #trajectories: readonly Trajectory[]
   readonly #ahead: Float64Array
-  /** What the rollout at hand is made of. */
+  /** The parts of the current rollout. */
   #chosen: readonly Part[] = []
-  /** Own parts that nobody was shown yet. */
+  /** This peer's parts that have not been offered to the others yet. */
   #unshown: Part[] = []
-  /** What others' normalisers have seen, by collector, and whether that is new since it was merged. */
+  /** Other peers' normaliser statistics, by collector. `#isHeardNew` says whether they have changed since the last merge. */
   readonly #heard = new Map<number, readonly Normaliser[]>()
   #isHeardNew = false
   #number = 0
@@ -132,7 +137,10 @@ export class SharedRollouts implements RolloutSource, Sharing {
     }
   }
 
-  /** Rollouts have so many times fewer parts from now on, one at least: for a peer that averages instead of taking those of others. */
+  /**
+   * Divides the number of parts per rollout by `times`, down to one. This is for a peer that averages parameters instead of taking other
+   * peers' parts.
+   */
   shrink(times: number): void {
     const { rows, observations, actions, masks, absent, logProbs } = this.#room
     this.rows = Math.max(1, Math.round(this.#trajectories.length / times)) * this.#partRows
@@ -148,7 +156,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
   collect(parameters: Arena, steps: number): boolean {
     this.othersSteps = 0
     const chosen = this.#parts.take(steps, this.rows / this.#partRows)
-    // What others made meanwhile arrives between two calls.
+    // Collect one part and return, because other peers' parts can arrive only between two calls.
     if (chosen === null) {
       this.#collectPart(parameters, steps)
       return false
@@ -156,7 +164,8 @@ export class SharedRollouts implements RolloutSource, Sharing {
     this.#chosen = chosen
     this.#complete(parameters)
     if (this.#heard.size > 0) this.#late?.correct(chosen, this.logProbs, parameters, steps)
-    // A peer that fell behind catches up with those whose parts it learned from, by one rollout at a time.
+    // A peer that has fallen behind in the schedules catches up with those whose parts it learned from, by at most one extra rollout per
+    // iteration.
     const newest = chosen.reduce((most, { part }) => Math.max(most, part.steps), 0)
     this.othersSteps += Math.min(2 * this.rows, Math.max(this.rows, newest - steps))
     return true
@@ -175,7 +184,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
     }
   }
 
-  /** The oldest own part that nobody was shown. */
+  /** This peer's oldest part that has not been offered yet. */
   offer(): Part | null {
     return this.#unshown.shift() ?? null
   }
@@ -185,7 +194,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
     if (!arePlausible(experience.rewards, this.#largestReward)) return false
     this.#parts.add(experience as Part)
     const { collector, normalisers } = experience.part
-    // The one heard least recently gives way.
+    // Reinsert the collector, so that the one heard least recently is dropped first.
     this.#heard.delete(collector)
     this.#heard.set(collector, normalisers)
     forgetOldest(this.#heard)
@@ -202,7 +211,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
     statistics['train/foreign_dropped'] = this.#parts.dropped
   }
 
-  /** Parts that wait are not saved: their steps are made again. */
+  /** Waiting parts are not saved; their steps are collected again after a restore. */
   state(fields: StateFields): boolean {
     return this.#collector.state(fields)
   }
@@ -219,11 +228,11 @@ export class SharedRollouts implements RolloutSource, Sharing {
     const experience = this.#experience
     const { moments } = this.#options.environment
     this.#mergeNormalisers(moments)
-    // Workers get ahead of a slow one only as far as this rollout is likely to need their steps.
+    // Fast workers may get ahead of a slow one only as far as this rollout is likely to need their steps.
     const missing = Math.ceil((this.rows / this.#partRows - this.#parts.waiting) / this.#groups)
     this.#collector.collect(parameters, steps, experience, Math.floor((missing - 1) * (1 - this.#foreignShare)))
     this.#largestReward = largestReward(experience.rewards, this.#largestReward)
-    // Episodes that began anew are no continuation of the part before.
+    // After a reset, skip a number, so that this part is not taken for a continuation of the previous one.
     this.#number += experience.fresh ? 2 : 1
     const normalisers = moments.map((each) => each.own())
     const { environments } = this.format
@@ -237,7 +246,10 @@ export class SharedRollouts implements RolloutSource, Sharing {
     this.othersSteps -= experience.rewards.length
   }
 
-  /** Averaging brings the same, only later. A joiner took over more than it hears of each at first, and keeps that until then. */
+  /**
+   * Merges the normaliser statistics that came with parts; parameter averaging brings the same, only later. A joiner keeps its adopted
+   * statistics until the received ones have more samples.
+   */
   #mergeNormalisers(moments: readonly RunningMoments[]): void {
     if (!this.#isHeardNew) return
     this.#isHeardNew = false
@@ -247,7 +259,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
     }
   }
 
-  /** Puts the parts side by side, and values them by `parameters`. */
+  /** Concatenates the chosen parts into the rollout's arrays, and computes their values under `parameters`. */
   #complete(parameters: Arena): void {
     const { rewards, discounts, truncated } = this.#whole
     const terminated = new Uint8Array(discounts.length)
@@ -269,7 +281,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
     for (const [i, part] of this.#chosen.entries()) this.#valueNext(parameters, part, this.#trajectories[i]!)
   }
 
-  /** Of what followed each step: the next observation, or the final one of an episode that was truncated. */
+  /** Computes the value that follows each step: that of the next observation, or of a truncated episode's final observation. */
   #valueNext(parameters: Arena, { lastObservations, finalObservations }: Part, trajectory: Trajectory): void {
     const { environments, truncated, values, nextValues } = trajectory
     nextValues.set(values.subarray(environments))
@@ -291,7 +303,10 @@ export class SharedRollouts implements RolloutSource, Sharing {
   }
 }
 
-/** Steps of each environment in a part: the fewest that divide a rollout into at most PARTS_OF_ROLLOUT parts, each of PART_ROWS or all. */
+/**
+ * The steps per environment in a part: the smallest divisor of `length` that gives at most PARTS_OF_ROLLOUT parts of at least PART_ROWS
+ * steps each, or else the whole rollout.
+ */
 export function stepsOfPart(length: number, environments: number): number {
   const least = Math.min(length, Math.max(Math.ceil(length / PARTS_OF_ROLLOUT), Math.ceil(PART_ROWS / environments)))
   for (let steps = least; ; steps++) if (length % steps === 0) return steps
@@ -307,7 +322,7 @@ function stretch(whole: Trajectory, steps: number, index: number): Trajectory {
   }
 }
 
-/** What belongs to part `index` of `into`. */
+/** Copies `from` to the position of part `index` in `into`. */
 function place(from: Actions | Uint8Array, into: Actions | Uint8Array, index: number): void {
   into.set(from, index * from.length)
 }

@@ -1,6 +1,7 @@
 /**
- * Learning from what other peers experienced: how much of it, and what an algorithm offers for it. A share of `x` means
- * that at most `x` of what it learns from is others', and at most MAX_AUTHOR_SHARE (or `x`, where that is less) of any one author.
+ * The interface and helpers for learning from other peers' experience. A share `x` below 1 means that at most `x` of an algorithm's samples
+ * come from other peers, and at most MAX_AUTHOR_SHARE (or `x`, if less) from any one peer. A share of 1 means that all peers learn from all
+ * experience.
  */
 
 import type { Space } from '../../envs/types.ts'
@@ -14,15 +15,15 @@ import type { Actions } from '../networks/heads/head.ts'
 
 export interface Sharing {
   readonly format: ExperienceFormat
-  /** As of Progress. */
+  /** The steps that were dropped because they arrived too late (`Progress.lateSteps`). */
   readonly lateSteps?: number
-  /** As of the learner port. */
+  /** Implements `offerExperience` of the Learner port, as `take` implements `takeExperience`. */
   offer(most: number): SharedExperience | null
   take(author: string, experience: SharedExperience): boolean
   describe(statistics: Record<string, number>): void
 }
 
-/** How rollouts of this shape look to others. */
+/** The format that describes rollouts of this shape to other peers. */
 export function formatOf(shape: ExperienceShape, actionSpace: Space): RolloutFormat {
   const { steps, environments, observationSize, actionWidth, maskSize = 0 } = shape
   return {
@@ -35,7 +36,7 @@ export function formatOf(shape: ExperienceShape, actionSpace: Space): RolloutFor
   }
 }
 
-/** A copy of what others need to learn from a rollout: of its `count` environments from number `first` on. */
+/** A copy of what other peers need to learn from a rollout, for `count` of its environments starting at `first`. */
 export function sharedRollout(experience: Experience, first = 0, count = experience.shape.environments): SharedRollout {
   const { observations, lastObservations, actions, masks, logProbs, rewards, terminated, truncated, finalObservations, shape } = experience
   const { environments, observationSize } = shape
@@ -72,7 +73,7 @@ export function sharedRollout(experience: Experience, first = 0, count = experie
   }
 }
 
-/** Copies what an update reads. */
+/** Copies the arrays that an update reads. */
 export function fill(into: Experience, from: SharedRollout | Experience): void {
   into.observations.set(from.observations)
   into.lastObservations.set(from.lastObservations)
@@ -87,42 +88,45 @@ export function fill(into: Experience, from: SharedRollout | Experience): void {
   into.finalObservations.set(from.finalObservations)
 }
 
-/** `largest`, or the size of a reward among `rewards` that is larger. */
+/** The maximum of `largest` and the magnitudes of `rewards`. */
 export function largestReward(rewards: Float32Array, largest: number): number {
   return rewards.reduce((most, reward) => Math.max(most, Math.abs(reward)), largest)
 }
 
-/** Whether others can have earned such rewards where the largest of this peer's own is `largestOwn`. */
+/** Whether another peer's `rewards` are plausible, given that this peer's largest reward magnitude is `largestOwn`. */
 export function arePlausible(rewards: Float32Array, largestOwn: number): boolean {
   const bound = MAX_REWARD_RATIO * Math.max(1, largestOwn)
   return rewards.every((reward) => Math.abs(reward) <= bound)
 }
 
-/** Keeps at most MAX_FOREIGN_AUTHORS; first in the map is who was heard least recently. */
+/** Drops the map's first entry, the least recently heard peer, if the map has more than MAX_FOREIGN_AUTHORS entries. */
 export function forgetOldest<Author>(byAuthor: Map<Author, unknown>): void {
   if (byAuthor.size <= MAX_FOREIGN_AUTHORS) return
   const [oldest] = byAuthor.keys()
   if (oldest !== undefined) byAuthor.delete(oldest)
 }
 
-/** Whether peers collect rollouts together. */
+/** Whether this experience share means that all peers learn from all experience. */
 export function sharesAll(share: number | undefined): boolean {
   return share === 1
 }
 
-/** The same, by what their learners exchange. */
+/** Whether this format belongs to a run in which all peers learn from all experience. */
 export function isCollectedTogether(format: ExperienceFormat): boolean {
   return format.kind === 'rollout' ? format.parts !== undefined : format.together === true
 }
 
-/** Rows of a batch that may be others', and any one author's. */
+/** The rows of a batch that may come from other peers in total, and from any one of them. */
 export function foreignRows(share: number, batchSize: number): { readonly all: number; readonly ofOne: number } {
-  // A share of 0.05 of 20 rows is one, whatever floating point makes of it.
+  // The epsilon ensures that a share of 0.05 of 20 rows is 1 despite floating-point rounding.
   const rows = (part: number) => Math.floor(part * batchSize + 1e-9)
   return { all: rows(Math.min(share, MAX_FOREIGN_SHARE)), ofOne: rows(Math.min(share, MAX_AUTHOR_SHARE)) }
 }
 
-/** Throws GrapevineError `experience` where wrappers normalise by what only this peer has seen: others' numbers mean something else. */
+/**
+ * Throws the GrapevineError `experience` if there are normalising wrappers, because other peers' values would be scaled by different
+ * statistics.
+ */
 export function requireSharedScale(moments: readonly RunningMoments[]): void {
   if (moments.length === 0) return
   throw new GrapevineError(

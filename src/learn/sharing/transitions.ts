@@ -1,9 +1,9 @@
-/** Transitions on their way between peers and replay memories. */
+/** Copies transitions between replay buffers and the form in which peers send them. */
 import type { SharedTransitions, TransitionFormat } from '../../ports/experience.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import type { PrioritisedReplay, ReplayBatch, ReplayOptions } from '../replay/replay.ts'
 
-/** What a replay memory must hold for transitions of this format. */
+/** The options of a replay buffer that can hold transitions of this format. */
 export function shapeOf({
   observationSize,
   bytes,
@@ -14,7 +14,7 @@ export function shapeOf({
   return { observationSize, bytes, actionWidth, maskSize: masked === true ? (actions ?? 0) : 0 }
 }
 
-/** A copy of the transitions in `slots` for others; null where there are none. */
+/** A copy of the transitions in `slots`, for sending to other peers. Null if `slots` is empty. */
 export function copiedFrom(memory: PrioritisedReplay, slots: Int32Array, format: TransitionFormat): SharedTransitions | null {
   const n = slots.length
   if (n === 0) return null
@@ -32,7 +32,10 @@ export function copiedFrom(memory: PrioritisedReplay, slots: Int32Array, format:
   return nextMasks === null ? copied : { ...copied, nextMasks }
 }
 
-/** Into a memory of an even capacity, so that a transition and what it leads to are overwritten together. */
+/**
+ * Stores transitions in two slots each. The buffer's capacity must be even, so that an observation and its successor are overwritten
+ * together.
+ */
 export function storeIn(memory: PrioritisedReplay, transitions: SharedTransitions): void {
   const { observations, nextObservations, nextMasks = null, actions, rewards, discounts, tdErrors } = transitions
   for (let i = 0; i < rewards.length; i++) {
@@ -42,7 +45,7 @@ export function storeIn(memory: PrioritisedReplay, transitions: SharedTransition
   }
 }
 
-/** Rows `from` to before `to` of a batch, as views. */
+/** Views of a batch's rows from `from` up to, but not including, `to`. */
 export function rowsOfBatch(batch: ReplayBatch<Actions>, from: number, to: number): ReplayBatch<Actions> {
   const rows = batch.slots.length
   const wide = <T extends Actions | Uint8Array>(values: T) =>

@@ -1,4 +1,4 @@
-/** One of several choices, from the output `logits`. */
+/** A categorical distribution over discrete actions, from the output `logits`. */
 import type { Random } from '../../../ports/random.ts'
 import { likeliestCategorical, sampleCategorical } from '../../maths/distributions.ts'
 import { categoricalGradient, categoricalLogProbs } from '../../maths/log-probs.ts'

@@ -1,6 +1,7 @@
 /**
- * Several choices and numbers at once: a categorical head for each choice, whose logits lie side by side in the output `logits`, and a Gaussian one
- * for the numbers. They are independent, so that log-probabilities and entropies are sums. A row of actions: the choices, then the numbers.
+ * The policy head for a composite action space: one categorical head per discrete component, whose logits are concatenated in the output
+ * `logits`, and one Gaussian head for the continuous components. The heads are independent, so their log-probabilities and entropies add
+ * up. An action row has the discrete components first.
  */
 import type { CompositeSpace } from '../../../envs/types.ts'
 import type { Random } from '../../../ports/random.ts'
@@ -80,10 +81,10 @@ export class CompositeHead implements PolicyHead {
   }
 }
 
-/** One head and its columns in a row of `wide` elements, from `first` on. */
+/** One head, and its columns in an action row of `wide` elements, starting at `first`. */
 class Part {
   readonly head: PolicyHead
-  /** Null: its outputs are its own. */
+  /** The head's columns of `logits`. Null for the Gaussian head, which uses the network's outputs directly. */
   readonly logits: Columns | null
   readonly #wide: number
   readonly #first: number
@@ -97,14 +98,14 @@ class Part {
     this.#actions = head.allocate(0)
   }
 
-  /** Its columns of `actions`; the next call overwrites them. */
+  /** A copy of this head's columns of `actions`, which the next call overwrites. */
   read(actions: Actions): Actions {
     const own = this.#room(actions)
     copyColumns(actions, this.#wide, this.#first, own, this.head.width, 0, this.head.width)
     return own
   }
 
-  /** Fills its columns of `actions` with what `fill` makes. */
+  /** Sets this head's columns of `actions` to the values that `fill` writes. */
   write(actions: Actions, fill: (own: Actions) => void): void {
     const own = this.#room(actions)
     fill(own)
@@ -119,7 +120,7 @@ class Part {
   }
 }
 
-/** The logits of one choice, as if they were the whole output. */
+/** Presents the logits of one discrete component as if they were the whole output. */
 class Columns implements Outputs {
   readonly #outputs: Outputs
   readonly #wide: number
@@ -147,7 +148,7 @@ class Columns implements Outputs {
     return this.#gradient
   }
 
-  /** Puts the gradient that was written last where it belongs. */
+  /** Copies this component's gradient into its columns of the network's `logits` gradient. */
   writeGradient(): void {
     copyColumns(this.#gradient, this.#size, 0, this.#outputs.outputGradient('logits'), this.#wide, this.#first, this.#size)
   }
@@ -158,7 +159,10 @@ class Columns implements Outputs {
   }
 }
 
-/** Copies `columns` columns: from number `first` on of rows of `wide` elements to number `firstTo` on of rows of `wideTo`. */
+/**
+ * Copies `columns` columns of each row. The source has rows of `wide` elements and starts at column `first`; the target has rows of
+ * `wideTo` and starts at `firstTo`.
+ */
 function copyColumns(from: Actions, wide: number, first: number, to: Actions, wideTo: number, firstTo: number, columns: number): void {
   for (let at = first, target = firstTo; at < from.length; at += wide, target += wideTo) {
     for (let i = 0; i < columns; i++) to[target + i] = from[at + i]!

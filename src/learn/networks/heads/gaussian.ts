@@ -1,4 +1,4 @@
-/** Numbers between bounds: a diagonal Gaussian from the output `mean` and the vector `logStd`. */
+/** A diagonal Gaussian over continuous actions, from the output `mean` and the parameter vector `logStd`. */
 import type { Random } from '../../../ports/random.ts'
 import { exp } from '../../../util/maths.ts'
 import { gaussianActions, gaussianEntropy, gaussianGradient, gaussianLogProbs } from '../../maths/log-probs.ts'

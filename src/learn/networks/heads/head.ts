@@ -1,11 +1,14 @@
-/** The contract of policy heads: sample actions from the outputs of the last forward pass, score given ones, and carry derivatives back to the outputs. */
+/**
+ * The interface of policy heads: they sample actions from the last forward pass, compute the log-probabilities of given actions, and
+ * propagate derivatives back to the outputs.
+ */
 import type { Random } from '../../../ports/random.ts'
 
 /** Int32Array [n] for a discrete action space, Float32Array [n, a] for a box or a composite one. */
 export type Actions = Int32Array | Float32Array
 
 export interface PolicyHead {
-  /** Its samples are the policy. */
+  /** Always true: the sampling distribution is the policy that is learned. */
   readonly samples: true
   /** Elements of one action. */
   readonly width: number
@@ -15,19 +18,22 @@ export interface PolicyHead {
   sample(random: Random, actions: Actions): void
   /** The most probable action per row of the last forward into `actions`. */
   likeliest(actions: Actions): void
-  /** What the environment is given for `actions`: the same, or with numbers clipped to their bounds (in an array that the next call overwrites). */
+  /**
+   * The actions that the environment receives: `actions` itself, or a copy with continuous values clipped to their bounds, which the next
+   * call overwrites.
+   */
   executable(actions: Actions): Actions
   /** Log-probabilities of `actions` under the last forward into `logProbs` [n]; returns the mean entropy in nats. */
   evaluate(actions: Actions, logProbs: Float32Array): number
   /** Writes the output gradients for the last `evaluate`: from dL/d(log-probability) [n] and dL/d(entropy) of each sample. */
   backward(actions: Actions, dLogProbs: Float32Array, dEntropy: number): void
-  /** A head of the same kind that works on other outputs, of `maxRows` rows at most. */
+  /** A head of the same kind that works on other outputs, with at most `maxRows` rows. */
   on(outputs: Outputs, maxRows: number): PolicyHead
-  /** Adds what is worth reporting to `statistics`. */
+  /** Adds this head's statistics, such as `train/std`. */
   describe(statistics: Record<string, number>): void
 }
 
-/** What whoever only acts needs of a head. */
+/** The part of a head that acting needs. */
 export interface ActingHead extends Pick<PolicyHead, 'allocate' | 'sample' | 'likeliest' | 'executable'> {
   /** Whether its samples are the policy that was learned, and not just a way to explore. */
   readonly samples: boolean

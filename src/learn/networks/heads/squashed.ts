@@ -1,6 +1,6 @@
 /**
- * Numbers between bounds from a Gaussian that tanh squashes, whose log standard deviation depends on the observation: outputs `mean` and `logStd`
- * [n, a]. Actions are kept as numbers from -1 to 1, which the environment is given as those from one bound to the other.
+ * SAC's head: a tanh-squashed Gaussian whose log standard deviation depends on the observation, from the outputs `mean` and `logStd` [n,
+ * a]. Actions are stored in [-1, 1], and rescaled to the action space's bounds for the environment.
  */
 import type { Random } from '../../../ports/random.ts'
 import { tanh } from '../../../util/maths.ts'
@@ -14,7 +14,7 @@ export class SquashedHead implements ActingHead {
   readonly #high: Float32Array
   #stretched = new Float32Array(0)
 
-  /** Finite bounds. */
+  /** `low` and `high` must be finite. */
   constructor(outputs: Pick<Outputs, 'output'>, low: Float32Array, high: Float32Array) {
     this.#outputs = outputs
     this.#low = low
@@ -29,7 +29,7 @@ export class SquashedHead implements ActingHead {
     squashedActions(random, this.#outputs.output('mean'), this.#outputs.output('logStd'), actions as Float32Array)
   }
 
-  /** The action of the mean. */
+  /** Writes the deterministic action, tanh(mean). */
   likeliest(actions: Actions): void {
     const mean = this.#outputs.output('mean')
     for (let i = 0; i < actions.length; i++) actions[i] = tanh(mean[i]!)
