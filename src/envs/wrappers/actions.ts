@@ -1,4 +1,4 @@
-/** Wrappers of actions: clipped or rescaled to the bounds of a box, or repeated by chance. */
+/** Action wrappers: clipping and rescaling to the bounds of a box, and sticky actions. */
 import { GrapevineError } from '../../util/errors.ts'
 import { Pcg64Rows } from '../builtin/pcg64.ts'
 import { readOptions, refuseOptions } from '../options.ts'
@@ -8,7 +8,7 @@ import { forEnded, type Layer, overlay } from './layer.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
-/** Lets any action in and clips it to the bounds of the environment. */
+/** The wrapper clipAction: accepts any action, and clips it to the environment's bounds. */
 export function clipActions(inner: VectorEnvironment, options: Options): Layer {
   refuseOptions('clipAction', options)
   const { shape, low, high } = requireBox('clipAction', inner)
@@ -28,10 +28,10 @@ export function clipActions(inner: VectorEnvironment, options: Options): Layer {
   }
 }
 
-/** A bound as far out as this stands for none: some environments write the largest float32 where they mean infinity. */
+/** A bound of this magnitude or more counts as infinite, because some environments write the largest float32 for infinity. */
 const UNBOUNDED = 1e30
 
-/** What -1 and 1 stand for in each number of an action: its bounds. Null: it has none, and stays as it is. */
+/** The [low, high] bounds of each continuous action dimension, or null for a dimension that is unbounded. */
 export function actionBounds(space: Space): readonly (readonly [number, number] | null)[] {
   if (space.kind === 'discrete') return []
   return Array.from(space.low, (low, i) => {
@@ -41,8 +41,8 @@ export function actionBounds(space: Space): readonly (readonly [number, number] 
 }
 
 /**
- * Numbers of actions from `low` (-1) to `high` (1) stand for those from one bound of the environment to the other, in a straight line. Choices beside
- * them, and numbers without bounds, stay as they are.
+ * The wrapper rescaleAction: maps continuous actions linearly from [`low`, `high`] (default [-1, 1]) to the environment's bounds. Discrete
+ * components and unbounded dimensions are unchanged.
  */
 export function rescaleActions(inner: VectorEnvironment, options: Options): Layer {
   const bounds = readOptions('rescaleAction', options, { low: -1, high: 1 })
@@ -76,10 +76,13 @@ export function rescaleActions(inner: VectorEnvironment, options: Options): Laye
   }
 }
 
-/** Set apart from the environment's own streams, which are seeded with the same numbers. */
+/** Added to the seeds of the sticky actions' streams, so that they differ from the environment's own streams, which get the same seeds. */
 const STREAM_OFFSET = 4_503_599_627_370_496
 
-/** With `probability` (0.25, Machado et al. 2018) the action executed last is executed again, where it is still allowed; the first of an episode never is. */
+/**
+ * The wrapper stickyActions: with `probability` (default 0.25, Machado et al. 2018), the previous action is repeated if it is still
+ * allowed. The first action of an episode is never replaced.
+ */
 export function stickActions(inner: VectorEnvironment, options: Options): Layer {
   const { probability } = readOptions('stickyActions', options, { probability: 0.25 })
   if (probability < 0 || probability > 1)
@@ -121,7 +124,7 @@ export function stickActions(inner: VectorEnvironment, options: Options): Layer 
   return { environment }
 }
 
-/** Whether the environment allows the choices in row `row` of `actions` where it stands. */
+/** Whether the environment's current masks allow the discrete actions in row `row` of `actions`. */
 function isAllowed({ actionMasks, actionSpace, count }: VectorEnvironment, actions: Int32Array | Float32Array, row: number): boolean {
   if (actionMasks === undefined) return true
   const masks = actionMasks.observations

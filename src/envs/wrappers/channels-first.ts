@@ -1,6 +1,6 @@
 /**
- * Runs created by version 0.1.0 on pictures with channels first have networks that read them as they came, [channels, height, width]. Environments now
- * give every picture channels last, so for such a network it is turned back.
+ * Compatibility with runs that version 0.1.0 created on channels-first images. Their networks read [channels, height, width], but
+ * environments now give every image channels-last, so the image is transposed back for such a network.
  */
 import { sizeOf } from '../spaces.ts'
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
@@ -23,7 +23,9 @@ export function wrapFor(
   )
 }
 
-/** Stacked frames lie side by side, so that only the last length of the input may be a multiple. */
+/**
+ * Whether the network's `input` is this image channels-first. Frames are stacked along the last axis, so only that axis may be a multiple.
+ */
 function readsChannelsFirst(input: readonly number[], { shape, parts }: BoxSpace): boolean {
   if (parts?.length !== 1 || parts[0]!.kind !== 'picture' || input.length !== 3) return false
   const [height = 0, width = 1, channels = 0] = shape

@@ -1,4 +1,7 @@
-/** Rewards cut to +-`limit` (1), so that games whose points differ by thousands are learned with the same settings. [Mnih et al. 2015] */
+/**
+ * Clips rewards to +-`limit` (default 1), so that games whose scores differ by thousands are learned with the same settings. [Mnih et al.
+ * 2015]
+ */
 import { GrapevineError } from '../../util/errors.ts'
 import { readOptions } from '../options.ts'
 import type { VectorEnvironment } from '../types.ts'

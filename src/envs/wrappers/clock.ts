@@ -1,27 +1,27 @@
 /**
- * Finds the element of an observation that counts the steps of an episode, such as the day of a season. An environment that shows its clock has a
- * finite horizon: its time limit is a true end, with no value behind it. [Pardo et al. 2018, arXiv 1712.00378]
+ * Finds a clock: an observation element that counts the steps of an episode, such as the day of a season. An environment that shows its
+ * clock has a finite horizon, so its time limit is a true termination with no value after it. [Pardo et al. 2018, arXiv 1712.00378]
  */
 import type { EpisodeClock } from '../../ports/policy.ts'
 import type { StateArray } from '../memory.ts'
 
-/** Error that is allowed for each step, as a share of the clock's tick. Float32 keeps it for episodes of 100,000 steps. */
+/** The error allowed per step, as a share of the clock's tick. Float32 stays within it for episodes of 100,000 steps. */
 const TICK_TOLERANCE = 0.01
 
-/** Step of an episode from which two ticks have been seen, so that a clock can be told from an element that changed once. */
+/** The steps needed to see two ticks, which tells a clock from an element that changed once. */
 const LEAST_STEPS = 2
 
 export class ClockSearch {
-  /** For saved states. */
+  /** The arrays to save and restore. */
   readonly memory: readonly StateArray[]
-  /** The indices of the elements that may still be a clock come first. */
+  /** Element indices. The first `#counters[0]` of them may still be a clock. */
   readonly #candidates: Int32Array
   readonly #starts: Float32Array
   readonly #ticks: Float32Array
-  /** The number of candidates, and the latest step of an episode that was seen (-1: none). */
+  /** The number of candidates, and the highest step index seen in any episode (-1 before the first). */
   readonly #counters: Int32Array
 
-  /** Looks among the first `width` elements. */
+  /** Searches the first `width` elements of each observation. */
   constructor(width: number) {
     this.#candidates = Int32Array.from({ length: width }, (_, i) => i)
     this.#starts = new Float32Array(width)
@@ -37,7 +37,7 @@ export class ClockSearch {
     return { index, start: this.#starts[index]!, tick: this.#ticks[index]! }
   }
 
-  /** Takes the observation that begins at `observations[from]` and was made after `steps` steps of its episode. */
+  /** Examines the observation that starts at `observations[from]`, which came after `steps` steps of its episode. */
   see(observations: Float32Array, from: number, steps: number): void {
     const counters = this.#counters
     if (counters[0] === 0) return

@@ -1,4 +1,7 @@
-/** Keeps return and length of the last episodes that ended, from the rewards as they pass this wrapper (innermost: the raw ones). */
+/**
+ * The wrapper episodeStatistics: records the returns and lengths of the last episodes. It sees the rewards at its own position among the
+ * wrappers, so they are raw if it is innermost.
+ */
 import { GrapevineError } from '../../util/errors.ts'
 import { RunningEpisodes } from '../agents/running-episodes.ts'
 import { readOptions } from '../options.ts'
@@ -6,15 +9,15 @@ import type { VectorEnvironment } from '../types.ts'
 import { type Layer, overlay } from './layer.ts'
 
 export interface EpisodeStatistics {
-  /** Episodes that ended, all told. */
+  /** The total number of finished episodes. */
   readonly episodes: number
-  /** Returns of the last `window` of them, oldest first. */
+  /** The returns of the last `window` episodes, oldest first. */
   returns(): number[]
-  /** Their lengths in steps. */
+  /** The lengths of the last `window` episodes in steps, oldest first. */
   lengths(): number[]
 }
 
-/** `window` (100) episodes are remembered. */
+/** Keeps the last `window` episodes (default 100). */
 export function keepEpisodes(
   inner: VectorEnvironment,
   options: Readonly<Record<string, unknown>>,

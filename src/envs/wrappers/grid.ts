@@ -7,7 +7,7 @@ import { spansOf } from './spans.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
-/** `size` values of a row, from `from` on, that hold one channel after the other. */
+/** A channels-first image within a flat row: `size` values starting at index `from`. */
 export interface Planes {
   readonly from: number
   readonly size: number
@@ -21,8 +21,8 @@ export function interleave({ from, size, channels }: Planes, source: ArrayLike<n
 }
 
 /**
- * `part` counts from 0; `channelsFirst` is 0 or 1; `scale` is the value that scalePictures makes 1, and 0 leaves that to the bounds. `planes` is null
- * where the channels are last already. Throws `option`.
+ * The observation space after the wrapper `grid`. In `options`, `part` counts from 0 and `channelsFirst` is 0 or 1. `scale` is the value
+ * that scalePictures maps to 1; with 0, the bounds decide. The returned `planes` is null if the channels are already last. Throws `option`.
  */
 export function gridOf(inner: BoxSpace, options: Options): { readonly space: BoxSpace; readonly planes: Planes | null } {
   const { part, height, width, channelsFirst, scale } = readOptions('grid', options, {

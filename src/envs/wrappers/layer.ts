@@ -1,4 +1,7 @@
-/** How a wrapper is laid over a vector environment: it says what it changes; everything else, saved states included, passes through. */
+/**
+ * The building blocks of vector environment wrappers. A wrapper states what it changes; everything else, including saved state, passes
+ * through.
+ */
 import { checkStateLength, packArrays, type StateArray, unpackArrays } from '../memory.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 import type { RunningMoments } from './moments.ts'
@@ -6,18 +9,18 @@ import type { ValueNormaliser } from './values.ts'
 
 /** What a wrapper is given beside its environment and its options. */
 export interface WrapContext {
-  /** Statistics to count into, from this wrapper's first on; empty: it makes its own. */
+  /** Existing statistics that the wrapper should update, starting with its own first one. If empty, the wrapper creates its own. */
   readonly shared: readonly RunningMoments[]
-  /** Null where the environment is evaluated or played. */
+  /** Null if the environment is used for evaluation or playing instead of training. */
   readonly training: Training | null
 }
 
 export interface Training {
-  /** `finding` continues a sentence whose subject is the environment. */
+  /** Warns the user. `finding` continues a sentence whose subject is the environment. */
   warn(finding: string): void
 }
 
-/** A wrapped environment, and what of the wrapper others need to see. */
+/** A wrapped environment, and the parts of its wrapper that other code needs. */
 export interface Layer {
   readonly environment: VectorEnvironment
   /** Statistics that belong to the replica. */
@@ -26,15 +29,18 @@ export interface Layer {
   /** [n] rewards of the last step as they were before this wrapper changed them. */
   readonly rawRewards?: Float32Array
   readonly scaling?: Scaling
-  /** Of a normaliser that lets rewards pass: scales them in place by what it knows now. */
+  /** Offered by a deferred reward normaliser: scales stored rewards in place with the current statistics. */
   readonly scaleRewards?: (rewards: Float32Array) => void
-  /** Of a normaliser of rewards: changes its gamma. */
+  /** Offered by a reward or value normaliser: changes its gamma. */
   readonly discount?: (gamma: number) => void
 }
 
-/** How a normaliser scales observations by what it knows now. */
+/** Access to an observation normaliser's current statistics. */
 export interface Scaling {
-  /** Set before the first reset: the environment gives observations as they are, which are counted all the same, for somebody who keeps them. */
+  /**
+   * If true, the environment returns raw observations but still updates the statistics, for a caller that stores them and normalises later.
+   * Set this before the first reset.
+   */
   deferred: boolean
   /** Scales rows of observations in place. */
   apply(observations: Float32Array): void
@@ -45,15 +51,18 @@ export interface Scaling {
 export interface Changes extends Partial<Pick<VectorEnvironment, 'observationSpace' | 'actionSpace'>> {
   reset?(seed: number | null, observations: Float32Array): void
   step?(actions: Int32Array | Float32Array, out: VectorBuffers): void
-  /** Of a wrapper that changes actions, where the inner environment has `begin`; null: it changes them anew whenever it is asked, so its steps cannot begin early. */
+  /**
+   * For a wrapper that changes actions, if the inner environment has `begin`. Null disables `begin`, for a wrapper whose change differs
+   * from call to call.
+   */
   begin?: ((actions: Int32Array | Float32Array) => void) | null
   /** Called after the inner environment wrote the first observations of the flagged rows. */
   restarted?(flags: Uint8Array, observations: Float32Array): void
-  /** Replaces restart altogether, where the inner rows are of another size. */
+  /** Replaces `restart` entirely, for a wrapper whose inner observations have another size. */
   restart?(flags: Uint8Array, observations: Float32Array): void
 }
 
-/** `inner` with `changes`; `memory` is the wrapper's own state, saved in front of the inner one's. */
+/** Returns `inner` with `changes` applied. `memory` is the wrapper's own state, which is saved before the inner environment's. */
 export function overlay(inner: VectorEnvironment, changes: Changes, memory: readonly StateArray[] = []): VectorEnvironment {
   const { restarted } = changes
   const ownBytes = memory.reduce((sum, array) => sum + array.byteLength, 0)
@@ -101,8 +110,8 @@ export function overlay(inner: VectorEnvironment, changes: Changes, memory: read
 }
 
 /**
- * Of a wrapper that changes nothing but observations, each by itself: `change` works on one row of `values`. `learn` sees the new observations before
- * they are changed, `flags` telling which rows have one; null: all. Rows of absent agents have none.
+ * The changes for a wrapper that only transforms each observation on its own. `change` transforms one row of `values` in place. `learn`
+ * sees the new observations first; its `flags` mark the rows that have one, or are null for all rows. Absent agents have no observation.
  */
 export function changingObservations(
   inner: VectorEnvironment,

@@ -1,6 +1,6 @@
 /**
- * Normalisation with running moments, as Gymnasium's NormalizeObservation and NormalizeReward (Andrychowicz et al. 2021 found both to
- * matter for continuous control). The moments belong to the replica: a policy is worth nothing without those it was trained with.
+ * Normalisation with running statistics, like Gymnasium's NormalizeObservation and NormalizeReward (Andrychowicz et al. 2021 found that
+ * both matter for continuous control). The statistics belong to the replica, because a policy is useless without those it was trained with.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { readOptions } from '../options.ts'
@@ -10,15 +10,18 @@ import { changingObservations, forEnded, type Layer, overlay, type Scaling, type
 import { RunningMoments } from './moments.ts'
 import { normalisedSpans } from './spans.ts'
 
-/** With deferred scaling, the mean return that critics are left to learn at most: returns that hardly vary would else grow without bound. [SimbaV2, arXiv 2502.15280] */
+/**
+ * With deferred scaling, the largest mean return after scaling. Returns that hardly vary would otherwise be scaled up without bound.
+ * [SimbaV2, arXiv 2502.15280]
+ */
 export const MOST_MEAN_RETURN = 5
 
 type Options = Readonly<Record<string, unknown>>
 
 /**
- * Observations minus their running mean, over their running deviation, clipped to +-`clip` (10); `epsilon` (1e-8) is added to the variance.
- * Each observation is counted before it is normalised; final observations are normalised but not counted. Of several parts, pictures and
- * what lies between 0 and 1 anyway are left alone.
+ * Subtracts the running mean from observations, divides by the running standard deviation, and clips to +-`clip` (default 10). `epsilon`
+ * (default 1e-8) is added to the variance. Each observation updates the statistics before it is normalised; final observations are
+ * normalised but not counted. In an observation with several parts, images and parts bounded by 0 and 1 are left unchanged.
  */
 export function normaliseObservations(inner: VectorEnvironment, options: Options, { shared }: WrapContext): Layer {
   const { clip, epsilon } = readOptions('normaliseObservations', options, { clip: 10, epsilon: 1e-8 })
@@ -31,14 +34,14 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   const moments = shared[0] ?? new RunningMoments(size)
   const mean = new Float64Array(size)
   const scale = new Float64Array(size)
-  /** What is counted of some of the rows, one after the other. */
+  /** A buffer for the normalised elements of the counted rows, packed without gaps. */
   const counted = new Float32Array(count * size)
 
   const readMoments = (): void => {
     moments.read(mean, scale)
     for (let i = 0; i < size; i++) scale[i] = 1 / Math.sqrt(scale[i]! + epsilon)
   }
-  /** Counts the rows whose flag is 1 (null: all). */
+  /** Adds the rows whose flag is 1 to the statistics. Null `flags` mean all rows. */
   const learnFrom = (observations: Float32Array, flags: Uint8Array | null): void => {
     let rows = 0
     if (flags === null && size === width) moments.add(observations, count)
@@ -89,8 +92,9 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
 }
 
 /**
- * Rewards over the running deviation of the discounted return (`gamma` 0.99), clipped to +-`clip` (10); the mean is left alone, so that
- * no reward changes its sign. `epsilon` (1e-8) is added to the variance. `deferred`: rewards pass as they are, and whoever keeps them scales them later.
+ * Divides rewards by the running standard deviation of the discounted return (`gamma`, default 0.99), and clips to +-`clip` (default 10).
+ * The mean is not subtracted, so no reward changes its sign. `epsilon` (default 1e-8) is added to the variance. With `deferred`, rewards
+ * pass unchanged, and the learner scales the stored ones later.
  */
 export function normaliseRewards(inner: VectorEnvironment, options: Options, { shared }: WrapContext): Layer {
   let { gamma, clip, epsilon, deferred } = readOptions('normaliseRewards', options, {
@@ -145,7 +149,10 @@ export function normaliseRewards(inner: VectorEnvironment, options: Options, { s
   return { environment, moments: [moments], rawRewards, discount, ...(deferred ? { scaleRewards } : {}) }
 }
 
-/** `count` values from `at` on, by the moments from `first` on. As a closure with Math.max it takes twice as long, which replayed batches notice. */
+/**
+ * Normalises `count` values starting at `at`, with the statistics starting at `first`. A closure with Math.max takes twice as long, which
+ * shows when replay batches are normalised.
+ */
 function standardise(
   values: Float32Array,
   at: number,

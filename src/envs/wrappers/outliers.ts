@@ -1,7 +1,7 @@
 /**
- * The wrapper screenOutliers: in training, a reward or an element of an observation that lies far outside all values so far is replaced before any
- * statistic, replay buffer or network sees it. Values that keep coming are real, as a jackpot or a crash penalty is, and then pass unchanged.
- * Distances are measured in ranges: the largest minus the smallest value that has passed. Images are not screened.
+ * The wrapper screenOutliers. In training, a reward or observation element that lies far outside all earlier values is replaced before any
+ * statistic, replay buffer or network sees it. Outliers that keep recurring are real, like a jackpot or a crash penalty, and then pass
+ * unchanged. Distances are measured in ranges, where a range is the largest minus the smallest accepted value. Images are not screened.
  */
 import type { StateArray } from '../memory.ts'
 import { refuseOptions } from '../options.ts'
@@ -9,22 +9,37 @@ import type { BoxSpace, VectorEnvironment } from '../types.ts'
 import { changingObservations, type Layer, overlay, type WrapContext } from './layer.ts'
 import { spansOf } from './spans.ts'
 
-/** Ranges beyond which a value is an outlier, and to which it is cut. A goal's first reward can be an outlier, so a reward stays a strong signal. */
+/**
+ * A value more than `ranges` ranges away is an outlier, and is clipped to `kept` ranges. A goal's first reward can be an outlier, so a
+ * clipped reward remains a strong signal.
+ */
 const OUTLIER = { reward: { ranges: 1_000, kept: 1_000 }, observation: { ranges: 100, kept: 10 } }
 
-/** Ranges, of at least 1, beyond which a value is absurd: the nearest usual value replaces it, and the user is warned. */
+/**
+ * A value more than this many ranges away (a range counting as at least 1) is absurd. The nearest accepted value replaces it, and the user
+ * is warned.
+ */
 const ABSURD_RANGES = 10_000
 
-/** The range of values that have all been equal. They tell nothing about the scale, so the first other value is rarely doubted. */
+/**
+ * The range to assume while all values have been equal. They say nothing about the scale, so the first different value is rarely an
+ * outlier.
+ */
 const UNKNOWN_RANGE = 10_000
 
-/** Outliers are real from this occasion on. Those within so many steps of an occasion belong to it, as the steps of one diverged episode do. */
+/**
+ * Outliers are accepted as real on their `real`th separate occasion. Those within `steps` steps of an occasion's start belong to it, like
+ * the steps of one diverged episode.
+ */
 const OCCASION = { real: 3, steps: 100 }
 
-/** Steps without an outlier after which its occasions are forgotten. A rare reward can decide the policy, whereas a rare observation is clipped anyway. */
+/**
+ * The steps after which earlier occasions of an outlier are forgotten. A rare reward can decide the policy, whereas a rare observation is
+ * clipped anyway.
+ */
 const REMEMBERED_STEPS = { reward: 100_000, observation: 1_000 }
 
-/** Elements of one part of an observation beyond which it counts as an image. */
+/** An observation part with more elements than this counts as an image, and is not screened. */
 const MAX_SCREENED_VALUES = 1_024
 
 export function screenOutliers(inner: VectorEnvironment, options: Readonly<Record<string, unknown>>, { training }: WrapContext): Layer {
@@ -60,7 +75,7 @@ function screenedElements(space: BoxSpace): Int32Array {
   return Int32Array.from(vectors.flatMap(({ from, size }) => Array.from({ length: size }, (_, i) => from + i)))
 }
 
-/** The values that have passed, for each screened element of a row. */
+/** The range of accepted values for each screened element of a row. */
 class Ranges {
   readonly memory: readonly StateArray[]
   readonly #kind: 'reward' | 'observation'
@@ -73,7 +88,7 @@ class Ranges {
   /** The step at which the last occasion began. */
   readonly #since: Float64Array
 
-  /** `elements`: indices into a row. `steps`: the wrapper's count, in its only element. */
+  /** `elements` are indices into a row. `steps` holds the wrapper's step count in its only element. */
   constructor(kind: 'reward' | 'observation', elements: Int32Array, steps: Float64Array, warn: (message: string) => void) {
     this.#kind = kind
     this.#elements = elements
@@ -97,7 +112,7 @@ class Ranges {
     return isAbsurd
   }
 
-  /** For a value of element `i` that lies outside its range. */
+  /** Accepts or replaces a value of element `i` that lies outside its range. Returns true if the value was absurd. */
   #judge(values: Float32Array, at: number, i: number): boolean {
     const [value, low, high] = [values[at]!, this.#low[i]!, this.#high[i]!]
     const nearest = Math.min(high, Math.max(low, value))
@@ -116,7 +131,7 @@ class Ranges {
     return isAbsurd
   }
 
-  /** Counts an outlier of element `i`. */
+  /** Counts an outlier of element `i`, and returns true if outliers have recurred often enough to be real. */
   #isReal(i: number): boolean {
     const passed = this.#steps[0]! - this.#since[i]!
     if (passed < OCCASION.steps) return false

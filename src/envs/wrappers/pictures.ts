@@ -1,4 +1,6 @@
-/** Pictures as networks like them: numbers from 0 to 1 instead of bytes. What stands beside a picture is left alone. */
+/**
+ * The wrapper scalePictures: scales images from their bounds, usually 0 to 255, to [0, 1]. Other parts of the observation are unchanged.
+ */
 import { GrapevineError } from '../../util/errors.ts'
 import { refuseOptions } from '../options.ts'
 import { sizeOf } from '../spaces.ts'
@@ -6,13 +8,13 @@ import type { BoxSpace, VectorEnvironment } from '../types.ts'
 import { changingObservations, type Layer, overlay } from './layer.ts'
 import { type Span, spansOf } from './spans.ts'
 
-/** The darkest and the brightest value of a picture. */
+/** An image's position in a flat row, and its lowest and highest possible value. */
 export interface Brightness extends Pick<Span, 'from' | 'size'> {
   readonly low: number
   readonly high: number
 }
 
-/** Of every picture whose values have bounds. */
+/** The value range of every image part that has finite bounds. */
 export function brightnesses(space: BoxSpace): readonly Brightness[] {
   return spansOf(space)
     .filter(({ kind }) => kind === 'picture')
@@ -23,7 +25,7 @@ export function brightnesses(space: BoxSpace): readonly Brightness[] {
     .filter(({ low, high }) => Number.isFinite(low) && Number.isFinite(high) && low < high)
 }
 
-/** Each picture from its lowest bound to its highest becomes one from 0 to 1. */
+/** Maps each image linearly from its bounds to [0, 1]. */
 export function scalePictures(inner: VectorEnvironment, options: Readonly<Record<string, unknown>>): Layer {
   refuseOptions('scalePictures', options)
   const { observationSpace } = inner

@@ -1,4 +1,4 @@
-/** What stands where in a row of observations, for wrappers that treat pictures and vectors differently. */
+/** Locates the parts of a flat observation, for wrappers that treat images and vectors differently. */
 import type { BoxSpace } from '../types.ts'
 
 export interface Span {
@@ -8,7 +8,7 @@ export interface Span {
   readonly shape: readonly number[]
 }
 
-/** One for each part, in order; a space without parts is one vector of its shape. */
+/** One span per part, in order. A space without parts is one vector with the space's shape. */
 export function spansOf({ shape, low, parts }: BoxSpace): readonly Span[] {
   if (parts === undefined) return [{ kind: 'vector', from: 0, size: low.length, shape }]
   let from = 0
@@ -26,7 +26,7 @@ export function axesOf(space: BoxSpace, part: number): readonly number[] {
   return axes ?? shape
 }
 
-/** Vectors that are not between 0 and 1 by their bounds, as choices and flags are, which networks read as they stand. */
+/** The vector parts whose bounds are not within [0, 1]. One-hot values and flags are within it, and need no normalising. */
 export function openVectors(space: BoxSpace): readonly Span[] {
   const isOpen = ({ kind, from, size }: Span): boolean => {
     const lies = (bounds: Float32Array) => bounds.subarray(from, from + size).every((bound) => bound >= 0 && bound <= 1)
@@ -35,7 +35,10 @@ export function openVectors(space: BoxSpace): readonly Span[] {
   return spansOf(space).filter(isOpen)
 }
 
-/** What normaliseObservations works on: everything of an observation that is of a piece; of several parts the open vectors, where there are any. */
+/**
+ * The spans that normaliseObservations normalises: the `openVectors` of an observation with several parts, if there are any, and otherwise
+ * the whole observation.
+ */
 export function normalisedSpans(space: BoxSpace): readonly Span[] {
   const open = openVectors(space)
   return spansOf(space).length > 1 && open.length > 0 ? open : [{ kind: 'vector', from: 0, size: space.low.length, shape: space.shape }]

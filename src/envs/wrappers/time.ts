@@ -1,4 +1,4 @@
-/** Wrappers that look across steps: a time limit, and the last few observations seen at once. */
+/** The wrappers timeLimit and frameStack, which keep state across steps. */
 import { assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../limits.ts'
@@ -10,7 +10,10 @@ import { spansOf } from './spans.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
-/** Truncates episodes after `steps` (required). Needs an environment that can restart single rows: all that the registry makes can. */
+/**
+ * Truncates episodes after `steps` steps (a required option). The environment must be able to restart single rows, as all from the registry
+ * can.
+ */
 export function limitSteps(inner: VectorEnvironment, options: Options): Layer {
   const { steps } = readOptions('timeLimit', options, { steps: 0 })
   requireCount('timeLimit', 'steps', steps)
@@ -44,7 +47,7 @@ export function limitSteps(inner: VectorEnvironment, options: Options): Layer {
           if (begunAgain || over) elapsed[row] = 0
           if (!over) continue
           if (team?.absent[row] !== 1) out.truncated[row] = 1
-          // An episode that ended by itself has its final observation and its successor already.
+          // An episode that ended by itself already has its final observation, and the next episode has begun.
           if (begunAgain) continue
           late = true
           flags[row] = 1
@@ -66,8 +69,8 @@ export function limitSteps(inner: VectorEnvironment, options: Options): Layer {
 }
 
 /**
- * Shows the last `frames` (4) observations at once, oldest first along the last axis; an episode begins with its first observation
- * repeated, as in Gymnasium. Where images stand beside vectors or grids, the images alone are stacked.
+ * Stacks the last `frames` observations (default 4) along the last axis, oldest first. As in Gymnasium, an episode begins with its first
+ * observation repeated. If an observation has images as well as vectors or grids, only the images are stacked.
  */
 export function stackFrames(inner: VectorEnvironment, options: Options): Layer {
   const { frames } = readOptions('frameStack', options, { frames: 4 })
@@ -84,11 +87,14 @@ export function stackFrames(inner: VectorEnvironment, options: Options): Layer {
   const plainFinal = new Float32Array(count * width)
   /** [n, wide] */
   const stack = new Float32Array(count * wide)
-  /** The caller's buffers with our own observations, made anew when others are passed. */
+  /**
+   * The caller's last buffers. `plainOut` is a copy of them with the unstacked observation arrays, and is rebuilt when the caller passes
+   * other buffers.
+   */
   let caller: VectorBuffers | null = null
   let plainOut: VectorBuffers
 
-  /** Calls `visit` with where each cell begins in a plain row, and where in a stacked one. */
+  /** Calls `visit` with each cell's start index in the unstacked row and in the stacked row. */
   const eachCell = (row: number, visit: (from: number, to: number, depth: number, stride: number) => void): void => {
     let from = row * width
     let to = row * wide
@@ -145,14 +151,14 @@ export function stackFrames(inner: VectorEnvironment, options: Options): Layer {
   return { environment }
 }
 
-/** `cells` of `depth` values each, of which the last `frames` are shown. */
+/** One part of a stacked observation: `cells` cells of `depth` values each, for which the last `frames` frames are kept. */
 export interface StackedRun {
   readonly cells: number
   readonly depth: number
   readonly frames: number
 }
 
-/** One for each part of an observation. */
+/** One run per part of the observation. */
 export function stackedRuns(space: BoxSpace, frames: number): readonly StackedRun[] {
   const spans = spansOf(space)
   const isImage = spans.map(({ kind }, i) => kind === 'picture' && !space.parts![i]!.isGrid)

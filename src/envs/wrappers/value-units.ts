@@ -1,22 +1,25 @@
 /**
  * The units in which a critic learns, as pure functions of the statistics that the wrapper normaliseValues keeps:
  *
- *   return of (reward - centre) = deviation * critic's output + mean
+ *     return of (reward - centre) = deviation * critic's output + mean
  *
- * A constant may be taken from every reward only while no action changes the length of an episode, so `centre` is 0 once lengths have varied.
- * [Reward centring: Naik et al. 2024, arXiv 2405.09999]
+ * Subtracting a constant from every reward is safe only while no action changes an episode's length, so `centre` is 0 once lengths have
+ * varied. [Reward centring: Naik et al. 2024, arXiv 2405.09999]
  */
 import type { PolicyFacts } from '../../ports/policy.ts'
 import type { Moments } from './moments.ts'
 
-/** The elements of the three normalisers, in their order. `popArt` leaves the square out, and counts its value targets in place of returns. */
+/**
+ * The element indices of the wrapper's three normalisers: STEP, RETURN and HORIZON. With `popArt`, RETURN holds the learner's value targets
+ * instead of returns, and its square is unused.
+ */
 export const STEP = { reward: 0, lengthsVary: 1, terminated: 2, size: 3 } as const
 export const RETURN = { value: 0, square: 1, size: 2 } as const
 export const HORIZON = { length: 0, clockIndex: 1, clockStart: 2, clockTick: 3, size: 4 } as const
 
 export interface ValueOptions {
   readonly gamma: number
-  /** Whether the learner counts its own value targets, and rescales the critic's last layer when their statistics change. */
+  /** True if the learner adds its own value targets to the statistics, and rescales the critic's last layer when they change (PopArt). */
   readonly popArt: boolean
 }
 
@@ -29,13 +32,16 @@ export interface ValueUnits {
   readonly deviation: number
 }
 
-/** The critic's outputs as they are. */
+/** The units of a critic that is not normalised. */
 export const RAW_UNITS: ValueUnits = { centre: 0, mean: 0, deviation: 1 }
 
-/** Deviations up to which rare large returns may reach. Their size is estimated from the fourth moment. [After SimbaV2, arXiv 2502.15280] */
+/**
+ * Rare large returns are kept within this many deviations. Their size is estimated from the fourth moment. [After SimbaV2, arXiv
+ * 2502.15280]
+ */
 const MOST_DEVIATIONS = 10
 
-/** Share of the rewards' size below which a deviation is the rounding error of float32. */
+/** A deviation below this share of the mean reward's magnitude is only float32 rounding error. */
 const ROUNDING = 1e-7
 
 export function valueUnits(steps: Moments, returns: Moments, { gamma, popArt }: ValueOptions): ValueUnits {
@@ -51,7 +57,7 @@ export function valueUnits(steps: Moments, returns: Moments, { gamma, popArt }: 
   return { centre, mean, deviation: Math.max(least, Math.sqrt(variance), rare / MOST_DEVIATIONS) }
 }
 
-/** The value of the best critic that ignores its observation, where this share of all steps terminates. */
+/** The value that the best constant critic predicts, given the mean reward and the share of steps that terminate. */
 function constantValue(reward: number, gamma: number, terminatedShare: number): number {
   const lost = 1 - gamma * (1 - terminatedShare)
   return lost > 0 ? reward / lost : 0

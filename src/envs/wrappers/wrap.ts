@@ -1,7 +1,7 @@
 /**
- * The wrappers by id, as the manifest names them, and how they are put around a vector environment, innermost first.
+ * The wrappers by their ids in the manifest, and `wrapVector`, which applies them to a vector environment, innermost first.
  *
- *   const env = wrapVector(makeVectorEnv('Pendulum-v1', 16), [{ id: 'normaliseObservations', options: {} }])
+ *     const env = wrapVector(makeVectorEnv('Pendulum-v1', 16), [{ id: 'normaliseObservations', options: {} }])
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
@@ -47,19 +47,19 @@ const wrappers: Readonly<Record<string, Wrap>> = {
 
 /** A vector environment with everything that its wrappers keep. */
 export interface WrappedVector extends VectorEnvironment {
-  /** Moments of the normalisers, innermost first: part of the replica. */
+  /** The normalisers' statistics, innermost first. They are part of the replica. */
   readonly moments: readonly RunningMoments[]
-  /** [n] rewards of the last step before any wrapper changed them; null where none does (then the step's own are raw). */
+  /** [n] The last step's rewards before any wrapper changed them. Null if no wrapper changes rewards. */
   readonly rawRewards: Float32Array | null
-  /** Of normaliseObservations, where nothing changes observations after it; null elsewhere. */
+  /** The scaling of normaliseObservations. Null without that wrapper, or if a later wrapper changes the observations. */
   readonly scaling: Scaling | null
-  /** Of a deferred normaliseRewards; null without one. */
+  /** Scales stored rewards with a deferred normaliseRewards. Null without one. */
   readonly scaleRewards: ((rewards: Float32Array) => void) | null
-  /** Of normaliseValues; null without one. */
+  /** The statistics of normaliseValues, or null without that wrapper. */
   readonly values: ValueNormaliser | null
   /** Changes the gamma of normaliseRewards or normaliseValues; absent without one. */
   readonly discount?: Layer['discount']
-  /** Of the outermost episodeStatistics; null without one. */
+  /** The statistics of the outermost episodeStatistics wrapper, or null without one. */
   readonly statistics: EpisodeStatistics | null
 }
 
@@ -68,21 +68,24 @@ export function wrapperIds(): string[] {
   return Object.keys(wrappers)
 }
 
-/** The normalisers of a wrapper before any sample. Those of normaliseObservations have the size 0 here, since theirs depends on the environment. */
+/**
+ * A wrapper's normalisers before any sample. That of normaliseObservations has size 0 here, because its real size depends on the
+ * environment.
+ */
 export function emptyNormalisers(id: string): Moments[] {
   const sizes = { normaliseObservations: [0], normaliseRewards: [1], normaliseValues: VALUE_NORMALISER_SIZES }[id] ?? []
   return sizes.map((size) => ({ count: 0, mean: new Float64Array(size), m2: new Float64Array(size) }))
 }
 
-/** Deals the normalisers of a replica out to its wrappers: one list for each wrapper, which is empty if it keeps no statistics. */
+/** Splits a replica's normalisers into one list per wrapper. The list is empty for a wrapper without statistics. */
 export function normalisersByWrapper(uses: readonly WrapperUse[], normalisers: readonly Moments[]): Moments[][] {
   const left = [...normalisers]
   return uses.map(({ id }) => left.splice(0, emptyNormalisers(id).length))
 }
 
 /**
- * Throws `unknown_wrapper` for an id that is none, `option` or `wrapper` for one that does not suit the environment. `shared`: the moments of
- * another vector in the same wrappers, which this one's normalisers count into.
+ * Wraps `environment`. `shared` has the statistics of another vector with the same wrappers, which this vector's normalisers then update
+ * too. Throws `unknown_wrapper` for an unknown id, and `option` or `wrapper` for a wrapper that does not suit the environment.
  */
 export function wrapVector(
   environment: VectorEnvironment,
@@ -122,13 +125,13 @@ export function wrapVector(
   }
 }
 
-/** Networks take [n] or [height, width, channels]: matrices, and whatever has more dimensions, become vectors. */
+/** Networks take [n] or [height, width, channels], so observations with any other number of axes are flattened. */
 function forNetworks(space: BoxSpace): BoxSpace {
   const { shape, low } = space
   return shape.length === 1 || shape.length === 3 ? space : { ...space, shape: [low.length] }
 }
 
-/** The methods of an environment that may be a class instance, whose methods a spread leaves behind. */
+/** Copies an environment into a plain object with bound methods, because spreading a class instance would lose its methods. */
 function bound(environment: VectorEnvironment): VectorEnvironment {
   const { actionMasks, team, movers, begin, taken, finalInfo, ignore, restart, saveState, restoreState, render } = environment
   return {

@@ -1,24 +1,33 @@
-/** Which algorithm suits an environment best: by the presets' results, or without a preset by its spaces and the time of a step. Pure. */
+/**
+ * Pure functions that choose the best algorithm for an environment: by its presets' results or, without a preset, by its spaces and step
+ * time.
+ */
 import type { VectorEnvironment } from '../../envs/types.ts'
 import { algorithmNamed, DEFAULT_ALGORITHM, PREFERRED_ALGORITHMS } from '../algorithms/registry.ts'
 import { hasPicture } from '../networks/pictures.ts'
 import { CLASSIC_PRESET, hasBoundedActions, hasPreset, preset } from '../presets.ts'
 
-/** `settings`: the usual algorithm does not accept what was given. `policy`: it trained the policy that the run starts from. */
+/**
+ * Why an algorithm was chosen. `settings`: the usual algorithm does not accept the given settings. `policy`: it trained the policy that the
+ * run starts from.
+ */
 export type AlgorithmReason = 'given' | 'best_result' | 'general' | 'classic' | 'settings' | 'slow_steps' | 'policy' | 'goals'
 
-/** Returns tie within this share of the best one: seeds differ by as much. */
+/** Returns within this share of the best one count as a tie, because seeds differ by as much. */
 const TIED_WITHIN = 0.05
 
 /** Step time from which SAC's fewer steps outweigh its updates, even with eight environments in parallel (docs/measurements.md, "PPO or SAC"). */
 export const SLOW_STEP_MS = 20
 
-/** The default of version 0.2.0. */
+/** The algorithm that version 0.2.0 chose by default. */
 export function classicAlgorithm(environment: string): string {
   return PREFERRED_ALGORITHMS.find((algorithm) => hasPreset(algorithm, environment, CLASSIC_PRESET)) ?? DEFAULT_ALGORITHM
 }
 
-/** The one whose preset reached the highest return; the preferred one in a tie. Greedy returns are not compared with those of training. */
+/**
+ * The algorithm whose preset reached the highest return; ties go to the preferred one. Greedy returns are not compared with training
+ * returns.
+ */
 export function bestAlgorithm(environment: string): string {
   const tuned = PREFERRED_ALGORITHMS.filter((algorithm) => hasPreset(algorithm, environment))
   const isGreedy = (algorithm: string) => algorithmNamed(algorithm).epsilon !== undefined
@@ -28,7 +37,10 @@ export function bestAlgorithm(environment: string): string {
   return comparable.find((algorithm) => returnOf(algorithm) >= best - TIED_WITHIN * Math.abs(best)) ?? DEFAULT_ALGORITHM
 }
 
-/** Whether SAC reaches a return sooner than PPO. Measured for one agent and dense networks only; convolutions make each update far slower. */
+/**
+ * Whether SAC reaches a given return sooner than PPO. This was measured only for one agent and dense networks; convolutions make each
+ * update far slower.
+ */
 export function replayPays(stepMs: number, one: Pick<VectorEnvironment, 'observationSpace' | 'actionSpace' | 'count'>): boolean {
   return stepMs >= SLOW_STEP_MS && one.count === 1 && hasBoundedActions(one.actionSpace) && !hasPicture(one.observationSpace)
 }

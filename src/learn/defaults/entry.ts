@@ -1,6 +1,7 @@
 /**
- * What a run from an entry of rl-zoo3 has in the place of a preset: Stable-Baselines3's networks, and no wrapper that it would not apply. Nothing here
- * reads a preset or the recipe, and a hyperparameter that the algorithm's `sb3` does not name keeps the initial value of its rule.
+ * The stand-in for a preset in a run from an rl-zoo3 entry: Stable-Baselines3's networks, and only the wrappers that it would apply.
+ * Nothing here reads a preset or the adaptive defaults. A hyperparameter that the algorithm's `sb3` does not name keeps its rule's initial
+ * value.
  */
 import type { BoxSpace } from '../../envs/types.ts'
 import { brightnesses } from '../../envs/wrappers/pictures.ts'
@@ -13,14 +14,17 @@ import type { NetworkPlan } from '../networks/networks.ts'
 const conv = (filters: number, kernel: number, stride: number): LayerSpec => ({ kind: 'conv', filters, kernel, stride, activation: 'relu' })
 const dense = (units: number, activation: Activation): LayerSpec => ({ kind: 'dense', units, activation })
 
-/** NatureCNN [Mnih et al. 2015], the pixels on a side that it needs at least, and its features in CnnPolicy and in MultiInputPolicy. */
+/**
+ * NatureCNN [Mnih et al. 2015]: its layers, the smallest image side that it accepts, and its feature count in CnnPolicy and in
+ * MultiInputPolicy.
+ */
 const NATURE_CNN = { layers: [conv(32, 8, 4), conv(64, 4, 2), conv(64, 3, 1)], leastSide: 36, features: 512, featuresInDict: 256 }
 
-/** For an algorithm that has `sb3`. The entry's `n_timesteps` replaces the horizon. */
+/** The algorithm must have `sb3`. The horizon is a placeholder, which the entry's `n_timesteps` replaces. */
 export function entryPreset(algorithm: string): Preset {
   const { hyperparameters, period, layers, activation, critic } = algorithmNamed(algorithm).sb3!
   const hidden = layers.map((units) => dense(units, activation))
-  // Only a state-value critic is a head beside the policy's.
+  // With a state-value critic, policy and value each get their own hidden layers as a head. Otherwise the layers form the torso.
   const network = critic === 'vf' ? { torso: [], head: hidden } : { torso: hidden, head: [] }
   return { hyperparameters, network, horizonSteps: 1, period, result: null }
 }
@@ -40,7 +44,7 @@ export function withNatureCnn(
   return { ...plan, ...(isBare && { torso: [], head: [] }), ...(fits && { pictures: [...NATURE_CNN.layers, dense(features, 'relu')] }) }
 }
 
-/** Stable-Baselines3 scales images, and its AtariWrapper clips rewards. */
+/** The wrappers that match Stable-Baselines3, which scales images, and whose AtariWrapper clips rewards. */
 export function entryWrappers(space: BoxSpace, isAtari: boolean): readonly WrapperUse[] {
   const ids = [...(brightnesses(space).length > 0 ? ['scalePictures'] : []), ...(isAtari ? ['clipRewards'] : [])]
   return ids.map((id) => ({ id, options: {} }))

@@ -1,4 +1,7 @@
-/** What a new run takes from the policy that it starts from, so that the weights compute what they did. What the user chose wins. */
+/**
+ * The wrappers, layers and normalisers that a new run inherits from the policy that it starts from, so that the weights compute the same
+ * function. The user's choices take precedence.
+ */
 import type { VectorEnvironment } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import { emptyNormalisers, normalisersByWrapper, type WrapperUse } from '../../envs/wrappers/wrap.ts'
@@ -11,7 +14,10 @@ import { isConvolutional } from '../networks/pictures.ts'
 const OF_OBSERVATIONS = ['grid', 'scalePictures', 'normaliseObservations', 'frameStack']
 const OF_ACTIONS = ['rescaleAction', 'clipAction']
 
-/** `usual`, with the source's wrappers of observations and of actions where these have the shapes that it was trained with. */
+/**
+ * `usual`, with the source policy's observation and action wrappers in place of its own, if they give the shapes that the source was
+ * trained with.
+ */
 export function inheritedWrappers(
   { network, wrappers }: Architecture,
   usual: readonly WrapperUse[],
@@ -25,7 +31,7 @@ export function inheritedWrappers(
         wrappers.filter(({ id }) => ids.includes(id)),
       )
     } catch (error) {
-      // They were made for other spaces.
+      // The source's wrappers do not fit this environment's spaces.
       if (error instanceof GrapevineError) return null
       throw error
     }
@@ -47,7 +53,10 @@ interface ChosenLayers {
   readonly convolutions?: readonly LayerSpec[]
 }
 
-/** `planned` with the layers of `source`, unless the user chose others or they cannot read these observations or serve this algorithm. */
+/**
+ * `planned` with the layers of `source`, unless the user chose other layers, or the source's do not fit these observations or this
+ * algorithm.
+ */
 export function inheritedNetwork(source: NetworkSpec, planned: NetworkSpec, chosen: ChosenLayers): NetworkSpec {
   const isSameInput = String(source.input) === String(planned.input)
   const isDense = (network: NetworkSpec) => network.parts === undefined && !isConvolutional(network)
@@ -73,12 +82,12 @@ export function inheritedNetwork(source: NetworkSpec, planned: NetworkSpec, chos
   }
 }
 
-/** Algorithms of one family have the same outputs. */
+/** Identifies a network's family (dueling, SAC or actor-critic). Algorithms of one family have the same outputs. */
 function familyOf({ heads }: NetworkSpec): string | undefined {
   return heads.find(({ name }) => name === 'advantage' || name === 'logStd')?.name
 }
 
-/** Whether the choices describe this network, as they do where its command is repeated. */
+/** Whether the user's chosen layers match this network, as they do if the command that trained it is repeated. */
 function hasLayers({ parts = [], torso, heads, critics }: NetworkSpec, { layers, criticLayers, convolutions }: ChosenLayers): boolean {
   const unitsOf = (chain: readonly LayerSpec[]) => chain.flatMap((layer) => (layer.kind === 'dense' ? [layer.units] : []))
   const seeing = [...parts.map((part) => part.layers), torso].find(([first]) => first?.kind === 'conv') ?? []
@@ -89,7 +98,7 @@ function hasLayers({ parts = [], torso, heads, critics }: NetworkSpec, { layers,
   const critic = critics?.heads[0] ?? heads.find(({ name }) => name === 'value')
   if (criticLayers && critic && String(criticLayers) !== String(unitsOf(critic.layers))) return false
   const own = unitsOf(heads[0]!.layers)
-  // Dense layers that sum up an image are not among those that `layers` sets.
+  // The dense layers that summarise an image are not among those that `layers` sets.
   const summary = seeing !== torso ? 0 : convolutions === undefined ? 1 : unitsOf(convolutions).length
   return layers === undefined || String(layers) === String(own.length > 0 ? own : unitsOf(torso).slice(summary))
 }
@@ -98,7 +107,10 @@ function textOf(layer: LayerSpec | undefined): string {
   return String(Object.entries(layer ?? {}).sort())
 }
 
-/** The weights for a run with these wrappers: only one of the two runs may normalise rewards, and a given `logStdInit` replaces what was learned. */
+/**
+ * Adapts the initial weights to a run with `wrappers`. Normalisers are matched by wrapper, since only one of the two runs may happen to
+ * normalise rewards. A given `logStdInit` replaces the learned value.
+ */
 export function inheritedWeights(weights: InitialWeights, wrappers: readonly WrapperUse[], logStdInit: number | undefined): InitialWeights {
   const { tensors, normalisers, architecture } = weights
   const normalising = (all: readonly WrapperUse[]) => all.map(({ id }) => id).filter((id) => id.startsWith('normalise'))

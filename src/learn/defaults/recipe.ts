@@ -14,39 +14,45 @@ import { hasPicture } from '../networks/pictures.ts'
 type Values = Readonly<Record<string, HyperValue>>
 
 export interface Situation {
-  /** As the network sees them. */
+  /** The observation space after the wrappers, as the network sees it. */
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
-  /** Whether no value of an observation is above 1 before it is scaled. */
+  /** True if no raw observation value can exceed 1. */
   readonly isFlags: boolean
-  /** Whether value targets are normalised by PopArt, and whether observations are normalised. */
+  /** Whether value targets are normalised by PopArt. `isNormalised` says whether observations are normalised. */
   readonly hasPopArt: boolean
   readonly isNormalised: boolean
-  /** Rows of one environment. */
+  /** The rows per environment. */
   readonly agents: number
   /** Steps over which the schedules run. */
   readonly budget: number
   /** The hyperparameters that the user gave. */
   readonly given: Values
-  /** Names of those that a search varies. */
+  /** The names of the hyperparameters that a search varies. */
   readonly searched: readonly string[]
 }
 
-/** Steps of a rollout over the root of the budget: a longer run gets both more iterations and less noise in each. Convolutions need more updates. */
+/**
+ * A rollout's steps divided by the square root of the budget, so that a longer run gets both more iterations and less noise in each.
+ * Convolutional networks need more updates.
+ */
 const ROLLOUT_PER_ROOT = { dense: 1.6, convolutional: 0.8 }
 const ROLLOUT_STEPS = { least: 128, most: 16_384 }
-/** Steps of one environment in a rollout, below which advantages are mostly the critic's guess. */
+/** The fewest steps per environment in a rollout. With fewer, advantages are mostly the critic's guess. */
 const LEAST_STRETCH = 16
 const MINIBATCHES = 2
 const LEAST_BATCH = 64
 
-/** By the number of continuous actions. The noise of many adds up, so each starts with less; few need all of theirs to explore. */
+/**
+ * The initial log standard deviation, indexed by the number of continuous actions. The noise of many actions adds up, so each starts with
+ * less; a few actions need more noise to explore.
+ */
 const FIRST_LOG_STD = [0, 0.4, 0, -0.2, -0.4, -0.8, -1.2, -1.4, -1.6]
 
-/** The entropy floor lasts for this share of the budget, up to so many steps. */
+/** The entropy floor lasts for this share of the budget, but at most `mostSteps` steps. */
 const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
 
-/** Budget from which dense layers are twice as wide, for observations of so many values. */
+/** Dense layers are twice as wide if the budget and the observation's size both reach these values. */
 const WIDE_FROM = { budget: 5_000_000, values: 16 }
 
 /**
@@ -56,7 +62,10 @@ const WIDE_FROM = { budget: 5_000_000, values: 16 }
 const SHORT_LAMBDA = 0.8
 const MANY_ACTIONS = 6
 
-/** A grid of up to so many flags, most of which are 0, bears a higher learning rate than an image or a grid of codes. Its games need more entropy. */
+/**
+ * A grid of at most this many flags, most of which are 0, tolerates a higher learning rate than an image or a grid of codes. Games on such
+ * grids need more entropy.
+ */
 const GRID_VALUES = 2_500
 const GRID = {
   learningRate: 0.0064,
@@ -68,13 +77,13 @@ const GRID = {
 }
 const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, maxGradientNorm: 0.5, optimiserMomentum: 0.9 }
 
-/** While all episodes are equally long. Rewards are then centred, so that a discount near 1 adds little variance. */
+/** The gamma used while all episodes are equally long. Rewards are then centred, so a discount near 1 adds little variance. */
 const FIXED_LENGTH_GAMMA = 0.9999
 
-/** For observations that can repeat exactly, which normalised ones do not. */
+/** The novelty bonus for observations that can repeat exactly. Normalised observations do not. */
 const NOVELTY_BONUS = 0.15
 
-/** The hyperparameter that turns on the adaptation of another. */
+/** For each hyperparameter that can be adapted, the setting that turns its adaptation off when the user chooses or searches its value. */
 const ADAPTED_BY = {
   learningRate: { adaptiveKl: null },
   entropyCoefficient: { explorationSteps: 0 },
@@ -82,20 +91,20 @@ const ADAPTED_BY = {
   lambda: { adaptiveLambda: false },
 }
 
-/** Its hyperparameters go with the given ones, but do not include them. */
+/** The returned hyperparameters are fitted to the user's given ones, but do not include them. */
 export function fittedPreset(preset: Preset, situation: Situation): Preset {
   const { actionSpace, budget, given, searched } = situation
   const actions = actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length
   const usual: Values = {
     ...preset.hyperparameters,
     explorationSteps: Math.min(EXPLORATION.mostSteps, Math.ceil(EXPLORATION.share * budget)),
-    // The divergences of independent actions add up.
+    // The KL divergences of independent action dimensions add up, so the target grows with their number.
     adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.6)),
     ...(situation.hasPopArt && { endlessGamma: FIXED_LENGTH_GAMMA }),
     ...(!situation.isNormalised && actionSpace.kind === 'discrete' && { noveltyBonus: NOVELTY_BONUS }),
     ...(actions >= MANY_ACTIONS && { lambda: SHORT_LAMBDA }),
     ...byObservation(situation),
-    // A bonus would widen continuous actions for ever.
+    // An entropy bonus would increase the standard deviation of continuous actions without bound.
     ...(actionSpace.kind === 'box' && { entropyCoefficient: 0 }),
   }
   const isChosen = (name: string) => searched.includes(name) || (name in given && given[name] !== usual[name])
@@ -107,13 +116,13 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset {
   }
 }
 
-/** Of all environments together: a power of two. */
+/** The size of a rollout over all environments, as a power of two. */
 export function rolloutSteps(budget: number, isConvolutional: boolean): number {
   const wanted = ROLLOUT_PER_ROOT[isConvolutional ? 'convolutional' : 'dense'] * Math.sqrt(budget)
   return Math.min(ROLLOUT_STEPS.most, Math.max(ROLLOUT_STEPS.least, nearestPowerOfTwo(wanted)))
 }
 
-/** The preset itself is for vectors. */
+/** Overrides for grid and image observations. The preset itself is for vectors. */
 function byObservation({ observationSpace: space, isFlags }: Situation): Values {
   const { parts = [], high } = space
   const isGrid = isFlags && parts.every((part) => part.kind !== 'picture' || part.isGrid)
@@ -125,7 +134,7 @@ function sizes(usual: Values, { observationSpace, agents, budget, given }: Situa
   const rows = agents * Number(given.environments ?? usual.environments)
   const wanted = Math.max(LEAST_STRETCH, Math.round(rolloutSteps(budget, hasPicture(observationSpace)) / rows))
   const rolloutLength = Math.max(1, Math.min(wanted, Math.floor(MAX_ROLLOUT_BYTES / observationSpace.low.byteLength / rows)))
-  // A lower learning rate than the usual one needs as many more updates.
+  // A learning rate below the usual one needs proportionally more updates, and so smaller minibatches.
   const slower = nearestPowerOfTwo(Number(usual.learningRate) / Number(given.learningRate ?? usual.learningRate))
   const steps = Math.min(ROLLOUT_STEPS.most, rows * Math.min(rolloutLength, Number(given.rolloutLength ?? rolloutLength)))
   return { rolloutLength, batchSize: Math.max(LEAST_BATCH, Math.ceil(steps / MINIBATCHES / slower)) }
@@ -139,7 +148,7 @@ function layers(plan: NetworkPlan, { observationSpace, budget }: Situation): Net
   return { ...plan, head }
 }
 
-/** At least 1. */
+/** The nearest power of two on a logarithmic scale, and at least 1. */
 function nearestPowerOfTwo(value: number): number {
   let power = 1
   while (power * Math.SQRT2 < value) power *= 2

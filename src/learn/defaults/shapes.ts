@@ -1,4 +1,7 @@
-/** Which parts of an observation are grids, and whether stacked frames tell anything. Pure, and blind to the environment's name. */
+/**
+ * Decides which parts of an observation are grids, and whether stacking frames helps. These pure functions never read the environment's
+ * name.
+ */
 import { GRID_SIDE_MAX, PICTURE_SIDE_MIN } from '../../envs/limits.ts'
 import type { Contents } from '../../envs/module/contents.ts'
 import { imageShape } from '../../envs/module/observing.ts'
@@ -8,29 +11,29 @@ import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import { SUMMARY } from '../networks/pictures.ts'
 
-/** By part; empty without a survey. */
+/** The survey's findings for each observation part. Empty without a survey. */
 type Seen = readonly (Contents | null)[]
 
-/** Cells along a side, below which a 3 x 3 kernel has nowhere to move. */
+/** The smallest side of a grid, in cells. On a smaller one, a 3 x 3 kernel has nowhere to move. */
 const LEAST_SIDE = 4
 
-/** Long side over short side: Tetris is a board, and ten entities with five features are a table. */
+/** The largest ratio of a grid's long side to its short side. Tetris is a board, but ten entities with five features are a table. */
 const MOST_ASPECT = { narrow: 1.5, wide: 2.5 }
 const WIDE_FROM_SIDE = 6
 
-/** Magnitude up to which values are codes for what is in a cell, and what the larger of them are divided by. */
+/** Values up to this magnitude can be codes for a cell's content. Codes are divided by at most CODE_SCALE. */
 const LARGEST_CODE = 32
 const CODE_SCALE = 4
 
 const BYTE_MAX = 255
 
-/** More channels than a camera has are several frames already. */
+/** An image with more channels than a camera has is assumed to be several frames already. */
 const CAMERA_CHANNELS = 3
 
 export interface Grids {
-  /** Those of a known scale, which come before all other wrappers. */
+  /** The grid wrappers with a known scale. They come before all other wrappers. */
   readonly scaled: readonly WrapperUse[]
-  /** The others, which are normalised as vectors first. */
+  /** The other grid wrappers. Their values are normalised as vectors first. */
   readonly normalised: readonly WrapperUse[]
 }
 
@@ -50,7 +53,10 @@ export function gridsIn(space: BoxSpace, seen: Seen): Grids {
   return { scaled: grids.filter(({ options }) => 'scale' in options), normalised: grids.filter(({ options }) => !('scale' in options)) }
 }
 
-/** Grids and the parts beside them meet in one dense layer that the heads share: with more layers behind it, sparse rewards were learned far later. */
+/**
+ * For grids beside other parts, uses one shared dense layer and no head layers. With more layers after it, sparse rewards were learned far
+ * later.
+ */
 export function besideGrids(plan: NetworkPlan, { parts = [] }: BoxSpace): NetworkPlan {
   const pictures = parts.filter(({ kind }) => kind === 'picture')
   return parts.length > 1 && pictures.length > 0 && pictures.every(({ isGrid }) => isGrid) ? { ...plan, torso: SUMMARY, head: [] } : plan
@@ -73,7 +79,7 @@ interface Candidate extends Pick<Contents, 'hasFewValues' | 'largest'> {
   readonly high: number
 }
 
-/** Whether both axes look like directions in space. A window of a time series and a table are long, or have columns with units of their own. */
+/** Whether both axes look like spatial directions. Time series windows and tables are elongated, or have columns with different units. */
 function isSpatial({ height, width, hasChannels, low, high, hasFewValues }: Candidate): boolean {
   const side = Math.min(height, width)
   if (side < LEAST_SIDE || Math.max(height, width) > side * MOST_ASPECT[side < WIDE_FROM_SIDE ? 'narrow' : 'wide']) return false
@@ -83,12 +89,12 @@ function isSpatial({ height, width, hasChannels, low, high, hasFewValues }: Cand
   return isBounded && side >= (height === width ? PICTURE_SIDE_MIN : GRID_SIDE_MAX)
 }
 
-/** Bytes may be codes although their bounds are those of an image, as MiniGrid's are. */
+/** Whether the values look like cell codes. Bytes can be codes even with an image's bounds, as in MiniGrid. */
 function hasCodes({ height, width, hasFewValues, largest }: Candidate): boolean {
   return hasFewValues && largest > 0 && largest <= LARGEST_CODE && Math.max(height, width) <= GRID_SIDE_MAX
 }
 
-/** What the values are divided by, so that an empty cell stays 0; null: the bounds do not tell. */
+/** The divisor for a grid's values; they are not shifted, so that an empty cell stays 0. Null if the bounds do not determine one. */
 function scaleOf(array: Candidate): number | null {
   const { low, high, largest, hasFewValues } = array
   const bound = Math.max(-low, high)

@@ -1,16 +1,17 @@
 /**
- * Whether a reward means that the goal ended the episode, for environments without `compute_terminated`. It does if it is higher than every reward
- * after which a real episode continued, provided that a real episode has terminated with such a reward, or that rewards were constant so far.
+ * Infers whether a reward means that reaching the goal ended the episode, for environments without `compute_terminated`. It does if the
+ * reward is higher than every reward after which a real episode continued, provided that a real episode has terminated with such a reward,
+ * or that all rewards so far were equal.
  */
 import type { StateFields } from '../state.ts'
 
 export class GoalEndings {
-  /** Of the steps after which an episode continued. */
+  /** The lowest and highest reward of the steps after which an episode continued. */
   #lowest = Number.MAX_VALUE
   #highest = -Number.MAX_VALUE
   #highestTerminal = -Number.MAX_VALUE
 
-  /** A real step. */
+  /** Records a real step. */
   note(reward: number, terminated: boolean, truncated: boolean): void {
     if (!Number.isFinite(reward)) return
     if (terminated) this.#highestTerminal = Math.max(this.#highestTerminal, reward)

@@ -1,8 +1,8 @@
-/** The pairs of goals for one call of `compute_reward`, gathered from a replay buffer's observations, each with the info of its step. */
+/** Collects the goal pairs for one call of `compute_reward` from a replay buffer's observations, each with its step's info. */
 import type { GoalLayout } from '../../envs/goals/layout.ts'
 import type { ComputeRewards, GoalRewards } from '../../envs/types.ts'
 
-/** Values of goals after which a batch is split into another call of the environment: 1 MiB. */
+/** The goal values (1 MiB) after which the rest of a batch goes into another call of the environment. */
 const CALL_VALUES = 262_144
 
 export class GoalQuestions {
@@ -14,7 +14,7 @@ export class GoalQuestions {
   readonly #pairs: Float32Array
   #infos: Uint8Array[] = []
 
-  /** `further`: pairs that may still be added once `isFull`. */
+  /** `further` is the number of pairs that may still be added after `isFull` becomes true. */
   constructor(layout: GoalLayout, observations: Float32Array | Uint8Array, width: number, further: number) {
     this.#layout = layout
     this.#observations = observations
@@ -38,7 +38,7 @@ export class GoalQuestions {
     this.#infos.push(info)
   }
 
-  /** Asks about the pairs added since the last call. */
+  /** Computes the rewards of the pairs added since the last call. */
   ask(computeRewards: ComputeRewards): GoalRewards {
     const infos = this.#infos
     this.#infos = []

@@ -1,4 +1,7 @@
-/** Connects hindsight replay to an instance of the environment that does not train, because goal functions may change their instance. */
+/**
+ * Connects hindsight replay to a separate instance of the environment that is not used for training, because goal functions may modify
+ * their instance.
+ */
 
 import { goalLayout } from '../../envs/goals/layout.ts'
 import { makeEnv } from '../../envs/registry.ts'
@@ -15,8 +18,8 @@ export interface GoalSource extends HindsightOptions {
 }
 
 /**
- * Undefined for a run without hindsight replay. The instance follows `set_attr`. It is created at its first use, after those that train, so that an
- * environment that allows no further instance still trains. Throws `hindsight` for an environment without goals.
+ * Returns undefined for a run without hindsight replay. The instance receives `set_attr` changes. It is created on first use, after the
+ * training instances, so an environment that allows no extra instance can still train. Throws `hindsight` for an environment without goals.
  */
 export function goalSource(
   settings: LearnerSettings,

@@ -15,13 +15,13 @@ import { randomField, type StateFields } from '../state.ts'
 import { GoalQuestions } from './goal-questions.ts'
 import { PAIRS_COMPARED, type RealStep, RealSteps, type RealStepsOptions } from './real-steps.ts'
 
-/** Share of transitions that get another goal: four for each real one, as in the paper. */
+/** The share of transitions that are relabelled: four for each real one, as in the paper. */
 const RELABELLED_SHARE = 0.8
 
-/** Steps ahead that a goal is drawn from at most, which bounds the time of a draw in long episodes. */
+/** The most steps ahead from which a goal is drawn. This bounds the time of a draw in long episodes. */
 const FUTURE_STEPS = 500
 
-/** In the place of a successor: none so far, or the episode was truncated; the episode terminated here. */
+/** Special successor values. NONE: no successor yet, or the episode was truncated. TERMINAL: the episode terminated here. */
 const NONE = -1
 const TERMINAL = -2
 
@@ -30,11 +30,11 @@ export interface HindsightOptions extends RealStepsOptions {
   readonly nStep: number
   readonly gamma: number
   readonly random: SeededRandom
-  /** Of a normaliser that scales batches. */
+  /** The observation normaliser that scales batches, if there is one. */
   readonly scaling: Pick<Scaling, 'count'> | null
 }
 
-/** Transitions that are being read, [n] each. */
+/** The transitions being read, [n] each. */
 export interface Relabelled {
   readonly slots: Int32Array
   readonly nextSlots: Int32Array
@@ -43,19 +43,25 @@ export interface Relabelled {
 }
 
 export class Hindsight {
-  /** Recomputed returns that were not finite. Their transitions kept the real goal. */
+  /** The number of recomputed returns that were not finite. Their transitions kept the real goal. */
   badRewards = 0
   readonly realSteps: RealSteps
   readonly #options: HindsightOptions
   readonly #width: number
-  /** By slot. A successor is newer, so it is overwritten later. */
+  /** For each slot, the slot of the next observation in its episode. A successor is newer, so it is overwritten later. */
   readonly #successors: Int32Array
-  /** By environment: numbers (as `pushed` counts) of the first and the last observation of its running episode, or NONE. */
+  /**
+   * For each environment, the numbers (as counted by the buffer's `pushed`) of the first and the last observation of its running episode,
+   * or NONE.
+   */
   readonly #first: Float64Array
   readonly #last: Float64Array
   readonly #future = new Int32Array(FUTURE_STEPS)
   readonly #questions: GoalQuestions
-  /** By transition being read: the slot whose achieved goal is its goal (or NONE), and its first pair. */
+  /**
+   * For each transition being read, the slot whose achieved goal becomes its goal, or NONE. `#firstPairs` has the index of its first goal
+   * pair.
+   */
   readonly #goals: number[] = []
   readonly #firstPairs: number[] = []
 
@@ -69,7 +75,7 @@ export class Hindsight {
     this.realSteps = new RealSteps(options, this.#questions, capacity)
   }
 
-  /** The buffer's observation number `number` is the next of environment `row`. */
+  /** Records that the buffer's observation `number` is the next one of environment `row`. */
   follow(row: number, number: number, isTerminal = false): void {
     const { length: capacity } = this.#successors
     const last = this.#last[row]!
@@ -80,17 +86,20 @@ export class Hindsight {
     this.#last[row] = number
   }
 
-  /** Environment `row` has made a step from its last observation. */
+  /** Records the step that environment `row` made from its last observation. */
   step(row: number, step: RealStep): void {
     this.realSteps.note(row, this.#last[row]! % this.#successors.length, step)
   }
 
-  /** The next observation of environment `row` begins an episode. */
+  /** Ends the episode of environment `row`, so that its next observation begins a new one. */
   end(row: number): void {
     this.#first[row] = this.#last[row] = NONE
   }
 
-  /** Counts the achieved goals of one step as desired ones. Otherwise a goal that never varies would scale every other one out of range. */
+  /**
+   * Adds one step's observations to the normaliser with the achieved goals as desired ones. Otherwise a desired goal that never varies
+   * would scale every relabelled goal out of range.
+   */
   countGoals(observations: Float32Array): void {
     const { scaling, layout } = this.#options
     if (scaling === null) return
@@ -100,7 +109,7 @@ export class Hindsight {
     scaling.count(reached)
   }
 
-  /** How many of the last of `pushed` observations may still get later goals. */
+  /** How many of the most recent of the `pushed` observations may still get future goals. */
   unsettled(pushed: number): number {
     const oldest = this.#first.reduce((least, first) => (first === NONE ? least : Math.min(least, first)), pushed)
     return Math.min(
@@ -110,7 +119,10 @@ export class Hindsight {
     )
   }
 
-  /** Draws goals and rewrites the transitions for them. `writeGoals` follows. Throws what the environment throws. */
+  /**
+   * Draws new goals, and rewrites the transitions' rewards, discounts and next slots for them. Call `writeGoals` afterwards. Passes on the
+   * environment's errors.
+   */
   relabel(batch: Relabelled): void {
     const [{ random }, { slots }, questions] = [this.#options, batch, this.#questions]
     if (!this.realSteps.allowsRelabelling()) {
@@ -129,28 +141,31 @@ export class Hindsight {
     }
   }
 
-  /** Puts the goals of the last `relabel` into its first `count` observations, or next observations. */
+  /**
+   * Writes the goals of the last `relabel` into the first `count` rows of `observations`, which may be the batch's observations or its next
+   * observations.
+   */
   writeGoals(observations: Float32Array, count: number): void {
     const { desired } = this.#options.layout
     for (let i = 0; i < count; i++)
       if (this.#goals[i] !== NONE) this.#questions.copyGoal(this.#goals[i]!, 'achieved', observations, i * this.#width + desired)
   }
 
-  /** What goes with the buffer. */
+  /** Saves or restores the state that belongs to the replay buffer's contents. */
   state(fields: StateFields): void {
     fields.array('successors', this.#successors)
     randomField(fields, 'goals', this.#options.random)
     this.realSteps.state(fields)
   }
 
-  /** What goes with the buffer where the environments continue their episodes. */
+  /** Saves or restores the state of the running episodes. Needed only if both the buffer and the environments are saved. */
   runningState(fields: StateFields): void {
     fields.array('episodeFirst', this.#first)
     fields.array('episodeLast', this.#last)
     this.realSteps.runningState(fields)
   }
 
-  /** Whether all steps of the transition in `slot` have a known difference and their infos. */
+  /** Whether every step of the transition in `slot` has a known reward difference and a stored info. */
   #canRelabel(slot: number): boolean {
     for (let step = 0, at = slot; step < this.#options.nStep && this.#successors[at]! >= 0; step++, at = this.#successors[at]!)
       if (!Number.isFinite(this.realSteps.differences[at]!) || this.realSteps.infos.get(at) === null) return false
@@ -163,7 +178,7 @@ export class Hindsight {
     return count === 0 ? NONE : this.#future[this.#options.random.below(count)]!
   }
 
-  /** One pair for each of up to n steps. A step that terminated gets a second one, with its real goal. */
+  /** Adds one goal pair for each of up to n steps. A terminated step gets a second pair, with its real goal. */
   #addPairs(slot: number, goal: number): void {
     const { nStep } = this.#options
     for (let step = 0, at = slot; step < nStep && this.#successors[at]! >= 0; step++) {

@@ -1,8 +1,8 @@
-/** How an error becomes a priority, a priority an error again, and the priorities of a batch its importance weights. [Schaul et al. 2016, arXiv 1511.05952] */
+/** Converts between TD errors and priorities, and computes a batch's importance weights. [Schaul et al. 2016, arXiv 1511.05952] */
 import { pow } from '../../util/maths.ts'
 import { requireLength } from '../../util/shapes.ts'
 
-/** Keeps a transition without error in play. [RLlib's prioritized_replay_eps] */
+/** Keeps the priority of a transition with zero error above 0. [RLlib's prioritized_replay_eps] */
 const PRIORITY_EPSILON = 1e-6
 
 /** (|tdError| + 1e-6)^alpha */
@@ -10,7 +10,7 @@ export function priorityOf(tdError: number, alpha: number): number {
   return pow(Math.abs(tdError) + PRIORITY_EPSILON, alpha)
 }
 
-/** Size of the error that has this priority; 0 where priorities are all equal. */
+/** The absolute TD error that gives this priority. 0 for uniform replay (alpha 0). */
 export function errorOf(priority: number, alpha: number): number {
   return alpha === 0 ? 0 : Math.max(0, pow(priority, 1 / alpha) - PRIORITY_EPSILON)
 }

@@ -1,6 +1,7 @@
 /**
- * What hindsight replay must know of each real step to give it another goal: its info, and how far its reward differed from `compute_reward`. The
- * differences are measured in batches, soon after the steps are stored. This is also the only caller of the environment's goal functions.
+ * What hindsight replay must know about each real step in order to relabel it: its info, and how far its reward differed from
+ * `compute_reward`. The differences are measured in batches, soon after the steps are stored. This class is also the only caller of the
+ * environment's goal functions.
  */
 import { isSameReward } from '../../envs/goals/module.ts'
 import type { ComputeRewards, GoalRewards } from '../../envs/types.ts'
@@ -15,44 +16,49 @@ import { StepInfos } from './step-infos.ts'
 /** Steps whose real rewards are compared in one call of the environment: enough to make the call cheap, and a tiny part of a buffer. */
 const COMPARED_AT_ONCE = 64
 
-/** Steps that a training instance may take before it follows `set_attr`: twice PATIENCE_STEPS of the bridge's attributes.py. */
+/** The steps that a training instance may take before it applies a `set_attr`: twice PATIENCE_STEPS in the bridge's attributes.py. */
 const ATTRIBUTE_DELAY_STEPS = 2_000
 
-/** Pairs for the comparison of one step: with the goal before it, the goal after it, and the goal that it achieved. */
+/**
+ * The goal pairs for comparing one step. Its achieved goal is paired with the desired goal before the step, the desired goal after it, and
+ * itself.
+ */
 export const PAIRS_COMPARED = 3
 
 export interface RealStepsOptions {
-  /** Environments of all actors. */
+  /** The total environments of all actors. */
   readonly rows: number
-  /** Called once, after the environments have begun to step. A string says why there is no `compute_reward`, as a clause. */
+  /** Called once, after the environments have begun to step. Returns the reward function, or a clause that says why there is none. */
   connect(): ComputeRewards | string
 }
 
-/** What an action led to. `info` is encoded. */
+/** The outcome of a step. `info` is encoded (envs/goals/infos.ts). */
 export interface RealStep {
   readonly reward: number
   readonly truncated: boolean
   readonly info: Uint8Array
 }
 
-/** A step that awaits its comparison. Observations have their numbers, as the buffer's `pushed` counts; flags are 0 or 1. */
+/**
+ * A step that awaits its comparison. `from` and `to` are observation numbers, as counted by the buffer's `pushed`. The flags are 0 or 1.
+ */
 type Waiting = readonly [from: number, to: number, reward: number, terminated: number, truncated: number]
 const WAITING_NUMBERS = 5
 
 export class RealSteps {
-  /** By slot: the real reward of the step from there, less that of `compute_reward`. NaN: unknown. */
+  /** For each slot, the real reward of the step from it minus that of `compute_reward`. NaN if unknown. */
   readonly differences: Float32Array
   readonly infos: StepInfos
   readonly #options: RealStepsOptions
   readonly #questions: GoalQuestions
   readonly #endings = new GoalEndings()
   readonly #judge = new RewardDifferences()
-  /** By environment: the reward of its last step, and whether that step was truncated. */
+  /** For each environment, the reward of its last step and whether that step was truncated. */
   readonly #lastSteps: Float64Array
   #computeRewards: ComputeRewards | string | undefined
   #waiting: Waiting[] = []
   #newest = 0
-  /** Steps before this observation number may come from instances that had not followed `set_attr` yet. */
+  /** Steps before this observation number may come from instances that had not yet applied the last `set_attr`. */
   #attributesSettleAt = 0
 
   constructor(options: RealStepsOptions, questions: GoalQuestions, capacity: number) {
@@ -67,7 +73,7 @@ export class RealSteps {
     return typeof this.#computeRewards === 'string' ? { stopped: true, reason: this.#computeRewards } : this.#judge.warning
   }
 
-  /** Whether transitions may get other goals. */
+  /** Whether transitions may be relabelled. The first call creates the environment instance that computes rewards. */
   allowsRelabelling(): boolean {
     if (this.#judge.stopsRelabelling) return false
     this.#computeRewards ??= this.#options.connect()
@@ -79,21 +85,24 @@ export class RealSteps {
     return this.#waiting.reduce((least, [from]) => Math.min(least, from), Number.POSITIVE_INFINITY)
   }
 
-  /** Environment `row` has made a step from the observation in `slot`. */
+  /** Records the step that environment `row` made from the observation in `slot`. */
   note(row: number, slot: number, { reward, truncated, info }: RealStep): void {
     this.#lastSteps[2 * row] = reward
     this.#lastSteps[2 * row + 1] = Number(truncated)
     this.infos.set(slot, info)
   }
 
-  /** Observation number `to` is stored. The last step of environment `row` led there from number `from`; null: an episode begins there. */
+  /**
+   * Records that observation number `to` was stored. The last step of environment `row` led to it from number `from`, which is null at the
+   * start of an episode.
+   */
   arrive(row: number, from: number | null, to: number, isTerminal: boolean): void {
     this.differences[to % this.differences.length] = Number.NaN
     this.#newest = to
     if (from !== null) this.#waiting.push([from, to, this.#lastSteps[2 * row]!, Number(isTerminal), this.#lastSteps[2 * row + 1]!])
   }
 
-  /** Compares the rewards of the waiting steps with `compute_reward`, once there are enough. Throws what the environment throws. */
+  /** Compares the rewards of the waiting steps with `compute_reward`, once there are enough of them. Passes on the environment's errors. */
   compare(): void {
     const [questions, capacity] = [this.#questions, this.differences.length]
     if (this.#waiting.length < Math.min(COMPARED_AT_ONCE, capacity / 4)) return
@@ -105,7 +114,7 @@ export class RealSteps {
         const [slot, next] = [steps[end]![0] % capacity, steps[end]![1] % capacity]
         const info = this.infos.get(slot) ?? new Uint8Array(0)
         questions.add(next, slot, 'desired', info)
-        // A step that reaches the goal may already show the next one.
+        // After a step that reaches the goal, the observation may already show the next goal.
         questions.add(next, next, 'desired', info)
         questions.add(next, next, 'achieved', info)
       }
@@ -114,7 +123,7 @@ export class RealSteps {
     }
   }
 
-  /** The answers to the questions gathered so far. `allowsRelabelling` must have been true. */
+  /** Computes the rewards of the goal pairs collected so far. `allowsRelabelling` must have returned true. */
   ask(): GoalRewards {
     const answers = this.#questions.ask(this.#computeRewards as ComputeRewards)
     if (answers.hasNewAttributes) this.#attributesSettleAt = this.#newest + ATTRIBUTE_DELAY_STEPS * this.#options.rows
@@ -126,15 +135,15 @@ export class RealSteps {
     return terminated === null ? this.#endings.ends(rewards[pair]!) : terminated[pair] === 1
   }
 
-  /** What has been learned about the environment's rewards, which is kept without the buffer too. */
+  /** Saves or restores what has been found out about the environment's rewards. This is saved even without the replay buffer. */
   findingsState(fields: StateFields): void {
     this.#endings.state(fields)
     this.#judge.state(fields)
   }
 
-  /** What goes with the buffer. */
+  /** Saves or restores the state that belongs to the replay buffer's contents. */
   state(fields: StateFields): void {
-    // A buffer of 0.3.0 lacks the rewards of single steps, so its steps keep their real goals.
+    // A buffer saved by version 0.3.0 lacks the rewards of single steps, so its steps keep their real goals.
     if (fields.restoring && !fields.has('differences')) {
       this.differences.fill(Number.NaN)
       return
@@ -152,12 +161,12 @@ export class RealSteps {
     )
   }
 
-  /** What goes with the buffer where the environments continue their episodes. */
+  /** Saves or restores the state of the running episodes. Needed only if both the buffer and the environments are saved. */
   runningState(fields: StateFields): void {
     if (!fields.restoring || fields.has('lastSteps')) fields.array('lastSteps', this.#lastSteps)
   }
 
-  /** `pair`: the first of the step's pairs in `answers`. */
+  /** `pair` is the index in `answers` of the step's first goal pair. */
   #noteDifference([from, , reward, terminated, truncated]: Waiting, answers: GoalRewards, pair: number): void {
     const [before, after, atGoal] = [answers.rewards[pair]!, answers.rewards[pair + 1]!, answers.rewards[pair + 2]!]
     const computed = isSameReward(before, reward) || isSameReward(after, reward) ? reward : before

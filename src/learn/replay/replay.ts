@@ -1,11 +1,11 @@
 /**
- * Prioritised replay in flat arrays, in shared memory of its own, of a size fixed, and checked, before anything is allocated. Every observation
- * is stored once: a transition names the slots of the observation it starts from and of the one it leads to. Slots are given out in turn and the
- * oldest is overwritten, so a transition is gone before the later observation it needs. A slot without a complete transition has priority 0 and
- * is never drawn.
+ * Prioritised replay in flat arrays in shared memory. The size is fixed, and checked before anything is allocated. Every observation is
+ * stored once, and a transition refers to the slots of its observation and its next observation. Slots are used in order and the oldest is
+ * overwritten, so a transition is overwritten before the later observation that it needs. A slot without a complete transition has priority
+ * 0 and is never drawn.
  *
- * P(i) = p_i / sum p with p = (|td error| + 1e-6)^alpha. Importance weights are (p_i / min_j p_j)^-beta over the batch, which is
- * (N P(i))^-beta divided by the largest of the batch. [Schaul et al. 2016, arXiv 1511.05952, 3.3 and 3.4]
+ * P(i) = p_i / sum p with p = (|td error| + 1e-6)^alpha. Importance weights are (p_i / min_j p_j)^-beta over the batch, which is (N
+ * P(i))^-beta divided by the largest in the batch. [Schaul et al. 2016, arXiv 1511.05952, 3.3 and 3.4]
  */
 
 import type { Random } from '../../ports/random.ts'
@@ -23,43 +23,43 @@ import { SumTree } from './sum-tree.ts'
 import { UniformSlots } from './uniform-slots.ts'
 
 export interface ReplayOptions {
-  /** Observations held. */
+  /** The number of observations that the buffer holds. */
   readonly capacity: number
   /** Floats of one observation. */
   readonly observationSize: number
   /** Stores observations as bytes; they must be whole numbers from 0 to 255. */
   readonly bytes: boolean
-  /** Flags of one action mask; absent or 0: every choice is always allowed. */
+  /** The flags in one action mask. Absent or 0 if all actions are always allowed. */
   readonly maskSize?: number
-  /** Numbers of one action; absent or 0: an action is one of several choices. */
+  /** The values in one continuous action. Absent or 0 for discrete actions. */
   readonly actionWidth?: number
   /** Exponent of the priorities: 0 draws uniformly, 1 in proportion to the error. */
   readonly alpha: number
-  /** Absent: transitions keep their goals. */
+  /** If absent, transitions are not relabelled. */
   readonly hindsight?: HindsightOptions | undefined
 }
 
-/** n transitions, as drawn; d floats per observation. Arrays of the caller. */
+/** A batch of n transitions with d floats per observation. The caller owns the arrays. */
 export interface ReplayBatch<A extends Actions = Int32Array> {
-  /** [n]: where they are stored, for `update` */
+  /** [n]: the transitions' slots, for `update` */
   readonly slots: Int32Array
   /** [n, d] */
   readonly observations: Float32Array
-  /** [n] choices, or numbers [n, a] */
+  /** [n] discrete actions, or [n, a] continuous ones */
   readonly actions: A
-  /** [n]: m-step sums */
+  /** [n]: the discounted m-step reward sums */
   readonly rewards: Float32Array
   /** [n]: gamma^m, or 0 */
   readonly discounts: Float32Array
   /** [n, d]; the observation itself where the discount is 0 */
   readonly nextObservations: Float32Array
-  /** [n, m]: what may be chosen there; null or absent: everything, always */
+  /** [n, m]: the action masks of the next observations. Null or absent if all actions are always allowed. */
   readonly nextMasks?: Uint8Array | null
   /** [n]: importance weights, the largest is 1 */
   readonly weights: Float32Array
 }
 
-/** Arrays for a batch of `rows` transitions whose observations have `observationSize` floats and masks `maskSize` flags, to draw into. */
+/** Allocates a batch of `rows` transitions, with `observationSize` floats per observation and `maskSize` flags per mask. */
 export function replayBatch(rows: number, observationSize: number, maskSize = 0): ReplayBatch {
   return {
     slots: new Int32Array(rows),
@@ -76,26 +76,26 @@ export function replayBatch(rows: number, observationSize: number, maskSize = 0)
 export class PrioritisedReplay implements TransitionSink {
   /** Transitions refused so far because their reward is not a finite number. */
   refused = 0
-  /** Size of the largest reward of a transition so far. */
+  /** The largest reward magnitude of any transition so far. */
   largestReward = 0
   readonly capacity: number
   readonly hindsight: Hindsight | null
   readonly #options: ReplayOptions
   readonly #observations: Float32Array | Uint8Array
-  /** Of each observation; null: everything may be chosen, always. */
+  /** The action mask of each observation, or null if all actions are always allowed. */
   readonly #masks: Uint8Array | null
   readonly #actions: Actions
   readonly #rewards: Float32Array
   readonly #discounts: Float32Array
   readonly #next: Int32Array
   readonly #priorities: SumTree | UniformSlots
-  /** Priorities of the batch: as drawn, or anew. */
+  /** A scratch buffer for a batch's priorities, either as drawn or as updated. */
   #drawn = new Float64Array(0)
-  /** Where the transitions that are being copied lead. */
+  /** The slots of the next observations of the transitions being copied. */
   #nextSlots = new Int32Array(0)
   #pushed = 0
 
-  /** Throws GrapevineError `replay_memory` when it would pass its bound; nothing is allocated then. */
+  /** Throws the GrapevineError `replay_memory`, before allocating anything, if the buffer would exceed MAX_REPLAY_BYTES. */
   constructor(options: ReplayOptions) {
     const { capacity, observationSize, maskSize = 0, actionWidth = 0 } = options
     requireReplayFits(options)
@@ -113,17 +113,17 @@ export class PrioritisedReplay implements TransitionSink {
     this.hindsight = options.hindsight === undefined ? null : new Hindsight(options.hindsight, this.#observations, capacity)
   }
 
-  /** Observations held. */
+  /** The number of observations in the buffer. */
   get size(): number {
     return Math.min(this.#pushed, this.capacity)
   }
 
-  /** Observations pushed so far; the number of the last one is one less, its slot that number modulo the capacity. */
+  /** The number of observations pushed so far. They are numbered from 0, and an observation's slot is its number modulo the capacity. */
   get pushed(): number {
     return this.#pushed
   }
 
-  /** Observations whose transitions are final and can be shared, if the last `open` may be incomplete. */
+  /** The number of pushed observations whose transitions are final and can be shared, given that the last `open` may be incomplete. */
   settled(open: number): number {
     return this.#pushed - Math.max(open, this.hindsight?.unsettled(this.#pushed) ?? 0)
   }
@@ -134,8 +134,8 @@ export class PrioritisedReplay implements TransitionSink {
   }
 
   /**
-   * Stores row `row` of `observations` [rows, d], and of `masks` [rows, m] (null: all is allowed there), over the oldest and returns its slot.
-   * Throws `observation` where it does not fit a byte.
+   * Stores row `row` of `observations` [rows, d] and of `masks` [rows, m] over the oldest observation, and returns its slot. Null `masks`
+   * allow all actions. With byte storage, throws `observation` for a value that does not fit a byte.
    */
   push(observations: Float32Array, row: number, masks: Uint8Array | null = null): number {
     const slot = this.#pushed++ % this.capacity
@@ -150,7 +150,9 @@ export class PrioritisedReplay implements TransitionSink {
     return slot
   }
 
-  /** Keeps the numbers of the action taken in the observation in `slot`: row `row` of `actions` [rows, a]. A choice comes with its transition. */
+  /**
+   * Stores row `row` of `actions` [rows, a] as the continuous action taken in `slot`. A discrete action is stored by `transition` instead.
+   */
   act(slot: number, actions: Actions, row: number): void {
     const width = this.#options.actionWidth ?? 0
     for (let k = 0; k < width; k++) this.#actions[slot * width + k] = actions[row * width + k]!
@@ -169,7 +171,7 @@ export class PrioritisedReplay implements TransitionSink {
     this.#priorities.set(slot, this.#priority(tdError))
   }
 
-  /** Fills `batch` with transitions drawn by priority, one from each of n equal parts of the total. Throws `replay_empty`. */
+  /** Fills `batch` with transitions drawn by priority, one from each of n equal strata of the total priority. Throws `replay_empty`. */
   sample(random: Random, beta: number, batch: ReplayBatch<Actions>): void {
     const { slots, weights } = batch
     const n = slots.length
@@ -184,7 +186,7 @@ export class PrioritisedReplay implements TransitionSink {
     importanceWeights(this.#drawn, beta, weights)
   }
 
-  /** Copies the transitions in `slots` into the other arrays but the weights; with hindsight replay, most of them for another goal. */
+  /** Copies the transitions in `into.slots` to the other arrays of `into`. With hindsight replay, most of them are relabelled. */
   copy(into: Omit<ReplayBatch<Actions>, 'weights'>): void {
     const { slots, observations, actions, rewards, discounts, nextObservations, nextMasks = null } = into
     const width = this.#options.actionWidth || 1
@@ -203,13 +205,16 @@ export class PrioritisedReplay implements TransitionSink {
     if (this.hindsight !== null) {
       this.hindsight.writeGoals(observations, slots.length)
       this.hindsight.writeGoals(nextObservations, slots.length)
-      // Other peers' rewards are measured against this, and theirs are relabelled too.
+      // Include relabelled rewards, because other peers' rewards are checked against this maximum, and theirs are relabelled too.
       for (const reward of rewards) this.largestReward = Math.max(this.largestReward, Math.abs(reward))
     }
     if (nextMasks !== null) this.#copyNextMasks(slots, nextMasks)
   }
 
-  /** Slots of the `most` transitions of highest priority among the observations number `from` to before `to` that are still there, highest first. */
+  /**
+   * The slots of the `most` highest-priority transitions, highest first, among the observation numbers [from, to) that are still in the
+   * buffer.
+   */
   highest(from: number, to: number, most: number): Int32Array {
     const slots = new Int32Array(most)
     const priorities = new Float64Array(most)
@@ -229,12 +234,12 @@ export class PrioritisedReplay implements TransitionSink {
     return slots.subarray(0, found)
   }
 
-  /** Size of the error behind the priority of the transition in `slot`; 0 where priorities are all equal. */
+  /** The absolute TD error that the priority in `slot` stands for. 0 for uniform replay. */
   tdError(slot: number): number {
     return errorOf(this.#priorities.get(slot), this.#options.alpha)
   }
 
-  /** Gives the transitions in `slots`, just drawn, the priorities of their new errors; both [n]. */
+  /** Sets the priorities of the just-drawn transitions in `slots` from their new `tdErrors`. Both are [n]. */
   update(slots: Int32Array, tdErrors: Float32Array): void {
     requireLength('tdErrors', tdErrors, slots.length)
     if (this.#drawn.length !== slots.length) this.#drawn = new Float64Array(slots.length)
@@ -242,7 +247,7 @@ export class PrioritisedReplay implements TransitionSink {
     this.#priorities.setAll(slots, this.#drawn)
   }
 
-  /** Mean over `slots` of the number of observations pushed since. */
+  /** The mean, over `slots`, of the number of observations pushed after each. */
   meanAge(slots: Int32Array): number {
     let sum = 0
     for (let i = 0; i < slots.length; i++) sum += (this.#pushed - 1 - slots[i]!) % this.capacity
@@ -269,8 +274,9 @@ export class PrioritisedReplay implements TransitionSink {
   }
 
   /**
-   * An error that is not finite (values beyond repair, not a reward) counts as the largest so far. One absurd reward does not take over the memory:
-   * no priority is more than MAX_PRIORITY_RATIO times the mean, or 1.
+   * The priority for a TD error. A non-finite error, which comes from diverged values and not from a reward, gets the largest priority so
+   * far. Priorities are capped at MAX_PRIORITY_RATIO times the mean priority (or 1, if that is larger), so that one absurd reward cannot
+   * dominate the buffer.
    */
   #priority(tdError: number): number {
     const priority = priorityOf(tdError, this.#options.alpha)

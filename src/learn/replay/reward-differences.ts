@@ -1,30 +1,37 @@
 /**
- * Judges the differences between real rewards and those of `compute_reward`. A difference, such as a rare penalty, is taken to be independent of the
- * goal, and is kept under other goals. If differences come with reaching the goal, or with missing it, they depend on it and relabelling must stop.
+ * Judges the differences between real rewards and those of `compute_reward`. A difference, such as a rare penalty, is assumed to be
+ * independent of the goal, and is kept under other goals. If differences coincide with reaching or with missing the goal, they depend on
+ * it, and relabelling must stop.
  */
 import type { GoalWarning } from '../../ports/goals.ts'
 import type { StateFields } from '../state.ts'
 
-/** Differing steps before a warning. Rounding at the edge of a goal, or a crashed episode, explains fewer. */
+/** The number of differing steps that triggers a warning. Rounding at the edge of a goal, or a crashed episode, can explain fewer. */
 const WARNING_STEPS = 5
 
-/** Steps that reached their goal, and steps that did not, before the two kinds are compared. */
+/** The fewest steps that reached their goal, and that missed it, before the two kinds are compared. */
 const COMPARED_STEPS = 10
 
-/** The shares of differing steps among those two kinds are at least this far apart where the difference depends on the goal. */
+/**
+ * The difference depends on the goal if its frequency in steps that reached the goal and in steps that missed it is at least this far
+ * apart.
+ */
 const DEPENDENT_GAP = 0.8
 
-/** Steps before it is a fault that `compute_reward` gave no number for most of them. A lost process explains fewer. */
+/**
+ * Relabelling stops if `compute_reward` gave no finite number for this many steps, and for at least half of all. A lost process can explain
+ * fewer.
+ */
 const UNANSWERED_STEPS = 1_000
 
-/** Places in `#counts`. The two kinds of steps each have their number, and behind it the number of those that differed. */
+/** Indices into `#counts`. MISSED and REACHED each index a step count, which is followed by the count of those steps that differed. */
 const [MISSED, REACHED, UNANSWERED, REAL, COMPUTED] = [0, 2, 4, 5, 6]
 
 export class RewardDifferences {
-  /** Also the two rewards of the last step that differed. */
+  /** The step counts, followed by the real and the computed reward of the last step that differed. */
   readonly #counts = new Float64Array(7)
 
-  /** `computed` equals `real` unless the step differed. Notes nothing once relabelling has stopped. */
+  /** Records a step. `computed` equals `real` unless the step differed. Does nothing once relabelling has stopped. */
   note(real: number, computed: number, hasReached: boolean): void {
     if (this.stopsRelabelling) return
     const [counts, kind] = [this.#counts, hasReached ? REACHED : MISSED]
@@ -48,7 +55,7 @@ export class RewardDifferences {
     return counts[MISSED + 1]! + counts[REACHED + 1]! < WARNING_STEPS ? undefined : { stopped: false, reason: example }
   }
 
-  /** Checkpoints of 0.3.0 have none of this. */
+  /** Checkpoints of version 0.3.0 lack this field. */
   state(fields: StateFields): void {
     if (!fields.restoring || fields.has('rewardDifferences')) fields.array('rewardDifferences', this.#counts)
   }

@@ -2,7 +2,7 @@
 import { GrapevineError } from '../../util/errors.ts'
 import { MAX_REPLAY_BYTES } from '../limits.ts'
 
-/** As a replay buffer's options have them. */
+/** The replay buffer options that determine its size. */
 interface ReplaySize {
   readonly capacity: number
   readonly observationSize: number
@@ -25,14 +25,15 @@ export function sumTreeBytes(capacity: number): number {
   return 2 * leavesFor(capacity) * Float64Array.BYTES_PER_ELEMENT
 }
 
-/** Bytes that a replay buffer takes at most: a uniform one has a byte for each slot in the place of the sum tree. */
+/** An upper bound on a replay buffer's bytes. A uniform buffer takes less, with one byte per slot in place of the sum tree. */
 export function replayBytes({ capacity, observationSize, bytes, maskSize = 0, actionWidth = 0, hindsight }: ReplaySize): number {
-  // Reward, discount, next slot, hindsight replay's successor and reward difference, and each number of an action: 4 bytes.
+  // The 4-byte words per slot: reward, discount, next slot, hindsight replay's successor and reward difference, and each value of an
+  // action.
   const words = (hindsight ? 5 : 3) + Math.max(actionWidth, 1)
   return capacity * (observationSize * (bytes ? 1 : 4) + maskSize + 4 * words) + sumTreeBytes(capacity)
 }
 
-/** Throws GrapevineError `replay_memory` where a replay buffer would pass its bound. */
+/** Throws the GrapevineError `replay_memory` if a replay buffer would exceed MAX_REPLAY_BYTES. */
 export function requireReplayFits(options: ReplaySize): void {
   const { capacity } = options
   const needed = replayBytes(options)

@@ -1,19 +1,19 @@
 /**
- * The encoded infos of a replay buffer's steps, for `compute_reward`. They lie in a ring of bytes, which is allocated with the first info. Where
- * infos are long, the ring overwrites them before the buffer overwrites their steps.
+ * Stores the encoded infos of a replay buffer's steps for `compute_reward`, in a ring of bytes that is allocated with the first info. If
+ * infos are long, the ring overwrites them before the replay buffer overwrites their steps.
  */
 import { MAX_GOAL_INFO_BYTES } from '../../envs/goals/infos.ts'
 import { allocateShared } from '../../util/memory.ts'
 import type { StateFields } from '../state.ts'
 
-/** Bytes of the ring at most: a million steps with about ten numbers each. */
+/** The largest size of the ring: a million steps with about ten numbers each. */
 const MAX_RING_BYTES = 256 * 1_048_576
 
 const NO_INFO = new Uint8Array(0)
 
 interface Ring {
   readonly bytes: Uint8Array
-  /** By slot: the bytes that had been written before its info, and the length of that info. */
+  /** For each slot, the total bytes written before its info. `lengths` has the length of that info. */
   readonly starts: Float64Array
   readonly lengths: Int32Array
 }
@@ -39,7 +39,7 @@ export class StepInfos {
     this.#written += info.length
   }
 
-  /** A view that is valid until the next `set`. Null: the info has been overwritten. */
+  /** A view of the slot's info, valid until the next `set`. Null if the info has been overwritten. */
   get(slot: number): Uint8Array | null {
     if (this.#ring === null || this.#ring.lengths[slot] === 0) return NO_INFO
     const { bytes, starts, lengths } = this.#ring

@@ -1,7 +1,7 @@
 /**
- * A binary tree of sums over the priorities of a replay memory: sets one and draws in proportion to all in O(log capacity).
- * Every sum is computed anew as left + right when a leaf changes, so rounding errors do not pile up. A leaf of priority 0 is never drawn.
- * Errors: `shape` (capacity, index, length), `priority` (negative or not finite), `query` (outside [0, 1]), `replay_empty` (all are 0).
+ * A binary tree of sums over a replay buffer's priorities. It sets one priority, or draws in proportion to all, in O(log capacity). Every
+ * sum is recomputed as left + right when a leaf changes, so rounding errors do not accumulate. A leaf of priority 0 is never drawn. Errors:
+ * `shape` (capacity, index, length), `priority` (negative or not finite), `query` (outside [0, 1]), `replay_empty` (all priorities are 0).
  * [Schaul et al. 2016, arXiv 1511.05952, B.2.1]
  */
 import type { Random } from '../../ports/random.ts'
@@ -11,18 +11,18 @@ import type { StateFields } from '../state.ts'
 import { sumTreeBytes } from './size.ts'
 
 export class SumTree {
-  /** Leaves: the capacity asked for, rounded up to a power of two. */
+  /** The number of leaves: the requested capacity, rounded up to a power of two. */
   readonly capacity: number
   /** Levels from the root to the leaves, both included: 1 for one leaf. */
   readonly levels: number
   /** Node 1 is the root, node i has the children 2i and 2i + 1, leaf i is node capacity + i. */
   readonly #nodes: Float64Array
   #largest = 1
-  /** Of several draws or changes at once: the node that each has come to, and what is left of each query. */
+  /** Scratch buffers for batched draws and updates: the node that each has reached, and the remainder of each query. */
   #at = new Int32Array(0)
   #rests = new Float64Array(0)
 
-  /** `capacity`: whole, at least 1. */
+  /** `capacity` must be an integer of at least 1. */
   constructor(capacity: number) {
     if (!Number.isSafeInteger(capacity) || capacity < 1) {
       throw new GrapevineError('shape', 'local', `A sum tree has a whole number of leaves, at least 1, but ${capacity} were asked for.`, {
@@ -66,7 +66,10 @@ export class SumTree {
     }
   }
 
-  /** `set` for each of `indices` in turn, both [n]; side by side, as `sample`. Changes nothing where it throws. */
+  /**
+   * Like `set` for each of `indices` and `priorities` [n], but level by level for all at once, as in `sample`. Changes nothing if it
+   * throws.
+   */
   setAll(indices: Int32Array, priorities: Float64Array): void {
     const nodes = this.#nodes
     const n = indices.length
@@ -98,7 +101,8 @@ export class SumTree {
     while (node < this.capacity) {
       node *= 2
       const left = nodes[node]!
-      // Strictly less, so that a left side of 0 is never entered; an empty right side is not either, where rounding or query 1 leads there.
+      // The strict comparison never enters an empty left subtree. The second test keeps rounding, or a query of 1, out of an empty right
+      // one.
       if (rest < left || nodes[node + 1] === 0) continue
       rest -= left
       node++
@@ -107,8 +111,8 @@ export class SumTree {
   }
 
   /**
-   * One leaf from each of `indices.length` equal parts of the total, in their order: `find` for all at once, level by level. One descent after
-   * another would wait for memory at each step; side by side they take a quarter of the time.
+   * Draws one leaf from each of `indices.length` equal strata of the total, in order. This is `find` for all draws at once, level by level.
+   * Separate descents would wait for memory at every step; together they take a quarter of the time.
    */
   sample(random: Random, indices: Int32Array): void {
     const nodes = this.#nodes
@@ -134,7 +138,7 @@ export class SumTree {
     for (let i = 0; i < n; i++) indices[i] = at[i]! - this.capacity
   }
 
-  /** The leaves; the sums follow from them. */
+  /** Saves or restores the leaves. The sums are recomputed on restore. */
   state(fields: StateFields): void {
     const nodes = this.#nodes
     fields.array('priorities', nodes.subarray(this.capacity))
@@ -149,7 +153,7 @@ export class SumTree {
     for (let node = this.capacity - 1; node >= 1; node--) nodes[node] = nodes[2 * node]! + nodes[2 * node + 1]!
   }
 
-  /** The leaf's node. */
+  /** Sets a leaf without updating the sums, and returns its node index. */
   #setLeaf(index: number, priority: number): number {
     if (priority > this.#largest) this.#largest = priority
     const node = this.capacity + index

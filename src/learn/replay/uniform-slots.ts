@@ -1,6 +1,6 @@
 /**
- * What takes the sum tree's place where priorities are all equal: a flag for each slot, set and drawn in constant time. A slot of priority 0 is never
- * drawn, and every other counts as 1. Its saved state is that of a sum tree with these priorities.
+ * Replaces the sum tree for uniform replay: one flag per slot, set and drawn in constant time. A slot of priority 0 is never drawn, and
+ * every other slot counts as 1. The saved state is that of a sum tree with these priorities.
  */
 import type { Random } from '../../ports/random.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -28,12 +28,12 @@ export class UniformSlots {
     this.#flags[slot] = flag
   }
 
-  /** Of slots just drawn, whose priorities stay equal. */
+  /** Does nothing, because the priorities of drawn slots stay equal. */
   setAll(): void {}
 
   /**
-   * One from each of `slots.length` equal parts of the slots before `end`, where all flags lie; a draw that meets no flag is repeated among all,
-   * which leaves every flagged slot equally likely. Throws `replay_empty`.
+   * Draws one slot from each of `slots.length` equal strata of [0, `end`), which must contain all flagged slots. A draw that hits an
+   * unflagged slot is repeated over the whole range, so every flagged slot stays equally likely. Throws `replay_empty`.
    */
   sample(random: Random, slots: Int32Array, end: number): void {
     if (this.total === 0)

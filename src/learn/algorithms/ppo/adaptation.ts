@@ -1,40 +1,49 @@
 /**
- * What PPO adapts between iterations in place of tuning: the policy's learning rate, the entropy and novelty bonuses, gamma and lambda.
- * Each is off unless its hyperparameter is set. It reads nothing but sums over a whole group, so all members adapt alike.
+ * What PPO adapts between iterations instead of needing tuning: the policy's learning rate, the entropy and novelty bonuses, gamma and
+ * lambda. Each is off unless its hyperparameter is set. The adaptation reads only sums over the whole group, so all members adapt
+ * identically.
  */
 import type { StateFields } from '../../state.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 import type { TraceLength } from './trace-length.ts'
 
-/** Of the scheduled rate. It starts low, since Adam's first steps are its longest. */
+/** The policy's learning rate, as a factor of the scheduled rate. It starts low, because Adam's first steps are its largest. */
 const POLICY_RATE = { first: 0.25, least: 0.01, most: 1 }
-/** Its change in one iteration: it falls faster than it rises. */
+/** The bounds on the factor by which the policy's learning rate changes in one iteration. It falls faster than it rises. */
 const RATE_CHANGE = { least: 0.6, most: 1.15 }
 
-/** Share of the running variance of advantages that an iteration keeps. */
+/** The decay per iteration of the advantages' running variance. */
 const VARIANCE_DECAY = 0.9
 
-/** Share of its first entropy at which the floor of a discrete policy begins. */
+/** A discrete policy's entropy floor starts at this share of its initial entropy. */
 const DISCRETE_FLOOR = 0.7
-/** Nats for each continuous action by which the floor falls. */
+/** The nats per action dimension by which a continuous policy's entropy floor falls during exploration. */
 const CONTINUOUS_FALL = 1
-/** Entropy coefficient for each nat below the floor. Advantages are standardised, so it has no other unit. */
+/** The entropy coefficient added per nat below the floor. Advantages are standardised, so it does not depend on the rewards' scale. */
 const BONUS_PER_NAT = { discrete: 0.3, continuous: 1 }
 
-/** Of one iteration. */
+/** The measurements of one iteration. */
 export interface Observed {
-  /** Approximate KL divergence that its updates made. */
+  /** The approximate KL divergence that the iteration's updates caused. */
   readonly kl: number
-  /** Of the first learning rate, as the schedule has it. */
+  /** The scheduled learning rate as a share of the initial one. */
   readonly rateShare: number
-  /** Mean, in nats. */
+  /** The policy's mean entropy in nats. */
   readonly entropy: number
   readonly steps: number
-  /** Whether an episode ended otherwise than by a time limit. With normaliseValues, a fixed last step counts as a time limit. */
+  /**
+   * Whether an episode terminated, as opposed to being truncated. With normaliseValues, termination at a fixed last step counts as
+   * truncation.
+   */
   readonly terminated: boolean
-  /** Whether episodes have ended, all with the same return or with rewards that are still rare: little tells actions apart yet. */
+  /**
+   * True if episodes have ended, but all with the same return or with rewards that are still rare, so that little tells actions apart yet.
+   */
   readonly isUnrewarded: boolean
-  /** Whether the mean return is above 0. Below, continuous actions are drawn to doing nothing. False while its sign depends on an offset alone. */
+  /**
+   * Whether the mean return is positive. With negative returns, continuous policies tend to collapse to doing nothing. False while episodes
+   * have a fixed length, because the sign then depends only on the rewards' offset.
+   */
   readonly gains: boolean
 }
 
@@ -52,13 +61,13 @@ type Settings = Pick<
 >
 
 export class Adaptation {
-  /** Factor of the policy's learning rate. */
+  /** The factor of the policy's learning rate. */
   policyRate: number
   /** Added to the entropy coefficient. */
   entropyBonus = 0
-  /** Of the bonus for first visits, in this iteration. */
+  /** The weight of the novelty bonus in this iteration. */
   noveltyWeight = 0
-  /** Null: lambda is not chosen from the rollouts. */
+  /** Null unless lambda is chosen from the rollouts. */
   readonly trace: TraceLength | null
   #firstEntropy: number | null = null
   /** Steps that do not count towards `explorationSteps`. */
@@ -90,24 +99,30 @@ export class Adaptation {
     return this.trace?.lambda ?? (this.#hasTerminated ? lambda : (endlessLambda ?? lambda))
   }
 
-  /** Factor of the policy's steps with so many steps behind the replica: 0 during the critic's warm-up, then rising to 1 over as long again. */
+  /**
+   * The factor of the policy's updates after the replica's first `steps` steps: 0 during the critic's warm-up, then rising to 1 over the
+   * same number of steps.
+   */
   warmth(steps: number): number {
     const { criticWarmupSteps: warmUp } = this.#settings
     return warmUp === 0 ? 1 : within(steps / warmUp - 1, { least: 0, most: 1 })
   }
 
-  /** The variance by which a rollout's advantages are standardised. One in which little happened then moves the policy little. */
+  /**
+   * The variance with which to standardise a rollout's advantages: at least the running variance of recent rollouts. An uneventful rollout
+   * then moves the policy only a little.
+   */
   atLeastRecent(variance: number): number {
     if (Number.isFinite(variance)) this.#variance = VARIANCE_DECAY * this.#variance + (1 - VARIANCE_DECAY) * variance
     return Math.max(variance, this.#variance)
   }
 
-  /** `rarity`: of rewards, from 0 to 1. `rateShare`: as in `Observed`. */
+  /** Sets `noveltyWeight`. `rarity` is the rarity of rewards, from 0 to 1. `rateShare` is as in `Observed`. */
   weighNovelty(rarity: number, rateShare: number): void {
     this.noveltyWeight = this.#settings.noveltyBonus * rarity * Math.min(1, rateShare)
   }
 
-  /** `stepsBefore`: behind the replica when that iteration began. */
+  /** Adapts after an iteration. `stepsBefore` is the replica's step count when that iteration began. */
   observe({ kl, rateShare, entropy, steps, terminated, isUnrewarded, gains }: Observed, stepsBefore: number): void {
     const { adaptiveKl, explorationSteps } = this.#settings
     this.#hasTerminated ||= terminated
@@ -124,7 +139,7 @@ export class Adaptation {
     this.entropyBonus = explores ? Math.max(0, this.#bonus(entropy, explored / explorationSteps)) : 0
   }
 
-  /** All that it has adapted. */
+  /** All adapted state as a flat list, for checkpoints and for other group members. */
   get numbers(): readonly number[] {
     const first = this.#firstEntropy
     return [
@@ -161,7 +176,7 @@ export class Adaptation {
     )
   }
 
-  /** After this share of the exploration; negative above the floor. */
+  /** The entropy bonus after the given `share` of the exploration phase. Negative if the entropy is above the floor. */
   #bonus(entropy: number, share: number): number {
     const first = this.#firstEntropy!
     if (this.#continuousActions === 0) return BONUS_PER_NAT.discrete * (DISCRETE_FLOOR * first * (1 - share) - entropy)

@@ -1,6 +1,6 @@
 /**
- * Turns a collected rollout into the advantages and value targets that PPO learns from. What depends on the whole rollout is added up over the
- * members of a group in one all-reduce, so all members normalise and adapt alike.
+ * Computes PPO's advantages and value targets from a collected rollout. Statistics over the whole rollout are summed across a group's
+ * members in one all-reduce, so all members normalise and adapt identically.
  */
 import type { Episodes } from '../../collect/episodes.ts'
 import type { RolloutSource } from '../../collect/rollout.ts'
@@ -20,7 +20,7 @@ export class Advantages {
   readonly #popArt: PopArt | null
   readonly #novelty: Novelty | null
 
-  /** `popArt` null: value targets are learned as they are. `rows`: of the vector environment. */
+  /** With a null `popArt`, value targets are not normalised. `rows` is the size of the vector environment. */
   constructor(settings: Hyperparameters, adaptation: Adaptation, episodes: Episodes, popArt: PopArt | null, rows: number) {
     this.#settings = settings
     this.#adaptation = adaptation
@@ -29,13 +29,15 @@ export class Advantages {
     this.#novelty = settings.noveltyBonus > 0 ? new Novelty(rows) : null
   }
 
-  /** Before `rollout` is collected. */
+  /** Call this before `rollout` is collected. */
   prepare(rollout: RolloutSource): void {
     rollout.gamma = this.#adaptation.gamma
     this.#popArt?.remember()
   }
 
-  /** Fills the samples' advantages and targets, and returns what the rollouts of all members showed. `rateShare`: as in `Observed`. */
+  /**
+   * Fills in the samples' advantages and targets, and returns the measurements over all members' rollouts. `rateShare` is as in `Observed`.
+   */
   *estimate(
     { rollout, samples }: PpoSamples<RolloutSource>,
     rateShare: number,
@@ -51,7 +53,7 @@ export class Advantages {
 
     const { returnMean, haveOneReturn } = this.#episodes
     const flags = [rollout.terminates, returnMean !== null, haveOneReturn].map(Number)
-    // Version 0.3.0 adds up the first eight numbers, so a run that it can join has no others.
+    // Version 0.3.0 sums only the first eight numbers, so a run that it can join must have no further ones.
     const added = [...(novelty ? [rollout.rows * rarityOfRewards(this.#episodes)] : []), ...(trace?.pending ?? [])]
     const own = [rollout.rows, returnMean ?? 0, ...flags, ...powerSums(advantages, absent), ...added]
     const [steps = 0, gain = 0, terminated = 0, ended = 0, unrewarded = 0, ...rest] = inGroup ? yield* summed(own) : own

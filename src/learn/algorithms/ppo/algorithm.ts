@@ -1,9 +1,10 @@
 /**
- * Proximal policy optimisation [Schulman et al. 2017, arXiv 1707.06347]: one rollout from a vector of environments, generalised advantages,
- * then several epochs of shuffled minibatches, each one optimiser step (Adam) on the clipped surrogate, the value loss and an entropy bonus.
- * Needs the outputs `logits` (or `mean` and `logStd`) and `value`. One iteration is a whole rollout with all its updates, so parameters from
- * elsewhere are mixed in only between the last epoch and the next rollout. An update whose loss or gradient is not finite is skipped and
- * named; the other samples of its rollout are learned from.
+ * Proximal policy optimisation [Schulman et al. 2017, arXiv 1707.06347]. An iteration collects one rollout, computes generalised
+ * advantages, and runs several epochs of shuffled minibatches. Each minibatch is one Adam step on the clipped surrogate, the value loss and
+ * an entropy bonus. The network needs the outputs `logits` (or `mean` and `logStd`) and `value`.
+ *
+ * Other peers' parameters are averaged in only between iterations, after the last epoch and before the next rollout. An update whose loss
+ * or gradient is not finite is skipped and reported; the rollout's other minibatches are still used.
  */
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
@@ -35,13 +36,13 @@ import { type PpoSamples, type Spread, samplesOf } from './samples.ts'
 import { badTerms, meansOf, Sums, weighted } from './sums.ts'
 import { TraceLength } from './trace-length.ts'
 
-/** Where the updates on a rollout end early, over `targetKl`: the policy may overshoot a little. [Stable-Baselines3] */
+/** The updates on a rollout stop early at this multiple of `targetKl`, so the policy may overshoot a little. [Stable-Baselines3] */
 const KL_TOLERANCE = 1.5
 
-/** Iterations after which a part of a shared rollout is dropped: after two, the clip leaves little of it. */
+/** A part of a shared rollout is dropped once it is this many iterations old. After two, the clip leaves little of its gradient. */
 const MAX_PART_LAG = 2
 
-/** How many times smaller than the settings say. */
+/** The factors by which rollouts and minibatches are smaller than configured. */
 type Shrink = readonly [rollouts: number, batches: number]
 
 const WHOLE: Shrink = [1, 1]
@@ -56,25 +57,25 @@ export class PPO implements Algorithm {
   readonly group: GroupAlgorithm | null
   readonly #settings: Hyperparameters
   readonly #horizonSteps: number
-  /** Seed of what all peers of a run draw alike. */
+  /** The seed for draws that must be the same on all peers of a run. */
   readonly #commonSeed: number
   readonly #gradient: Arena
   readonly #policy: PolicyHead
-  /** The samples of rollouts and batches that are so many times smaller than the settings say, or of a share of a group's. */
+  /** Returns the sample buffers for rollouts and minibatches shrunk by `shrink`, or for this member's `share` of a group's rollout. */
   readonly #sized: (shrink: Shrink, share: Share | null) => PpoSamples<RolloutSource>
   #at: PpoSamples<RolloutSource>
-  /** By how much those of now are smaller, and those of the next rollout. */
+  /** The shrink factors of the current rollout and of the next one. */
   #shrink = { now: WHOLE, next: WHOLE }
   readonly #loss: PpoLoss
   readonly #coefficients: PpoCoefficients
   readonly #adaptation: Adaptation
-  /** Of this iteration: see `Adaptation.warmth`. */
+  /** This iteration's `Adaptation.warmth`. */
   #warmth = 1
-  /** Null: the policy has the critic's learning rate. */
+  /** Null if the policy has the same learning rate as the critic. */
   readonly #policyRate: PolicyRate | null
   readonly #advantages: Advantages
   readonly #sums = new Sums()
-  /** Approximate KL of a minibatch at which the updates on this rollout end. */
+  /** The updates on the current rollout stop when a minibatch's approximate KL exceeds this. */
   #mostKl = Number.POSITIVE_INFINITY
 
   constructor({ settings, engine, makeEnvironments, remaking, makeUpdateStep }: AlgorithmContext) {
@@ -82,7 +83,7 @@ export class PPO implements Algorithm {
     const environment = makeEnvironments(own.environments)
     const { count, actionSpace } = environment
     const batchSize = Math.min(own.batchSize, count * own.rolloutLength)
-    // With a memory a minibatch has whole environments.
+    // With a recurrent network, a minibatch holds all steps of at least one environment.
     const batchRows = settings.network.memory === undefined ? batchSize : Math.max(batchSize, own.rolloutLength, count)
     this.#settings = own
     this.#horizonSteps = settings.algorithm.horizonSteps
@@ -106,7 +107,8 @@ export class PPO implements Algorithm {
     const clipped = { policy: this.#policy, rows: batchSize }
     this.sharing = SharedRollouts.of(settings, { ...acting, clipped, maxRows: Math.max(batchSize, count), maxLag: MAX_PART_LAG })
     const random = seededRandom(settings.actorSeed, 'minibatches')
-    // One environment's actions are scored later, in batches: the kernels round a lone row otherwise, and the first ratios should be 1.
+    // With one environment, log-probabilities are computed later in batches, because the kernels round a single row differently and the
+    // first ratios should be exactly 1.
     const source = this.sharing ?? new SizedRollouts({ ...acting, policy: this.#policy, scores: count > 1 }, own.environments, remaking)
     const dealt = (rollout: RolloutSource, size: number, spread?: Spread) =>
       samplesOf(rollout, size, own, random, this.network.inputs, spread)
@@ -160,7 +162,7 @@ export class PPO implements Algorithm {
     const collected = yield* this.#advantages.estimate(this.#at, rateShare, share !== null)
     if (rollout.logProbs === null) this.#recordLogProbs()
     if (targetKl !== null) this.#mostKl = KL_TOLERANCE * targetKl + (this.sharing === null ? 0 : this.#klOfActors())
-    // Peers that learn from the same rollout make the same updates of it.
+    // Peers that learn from the same rollout shuffle it identically, and so make the same updates.
     if (this.sharing !== null) minibatches.begin(seededRandom(this.#commonSeed, 'minibatches', steps))
     yield* this.#learn(share !== null)
 
@@ -209,7 +211,7 @@ export class PPO implements Algorithm {
 
   state(fields: StateFields): void {
     const [rollouts, batches] = this.#shrink.now
-    // `shrink` has one number for both, as earlier releases wrote it.
+    // The field `shrink` has one factor for both rollouts and batches, as earlier releases wrote it. `shrinks` has two.
     const name = (fields.restoring ? fields.has('shrink') : rollouts === batches) ? 'shrink' : 'shrinks'
     if (fields.restoring ? fields.has(name) : rollouts !== 1 || batches !== 1) {
       fields.numbers(
@@ -237,7 +239,7 @@ export class PPO implements Algorithm {
     this.#at = this.#sized(this.#shrink.now, share)
   }
 
-  /** Scores the actions of the rollout under the parameters that took them. */
+  /** Computes the log-probabilities of the rollout's actions under the parameters that took them. */
   #recordLogProbs(): void {
     for (const { observations, actions, masks, logProbs } of this.#at.stretches) {
       this.network.forward(this.parameters, observations, logProbs.length)
@@ -246,7 +248,10 @@ export class PPO implements Algorithm {
     }
   }
 
-  /** How far the policy is from those that acted before any update. Counted against `targetKl`, it would stop a replica that lags for good. */
+  /**
+   * The approximate KL from the behaviour policies to this policy, before any update. It is added to the `targetKl` limit, which would
+   * otherwise stop a lagging replica for good.
+   */
   #klOfActors(): number {
     let sum = 0
     let count = 0
@@ -282,7 +287,7 @@ export class PPO implements Algorithm {
     }
   }
 
-  /** Leaves the gradient of the loss; null where no agent was present. */
+  /** Writes the loss's gradient to `#gradient`, and returns the loss terms. Null if the minibatch has no present agent. */
   #differentiate(batch: Samples): PpoTerms | null {
     const { network, parameters } = this
     const { observations, masks, memory, advantages, absent = null } = batch
@@ -296,7 +301,7 @@ export class PPO implements Algorithm {
     return terms
   }
 
-  /** The same over the minibatches of all members. */
+  /** Like `#differentiate`, but averaged over the minibatches of all group members. */
   *#differentiateTogether(batch: Samples): Together<PpoTerms | null> {
     const own = this.#differentiate(batch)
     const samples = ofPresent(batch.advantages, batch.absent ?? null).length
@@ -305,7 +310,7 @@ export class PPO implements Algorithm {
     return weight === 0 ? null : meansOf(sums, weight)
   }
 
-  /** One optimiser step, or none where the loss is not finite; false where the iteration ends: the policy has moved far enough. */
+  /** Makes one optimiser step, unless the loss is not finite. Returns false if the KL limit is exceeded, which ends the iteration. */
   #descend(terms: PpoTerms): boolean {
     if (!Number.isFinite(terms.loss)) {
       this.update.skip(badTerms(terms))

@@ -1,6 +1,7 @@
 /**
- * The whole loss of PPO on one minibatch: clipped surrogate + value coefficient * value loss - entropy coefficient * entropy, averaged over
- * the samples of agents that were present, with its derivative by the network's outputs left where `backward` reads them. [Schulman et al. 2017, arXiv 1707.06347]
+ * PPO's whole loss on one minibatch: clipped surrogate + value coefficient * value loss - entropy coefficient * entropy, averaged over the
+ * samples of present agents. Its derivatives are written to the network's output gradients, ready for `backward`. [Schulman et al. 2017,
+ * arXiv 1707.06347]
  */
 
 import type { EngineNetwork } from '../../../engines/engine.ts'
@@ -12,13 +13,13 @@ import { PresentRows } from '../present-rows.ts'
 export interface PpoCoefficients {
   /** Epsilon of the clipped surrogate. */
   clipRange: number
-  /** How far a value may move from the old one before its loss stops pulling; null: no clipping. */
+  /** The clip range for the change of a value from the old one, or null for no clipping. */
   readonly valueClipRange: number | null
   readonly valueCoefficient: number
   entropyCoefficient: number
 }
 
-/** What `PpoLoss.evaluate` found: means over the minibatch; one object, reused. */
+/** The results of `PpoLoss.evaluate`, as means over the minibatch. The same object is reused for every call. */
 export interface PpoTerms {
   loss: number
   /** Policy loss, approximate KL and clip fraction. */
@@ -46,7 +47,10 @@ export class PpoLoss {
     this.#dLogProbs = new Float32Array(maxRows)
   }
 
-  /** Needs the network's forward pass over the minibatch's observations, and one sample of a present agent; leaves the output gradients for its backward pass. */
+  /**
+   * Call this after the network's forward pass over the minibatch, which must have at least one present agent. Writes the output gradients
+   * for the backward pass.
+   */
   evaluate(batch: Samples, coefficients: PpoCoefficients): PpoTerms {
     if (!batch.absent?.includes(1)) return this.#evaluate(this.#network, this.#policy, batch, coefficients)
     this.#present ??= new PresentRows(this.#network, this.#policy, this.#logProbs.length)

@@ -7,9 +7,12 @@ import type { Episodes } from '../../collect/episodes.ts'
 import type { Trajectory } from '../../maths/returns.ts'
 import type { StateFields } from '../../state.ts'
 
-/** Bits of the set of visited observations of one environment. Collisions hide a few first visits in episodes of over 1,000 different observations. */
+/**
+ * The bits in one environment's set of visited observations. Hash collisions hide a few first visits in episodes with over 1,000 distinct
+ * observations.
+ */
 const VISITED_BITS = 8_192
-/** Words of one environment: its set, and then the number of steps since its last first visit. */
+/** The 32-bit words per environment: its visited set, and then the number of steps since its last first visit. */
 const WORDS = VISITED_BITS / 32 + 1
 
 /** Steps without a first visit after which the set is emptied, so that an episode that never ends keeps its bonus. */
@@ -18,10 +21,13 @@ const MOST_STALE_STEPS = 100
 /** Discount by which an action gets credit for the first visits that follow it. */
 const CREDIT_DECAY = 0.8
 
-/** Rewards are rare while at least this share of the episodes has the lowest return, and the other episodes are at least so many steps apart. */
+/**
+ * Rewards count as rare while at least `failedShare` of the episodes have the lowest return, and the other episodes are at least
+ * `stepsApart` steps apart.
+ */
 const RARE = { failedShare: 0.5, stepsApart: 1_000 }
 
-/** From 1, while no episode has had more than the lowest return, down to 0, where rewards are no longer rare. */
+/** The rarity of rewards: 1 while no episode has exceeded the lowest return, falling to 0 when rewards are no longer rare. */
 export function rarityOfRewards({ shareOfLowest, lengthMean }: Pick<Episodes, 'shareOfLowest' | 'lengthMean'>): number {
   if (lengthMean === null) return 1
   const succeeded = 1 - shareOfLowest
@@ -44,7 +50,7 @@ export class Novelty {
     const ahead = new Float64Array(environments)
     for (let i = isFirst.length - environments - 1; i >= 0; i--) {
       const column = i % environments
-      // Without its mean, the bonus gives no reason to make an episode longer.
+      // The mean is subtracted, so that the bonus gives no incentive to make an episode longer.
       ahead[column] = discounts[i] === 0 || truncated[i] === 1 ? 0 : isFirst[i + environments]! - share + CREDIT_DECAY * ahead[column]!
       advantages[i]! += weight * ahead[column]!
     }

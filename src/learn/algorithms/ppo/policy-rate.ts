@@ -1,19 +1,22 @@
-/** Optimiser steps in which the policy has another learning rate than the value head. Layers that both share count as the policy's. */
+/** Gives the policy a different learning rate from the value head's within one optimiser step. Shared layers count as the policy's. */
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 
-/** Of the scheduled rate, for the log standard deviation: it is one parameter for each action, and has far to go in few updates. */
+/**
+ * The learning rate of the log standard deviation, as a multiple of the scheduled rate. It is only one parameter per action dimension, and
+ * has far to go in few updates.
+ */
 const LOG_STD_RATE = 2
 
-/** What a float of an arena belongs to. Padding is zero, and is left alone like the value head. */
+/** The part of the network to which a parameter belongs. An arena's padding reads as 0, so like the value head it is not scaled. */
 const [VALUE, POLICY, LOG_STD] = [0, 1, 2]
 
 export class PolicyRate {
   readonly #parameters: Arena
   readonly #before: Arena
-  /** Of each slice. */
+  /** The owner (VALUE, POLICY or LOG_STD) of each parameter slice. */
   readonly #owners: readonly number[]
   readonly #rateFactors: Float64Array | undefined
-  /** Of the floats that are scaled. */
+  /** The ranges of the arena whose updates are scaled. */
   readonly #ranges: { readonly owner: number; readonly from: number; to: number }[] = []
 
   constructor(network: EngineNetwork, parameters: Arena) {
@@ -31,7 +34,10 @@ export class PolicyRate {
     })
   }
 
-  /** Scales what `step` changes of the policy by `warmth` and an `adapted` factor (null: none), and returns its answer. */
+  /**
+   * Runs `step`, and scales its change to the policy by `warmth` and by the `adapted` factor, if that is not null. Returns the result of
+   * `step`.
+   */
   scaled(adapted: number | null, warmth: number, step: () => boolean): boolean {
     const factorOf = (owner: number) => (owner === VALUE ? 1 : warmth * (adapted === null ? 1 : owner === LOG_STD ? LOG_STD_RATE : adapted))
     if (this.#rateFactors !== undefined) {

@@ -1,12 +1,13 @@
 /**
- * Normalises PPO's value targets by their recent mean and deviation, and rescales the critic's last layer whenever these change, so that its
- * values stay what they were. [PopArt: van Hasselt et al. 2016, arXiv 1602.07714]
+ * Normalises PPO's value targets by their recent mean and standard deviation. Whenever these change, the critic's last layer is rescaled so
+ * that its unnormalised values stay the same. [PopArt: van Hasselt et al. 2016, arXiv 1602.07714]
  *
- *   const units = popArt.begin()   // estimate advantages and targets in these units
- *   popArt.count(targets, absent)  // a group pools its normalisers here
- *   popArt.normalise(samples, steps, false)
+ *     popArt.remember()              // then collect, and estimate advantages and targets in popArt.units
+ *     popArt.count(targets, absent)  // a group pools its normalisers here
+ *     popArt.normalise(samples, steps, false)
  *
- * Without the wrapper's option `popArt`, as for a custom model whose last layer is unknown, the wrapper's own statistics are used and no layer changes.
+ * Without the wrapper's option `popArt`, as for a custom model whose last layer is unknown, the wrapper's own statistics are used and no
+ * layer changes.
  */
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import { RETURN, type ValueUnits } from '../../../envs/wrappers/value-units.ts'
@@ -16,8 +17,8 @@ import { ofPresent } from '../../maths/absent.ts'
 import type { Samples } from '../minibatches.ts'
 
 /**
- * Rollouts that the statistics remember beside the newest. Old rewards would leave a growing constant in every value. Between rare rewards, however,
- * a short memory would scale the critic's own noise up to the size of a reward.
+ * The rollouts that the statistics remember besides the newest. Old rewards would leave a growing constant in every value. But between rare
+ * rewards, a short memory would scale the critic's own noise up to the size of a reward.
  */
 const REMEMBERED_ROLLOUTS = { usual: 3, rareRewards: 300 }
 
@@ -25,11 +26,11 @@ export class PopArt {
   readonly #values: ValueNormaliser
   readonly #network: EngineNetwork
   readonly #parameters: Arena
-  /** Canonical parameters; empty where no layer changes. */
+  /** A buffer for the parameters in canonical order. Empty if no layer is rescaled. */
   readonly #room: Float32Array
   #units: ValueUnits
 
-  /** Throws `wrapper` where the network has no last layer to rescale. */
+  /** Throws `wrapper` if the option `popArt` is set for a custom model, whose last layer is unknown. */
   constructor(values: ValueNormaliser, network: EngineNetwork, parameters: Arena) {
     const { popArt } = values.options
     if (popArt && network.spec.own !== undefined) {
@@ -44,7 +45,7 @@ export class PopArt {
     this.#units = values.units()
   }
 
-  /** Before a rollout is collected, while all members of a group have the same statistics. */
+  /** Records the current units. Call this before a rollout is collected, while all group members have the same statistics. */
   remember(): void {
     this.#units = this.#values.units()
   }
@@ -67,7 +68,10 @@ export class PopArt {
     if (present.every(Number.isFinite)) this.#values.moments[1].add(samples, present.length)
   }
 
-  /** Brings the critic, and the values and targets of a rollout of so many `steps` of all members, into the units of now. Returns their deviation. */
+  /**
+   * Converts the critic, and the rollout's values and targets, to the current units, and returns the units' deviation. `steps` is the
+   * rollout's size over all group members.
+   */
   normalise({ values, returns }: Samples, steps: number, areRewardsRare: boolean): number {
     const { mean, deviation } = this.#values.units()
     const factor = deviation > 0 ? 1 / deviation : 0

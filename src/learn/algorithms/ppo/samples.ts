@@ -1,28 +1,34 @@
-/** What PPO learns from at a time: a rollout, its samples, and how they are dealt out. Made anew where rollouts and batches change their size. */
+/**
+ * The buffers of one PPO iteration: a rollout, its samples, and their minibatches. They are recreated when the rollout or minibatch size
+ * changes.
+ */
 import type { SeededRandom } from '../../../util/random.ts'
 import type { RolloutSource } from '../../collect/rollout.ts'
 import { type Dealing, Minibatches, rowsOf, type Samples } from '../minibatches.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 
-/** Samples from which on `auto` standardises the advantages of a minibatch: below, their deviation is mostly noise and learning slows down. */
+/**
+ * The smallest minibatch whose advantages `auto` standardises. In smaller ones the standard deviation is mostly noise, which slows
+ * learning.
+ */
 const NORMALISED_SAMPLES = 64
 
 export interface PpoSamples<Source extends RolloutSource> {
   readonly rollout: Source
   readonly samples: Samples
-  /** The samples in order, in views as long as a minibatch; of no use where the network has a memory. */
+  /** The unshuffled samples, in views of minibatch size. They cannot be used with a recurrent network. */
   readonly stretches: readonly Samples[]
   readonly minibatches: Minibatches
   /** Whether the advantages of a minibatch are standardised. */
   readonly normalise: boolean
 }
 
-/** A member's samples are spread over the group's minibatches, whose size decides whether they are standardised. */
+/** How a member's samples are spread over the group's minibatches. The size of the group's whole minibatch decides `normalise`. */
 export interface Spread extends Dealing {
   readonly normalise: boolean
 }
 
-/** `inputs`: of the network that learns. */
+/** `inputs` is the input buffer of the network that learns. */
 export function samplesOf<Source extends RolloutSource>(
   rollout: Source,
   batchSize: number,

@@ -1,4 +1,7 @@
-/** The terms of PPO's loss over the updates of one iteration; the approximate KL over those of its last epoch, as Stable-Baselines3 reports it. */
+/**
+ * Sums of PPO's loss terms over the updates of one iteration. The approximate KL covers only the last epoch, as Stable-Baselines3 reports
+ * it.
+ */
 import type { PpoTerms } from './loss.ts'
 
 export class Sums {
@@ -12,7 +15,7 @@ export class Sums {
   gradientNorm = 0
   approximateKl = 0
   klSamples = 0
-  /** Before any update: above 0 where other policies acted. */
+  /** The approximate KL before the first update. It is above 0 if other policies collected the samples. */
   firstKl: number | null = null
 
   clear(): void {
@@ -56,7 +59,7 @@ export function badTerms({ surrogate, valueLoss, entropy }: PpoTerms): string {
   return bad.length === 0 ? 'loss' : bad.map(([name]) => name).join(' and ')
 }
 
-/** As members of a group add them up; null: the terms of no samples. */
+/** The loss terms times `samples`, for summing across group members. Null `terms` give zeros. */
 export function weighted(terms: PpoTerms | null, samples: number): Float64Array {
   if (terms === null) return new Float64Array(6)
   const { loss, surrogate, valueLoss, entropy } = terms

@@ -11,25 +11,28 @@ import { exp } from '../../../util/maths.ts'
 import type { PolicyHead } from '../../networks/heads/head.ts'
 import type { Samples } from '../minibatches.ts'
 
-/** Steps of the trace, 1 / (1 - lambda). The trace starts long, since a new critic foresees nothing. */
+/** The initial and the longest trace length, 1 / (1 - lambda), in steps. The trace starts long, because a new critic foresees nothing. */
 const TRACE_STEPS = { first: 30, most: 100 }
-/** Its change in one iteration. */
+/** The factors by which the trace length changes in one iteration. */
 const CHANGE = { longer: 1.1, shorter: 0.95 }
-/** Steps of the trace whose tail is tested. A slow effect grows in proportion to this length, and the noise only with its root. */
+/**
+ * The length of the longer trace whose tail is tested. A slow effect grows in proportion to this length, and the noise only with its square
+ * root.
+ */
 const TESTED_STEPS = 300
-/** The squared gradient over its variance, which is about 1 by chance, from which the tail counts as an effect. */
+/** The tail counts as an effect if its squared gradient exceeds this multiple of its variance. By chance alone the ratio is about 1. */
 const SIGNIFICANT = 2
-/** Share of the evidence that an iteration keeps. */
+/** The decay per iteration of the accumulated evidence. */
 const EVIDENCE_DECAY = 0.9
-/** Outputs beyond this number share their sums with earlier ones. */
+/** The number of gradient sums (columns). Further policy outputs wrap around and share a column with earlier ones. */
 const COLUMNS = 16
 
 export class TraceLength {
   /** The lambda of the longer trace. */
   readonly testedLambda = 1 - 1 / TESTED_STEPS
-  /** Of this learner's last iteration: the gradient of each column, and then the sum of the squares of all their terms. */
+  /** This learner's sums from the last iteration: the gradient of each column, and then the sum of the squares of all terms. */
   readonly pending = new Float64Array(COLUMNS + 1)
-  /** The same over recent iterations of all members, and then the steps of the trace. */
+  /** Like `pending`, but accumulated over all members' recent iterations, and followed by the trace length in steps. */
   readonly shared = new Float64Array(COLUMNS + 2)
   readonly #leastSteps: number
   readonly #network: EngineNetwork
@@ -50,7 +53,7 @@ export class TraceLength {
     return 1 - 1 / this.shared[COLUMNS + 1]!
   }
 
-  /** Needs the network's forward pass over the minibatch, and overwrites the gradients of its outputs. */
+  /** Adds a minibatch to `pending`. Call this after the network's forward pass; it overwrites the output gradients. */
   measure({ actions, logProbs, tails, absent }: Samples): void {
     const rows = logProbs.length
     const weights = this.#weights.subarray(0, rows)
@@ -70,7 +73,10 @@ export class TraceLength {
     }
   }
 
-  /** `pooled`: the sum of all members' `pending`. Each iteration's evidence has the same weight, whatever the size of its advantages. */
+  /**
+   * Adapts the trace length. `pooled` is the sum of all members' `pending`. Each iteration's evidence has the same weight, whatever the
+   * size of its advantages.
+   */
   observe(pooled: readonly number[]): void {
     const { shared } = this
     this.pending.fill(0)
@@ -88,8 +94,8 @@ export class TraceLength {
 }
 
 /**
- * Turns the advantages of the longer trace into tails, in place. All are [T, B]. Each tail loses the mean of its step over the environments: their
- * episodes are often in the same phase, so they share most of the critic's error, which would hide what the actions cause.
+ * Turns the longer trace's advantages into tails, in place. Both arrays are [T, B]. Each step's mean over the environments is subtracted
+ * too: their episodes are often in the same phase, so they share most of the critic's error, which would hide the actions' effects.
  */
 export function subtractShorter(longer: Float32Array, shorter: Float32Array, environments: number): void {
   for (let from = 0; from < longer.length; from += environments) {
