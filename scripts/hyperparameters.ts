@@ -16,6 +16,7 @@ const ACTIONS = { any: 'any', discrete: 'discrete', bounded: 'continuous, with f
 const NORMALISED = {
   running: 'observations and rewards',
   deferred: 'observations and, except with `--preset classic`, rewards',
+  optional: 'observations and rewards, except with `--preset classic`',
   none: 'nothing',
 }
 
@@ -77,14 +78,14 @@ export function hyperparameterReference(): string {
         '`--share-experience`',
         'normalised without a preset',
       ],
-      definitions.map(({ id, aliases = [], actions, recurrent, loadActor, sharing, normalisation }) =>
+      definitions.map(({ id, aliases = [], actions, recurrent, loadActor, sharing, normalisation, normalisesWith }) =>
         row(
           [`[${code(id)}](#${id})`, ...aliases.map(code)].join(', '),
           ACTIONS[actions],
           yes(recurrent),
           yes(loadActor),
           [...(sharing?.sampled ? ['a share'] : []), ...(sharing?.pooled ? ['`all`'] : [])].join(', ') || 'no',
-          NORMALISED[normalisation ?? 'none'],
+          normalisesWith === undefined ? NORMALISED[normalisation ?? 'none'] : NORMALISED.optional,
         ),
       ),
     ),

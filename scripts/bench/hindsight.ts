@@ -9,7 +9,7 @@ import type { Run, Study } from './runner/study.ts'
 
 export const study: Study<Run<'env' | 'steps' | 'python'> & { readonly library: string; readonly settings?: object }> = {
   setup: { steps: 20_000, python: 'python3' },
-  tasks: { bits: { env: 'bits' }, reach: { env: 'FetchReach-v4' }, push: { env: 'FetchPush-v4', steps: 280_000 } },
+  tasks: { bits: { env: 'bits' }, reach: { env: 'FetchReach-v4' }, push: { env: 'FetchPush-v4', steps: 230_000 } },
   defaultTasks: ['bits', 'reach'],
   sides: {
     sb3: { library: 'sb3' },

@@ -7,7 +7,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { hasTrials } from '../envs/trials/option.ts'
-import { algorithmNamed } from '../learn/algorithms/registry.ts'
+import { normalisationOf } from '../learn/defaults/normalisers.ts'
 import { elementsOf } from '../learn/demonstrations/columns.ts'
 import { stepsOf } from '../learn/demonstrations/items.ts'
 import { MAX_FILE_BYTES } from '../learn/demonstrations/limits.ts'
@@ -72,12 +72,13 @@ export class Demonstrations {
       const options = run === null ? { warn, isReplayed: replays } : { maxEpisodes: Number.POSITIVE_INFINITY }
       const episodes = readEpisodes(decodeNpz(bytes, MAX_FILE_BYTES), spaces, elementsOf(settings.network.input), options)
       const { lacksRewards } = episodes[0]!
+      const imitates = Number(settings.algorithm.hyperparameters.imitationUpdates) > 0
       if (run === null && replays && lacksRewards)
         warn(
-          `there is no array "rewards", so they are only cloned; with rewards, ${settings.algorithm.id} would also keep them in its batches`,
+          `there is no array "rewards", so they are only ${imitates ? 'imitated' : 'cloned'}; with rewards, ${settings.algorithm.id} would also learn values from them`,
         )
       if (run === null) this.#pending = { bytes, episodes, spaces, settings }
-      return replays && !lacksRewards ? withReplayed(settings, episodes, spaces) : settings
+      return replays && (imitates || !lacksRewards) ? withReplayed(settings, episodes, spaces) : settings
     } catch (error) {
       this.#context.signal.throwIfAborted()
       if (error instanceof GrapevineError) throw error
@@ -187,8 +188,11 @@ export function spacesOf({ environment: { id, options }, wrappers }: LearnerSett
 
 /** Adds the demonstrations to an off-policy learner's settings, so that it includes them in its batches. */
 export function withReplayed(settings: LearnerSettings, episodes: readonly Demonstration[], spaces: Spaces): LearnerSettings {
-  const { id, normalisation } = algorithmNamed(settings.algorithm.id)
+  const { id, hyperparameters } = settings.algorithm
   if (spaces.masked && episodes[0]!.masks === null)
     throw new Error(`this environment has action masks, which ${id} needs for each step; add the array "action_masks"`)
-  return { ...settings, demonstrations: wrapEpisodes(episodes, spaces, settings, normalisation === 'deferred').episodes }
+  return {
+    ...settings,
+    demonstrations: wrapEpisodes(episodes, spaces, settings, normalisationOf(id, hyperparameters) === 'deferred').episodes,
+  }
 }

@@ -464,6 +464,7 @@ export async function createLearner(
     engine: used,
     threads: settings.actors > 0 ? (threads ?? null) : null,
     makeEnvironments: make,
+    warn,
     remaking: {
       least: Math.max(settings.machine?.workers ?? 1, Number(settings.environment.options.processes) || 1),
       make: (count) => make(count, true),

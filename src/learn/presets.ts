@@ -33,10 +33,9 @@ export function hasPreset(algorithm: string, environment: string, name = DEFAULT
 }
 
 function entryOf(algorithm: string, environment: string, name: string): string {
-  const { presets } = algorithmNamed(algorithm)
+  const { presets, classicIsGeneral } = algorithmNamed(algorithm)
   const named = `${nativeId(environment)} ${name}`
-  const isOlder = '* classic' in presets && !presets['*'].adapts
-  const isDefault = name === DEFAULT_PRESET || (name === CLASSIC_PRESET && !isOlder && !Object.hasOwn(presets, named))
+  const isDefault = name === DEFAULT_PRESET || (name === CLASSIC_PRESET && !classicIsGeneral && !Object.hasOwn(presets, named))
   return isDefault ? nativeId(environment) : named
 }
 
@@ -80,8 +79,10 @@ export function preset(algorithm: string, environment: string, name = DEFAULT_PR
 
 /** With hindsight replay, replaces the general preset by the algorithm's preset for goals. Otherwise returns `usual`. */
 export function forHindsight(algorithm: string, usual: Preset, hindsight: unknown): Preset {
-  const { '*': general, '* goals': ofGoals = usual } = algorithmNamed(algorithm).presets
-  return hindsight === true && usual === general ? ofGoals : usual
+  const { presets, classicIsGeneral } = algorithmNamed(algorithm)
+  const { '*': modern, '* classic': classic, '* goals': ofGoals = usual } = presets
+  const isGeneral = usual === modern || (usual === classic && !classicIsGeneral)
+  return hindsight === true && isGeneral ? ofGoals : usual
 }
 
 /** Adapts a preset to external agents, which are one row for their learner. The rollout keeps its total number of steps. */

@@ -21,11 +21,18 @@ import type { Architecture } from '../ports/tensors.ts'
 import { assignedName, assignment } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { AlgorithmDefinition, Preset } from './algorithms/definition.ts'
-import { algorithmNamed } from './algorithms/registry.ts'
 import { withDemonstrations } from './defaults/demonstrated.ts'
 import { entryPreset, entryWrappers, withNatureCnn } from './defaults/entry.ts'
+import { forLargeGoals } from './defaults/goals.ts'
 import { inheritedNetwork, inheritedWrappers } from './defaults/inherited.ts'
-import { hasNarrowBounds, type Normalisers, withNormalisers, withValueNormaliser } from './defaults/normalisers.ts'
+import {
+  hasNarrowBounds,
+  type Normalisers,
+  normalisationOf,
+  SCREEN_OUTLIERS,
+  withNormalisers,
+  withValueNormaliser,
+} from './defaults/normalisers.ts'
 import { fittedPreset } from './defaults/recipe.ts'
 import { besideGrids, gridsIn, needsFrames } from './defaults/shapes.ts'
 import { suitsGames } from './games-support.ts'
@@ -35,7 +42,7 @@ import { boardPlan } from './networks/boards.ts'
 import { requireChosen, withActivation, withLogStd } from './networks/chosen.ts'
 import type { NetworkPlan } from './networks/networks.ts'
 import { hasPicture, isConvolutional, withoutPictures } from './networks/pictures.ts'
-import { forHindsight, hasPreset, networkFor, preset } from './presets.ts'
+import { CLASSIC_PRESET, forHindsight, hasPreset, networkFor, preset } from './presets.ts'
 import { presetSubject } from './trial-plan.ts'
 
 /** What a creator may choose instead of what the preset or the task gives. */
@@ -111,10 +118,11 @@ export function planTask(task: Task): TaskPlan {
       throw new GrapevineError('game', 'local', message)
     }
     const tuned = task.isEntry || hasPreset(algorithm, subject, task.preset)
-    const { normalisation } = algorithmNamed(algorithm)
+    const normalisation = normalisationOf(algorithm, hyperparameters)
     const misscaled = isFar(task.survey?.outside) || (chosen.normalisesValues === true && hasNarrowBounds(inner.observationSpace))
     const spaced = (chosen.adapts && shapedWrappers(task, inner, misscaled)) || taskWrappers(normalisation, inner, misscaled)
-    const suiting = chosen.normalisesValues ? withValueNormaliser(spaced, chosen.adapts === true && !task.hasOwnModel) : spaced
+    const screened = hyperparameters.hindsight === true && task.preset !== CLASSIC_PRESET ? [SCREEN_OUTLIERS, ...spaced] : spaced
+    const suiting = chosen.normalisesValues ? withValueNormaliser(spaced, chosen.adapts === true && !task.hasOwnModel) : screened
     const untuned = isAtari(environment, task.environmentOptions) ? withClippedRewards(suiting) : suiting
     const own = task.isEntry ? entryWrappers(inner.observationSpace, isAtari(environment, task.environmentOptions)) : chosen.wrappers
     const usual = tuned ? (own ?? []) : untuned
@@ -123,7 +131,7 @@ export function planTask(task: Task): TaskPlan {
     const given = source === undefined ? usual : inheritedWrappers(source, usual, inner)
     const { innerWrappers = [] } = task
     const outer = (task.wrappers ?? given).filter(({ id }) => !innerWrappers.some((wrapper) => wrapper.id === id))
-    const framed = withFrames(withNormalisers([...innerWrappers, ...outer], task.normalisers, algorithmNamed(algorithm)), task.frameStack)
+    const framed = withFrames(withNormalisers([...innerWrappers, ...outer], task.normalisers, algorithm, normalisation), task.frameStack)
     const discounted = (by: Task['hyperparameters']) =>
       withGamma(normalisation === 'deferred' ? scaledLate(framed) : framed, task.wrappers === undefined ? chosen : null, by)
     const wrappers = discounted(hyperparameters)
@@ -138,15 +146,17 @@ export function planTask(task: Task): TaskPlan {
       )
     const board = game && !tuned ? boardPlan(wrapped.observationSpace) : null
     const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped, inner.observationSpace, wrappers) : null
+    const large = forLargeGoals(task, chosen, inner.observationSpace.low.length)
     const ofEntry = task.isEntry && withNatureCnn(chosen.network, wrapped.observationSpace, task)
-    const plan = networkPlan(ofEntry ?? board ?? (fitted ?? chosen).network, task)
+    const plan = networkPlan(ofEntry ?? board ?? (fitted ?? large ?? chosen).network, task)
     const planned = task.network ?? networkFor(algorithm, plan, wrapped)
     const network = task.network ?? (source === undefined ? planned : inheritedNetwork(source.network, planned, task))
     requireChosen(network, task.convolves, task.criticLayers !== undefined)
+    const untunedValues = suited({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped)
     return {
       wrappers: fitted === null ? wrappers : discounted(fitted.hyperparameters),
       network: withLogStd(withActivation(network, task.activation), task.logStdInit),
-      hyperparameters: withDemonstrations(fitted?.hyperparameters ?? (tuned ? hyperparameters : suited(task, wrapped)), task, chosen),
+      hyperparameters: withDemonstrations(fitted?.hyperparameters ?? (tuned ? hyperparameters : untunedValues), task, chosen),
     }
   } finally {
     inner.close()
@@ -215,7 +225,7 @@ function shapedWrappers(task: Task, inner: VectorEnvironment, misscaled: boolean
   const seen = survey?.contents ?? []
   const grids = gridsIn(inner.observationSpace, seen)
   const scaled = wrapVector(inner, grids.scaled)
-  const usual = taskWrappers(algorithmNamed(algorithm).normalisation, scaled, misscaled)
+  const usual = taskWrappers(normalisationOf(algorithm, task.hyperparameters), scaled, misscaled)
   const needed = usual.filter(({ id }) => id !== 'frameStack' || needsFrames(scaled.observationSpace, seen))
   const wrappers = [...grids.scaled, ...needed, ...grids.normalised]
   if (network === undefined) return wrappers

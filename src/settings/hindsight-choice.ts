@@ -6,7 +6,8 @@
 import { goalsOf, makeVectorEnv } from '../envs/registry.ts'
 import { hasTrials } from '../envs/trials/option.ts'
 import type { VectorEnvironment } from '../envs/types.ts'
-import { algorithmNamed, algorithmsWith } from '../learn/algorithms/registry.ts'
+import { algorithmsWith } from '../learn/algorithms/registry.ts'
+import { normalisationOf } from '../learn/defaults/normalisers.ts'
 import { hasPicture } from '../learn/networks/pictures.ts'
 import { CLASSIC_PRESET, hasBoundedActions } from '../learn/presets.ts'
 import { planTask, type Task } from '../learn/task-plan.ts'
@@ -95,7 +96,7 @@ export function wrapperObstacle(run: Task): string | null {
     ({ id, options }) =>
       id === 'clipRewards' ||
       (id === 'normaliseRewards' && !options.deferred) ||
-      (id === 'normaliseObservations' && algorithmNamed(run.algorithm).normalisation !== 'deferred') ||
+      (id === 'normaliseObservations' && normalisationOf(run.algorithm, run.hyperparameters) !== 'deferred') ||
       (id === 'grid' && /goal$/i.test(space.parts?.[Number(options.part)]?.name ?? '')) ||
       // If the observation contains an image, only the image is stacked, so the goals are unchanged.
       (id === 'frameStack' && !hasPicture(space)),

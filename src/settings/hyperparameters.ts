@@ -5,7 +5,6 @@
 
 import { schedulesOf } from '../learn/algorithms/finals.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
-import { OFF_POLICY } from '../learn/algorithms/rules.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import { assignedName, snakeCase } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
@@ -122,15 +121,6 @@ function renamed(algorithm: string, typed: string, given: HyperValue): Assigned 
   if (end?.kind === 'number' && linearFrom(given) !== null) return { [name]: linearFrom(given), [final]: end.min }
   const values = rule?.theirValues ?? {}
   return { [name]: Object.hasOwn(values, String(given)) ? values[String(given)]! : given }
-}
-
-/** The largest share of a run's steps that may pass before the first update, so that a short run also learns. */
-const MOST_SHARE_BEFORE_UPDATES = 0.1
-
-/** Adapts a preset to a run of `steps` steps, by reducing a large `learningStarts`, but not below its default. */
-export function startingInTime(preset: Assigned, steps: number | undefined): Assigned {
-  const most = Math.max(OFF_POLICY.learningStarts.initial, Math.floor((steps ?? Number.POSITIVE_INFINITY) * MOST_SHARE_BEFORE_UPDATES))
-  return Number(preset.learningStarts) > most ? { ...preset, learningStarts: most } : preset
 }
 
 /** `preset` without the values that would override a `given` hyperparameter. */

@@ -15,6 +15,7 @@ import type { Preset } from '../learn/algorithms/definition.ts'
 import { algorithmNamed, algorithmsWith, DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import type { AlgorithmReason } from '../learn/defaults/algorithm.ts'
 import { entryPreset } from '../learn/defaults/entry.ts'
+import { startingInTime } from '../learn/defaults/first-update.ts'
 import { DEFAULT_OPPONENT, requireOpponent } from '../learn/evaluate/opponents.ts'
 import { requireRolloutFits } from '../learn/footprint.ts'
 import { gameFaults } from '../learn/games-support.ts'
@@ -38,7 +39,7 @@ import type { GivenSettings } from './flags.ts'
 import { withHindsight } from './hindsight-choice.ts'
 import { chosenHorizon, endsWithRun, horizonAtEnd, horizonOfRun } from './horizon.ts'
 import { checkEffects, checkHyperparameters } from './hyperparameter-faults.ts'
-import { startingInTime, underOurNames, yieldingTo } from './hyperparameters.ts'
+import { underOurNames, yieldingTo } from './hyperparameters.ts'
 import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
@@ -248,7 +249,7 @@ function proposeFor(
  */
 function searchCentre(task: Task, general: Preset, faults: Faults): Assigned {
   const planned = (one: Task) => (faults.count > 0 ? undefined : faults.try(() => planTask(one).hyperparameters))
-  const values = (general.adapts && planned(task)) || task.hyperparameters
+  const values = ((general.adapts || task.hyperparameters.hindsight === true) && planned(task)) || task.hyperparameters
   if (values.entropyCoefficient !== 0) return values
   const hyperparameters = { ...values, entropyCoefficient: overPreset(task.algorithm, general.hyperparameters, {}).entropyCoefficient! }
   return planned({ ...task, hyperparameters, given: [] })?.entropyCoefficient === 0 ? hyperparameters : values

@@ -46,11 +46,13 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
     ['adaptiveKl', 'explorationSteps', 'endlessGamma', 'endlessLambda', 'optimiserMomentum'].some((name) => name in hyperparameters),
   demonstrations: ({ algorithm: { hyperparameters = {} } = {} }) =>
     'criticWarmupSteps' in hyperparameters || 'demonstrationShare' in hyperparameters,
+  'imitation-updates': ({ algorithm }) => algorithm?.hyperparameters?.imitationUpdates !== undefined,
   'epsilon-schedule': ({ algorithm: { hyperparameters = {} } = {} }) =>
     ['explorationFraction', 'explorationInitialEps', 'explorationFinalEps'].some((name) => name in hyperparameters),
   'uniform-weights': ({ algorithm }) => algorithm?.hyperparameters?.orthogonalInit !== undefined,
   'deferred-rewards': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseRewards' && 'deferred' in options),
   'normalised-values': ({ wrappers = [] }) => wrappers.some(({ id }) => id === 'normaliseValues' || id === 'screenOutliers'),
+  'normalised-batches': ({ algorithm }) => algorithm?.hyperparameters?.normaliseBatches !== undefined,
   'adaptive-lambda': ({ algorithm }) => algorithm?.hyperparameters?.adaptiveLambda !== undefined,
   'novelty-bonus': ({ algorithm }) => algorithm?.hyperparameters?.noveltyBonus !== undefined,
   grids: ({ wrappers = [] }) => wrappers.some(({ id }) => id === 'grid'),

@@ -65,8 +65,8 @@ const CASES = [
 const LOCAL = ['cores', 'chosen', 'threads', 'actors', 'memoryLimitBytes', 'cooperation', 'choice']
 
 async function lastLine(words: string) {
-  // These were recorded before PPO's defaults adapted, so they show that the preset has kept them.
-  const preset = words.includes('--algo ppo') ? ['--preset', 'classic'] : []
+  // These were recorded before the general defaults of PPO and Ape-X changed, so they show that the preset has kept them.
+  const preset = /--algo (ppo|apex --env)/.test(words) ? ['--preset', 'classic'] : []
   const { code, out, err } = await said([...words.split(' ').map((word) => FILES[word] ?? word), ...preset])
   assert.equal(code, 0, err)
   const line = out.trimEnd().split('\n').at(-1)!.replaceAll(root, '').replaceAll(folder, '')

@@ -57,7 +57,7 @@ test('where lengths vary, scaled rewards keep the worth of staying alive', () =>
   const { mean, deviation } = values.units()
   assert.ok(Math.abs(mean - 4 / 3) < 1e-9)
   const rewards = Float32Array.of(1, 1)
-  values.scale(rewards, Float32Array.of(0.5, 0))
+  values.scale(rewards, Float32Array.of(0.5, 0), Float64Array.of(1, 1))
   assert.deepEqual(
     [...rewards].map((reward) => (reward * deviation).toFixed(4)),
     ['0.3333', '-0.3333'],

@@ -140,6 +140,7 @@ test('a truncated episode bootstraps from its final observation, a terminated on
     const algorithm = new PPO({
       remaking: { least: 1, make: () => assert.fail() },
       ...{ settings: own, engine, threads: null, makeEnvironments },
+      warn: assert.fail,
       makeUpdateStep: (network, parameters) =>
         new UpdateStep(network, parameters, adamSpec(hyperparameters), { ...own.algorithm, hyperparameters }),
     })

@@ -66,7 +66,8 @@ test('wrappers follow from the spaces: vectors normalised, pictures scaled and s
   ])
   // Four channels are frames that somebody stacked.
   assert.deepEqual(wrappers(task(camera(84, 84, 4), two)), ['screenOutliers', 'normaliseValues', 'scalePictures'])
-  assert.deepEqual(wrappers(task(vector, two, { algorithm: 'apex' })), [])
+  assert.deepEqual(wrappers(task(vector, two, { algorithm: 'apex' })), ['screenOutliers', 'normaliseValues', 'normaliseObservations'])
+  assert.deepEqual(wrappers(task(vector, two, { algorithm: 'apex', preset: 'classic' })), [])
   assert.deepEqual(wrappers(task(camera(12, 12, 3), two, { algorithm: 'impala' })), ['scalePictures', 'frameStack'])
 })
 

@@ -82,11 +82,15 @@ test('a built-in environment gets the algorithm with the best result that accept
 })
 
 test('--preset classic changes nothing where the defaults stayed, and needs no ability elsewhere', () => {
-  const others = ['a2c', 'a3c', 'impala', 'apex'].map((algo) => ({ env: SWITCH, algo }))
+  const others = ['a2c', 'a3c', 'impala'].map((algo) => ({ env: SWITCH, algo }))
+  // The first has a tuned preset of Ape-X, and the second has none.
+  const ofApex = ['CartPole-v1', 'MinAtar/Asterix-v0'].map((env) => ({ env, algo: 'apex' }))
   const builtIn = ['CartPole-v1', 'LunarLander-v3', 'ConnectFour-v0'].map((env) => ({ env }))
-  for (const flags of [...others, ...builtIn, { env: SWITCH, set: ['trialEpisodes=2'] }])
+  for (const flags of [...others, ...ofApex, ...builtIn, { env: SWITCH, set: ['trialEpisodes=2'] }])
     assert.deepEqual(planned({ ...flags, until: 'steps=9k', preset: 'classic' }), planned({ ...flags, until: 'steps=9k' }))
   assert.deepEqual(planned({ env: ARM, preset: 'modern' }), planned({ env: ARM }))
+  const apex = planned({ env: SWITCH, algo: 'apex', preset: 'classic' })
+  assert.deepEqual([apex.needs, apex.wrappers, apex.algorithm.hyperparameters.gamma], [undefined, [], 0.99])
   const { needs, averaging } = planned({ env: ARM, preset: 'classic' })
   assert.deepEqual([needs, averaging.outer], [undefined, { learningRate: 1, momentum: 0 }])
 })

@@ -62,6 +62,24 @@ test('goals select the algorithm and hindsight replay, unless it is turned off, 
   assert.deepEqual(planned(['hindsight=true'], { algo: 'dqn' }).manifest, planned().manifest)
 })
 
+test('SAC replays more where observations are large, but for what is given', () => {
+  const sizes = (set: string[], flags = {}) => {
+    const { algorithm, network } = planned([CONTINUOUS, ...set], flags).manifest
+    const { updatesPerStep, batchSize, learningStarts, hindsight } = algorithm.hyperparameters
+    return [updatesPerStep, batchSize, learningStarts, network.torso.length, hindsight]
+  }
+  assert.deepEqual(sizes([]), [0.125, 128, 1_000, 2, true])
+  assert.deepEqual(sizes(['env.bits=9']), [0.4, 256, 10_000, 3, true])
+  assert.deepEqual(sizes(['env.bits=9', 'batch_size=128', 'layers=8'], { until: ['steps=20000'] }), [0.4, 128, 2_000, 1, true])
+  assert.deepEqual(sizes(['env.bits=9', 'hindsight=true'], { preset: 'classic' }), [1, 256, 1_000, 2, true])
+})
+
+test('outliers are screened, except with the classic preset, which has the same hyperparameters for Ape-X', () => {
+  const [usual, classic] = [planned().manifest, planned(['hindsight=true'], { preset: 'classic' }).manifest]
+  assert.deepEqual([usual.wrappers, classic.wrappers], [[{ id: 'screenOutliers', options: {} }], []])
+  assert.deepEqual(classic.algorithm.hyperparameters, usual.algorithm.hyperparameters)
+})
+
 test('an obstacle is a warning, and an error where hindsight replay was asked for', () => {
   for (const [set, flags, message] of [
     [['env.penalty=0.5'], {}, /computeReward gives -1 where step 1 gave -1.5/],

@@ -72,6 +72,11 @@ export class RunningMoments {
     this.#ownM2.set(moments.m2)
   }
 
+  /** Adds to the own part what one of this peer's actor threads has seen. */
+  addOwn({ count, mean, m2 }: Moments): void {
+    if (count > 0) this.#count[0] = merge(this.#ownMean, this.#ownM2, this.#count[0]!, mean, m2, count)
+  }
+
   /** Replaces what others have seen by the sum of `parts`, one for each peer. Throws `moments` when one has another size or is not finite. */
   setOthers(parts: readonly Moments[]): void {
     for (const part of parts) this.#check(part)

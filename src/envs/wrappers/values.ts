@@ -36,11 +36,14 @@ export class ValueNormaliser {
     return this.moments[0].all().mean[STEP.lengthsVary]! > 0
   }
 
-  /** Turns the `rewards` of one-step transitions into the critic's units, in place. `discounts`: gamma, or 0 where the step terminated. */
-  scale(rewards: Float32Array, discounts: Float32Array): void {
+  /**
+   * Turns the `rewards` of m-step transitions into the critic's units, in place. `discounts`: gamma^m, or 0 where the episode terminated.
+   * `steps`: their discounted numbers of steps, 1 + gamma + ... + gamma^(m - 1).
+   */
+  scale(rewards: Float32Array, discounts: Float32Array, steps: Float64Array): void {
     const { centre, mean, deviation } = this.units()
     const factor = deviation > 0 ? 1 / deviation : 0
-    for (let i = 0; i < rewards.length; i++) rewards[i] = factor * (rewards[i]! - centre - (1 - discounts[i]!) * mean)
+    for (let i = 0; i < rewards.length; i++) rewards[i] = factor * (rewards[i]! - centre * steps[i]! - (1 - discounts[i]!) * mean)
   }
 }
 

@@ -29,6 +29,8 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   /** The hyperparameters that `--search` varies by default, all of which must be `mutable`. Absent if search is not supported. */
   readonly search?: DefaultRanges
   readonly presets: Presets
+  /** `--preset classic` means "* classic" also where an environment has a tuned preset, as it has in every release. */
+  readonly classicIsGeneral?: true
   /** Builds the network's specification. Throws `action_space` for an unsupported action space. */
   network(plan: NetworkPlan, observationSpace: BoxSpace, actionSpace: Space): NetworkSpec
   optimiser(hyperparameters: Values): OptimiserSpec
@@ -72,6 +74,8 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
    * normalised, because a replay buffer or actor threads would mix different scales.
    */
   readonly normalisation?: 'running' | 'deferred'
+  /** The boolean hyperparameter without which a run has no `normalisation`; absent: every run has it. */
+  readonly normalisesWith?: string
   /** How far apart replicas may be. If this was not measured, it is absent and cautious default levels apply. */
   readonly consensus?: ConsensusLevels
   /** The statistics from learn/statistics.ts that the algorithm reports in addition to the common ones. */
@@ -104,6 +108,7 @@ export interface Counterpart {
  * An algorithm's presets by name. A preset is named after its environment, and `*` serves all other environments. Further presets for an
  * environment are named "ENVIRONMENT NAME". If `*` uses abilities that released peers lack, "* classic" does without them. "* game"
  * replaces `*` for turn-based games, and "* goals" replaces it with hindsight replay.
+ * "* large goals" replaces "* goals" where observations are large (learn/defaults/goals.ts).
  */
 export type Presets = Readonly<Record<string, Preset>> & { readonly '*': Preset }
 

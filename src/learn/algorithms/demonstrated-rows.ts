@@ -2,8 +2,10 @@
  * Adds demonstrations to an off-policy learner. They are kept in a separate replay buffer that is never overwritten, and fill the last rows
  * of every batch. On those rows an extra imitation gradient pulls the policy towards the demonstrated actions, because Q values alone say
  * nothing about actions that were never taken. That gradient is scaled by the learner's own, so the scale of rewards does not matter, and
- * it fades out over the first half of the schedules. [After DQfD, arXiv 1704.03732, and TD3+BC, arXiv 2106.06860]
+ * it fades out over the first half of the schedules, or over `imitationUpdates` if those take longer. Demonstrations without rewards enter
+ * the actor's batch and not the critics'. [After DQfD, arXiv 1704.03732, and TD3+BC, arXiv 2106.06860]
  */
+import type { Scaling } from '../../envs/wrappers/layer.ts'
 import type { Demonstration } from '../../ports/demonstrations.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { Random } from '../../ports/random.ts'
@@ -25,19 +27,30 @@ const MARGIN_PULL = 4
 
 interface Options {
   readonly demonstrationShare: number
+  readonly imitationUpdates?: number
   readonly nStep: number
   /** The discount factor with which n-step transitions are stored. */
   readonly gamma: number
+  /** As in `RewardUnits`. */
+  readonly countsSteps?: boolean
+}
+
+/** How far a learner has come. */
+interface Position {
+  readonly scheduleSteps: number
+  readonly updates: number
 }
 
 export class DemonstratedRows {
-  /** The batch's rows before the demonstrations, which the learner fills from its own replay buffer. */
+  /** The rows that the learner fills: those before the demonstrated ones, or all of them if the demonstrations have no rewards. */
   readonly rest: ReplayBatch<Actions>
   readonly #rows: ReplayBatch<Actions>
   readonly #replay: PrioritisedReplay
   /** The action masks by replay slot. Empty without masks. */
   readonly #masks: Uint8Array[] = []
   readonly #fadingSteps: number
+  readonly #fadingUpdates: number
+  readonly #lacksRewards: boolean
 
   /** Returns null if this peer has no demonstrations, or the batch has no row for them. */
   static of({ demonstrations, algorithm }: LearnerSettings, batch: ReplayBatch<Actions>, options: Options): DemonstratedRows | null {
@@ -55,9 +68,11 @@ export class DemonstratedRows {
   ) {
     const { length } = batch.slots
     const maskSize = (batch.nextMasks?.length ?? 0) / length
-    this.rest = rowsOfBatch(batch, 0, first)
+    this.#lacksRewards = episodes[0]!.lacksRewards === true
+    this.rest = this.#lacksRewards ? batch : rowsOfBatch(batch, 0, first)
     this.#rows = rowsOfBatch(batch, first, length)
     this.#fadingSteps = IMITATED_SHARE * options.horizonSteps
+    this.#fadingUpdates = options.imitationUpdates ?? 0
     const replay = new PrioritisedReplay({
       ...{ bytes: false, alpha: 0, maskSize, observationSize: batch.observations.length / length },
       capacity: episodes.reduce((sum, { rewards }) => sum + rewards.length + 1, 0),
@@ -71,6 +86,7 @@ export class DemonstratedRows {
         if (masks !== null) this.#masks[slot] = masks.subarray(step * maskSize, (step + 1) * maskSize)
         replay.act(slot, actions, step)
         transitions.follow(0, slot, 0)
+        if (options.countsSteps && terminated && step === rewards.length - 1) transitions.cut(0, 0)
         transitions.act(0, actions[step]!, 0)
         transitions.reward(0, reward)
       }
@@ -79,17 +95,26 @@ export class DemonstratedRows {
     }
   }
 
+  /** Draws the demonstrated rows of the critics' batch. */
   sample(random: Random): void {
-    this.#replay.sample(random, 0, this.#rows)
+    if (!this.#lacksRewards) this.#replay.sample(random, 0, this.#rows)
+  }
+
+  /** Draws the rows of demonstrations without rewards, once the critics have learned from the batch. `scaling` has scaled the other rows already. */
+  sampleForActor(random: Random, scaling: Scaling | null, position: Position): void {
+    if (!this.#lacksRewards || this.#weight(position) === 0) return
+    // The slots stay those of the learner's own replay buffer, whose ages it reports.
+    this.#replay.sample(random, 0, { ...this.#rows, slots: this.#rows.slots.slice() })
+    scaling?.apply(this.#rows.observations)
   }
 
   /**
    * Adds to `dMean` a gradient that pulls tanh(mean) towards the demonstrated actions. `dActions` is the critics' gradient. All are [n, a].
    */
-  imitateActions(mean: Float32Array, dActions: Float32Array, dMean: Float32Array, scheduleSteps: number): void {
+  imitateActions(mean: Float32Array, dActions: Float32Array, dMean: Float32Array, position: Position): void {
     const { actions } = this.#rows
-    const first = this.rest.actions.length
-    const pull = (this.#weight(scheduleSteps) * ACTION_PULL * totalSize(dActions)) / dActions.length
+    const first = mean.length - actions.length
+    const pull = (this.#weight(position) * ACTION_PULL * totalSize(dActions)) / dActions.length
     for (let i = 0; i < actions.length; i++) dMean[first + i]! += pull * (tanh(mean[first + i]!) - actions[i]!)
   }
 
@@ -101,7 +126,7 @@ export class DemonstratedRows {
     const { actions, slots } = this.#rows
     const width = q.length / tdErrors.length
     const margin = totalSize(tdErrors) / tdErrors.length
-    const pull = (this.#weight(scheduleSteps) * MARGIN_PULL * totalSize(dQ)) / tdErrors.length
+    const pull = (this.#weight({ scheduleSteps, updates: 0 }) * MARGIN_PULL * totalSize(dQ)) / tdErrors.length
     for (let i = 0; i < actions.length && pull > 0; i++) {
       const [row, mask] = [(this.rest.slots.length + i) * width, this.#masks[slots[i]!]]
       const shown = row + actions[i]!
@@ -114,8 +139,9 @@ export class DemonstratedRows {
     }
   }
 
-  #weight(scheduleSteps: number): number {
-    return linearSchedule(1, 0, this.#fadingSteps, scheduleSteps)
+  #weight({ scheduleSteps, updates }: Position): number {
+    const byUpdates = updates < this.#fadingUpdates ? 1 - updates / this.#fadingUpdates : 0
+    return Math.max(byUpdates, linearSchedule(1, 0, this.#fadingSteps, scheduleSteps))
   }
 }
 

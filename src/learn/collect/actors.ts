@@ -19,6 +19,8 @@ export interface ActorJob {
   readonly buffers: readonly SharedArrayBuffer[]
   /** For epsilon-greedy actors: one float64 epsilon per row of all actors, which the learner updates. */
   readonly exploration?: SharedArrayBuffer | undefined
+  /** The buffer of each actor's `StatisticsMailbox`; absent: the algorithm has none. */
+  readonly mailboxes?: readonly SharedArrayBuffer[]
 }
 
 /** An actor loop's connection to its supervisor. */

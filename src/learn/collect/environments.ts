@@ -56,8 +56,8 @@ export function trainingOptions({ environment, attributesFile }: LearnerSettings
 }
 
 /** `makeEnvironments` for an actor thread: each step sends a heartbeat, and faults are reported through `life`. */
-export function livingEnvironments(settings: LearnerSettings, count: number, life: ActorLife): TrainingVector {
-  const environment = makeEnvironments(settings, count, { first: 0, tell: (message) => life.tell(message) })
+export function livingEnvironments(settings: LearnerSettings, count: number, life: ActorLife, warn?: FaultTeller['warn']): TrainingVector {
+  const environment = makeEnvironments(settings, count, { first: 0, tell: (message) => life.tell(message), ...(warn && { warn }) })
   return watchedEnvironments(environment, { begin: () => undefined, end: () => life.beat() })
 }
 

@@ -14,10 +14,20 @@ import type { CollectorOptions, RolloutPolicy } from './collector.ts'
 export function epsilonGreedyPolicy({ environment: all, network, random }: CollectorOptions, epsilons: Float64Array): RolloutPolicy {
   const width = requireDiscrete(all.actionSpace)
   const room = new Float32Array(all.count * width)
+  const scaling = all.scaling?.deferred ? all.scaling : null
+  const scaledRoom = new Float32Array(scaling === null ? 0 : all.count * all.observationSpace.low.length)
+  /** Where scaling is deferred, the rollout keeps raw observations, and the network reads a normalised copy. */
+  const scaled = (observations: Float32Array): Float32Array => {
+    if (scaling === null) return observations
+    const copy = prefix(scaledRoom, observations.length)
+    copy.set(observations)
+    scaling.apply(copy)
+    return copy
+  }
   /** Q values [rows, actions]; minus infinity for masked actions. */
   const evaluate = (parameters: Arena, observations: Float32Array, masks: Uint8Array | null, rows: number): Float32Array => {
     const q = prefix(room, rows * width)
-    network.forward(parameters, observations, rows)
+    network.forward(parameters, scaled(observations), rows)
     duelingValues(network.output('value'), network.output('advantage'), q)
     if (masks !== null) forbid(q, masks)
     return q

@@ -18,7 +18,16 @@ import { livingEnvironments } from './environments.ts'
 import type { Experience, ExperienceShape, ExperienceSource } from './experience.ts'
 import { ARRIVALS, ExperienceRing, ringBytes, SHARED_WORDS } from './threads/experience-ring.ts'
 import { PolicySlots, policySlotBuffer, policySlotCount } from './threads/policy-slots.ts'
+import { mailboxBytes, StatisticsMailbox } from './threads/statistics-mailbox.ts'
 import { waitWhile } from './threads/waiting.ts'
+
+/** What a learner shares with its actors beside policies and rollouts. */
+interface Shared extends Pick<ActorJob, 'exploration'> {
+  /** The learner's normalisers, into which the actors count. */
+  readonly moments: WrappedVector['moments']
+  /** Is told of the absurd values that the actors' environments gave. */
+  readonly warn: (finding: string) => void
+}
 
 /** The learner's side of the actor threads. */
 export class ThreadedActors implements ExperienceSource {
@@ -27,6 +36,8 @@ export class ThreadedActors implements ExperienceSource {
   readonly #slots: PolicySlots
   readonly #rings: readonly ExperienceRing[]
   readonly #arrivals: Int32Array
+  readonly #mailboxes: readonly StatisticsMailbox[]
+  readonly #warn: Shared['warn']
   #running: RunningActors | null = null
   /** The ring of the rollout taken last. */
   #taken: ExperienceRing | null = null
@@ -39,13 +50,16 @@ export class ThreadedActors implements ExperienceSource {
     memory: WebAssembly.Memory,
     network: WasmNetwork,
     shape: ExperienceShape,
-    exploration?: SharedArrayBuffer,
+    { exploration, moments, warn }: Shared,
   ) {
     const actors = threads.count
     const arenas = Array.from({ length: policySlotCount(actors) }, () => network.allocate())
     const policies = policySlotBuffer(actors)
     const arrivals = new SharedArrayBuffer(SHARED_WORDS * Int32Array.BYTES_PER_ELEMENT)
     const rings = Array.from({ length: actors }, () => new SharedArrayBuffer(ringBytes(shape)))
+    const mailboxes = rings.map(() => new SharedArrayBuffer(mailboxBytes(moments)))
+    this.#mailboxes = mailboxes.map((buffer) => new StatisticsMailbox(buffer, moments))
+    this.#warn = warn
     this.#threads = threads
     this.#slots = new PolicySlots(arenas, policies)
     this.#arrivals = new Int32Array(arrivals)
@@ -56,6 +70,7 @@ export class ThreadedActors implements ExperienceSource {
       addresses: arenas.map((arena) => network.address(arena)),
       buffers: [policies, arrivals, ...rings],
       exploration,
+      mailboxes,
     }
   }
 
@@ -65,6 +80,8 @@ export class ThreadedActors implements ExperienceSource {
 
   publish(parameters: Arena, version: number): void {
     this.#slots.publish(parameters, version)
+    // Before the threads start, so that their first steps are normalised by restored statistics.
+    if (this.#running === null) this.#collectStatistics()
     this.#running ??= this.#threads.start(this.#job)
   }
 
@@ -77,6 +94,7 @@ export class ThreadedActors implements ExperienceSource {
       waitWhile(this.#arrivals, ARRIVALS, seen)
       this.#taken = this.#oldest()
     }
+    this.#collectStatistics()
     return this.#taken?.peek() ?? null
   }
 
@@ -99,6 +117,10 @@ export class ThreadedActors implements ExperienceSource {
     this.#running?.stop()
   }
 
+  #collectStatistics(): void {
+    for (const mailbox of this.#mailboxes) mailbox.collect(this.#warn)
+  }
+
   #oldest(): ExperienceRing | null {
     let found: ExperienceRing | null = null
     let least = 0
@@ -119,7 +141,7 @@ export class ThreadedActors implements ExperienceSource {
  */
 export function actOn(
   planOf: (settings: LearnerSettings) => ActorPlan,
-  { settings, addresses, buffers }: ActorJob,
+  { settings, addresses, buffers, mailboxes }: ActorJob,
   engine: WasmEngine,
   life: ActorLife,
 ): () => void {
@@ -127,8 +149,9 @@ export function actOn(
   const [policies, arrivals, ...rings] = buffers
   let network: WasmNetwork | null = null
   let begun = 0
+  const warnings: string[] = []
   return () => {
-    const environment = livingEnvironments(settings, plan.environments, life)
+    const environment = livingEnvironments(settings, plan.environments, life, (finding) => warnings.push(finding))
     try {
       network ??= engine.build(settings.network, environment.count)
       const built = network
@@ -142,7 +165,10 @@ export function actOn(
       const random = seededRandom(settings.actorSeed, ...key)
       const seed = random.below(MAX_ENVIRONMENT_SEED)
       const collector = new Collector({ environment, network, random, seed }, (options) => plan.policy(options, life.index))
-      while (!life.stopped) step(collector, ring, slots, life)
+      const mailbox = new StatisticsMailbox(mailboxes![life.index]!, environment.moments)
+      const deliver = () => mailbox.deliver(warnings)
+      deliver()
+      while (!life.stopped) step(collector, ring, slots, life, deliver)
     } finally {
       environment.close()
     }
@@ -156,7 +182,8 @@ export interface ActorPlan {
   policy(options: CollectorOptions, index: number): RolloutPolicy
 }
 
-function step(collector: Collector, ring: ExperienceRing, slots: PolicySlots, life: ActorLife): void {
+/** `deliver` passes the statistics of a rollout on before the learner can take the rollout itself. */
+function step(collector: Collector, ring: ExperienceRing, slots: PolicySlots, life: ActorLife, deliver: () => void): void {
   life.rest(true)
   const experience = ring.next()
   if (experience === null) return
@@ -168,5 +195,6 @@ function step(collector: Collector, ring: ExperienceRing, slots: PolicySlots, li
   } finally {
     slots.release(life.index)
   }
+  deliver()
   ring.commit()
 }

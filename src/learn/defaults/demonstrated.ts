@@ -10,6 +10,9 @@ const WARM_UP = { share: 0.1, onPolicySteps: 50_000, offPolicySteps: 3_000 }
 /** Of each batch of an off-policy learner. */
 const DEMONSTRATION_SHARE = 0.25
 
+/** SAC imitates for at least so many updates. Critics that have had fewer lead the actor away from a good clone. */
+const IMITATION_UPDATES = 10_000
+
 /** Of the usual divergence of an iteration. With all of it, a policy cloned on MountainCar lost up to a quarter of its score for a while. */
 const KL_SHARE = 0.25
 
@@ -29,6 +32,7 @@ export function withDemonstrations(planned: Values, task: Task, preset: { readon
   const wanted = {
     criticWarmupSteps: Math.min(most, Math.ceil(WARM_UP.share * budget)),
     demonstrationShare: DEMONSTRATION_SHARE,
+    imitationUpdates: IMITATION_UPDATES,
     adaptiveKl: typeof planned.adaptiveKl === 'number' ? KL_SHARE * planned.adaptiveKl : null,
   }
   const open = Object.entries(wanted).filter(([name]) => name in rules && !given.includes(name))

@@ -1,9 +1,11 @@
 /** A run's wrappers with the normalisers that its creator chose, as with Stable-Baselines3's VecNormalize. */
 import type { BoxSpace } from '../../envs/types.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
+import type { HyperValue } from '../../ports/learner-settings.ts'
 import { assignedName } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { AlgorithmDefinition } from '../algorithms/definition.ts'
+import { algorithmNamed } from '../algorithms/registry.ts'
 
 /** The options of each wrapper; null: it is off. */
 export type Normalisers = Readonly<Record<'normaliseObservations' | 'normaliseRewards', WrapperUse['options'] | null>>
@@ -15,10 +17,21 @@ export function hasNarrowBounds({ low, high }: BoxSpace): boolean {
   return low.some((least, i) => high[i]! > least && high[i]! - least < NARROW_BOUNDS)
 }
 
+/** How a run with these hyperparameters normalises: as its algorithm's definition says, or not at all. */
+export function normalisationOf(
+  algorithm: string,
+  hyperparameters: Readonly<Record<string, HyperValue>>,
+): AlgorithmDefinition['normalisation'] {
+  const { normalisation, normalisesWith } = algorithmNamed(algorithm)
+  return normalisesWith === undefined || hyperparameters[normalisesWith] === true ? normalisation : undefined
+}
+
+export const SCREEN_OUTLIERS: WrapperUse = { id: 'screenOutliers', options: {} }
+
 /** `wrappers` with normalised value targets in place of normalised rewards. Both additions are innermost, since they read raw observations. */
 export function withValueNormaliser(wrappers: readonly WrapperUse[], popArt: boolean): readonly WrapperUse[] {
   return [
-    { id: 'screenOutliers', options: {} },
+    SCREEN_OUTLIERS,
     { id: 'normaliseValues', options: popArt ? { popArt } : {} },
     ...wrappers.filter(({ id }) => id !== 'normaliseRewards'),
   ]
@@ -28,7 +41,8 @@ export function withValueNormaliser(wrappers: readonly WrapperUse[], popArt: boo
 export function withNormalisers(
   wrappers: readonly WrapperUse[],
   chosen: Normalisers | undefined,
-  { id: algorithm, normalisation }: AlgorithmDefinition,
+  algorithm: string,
+  normalisation: AlgorithmDefinition['normalisation'],
 ): readonly WrapperUse[] {
   const all = [...wrappers]
   for (const [id, options] of Object.entries(chosen ?? {})) {

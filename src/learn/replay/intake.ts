@@ -6,9 +6,7 @@
  */
 
 import type { Arena } from '../../engines/engine.ts'
-import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { log, pow } from '../../util/maths.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import type { Episodes } from '../collect/episodes.ts'
 import type { ExperienceSource } from '../collect/experience.ts'
@@ -16,6 +14,7 @@ import { MAX_UPDATES_DUE } from '../limits.ts'
 import { randomField, type StateFields } from '../state.ts'
 import type { PrioritisedReplay } from './replay.ts'
 import { ReplayFeed } from './replay-feed.ts'
+import type { RewardUnits } from './units.ts'
 
 export interface IntakeOptions {
   readonly source: ExperienceSource
@@ -25,6 +24,8 @@ export interface IntakeOptions {
   readonly rows: number
   readonly nStep: number
   readonly gamma: number
+  /** Of the actors' first priorities; absent: actors give none. */
+  readonly units?: RewardUnits
   /** Environment steps before the first update. */
   readonly learningStarts: number
   readonly updatesPerStep: number
@@ -44,7 +45,7 @@ export class Intake {
   /** Steps made before the memory began to fill. */
   #emptyAtSteps = 0
   #badRewards = 0
-  #tuned: Pick<IntakeOptions, 'gamma' | 'updatesPerStep'>
+  #tuned: Pick<IntakeOptions, 'updatesPerStep'>
 
   constructor(options: IntakeOptions) {
     this.#options = options
@@ -79,24 +80,8 @@ export class Intake {
     this.#paidByOthers = Math.min(this.#paidByOthers + steps * this.#tuned.updatesPerStep, MAX_UPDATES_DUE)
   }
 
-  /** Transitions are stored with the first gamma all the same. */
-  tune(values: Pick<IntakeOptions, 'gamma' | 'updatesPerStep'>): void {
+  tune(values: Pick<IntakeOptions, 'updatesPerStep'>): void {
     this.#tuned = values
-  }
-
-  /** Turns a batch's stored discounts, gamma^m, into those of the tuned gamma. The m rewards before them keep their sum. */
-  rediscount(discounts: Float32Array): void {
-    const { gamma: stored } = this.#options
-    const { gamma } = this.#tuned
-    if (gamma === stored) return
-    // Nearly all are the same.
-    let [from, to] = [0, 0]
-    for (let i = 0; i < discounts.length; i++) {
-      const discount = discounts[i]!
-      if (discount === 0) continue
-      if (discount !== from) [from, to] = [discount, gamma === 0 ? 0 : pow(gamma, Math.round(log(discount) / log(stored)))]
-      discounts[i] = to
-    }
   }
 
   /** Whether there were rewards since the last call that are not finite. */
@@ -130,14 +115,6 @@ export class Intake {
     }
     if (fields.restoring) this.hadBadReward()
   }
-}
-
-/** Where gamma is searched, the stored one lies in this range: powers of 0 and 1 do not tell their exponent. */
-const STORED_GAMMAS = [0.5, 0.9999] as const
-
-/** With which transitions are stored. */
-export function storedGamma(gamma: number, { search }: LearnerSettings): number {
-  return search?.space.gamma === undefined ? gamma : Math.min(Math.max(gamma, STORED_GAMMAS[0]), STORED_GAMMAS[1])
 }
 
 /** Each environment may hold n + 1 observations that are not complete transitions yet, and as many final ones where all its episodes are short. */

@@ -66,6 +66,11 @@ export class NStepTransitions {
     this.#open[row]!++
   }
 
+  /** Closes the open steps with the value of the current observation, so that the next action begins a transition of its own. Call it before `act`. */
+  cut(row: number, value: number): void {
+    this.truncate(row, this.#current[row]!, value)
+  }
+
   /** What that action earned. */
   reward(row: number, reward: number): void {
     const open = this.#open[row]!

@@ -9,6 +9,7 @@ import type { Experience } from '../collect/experience.ts'
 import type { StateFields } from '../state.ts'
 import { NStepTransitions } from './n-step.ts'
 import type { PrioritisedReplay } from './replay.ts'
+import type { RewardUnits } from './units.ts'
 
 /** Continuous actions are stored before they are scaled to the environment's bounds. */
 const SQUASHED = boxSpace([1], -1, 1)
@@ -20,6 +21,8 @@ export interface ReplayFeedOptions {
   readonly gamma: number
   readonly replay: PrioritisedReplay
   readonly episodes: Episodes
+  /** Absent: the actors' errors are in the units of the network already. */
+  readonly units?: RewardUnits
 }
 
 export class ReplayFeed {
@@ -28,11 +31,16 @@ export class ReplayFeed {
   readonly #replay: PrioritisedReplay
   readonly #episodes: Episodes
   readonly #transitions: NStepTransitions
+  readonly #units: RewardUnits | undefined
 
-  constructor({ rows, nStep, gamma, replay, episodes }: ReplayFeedOptions) {
+  constructor({ rows, nStep, gamma, replay, episodes, units }: ReplayFeedOptions) {
     this.#replay = replay
     this.#episodes = episodes
-    this.#transitions = new NStepTransitions(rows, nStep, gamma, replay)
+    this.#units = units
+    this.#transitions = new NStepTransitions(rows, nStep, gamma, {
+      transition: (slot, action, reward, discount, nextSlot, tdError) =>
+        replay.transition(slot, action, reward, discount, nextSlot, units?.tdError(tdError, reward, discount) ?? tdError),
+    })
   }
 
   take({ firstRow, fresh, shape, steps, actions: taken, finalObservations, finalMasks, finalQ }: Experience): void {
@@ -56,6 +64,7 @@ export class ReplayFeed {
         hindsight?.follow(firstRow + i, this.#replay.pushed - 1)
         this.#replay.act(slot, actions, i)
         transitions.follow(firstRow + i, slot, bestQ[i] ?? 0)
+        if (terminated[i] === 1 && this.#units?.countsSteps) transitions.cut(firstRow + i, bestQ[i] ?? 0)
         transitions.act(firstRow + i, actions[i]!, actionQ[i] ?? 0)
       }
       hindsight?.countGoals(observations)

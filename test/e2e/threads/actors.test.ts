@@ -13,8 +13,10 @@ import { registerOwnModule } from '../../../src/platform/node/modules/own-module
 import type { LearnerSettings } from '../../../src/ports/learner-settings.ts'
 import type { Manifest } from '../../../src/wire/manifest.ts'
 import { faultyModule, faultySettings } from '../../support/faulty.ts'
+import { defaultSettings } from '../../support/tank.ts'
 
 await registerOwnModule(faultyModule)
+const offsetModule = { file: fileURLToPath(new URL('../../support/offset-env.ts', import.meta.url)), version: 'test' }
 
 /** Generous: the machines that run this are slow and busy, and nothing below waits longer than it must. */
 const TIMEOUT = { timeout: 60_000 }
@@ -69,6 +71,20 @@ for (const algorithm of ['impala', 'apex', 'a3c']) {
     learner.dispose()
   })
 }
+
+test("apex's threads act by the learner's statistics, add to them, and report an absurd value", TIMEOUT, async () => {
+  const id = await registerOwnModule(offsetModule)
+  const usual = defaultSettings('apex', { id, options: {} }, 20_000, { batchSize: 32 }, { layers: [16] })
+  const learner = await createLearner({ ...usual, modules: [offsetModule], actors: 2 }, undefined, actorThreads(2))
+  await updateUntil(learner, () => learner.updates > 100 && (learner.progress(false, null).returnMean ?? 0) > 4_003.8)
+  const { absurd, steps, actors } = learner.progress(false, null)
+  const [rewards, , , observations] = learner.normalisers().own
+  learner.dispose()
+  assert.equal(actors!.restarts, 0)
+  assert.match(absurd!.last, /^gave the reward -1,000,000,000/)
+  assert.ok(Math.abs(rewards!.count / steps - 1) < 0.5, `${rewards!.count} rewards in ${steps} steps`)
+  assert.deepEqual([Math.floor(rewards!.mean[0]!), Math.floor(observations!.mean[0]!)], [1_000, 5_000])
+})
 
 test("apex's threads follow DQN's schedule down from an epsilon of 1", TIMEOUT, async () => {
   const base = settings('apex')

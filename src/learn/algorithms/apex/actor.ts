@@ -5,6 +5,7 @@ import { experienceShape } from '../../collect/collector.ts'
 import { epsilonGreedyPolicy } from '../../collect/epsilon-greedy-policy.ts'
 import { type ActorPlan, actOn } from '../../collect/threaded-actors.ts'
 import { THREAD_ROLLOUT_STEPS } from '../../limits.ts'
+import { deferScaling } from '../../replay/units.ts'
 import { withDefaults } from '../rules.ts'
 import { HYPERPARAMETERS } from './hyperparameters.ts'
 
@@ -12,13 +13,14 @@ export const act: ActorLoop = (job, engine, life) =>
   actOn((settings) => plan(settings, new Float64Array(job.exploration!)), job, engine, life)
 
 /** Each actor explores with its stretch of `epsilons`. */
-function plan({ algorithm }: LearnerSettings, epsilons: Float64Array): ActorPlan {
-  const { environments, rolloutLength } = withDefaults(HYPERPARAMETERS, algorithm.hyperparameters)
+function plan(settings: LearnerSettings, epsilons: Float64Array): ActorPlan {
+  const { environments, rolloutLength, normaliseBatches } = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
   return {
     environments,
     shape: (environment) => ({ ...experienceShape(environment, Math.max(rolloutLength, THREAD_ROLLOUT_STEPS)), qValues: true }),
     policy(options, index) {
       const { count } = options.environment
+      if (normaliseBatches) deferScaling(options.environment, settings)
       return epsilonGreedyPolicy(options, epsilons.subarray(index * count, (index + 1) * count))
     },
   }

@@ -7,9 +7,11 @@
  */
 
 import { type Arena, copyArena, type EngineNetwork } from '../../../engines/engine.ts'
+import type { Scaling } from '../../../envs/wrappers/layer.ts'
 import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
 import type { TransitionFormat } from '../../../ports/experience.ts'
 import type { Progress } from '../../../ports/learner.ts'
+import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import { type SeededRandom, seededRandom } from '../../../util/random.ts'
 import { requireNoMoments, requireShared } from '../../collect/actors.ts'
 import { Collector, experienceShape } from '../../collect/collector.ts'
@@ -26,8 +28,9 @@ import { type Actions, prefix } from '../../networks/heads/head.ts'
 import { requireDiscrete } from '../../networks/networks.ts'
 import { requireOutput } from '../../networks/policy-head.ts'
 import { type GoalSource, goalSource } from '../../replay/goal-source.ts'
-import { Intake, requireCapacity, storedGamma, unfinished } from '../../replay/intake.ts'
+import { Intake, requireCapacity, unfinished } from '../../replay/intake.ts'
 import { PrioritisedReplay, type ReplayBatch, replayBatch } from '../../replay/replay.ts'
+import { deferScaling, RewardUnits, storedGamma } from '../../replay/units.ts'
 import type { ForeignReplayOptions } from '../../sharing/foreign-replay.ts'
 import { replaySharing } from '../../sharing/shared-replay.ts'
 import { requireSharedScale } from '../../sharing/sharing.ts'
@@ -45,6 +48,9 @@ export class ApeX implements Algorithm {
   readonly update: UpdateStep
   readonly episodes: Episodes
   readonly #settings: Hyperparameters
+  /** Normalises the raw observations of the replay buffer; null: they are learned from as they are. */
+  readonly #scaling: Scaling | null
+  readonly #units: RewardUnits
   readonly #gradient: Arena
   readonly #goals: GoalSource | undefined
   readonly #replay: PrioritisedReplay
@@ -68,7 +74,7 @@ export class ApeX implements Algorithm {
   readonly #tdErrors: Float32Array
   readonly #last = { loss: 0 }
 
-  constructor({ settings, engine, threads, makeEnvironments, makeUpdateStep }: AlgorithmContext) {
+  constructor({ settings, engine, threads, makeEnvironments, makeUpdateStep, warn }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     const { actionSpace, observationSpace, count } = environment
@@ -86,7 +92,12 @@ export class ApeX implements Algorithm {
     const steps = threads === null ? own.rolloutLength : Math.max(own.rolloutLength, THREAD_ROLLOUT_STEPS)
     const shape = { ...experienceShape(environment, steps), qValues: true }
     this.#settings = own
-    const gamma = storedGamma(own.gamma, settings)
+    const gamma = storedGamma(own.gamma, settings, own.nStep)
+    this.#scaling = own.normaliseBatches ? deferScaling(environment, settings) : null
+    const units = new RewardUnits(own.normaliseBatches ? environment : { ...environment, scaleRewards: null }, gamma, own.nStep)
+    units.gamma = own.gamma
+    this.#units = units
+    const storesRaw = isStoredRaw(own, settings.wrappers)
     this.#goals = goalSource(settings, environment, { rows: all, nStep: own.nStep, gamma })
     this.#replay = new PrioritisedReplay({
       capacity: requireCapacity('apex', own.replayCapacity, all, own.nStep),
@@ -105,11 +116,15 @@ export class ApeX implements Algorithm {
     } else {
       // It has told what there is to know of it: threads make their own.
       environment.close()
-      requireNoMoments(environment.moments)
+      if (!storesRaw) requireNoMoments(environment.moments)
       const shared = requireShared(engine)
       const network = shared.build(settings.network, rows)
       this.network = network
-      this.#source = new ThreadedActors(threads, settings, shared.memory, network, shape, exploration)
+      this.#source = new ThreadedActors(threads, settings, shared.memory, network, shape, {
+        exploration,
+        moments: environment.moments,
+        warn,
+      })
     }
     requireOutput(this.network, 'value', 1)
     requireOutput(this.network, 'advantage', actions)
@@ -122,11 +137,21 @@ export class ApeX implements Algorithm {
     this.episodes = new Episodes(all, settings.threshold, isScheduled ? null : lowestThird(epsilons))
     const draws = seededRandom(settings.actorSeed, 'replay')
     this.#draws = draws
-    this.#intake = new Intake({ ...own, source: this.#source, replay: this.#replay, episodes: this.episodes, draws, rows: all, gamma })
+    this.#intake = new Intake({
+      ...own,
+      source: this.#source,
+      replay: this.#replay,
+      episodes: this.episodes,
+      draws,
+      rows: all,
+      gamma,
+      units,
+    })
     const batch = replayBatch(rows, observationSize, flags)
     this.#batch = batch
-    this.#demonstrated = DemonstratedRows.of(settings, batch, { ...own, gamma })
+    this.#demonstrated = DemonstratedRows.of(settings, batch, { ...own, gamma, countsSteps: units.countsSteps })
     this.#replayed = this.#demonstrated?.rest ?? batch
+    if (settings.experienceShare && !storesRaw) requireSharedScale(environment.moments)
     this.sharing = foreignReplay(settings.experienceShare ?? 0, own, environment, {
       own: this.#replay,
       batch: this.#replayed,
@@ -159,6 +184,7 @@ export class ApeX implements Algorithm {
 
   tune(hyperparameters: object): void {
     this.#intake.tune(Object.assign(this.#settings, hyperparameters))
+    this.#units.gamma = this.#settings.gamma
     this.#epsilons.set(this.#ladder())
   }
 
@@ -209,7 +235,9 @@ export class ApeX implements Algorithm {
     if (this.sharing === null) this.#replay.sample(this.#draws, importanceExponent, this.#replayed)
     else this.sharing.sample(this.#draws, importanceExponent)
     this.#demonstrated?.sample(this.#draws)
-    this.#intake.rediscount(discounts)
+    this.#units.apply(rewards, discounts)
+    this.#scaling?.apply(observations)
+    this.#scaling?.apply(nextObservations)
     network.forward(this.target, nextObservations, rows)
     duelingValues(network.output('value'), network.output('advantage'), this.#targetQ)
     network.forward(parameters, nextObservations, rows)
@@ -247,15 +275,21 @@ export class ApeX implements Algorithm {
   }
 }
 
+/** Whether no wrapper scales what is stored by running statistics, so that transitions mean the same whoever collected them. */
+function isStoredRaw({ normaliseBatches }: Hyperparameters, wrappers: LearnerSettings['wrappers']): boolean {
+  return wrappers.every(({ id, options }) =>
+    id === 'normaliseRewards' ? normaliseBatches && options.deferred === true : id !== 'normaliseObservations' || normaliseBatches,
+  )
+}
+
 /** Null: nothing is shared. */
 function foreignReplay(
   share: number,
   own: Hyperparameters,
-  { actionMasks, actionSpace, observationSpace, moments }: WrappedVector,
+  { actionMasks, actionSpace, observationSpace }: WrappedVector,
   parts: Pick<ForeignReplayOptions, 'own' | 'batch' | 'open'>,
 ): ApeX['sharing'] {
   if (share === 0) return null
-  requireSharedScale(moments)
   const { byteObservations: bytes, priorityExponent: alpha } = own
   const format: TransitionFormat = {
     kind: 'transitions',

@@ -18,6 +18,8 @@ export const apex: AlgorithmDefinition<Hyperparameters> = {
   optimiser: optimiserSpec,
   actions: 'discrete',
   sharing: { sampled: 'replay', pooled: true, automatic: 'modern' },
+  normalisation: 'deferred',
+  normalisesWith: 'normaliseBatches',
   // Taken to be like PPO.
   consensus: { target: 0.15, danger: 0.5 },
   widens: 'replay',

@@ -17,6 +17,12 @@ export const HYPERPARAMETERS = {
   byteObservations: OFF_POLICY.byteObservations,
   demonstrationShare: OFF_POLICY.demonstrationShare,
   hindsight: OFF_POLICY.hindsight,
+  normaliseBatches: {
+    kind: 'boolean',
+    initial: false,
+    added: true,
+    about: 'store raw observations, and normalise them when a batch is drawn; on by default for environments that are not built in',
+  },
   nStep: { kind: 'integer', initial: 3, min: 1, max: 1_000, sb3: 'n_steps', about: 'steps of the n-step return' },
   gamma: COMMON.gamma,
   priorityExponent: { kind: 'number', initial: 0.6, min: 0, max: 1, about: 'alpha of prioritised replay; 0: uniform' },

@@ -65,7 +65,7 @@ export class Impala implements Algorithm {
   #version = 0
   #dropped = 0
 
-  constructor({ settings, engine, threads, makeEnvironments, makeUpdateStep }: AlgorithmContext) {
+  constructor({ settings, engine, threads, makeEnvironments, makeUpdateStep, warn }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     const shape = experienceShape(environment, own.rolloutLength, settings.network)
@@ -84,7 +84,7 @@ export class Impala implements Algorithm {
       const shared = requireShared(engine)
       const network = shared.build(settings.network, rows)
       this.network = network
-      this.#source = new ThreadedActors(threads, settings, shared.memory, network, shape)
+      this.#source = new ThreadedActors(threads, settings, shared.memory, network, shape, { moments: [], warn })
     }
     this.parameters = this.network.allocate()
     this.#gradient = this.network.allocate()

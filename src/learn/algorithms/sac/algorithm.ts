@@ -7,10 +7,7 @@
 
 import type { Arena, Critics, EngineNetwork } from '../../../engines/engine.ts'
 import type { Scaling } from '../../../envs/wrappers/layer.ts'
-import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
 import type { TransitionFormat } from '../../../ports/experience.ts'
-import type { LearnerSettings } from '../../../ports/learner-settings.ts'
-import { GrapevineError } from '../../../util/errors.ts'
 import { exp } from '../../../util/maths.ts'
 import { type SeededRandom, seededRandom } from '../../../util/random.ts'
 import { Collector, experienceShape } from '../../collect/collector.ts'
@@ -23,8 +20,9 @@ import { CriticStatistics } from '../../networks/critic-statistics.ts'
 import type { Actions } from '../../networks/heads/head.ts'
 import { requireBounds, requireCritics } from '../../networks/networks.ts'
 import { type GoalSource, goalSource } from '../../replay/goal-source.ts'
-import { Intake, requireCapacity, storedGamma, unfinished } from '../../replay/intake.ts'
+import { Intake, requireCapacity, unfinished } from '../../replay/intake.ts'
 import { PrioritisedReplay, type ReplayBatch, replayBatch } from '../../replay/replay.ts'
+import { deferScaling, RewardUnits, storedGamma } from '../../replay/units.ts'
 import { replaySharing } from '../../sharing/shared-replay.ts'
 import type { StateFields } from '../../state.ts'
 import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
@@ -46,8 +44,7 @@ export class SAC implements Algorithm {
   #targetEntropy: number
   /** The memory holds observations as they are; null: so they are learned from. */
   readonly #scaling: Scaling | null
-  readonly #scaleRewards: WrappedVector['scaleRewards']
-  readonly #values: WrappedVector['values']
+  readonly #units: RewardUnits
   readonly #critics: Critics
   readonly #criticStatistics: CriticStatistics
   readonly #nextQ1: Float32Array
@@ -74,14 +71,15 @@ export class SAC implements Algorithm {
   constructor({ settings, engine, makeEnvironments, makeUpdateStep }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
-    this.#scaling = scalingOf(environment, settings.wrappers)
+    this.#scaling = deferScaling(environment, settings)
     const { actionSpace, observationSpace, count } = environment
     const width = requireBounds(actionSpace).low.length
     const observationSize = observationSpace.low.length
     const rows = own.batchSize
     this.#settings = own
     this.#targetEntropy = own.targetEntropy ?? own.entropyPerAction * width
-    const gamma = storedGamma(own.gamma, settings)
+    const gamma = storedGamma(own.gamma, settings, 1)
+    this.#units = new RewardUnits(environment, gamma, 1)
     this.#goals = goalSource(settings, environment, { rows: count, nStep: 1, gamma })
     this.#replay = new PrioritisedReplay({
       ...{
@@ -132,8 +130,6 @@ export class SAC implements Algorithm {
     this.#noise = new Float32Array(rows * width)
     this.#acted = new Float32Array(rows * width)
     this.#logProbs = new Float32Array(rows)
-    this.#scaleRewards = environment.scaleRewards
-    this.#values = environment.values
     this.#nextQ1 = new Float32Array(rows)
     this.#nextQ2 = new Float32Array(rows)
     this.#targets = new Float32Array(rows)
@@ -156,6 +152,7 @@ export class SAC implements Algorithm {
     const own = Object.assign(this.#settings, hyperparameters)
     this.#targetEntropy = own.targetEntropy ?? own.entropyPerAction * (this.#noise.length / own.batchSize)
     this.#intake.tune(own)
+    this.#units.gamma = own.gamma
   }
 
   get goalWarning(): Algorithm['goalWarning'] {
@@ -210,10 +207,8 @@ export class SAC implements Algorithm {
     if (this.sharing === null) this.#replay.sample(this.#draws, 0, this.#replayed)
     else this.sharing.sample(this.#draws, 0)
     this.#demonstrated?.sample(this.#draws)
-    this.#intake.rediscount(this.#batch.discounts)
     this.#scaling?.apply(this.#bothObservations)
-    this.#scaleRewards?.(this.#batch.rewards)
-    this.#values?.scale(this.#batch.rewards, this.#batch.discounts)
+    this.#units.apply(this.#batch.rewards, this.#batch.discounts)
     this.#criticsGradient(criticsOnly)
     const withActor = !criticsOnly && update.optimiser.count % actorPeriod === 0
     if (withActor) this.#actorGradient()
@@ -263,6 +258,8 @@ export class SAC implements Algorithm {
     const critics = this.#critics
     const rows = this.#logProbs.length
     const { temperature } = this.#last
+    const position = { scheduleSteps: this.update.scheduleSteps, updates: this.#intake.updates }
+    this.#demonstrated?.sampleForActor(this.#draws, this.#scaling, position)
     this.#act(observations)
     critics.actions.set(this.#acted)
     critics.forwardHeld(parameters, observations, rows)
@@ -271,7 +268,7 @@ export class SAC implements Algorithm {
     const dActions = critics.actionGradient(parameters, rows)
     const [dMean, dLogStd] = [network.outputGradient('mean'), network.outputGradient('logStd')]
     squashedGradient(network.output('mean'), network.output('logStd'), this.#noise, dActions, temperature / rows, dMean, dLogStd)
-    this.#demonstrated?.imitateActions(network.output('mean'), dActions, dMean, this.update.scheduleSteps)
+    this.#demonstrated?.imitateActions(network.output('mean'), dActions, dMean, position)
     network.backward(parameters, observations, rows, this.#gradient)
   }
 
@@ -282,18 +279,4 @@ export class SAC implements Algorithm {
     drawNoise(this.#draws, this.#noise)
     squashedSample(network.output('mean'), network.output('logStd'), this.#noise, this.#acted, this.#logProbs)
   }
-}
-
-/** What normalised by the moments of one day would mean something else the next, so observations are kept raw. Throws `wrapper` where they cannot be. */
-function scalingOf({ scaling }: WrappedVector, wrappers: LearnerSettings['wrappers']): Scaling | null {
-  if (scaling !== null) {
-    scaling.deferred = true
-    return scaling
-  }
-  if (!wrappers.some(({ id }) => id === 'normaliseObservations')) return null
-  throw new GrapevineError(
-    'wrapper',
-    'local',
-    'sac keeps observations and scales them when it learns, so no wrapper may change them after normaliseObservations; put that one last.',
-  )
 }

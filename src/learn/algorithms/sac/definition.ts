@@ -12,6 +12,7 @@ export const sac: AlgorithmDefinition<Hyperparameters> = {
   sb3: SB3,
   search: SEARCH,
   presets: presets as unknown as Presets,
+  classicIsGeneral: true,
   network: softActorCriticNetwork,
   optimiser: adamSpec,
   actions: 'bounded',

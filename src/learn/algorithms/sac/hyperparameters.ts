@@ -20,6 +20,14 @@ export const HYPERPARAMETERS = {
     added: true,
     about: 'steps after learningStarts in which only the critics learn; above 0, the first actions are not random. Set by demonstrations',
   },
+  imitationUpdates: {
+    kind: 'integer',
+    initial: 0,
+    min: 0,
+    max: 1e12,
+    added: true,
+    about: 'gradient steps over which the imitation of demonstrations fades, if half of horizonSteps has fewer. Set by demonstrations',
+  },
   hindsight: OFF_POLICY.hindsight,
   gamma: COMMON.gamma,
   targetShare: {
