@@ -45,6 +45,9 @@ const STORED: readonly Stored[] = [
   { release: '95b1df5', name: 'game', version: 196, mean: 0.55, until: 207_800 },
   { release: '95b1df5', name: 'search', version: 1_500, mean: 479.8, until: 83_000 },
   { release: '95b1df5', name: 'rounds', version: 640, mean: -216.1, until: 13_000 },
+  { release: '19b934f', name: 'goals', version: 3_001, mean: -2.1, until: 5_500, env: './tasks/marks.py' },
+  { release: '19b934f', name: 'grid', version: 752, mean: 1, until: 15_000, env: './tasks/catch.py' },
+  { release: '19b934f', name: 'adaptive', version: 632, mean: -580.5, until: 23_000 },
 ]
 
 /** 6a90513 took no notice of `players`. Each of ten moves earns 1 where it is the number of the next player; an option would change that. */
@@ -125,11 +128,12 @@ describe('of the releases', { concurrency: 2 }, () => {
     })
   }
 
-  test('a program that calls train of 95b1df5 continues its stored run', { skip: withoutGymnasium() }, async () => {
-    const cwd = unpacked('95b1df5', 'stored')
-    const { stdout } = await run('python3', ['program.py'], { cwd, env: { ...packaged(), TMPDIR: cwd } })
-    assert.match(stdout, /^the program of the release runs$/m)
-  })
+  for (const release of ['95b1df5', '19b934f'] as const)
+    test(`a program that calls train of ${release} continues its stored runs`, { skip: withoutGymnasium() }, async () => {
+      const cwd = unpacked(release, 'stored')
+      const { stdout } = await run('python3', ['program.py'], { cwd, env: { ...packaged(), TMPDIR: cwd } })
+      assert.match(stdout, /^the program of the release runs$/m)
+    })
 
   test("a program that uses the Python package of 6a90513 runs, and loads its loop's checkpoint", {
     skip: withoutNumpy(),
