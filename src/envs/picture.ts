@@ -9,7 +9,7 @@ export type Colour = number
 export type Shape =
   | { readonly kind: 'polygon'; readonly points: readonly (readonly [x: number, y: number])[]; readonly colour: Colour }
   | { readonly kind: 'circle'; readonly x: number; readonly y: number; readonly radius: number; readonly colour: Colour }
-  /** `width` in the picture's units. */
+  /** A polyline. `width` is in the picture's units. */
   | {
       readonly kind: 'line'
       readonly points: readonly (readonly [x: number, y: number])[]

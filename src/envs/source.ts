@@ -1,6 +1,6 @@
 /**
- * Where an environment comes from, and what follows from that. `sourceOf` reads an id, as a manifest has it; `namedSource` reads the value of
- * `--env`, which only a user of this machine gives. No other code tells the kinds apart by prefix or extension. The files of a custom
+ * Where an environment comes from, and what follows from that. `sourceOf` reads an id, as a manifest has it; `namedSource` reads the value
+ * of `--env`, which only a user of this machine gives. No other code tells the kinds apart by prefix or extension. The files of a custom
  * environment depend on its arguments, so its registry entry lists them (`EnvironmentSpec.files`).
  */
 import { BUILTIN } from './builtin/catalogue.ts'
@@ -34,7 +34,9 @@ const PROGRAM_PREFIX = 'program:'
 /** Ids that stand for a user's code in this thread. */
 const custom = new Set<string>()
 
-/** Records whether `id` stands for a user's code in this thread: a registered factory, which may replace a built-in one, or a Python file. */
+/**
+ * Records whether `id` stands for a user's code in this thread: a registered factory, which may replace a built-in one, or a Python file.
+ */
 export function markCustom(id: string, isCustom = true): void {
   if (isCustom) custom.add(id)
   else custom.delete(id)

@@ -1,6 +1,6 @@
 /**
- * The environment contract: Gymnasium's, in TypeScript, plus a vector form that writes into arrays of the caller and allocates nothing per step.
- * Observations are row-major Float32Array; a discrete action is a number, a continuous one a Float32Array (float32 before use).
+ * The environment contract: Gymnasium's, in TypeScript, plus a vector form that writes into arrays of the caller and allocates nothing per
+ * step. Observations are row-major Float32Array; a discrete action is a number, a continuous one a Float32Array (float32 before use).
  */
 import type { Goals } from '../ports/goals.ts'
 import type { StepCost } from '../ports/machine.ts'
@@ -211,7 +211,10 @@ export interface Lanes {
   begin(lane: number, actions: Int32Array | Float32Array): void
   /** Waits for any lane to finish its step, and returns that lane's index. Lanes that are done are returned in turn. */
   next(): number
-  /** Waits for the step of a lane and writes it to `out`, which has that lane's rows alone, and to its rows of the vector's `actionMasks`, `team` and `movers`. */
+  /**
+   * Waits for the step of a lane and writes it to `out`, which has that lane's rows alone, and to its rows of the vector's `actionMasks`,
+   * `team` and `movers`.
+   */
   finish(lane: number, out: VectorBuffers): void
 }
 
@@ -259,7 +262,9 @@ export interface VectorEnvironment {
    * before it is read again.
    */
   ignore?(flags: Uint8Array | null): void
-  /** Begins a new episode in every row whose flag is 1, from the row's stream, and writes its observation; other rows are left as they were. */
+  /**
+   * Begins a new episode in every row whose flag is 1, from the row's stream, and writes its observation; other rows are left as they were.
+   */
   restart?(flags: Uint8Array, observations: Float32Array): void
   saveState?(): Uint8Array
   restoreState?(bytes: Uint8Array): void

@@ -1,4 +1,7 @@
-/** Which hyperparameter a mistyped word or an unknown flag may mean, for a message. What `--set` accepts is translated in settings/hyperparameters.ts. */
+/**
+ * Which hyperparameter a mistyped word or an unknown flag may mean, for a message. What `--set` accepts is translated in
+ * settings/hyperparameters.ts.
+ */
 import { ALGORITHMS, algorithmNamed } from './algorithms/registry.ts'
 
 /** Short forms and spellings that are no library's name, by bare name. */

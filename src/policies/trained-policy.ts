@@ -51,11 +51,14 @@ export interface Policy {
    * do not advance.
    */
   readonly probabilities: Batched<LookOptions, Float32Array>
-  /** The Gaussian that continuous actions are drawn from: in the environment's units and before clipping, or for SAC before tanh. No state advances. */
+  /**
+   * The Gaussian that continuous actions are drawn from: in the environment's units and before clipping, or for SAC before tanh. No state
+   * advances.
+   */
   readonly meanAndStd: Batched<LookOptions, MeanAndStd>
   /**
-   * The discounted return that the critic expects, in the units of the rewards. For DQN it is the best allowed Q value, and for SAC the smaller Q value
-   * of the deterministic action. No state advances.
+   * The discounted return that the critic expects, in the units of the rewards. For DQN it is the best allowed Q value, and for SAC the
+   * smaller Q value of the deterministic action. No state advances.
    */
   readonly value: Batched<LookOptions, number>
   /** DQN only: each action's Q value in the units of the rewards, or minus infinity if the action is forbidden. No state advances. */

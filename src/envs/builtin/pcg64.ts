@@ -1,7 +1,7 @@
 /**
- * NumPy's default stream, bit for bit: Generator(PCG64(SeedSequence(seed))) with random() and uniform(), in 32-bit limbs (BigInt is 20 times
- * slower). PCG XSL-RR 128/64 (O'Neill 2014); SeedSequence as in NumPy (O'Neill's seed_seq design).
- * One `Pcg64Rows` holds the streams of many rows side by side; a step of a stream allocates nothing.
+ * NumPy's default stream, bit for bit: Generator(PCG64(SeedSequence(seed))) with random() and uniform(), in 32-bit limbs (BigInt is 20
+ * times slower). PCG XSL-RR 128/64 (O'Neill 2014); SeedSequence as in NumPy (O'Neill's seed_seq design). One `Pcg64Rows` holds the streams
+ * of many rows side by side; a step of a stream allocates nothing.
  */
 import { GrapevineError } from '../../util/errors.ts'
 

@@ -53,7 +53,10 @@ export interface OwnEnvironment {
   }
   /** Returns the current action mask. Called only if neither `info` nor the observation has an `actionMask`. */
   actionMasks?(): unknown
-  /** For hindsight replay: the reward of a step that ends in `achievedGoal`. Goals come as flat arrays, or as numbers of a discrete space; `info` is a copy of that step's. */
+  /**
+   * For hindsight replay: the reward of a step that ends in `achievedGoal`. Goals come as flat arrays, or as numbers of a discrete space;
+   * `info` is a copy of that step's.
+   */
   computeReward?(achievedGoal: never, desiredGoal: never, info: never): number
   /**
    * For hindsight replay: whether a step that ends in `achievedGoal` terminates the episode. If absent, this is inferred from the rewards.

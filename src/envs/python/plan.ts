@@ -1,6 +1,6 @@
 /**
- * What a `Bridge` shares with the thread that owns its Python processes: control words, memory for actions and answers, and a port for rare messages.
- * A lane takes one request at a time, except that `close` may interrupt another. The caller sleeps on the word PULSE.
+ * What a `Bridge` shares with the thread that owns its Python processes: control words, memory for actions and answers, and a port for rare
+ * messages. A lane takes one request at a time, except that `close` may interrupt another. The caller sleeps on the word PULSE.
  */
 import type { MessagePort } from 'node:worker_threads'
 import { GrapevineError } from '../../util/errors.ts'

@@ -1,4 +1,4 @@
-/** Reading a child's output without new memory for each answer. */
+/** Reads a child process's output without allocating memory for each answer. */
 import { Socket, type SocketConstructorOpts } from 'node:net'
 import type { Readable } from 'node:stream'
 

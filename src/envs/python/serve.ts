@@ -1,6 +1,6 @@
 /**
- * The bridge's thread. It passes requests to each lane's supervisor, one at a time (`close` at any time), and wakes the caller when they are done.
- * A direct step, which the caller writes to the process itself, is only timed here, and completed if the process fails.
+ * The bridge's thread. It passes requests to each lane's supervisor, one at a time (`close` at any time), and wakes the caller when they
+ * are done. A direct step, which the caller writes to the process itself, is only timed here, and completed if the process fails.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { STEP_WATCH_MS } from './limits.ts'

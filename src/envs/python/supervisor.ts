@@ -1,7 +1,8 @@
 /**
- * Keeps the Python process of one lane running. A process that fails is killed, reported and restarted, and that step truncates all its episodes at
- * their last observations. The new episodes get other seeds, so that the crash does not simply repeat. After FAILURES_MAX failures without recovery it
- * throws `environment_failed`. A "world" is one instance with all its agents; a direct step is one that the caller wrote to the process itself.
+ * Keeps the Python process of one lane running. A process that fails is killed, reported and restarted, and that step truncates all its
+ * episodes at their last observations. The new episodes get other seeds, so that the crash does not simply repeat. After FAILURES_MAX
+ * failures without recovery it throws `environment_failed`. A "world" is one instance with all its agents; a direct step is one that the
+ * caller wrote to the process itself.
  */
 import { resolve } from 'node:path'
 import { GrapevineError } from '../../util/errors.ts'

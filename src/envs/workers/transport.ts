@@ -1,6 +1,6 @@
 /**
- * How a `WorkerVector` reaches its workers: Python processes (`envs/python/bridge.ts`) or threads (`platform/node/modules/threaded`). A lane is the
- * adjacent rows that one worker steps. Calls block the caller, and deadlines and crashes are the transport's job.
+ * How a `WorkerVector` reaches its workers: Python processes (`envs/python/bridge.ts`) or threads (`platform/node/modules/threaded`). A
+ * lane is the adjacent rows that one worker steps. Calls block the caller, and deadlines and crashes are the transport's job.
  */
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'

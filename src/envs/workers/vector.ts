@@ -1,4 +1,7 @@
-/** A vector environment that is stepped by workers. It schedules their lanes and copies their rows; a `Transport` carries requests and answers. */
+/**
+ * A vector environment that is stepped by workers. It schedules their lanes and copies their rows; a `Transport` carries requests and
+ * answers.
+ */
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
 import { allocateMasks, allocateMovers, checkBuffers, checkLength } from '../buffers.ts'
@@ -166,7 +169,10 @@ export class WorkerVector implements VectorEnvironment {
     }
   }
 
-  /** Copies the observations of `count` rows of a lane, starting at its row `from`, to row `at` of `into`; also their masks, agents and movers. */
+  /**
+   * Copies the observations of `count` rows of a lane, starting at its row `from`, to row `at` of `into`; also their masks, agents and
+   * movers.
+   */
   #copyCurrent({ index, first }: Lane, from: number, count: number, into: Float32Array, at: number): void {
     const { observations, masks, team, movers } = this.#transport.rows(index)
     into.set(rowsOf(observations, from, count, this.#width), at * this.#width)

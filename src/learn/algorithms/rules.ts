@@ -1,6 +1,6 @@
 /**
- * How an algorithm declares its hyperparameters: type, range, default, help, and the names that other libraries have for them. The rules that several
- * algorithms share are here too.
+ * How an algorithm declares its hyperparameters: type, range, default, help, and the names that other libraries have for them. The rules
+ * that several algorithms share are here too.
  */
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { SearchScale } from '../../ports/search-space.ts'

@@ -35,7 +35,9 @@ export interface ExperienceShape {
   readonly qValues?: boolean
   /** Whether the policy records state values as it acts. It then values final observations at once, so only those of one step are kept. */
   readonly values?: boolean
-  /** For hindsight replay: the final observations of terminated episodes are kept like those of truncated ones, and so is each step's info. */
+  /**
+   * For hindsight replay: the final observations of terminated episodes are kept like those of truncated ones, and so is each step's info.
+   */
   readonly keepsTerminal?: true
 }
 

@@ -1,6 +1,6 @@
 /**
- * Actors in the learner's own thread: a rollout is collected when it is asked for. They act on the live parameters, or on those of `lag` updates
- * ago, which reproduces the policy lag of actor threads deterministically.
+ * Actors in the learner's own thread: a rollout is collected when it is asked for. They act on the live parameters, or on those of `lag`
+ * updates ago, which reproduces the policy lag of actor threads deterministically.
  */
 
 import { type Arena, copyArena, type EngineNetwork } from '../../engines/engine.ts'

@@ -1,6 +1,6 @@
 /**
- * Turns each lane (the adjacent rows that one worker steps) into a wrapped vector, so that the collector can step it at its own pace. Wrappers keep
- * their per-row state in the lane; normalisers update the statistics of the whole vector.
+ * Turns each lane (the adjacent rows that one worker steps) into a wrapped vector, so that the collector can step it at its own pace.
+ * Wrappers keep their per-row state in the lane; normalisers update the statistics of the whole vector.
  */
 import type { ActionMasks, Lanes, Movers, VectorEnvironment } from '../../envs/types.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'

@@ -1,4 +1,7 @@
-/** SAC's rollout policy: samples from a squashed Gaussian. Before the first update it acts uniformly at random, so the replay buffer covers all actions. */
+/**
+ * SAC's rollout policy: samples from a squashed Gaussian. Before the first update it acts uniformly at random, so the replay buffer covers
+ * all actions.
+ */
 
 import { prefix } from '../networks/heads/head.ts'
 import { SquashedHead } from '../networks/heads/squashed.ts'

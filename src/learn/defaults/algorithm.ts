@@ -16,7 +16,10 @@ export type AlgorithmReason = 'given' | 'best_result' | 'general' | 'classic' | 
 /** Returns within this share of the best one count as a tie, because seeds differ by as much. */
 const TIED_WITHIN = 0.05
 
-/** Step time from which SAC's fewer steps outweigh its updates, even with eight environments in parallel (docs/measurements.md, "PPO or SAC"). */
+/**
+ * Step time from which SAC's fewer steps outweigh its updates, even with eight environments in parallel (docs/measurements.md, "PPO or
+ * SAC").
+ */
 export const SLOW_STEP_MS = 20
 
 /** The algorithm that version 0.2.0 chose by default. */

@@ -1,6 +1,6 @@
 /**
- * Fits the general preset of PPO to an environment's spaces and a run's budget. Pure, and blind to the environment's name. The numbers were chosen
- * on the development tasks of `npm run bench -- suite`.
+ * Fits the general preset of PPO to an environment's spaces and a run's budget. Pure, and blind to the environment's name. The numbers were
+ * chosen on the development tasks of `npm run bench -- suite`.
  */
 
 import type { BoxSpace, Space } from '../../envs/types.ts'

@@ -12,7 +12,9 @@ const CONTENTS = [
   ['action_masks', 'action_mask'],
 ] as const
 
-/** Arrays that say where and how episodes end. A file's names are matched in lower case and without punctuation, and every match is used. */
+/**
+ * Arrays that say where and how episodes end. A file's names are matched in lower case and without punctuation, and every match is used.
+ */
 const MARKS = {
   terminated: /^(is)?terminat(ed|ion)s?$/,
   /** Some libraries also set this flag at time limits. */

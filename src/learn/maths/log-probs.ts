@@ -70,7 +70,10 @@ export function gaussianActions(mean: Float32Array, logStd: Float32Array, random
   space.take(at, actions)
 }
 
-/** Log-densities [n] of `actions` [n, a] under a Gaussian with `mean` [n, a] and independent components of log standard deviation `logStd` [a]. */
+/**
+ * Log-densities [n] of `actions` [n, a] under a Gaussian with `mean` [n, a] and independent components of log standard deviation `logStd`
+ * [a].
+ */
 export function gaussianLogProbs(mean: Float32Array, logStd: Float32Array, actions: Float32Array, logProbs: Float32Array): void {
   const n = logProbs.length
   const width = logStd.length

@@ -1,6 +1,6 @@
 /**
- * The maths of Q-learning as pure functions over a batch of n samples and A actions: dueling values, double-Q targets, the weighted loss and
- * its derivatives. A wrong length throws GrapevineError `shape`. Nothing is allocated.
+ * The maths of Q-learning as pure functions over a batch of n samples and A actions: dueling values, double-Q targets, the weighted loss
+ * and its derivatives. A wrong length throws GrapevineError `shape`. Nothing is allocated.
  */
 
 import { requireLength } from '../../util/shapes.ts'

@@ -1,6 +1,6 @@
 /**
- * The losses of soft actor-critic over a batch of n samples, with their derivatives. A wrong length throws GrapevineError `shape`. Nothing is
- * allocated. [Haarnoja et al. 2018, arXiv 1812.05905, eq. 5 to 9 and 18]
+ * The losses of soft actor-critic over a batch of n samples, with their derivatives. A wrong length throws GrapevineError `shape`. Nothing
+ * is allocated. [Haarnoja et al. 2018, arXiv 1812.05905, eq. 5 to 9 and 18]
  */
 import { requireLength } from '../../util/shapes.ts'
 
@@ -43,7 +43,10 @@ export function criticLoss(q: Float32Array, targets: Float32Array, dQ: Float32Ar
   return sum / (2 * n)
 }
 
-/** mean(temperature log p - min(Q1, Q2)) for actions that the policy takes; dL/dQ of both into `dQ1` and `dQ2` [n]. dL/d(log p) is temperature / n. */
+/**
+ * mean(temperature log p - min(Q1, Q2)) for actions that the policy takes; dL/dQ of both into `dQ1` and `dQ2` [n]. dL/d(log p) is
+ * temperature / n.
+ */
 export function actorLoss(
   q1: Float32Array,
   q2: Float32Array,

@@ -1,5 +1,6 @@
 /**
- * Schedules run from step 0 to `horizonSteps`, and then keep their final value. A run that ends at a time, or has no end, is mapped onto those steps.
+ * Schedules run from step 0 to `horizonSteps`, and then keep their final value. A run that ends at a time, or has no end, is mapped onto
+ * those steps.
  */
 import type { Horizon } from '../../ports/learner-settings.ts'
 

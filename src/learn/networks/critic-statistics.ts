@@ -1,6 +1,6 @@
 /**
- * Running statistics of critics with batch normalisation, as PyTorch's BatchNorm1d keeps them for evaluation mode. Training never reads them: they let
- * a saved policy compute the value of a single observation.
+ * Running statistics of critics with batch normalisation, as PyTorch's BatchNorm1d keeps them for evaluation mode. Training never reads
+ * them: they let a saved policy compute the value of a single observation.
  */
 
 import type { Critics } from '../../engines/engine.ts'

@@ -42,9 +42,9 @@ export function initialParameters(spec: NetworkSpec, seed: number, scheme: Initi
 }
 
 /**
- * Fills `kernel` [rows, columns] with `gain` times a random orthonormal set: the shorter side's vectors, Gaussian, made orthonormal by modified
- * Gram-Schmidt in float64 (R's diagonal is positive, so the set is uniformly distributed). A kernel too large for that gets independent
- * Gaussians of the same variance, which are nearly orthogonal in so many dimensions.
+ * Fills `kernel` [rows, columns] with `gain` times a random orthonormal set: the shorter side's vectors, Gaussian, made orthonormal by
+ * modified Gram-Schmidt in float64 (R's diagonal is positive, so the set is uniformly distributed). A kernel too large for that gets
+ * independent Gaussians of the same variance, which are nearly orthogonal in so many dimensions.
  */
 function orthogonal(kernel: Float32Array, rows: number, columns: number, gain: number, random: SeededRandom): void {
   const count = Math.min(rows, columns)

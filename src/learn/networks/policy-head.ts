@@ -38,7 +38,9 @@ function choicesOf(actionSpace: Space): number {
   return actionSpace.kind === 'composite' ? actionSpace.choices.reduce((sum, n) => sum + n, 0) : 0
 }
 
-/** `maxRows` is the largest batch that will be evaluated. Throws GrapevineError `network_mismatch` when the outputs do not fit the actions. */
+/**
+ * `maxRows` is the largest batch that will be evaluated. Throws GrapevineError `network_mismatch` when the outputs do not fit the actions.
+ */
 export function createPolicyHead(network: EngineNetwork, actionSpace: Space, maxRows: number): PolicyHead {
   const { heads, vectors } = policyOutputs(actionSpace, [])
   for (const { name, size } of [...heads, ...vectors]) requireOutput(network, name, size)

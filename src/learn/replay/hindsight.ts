@@ -1,10 +1,11 @@
 /**
- * Hindsight experience replay with the `future` strategy [Andrychowicz et al. 2017, arXiv 1707.01495]. When transitions are read from the replay
- * buffer, most get a goal that was achieved later in their episode. Their n-step return, discount and next observation are rebuilt for that goal, with
- * one call of the environment for the batch.
+ * Hindsight experience replay with the `future` strategy [Andrychowicz et al. 2017, arXiv 1707.01495]. When transitions are read from the
+ * replay buffer, most get a goal that was achieved later in their episode. Their n-step return, discount and next observation are rebuilt
+ * for that goal, with one call of the environment for the batch.
  *
- * A relabelled reward is `compute_reward` for the new goal, plus whatever the real reward had beyond `compute_reward` for the real goal. That
- * difference is measured for every step soon after it is stored. A step keeps its real goal until then, and for good if the difference is unknown.
+ * A relabelled reward is `compute_reward` for the new goal, plus whatever the real reward had beyond `compute_reward` for the real goal.
+ * That difference is measured for every step soon after it is stored. A step keeps its real goal until then, and for good if the difference
+ * is unknown.
  */
 import type { GoalLayout } from '../../envs/goals/layout.ts'
 import type { GoalRewards } from '../../envs/types.ts'

@@ -16,7 +16,7 @@ export interface Member extends Pick<MemberStanding, 'member' | 'values' | 'scor
 
 /** Everything that a population needs in order to resume. */
 export interface Roster {
-  /** In the order of their turns. */
+  /** The candidates, in the order of their turns. */
   members: Member[]
   /** The number of the candidate whose turn it is. */
   current: number

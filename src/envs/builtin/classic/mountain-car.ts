@@ -1,7 +1,7 @@
 /**
  * MountainCar-v0 and MountainCarContinuous-v0 as in Gymnasium (Moore 1990): an underpowered car must rock out of a valley. Velocity first,
- * then position. Discrete: -1 a step until the flag at 0.5, float64. Continuous: 100 at the flag at 0.45, minus 0.1 a^2 for the action as it
- * was given; Gymnasium stores its state as float32, so everything after the first step is float32 arithmetic.
+ * then position. Discrete: -1 a step until the flag at 0.5, float64. Continuous: 100 at the flag at 0.45, minus 0.1 a^2 for the action as
+ * it was given; Gymnasium stores its state as float32, so everything after the first step is float32 arithmetic.
  */
 import { cos, sin } from '../../../util/maths.ts'
 import type { Picture } from '../../picture.ts'

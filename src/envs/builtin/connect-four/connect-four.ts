@@ -1,7 +1,7 @@
 /**
- * ConnectFour-v0, as PettingZoo's connect_four_v3: two players drop discs into 7 columns of 6, and four in a line win 1; a full board is a draw.
- * The observation is [6, 7, 2], top row first: the mover's discs, then the other player's. Player 0 begins. A move into a full column, which the
- * mask forbids, loses the game. Nothing is random: seeds change nothing.
+ * ConnectFour-v0, as PettingZoo's connect_four_v3: two players drop discs into 7 columns of 6, and four in a line win 1; a full board is a
+ * draw. The observation is [6, 7, 2], top row first: the mover's discs, then the other player's. Player 0 begins. A move into a full
+ * column, which the mask forbids, loses the game. Nothing is random: seeds change nothing.
  */
 import type { StateArray } from '../../memory.ts'
 import type { Picture, Shape } from '../../picture.ts'

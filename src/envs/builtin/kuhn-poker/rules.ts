@@ -1,6 +1,6 @@
 /**
- * Kuhn poker [Kuhn 1950]: each player antes 1 and gets one of jack, queen and king. Player 0 begins. A player passes or bets 1; after a bet, passing
- * folds and betting calls. Two passes, or a call, lead to a showdown, which the higher card wins.
+ * Kuhn poker [Kuhn 1950]: each player antes 1 and gets one of jack, queen and king. Player 0 begins. A player passes or bets 1; after a
+ * bet, passing folds and betting calls. Two passes, or a call, lead to a showdown, which the higher card wins.
  */
 
 export const CARDS = 3

@@ -4,7 +4,7 @@ import type { Argument } from './options.ts'
 
 const WORDS: Readonly<Record<string, Argument>> = { True: true, False: false, None: null, true: true, false: false, null: null }
 const CLOSING: Readonly<Record<string, string>> = { '[': ']', '(': ')', '{': '}', 'dict(': ')' }
-/** What stands between a key and its value. */
+/** The separator between a key and its value, for each opening token. */
 const SEPARATORS: Readonly<Record<string, string>> = { '{': ':', 'dict(': '=' }
 /**
  * The longest text that `readKeywords` parses, in characters: ten times the longest `policy_kwargs` of rl-zoo3, and too short to overflow

@@ -1,7 +1,7 @@
 /**
- * An exploration bonus for the first visit of an observation within an episode. It is added to standardised advantages and never to rewards, so it
- * has no unit, and neither the critic nor a reported return contains it. [Episodic novelty: Wang et al. 2023, "Revisiting Intrinsic Reward for
- * Exploration in Procedurally Generated Environments"]
+ * An exploration bonus for the first visit of an observation within an episode. It is added to standardised advantages and never to
+ * rewards, so it has no unit, and neither the critic nor a reported return contains it. [Episodic novelty: Wang et al. 2023, "Revisiting
+ * Intrinsic Reward for Exploration in Procedurally Generated Environments"]
  */
 import type { Episodes } from '../../collect/episodes.ts'
 import type { Trajectory } from '../../maths/returns.ts'
@@ -42,7 +42,10 @@ export class Novelty {
     this.#visited = new Int32Array(environments * WORDS)
   }
 
-  /** Adds `weight` times the bonus of each action to `advantages`. `observations` [T * B, d] are those in which the trajectory's steps acted. */
+  /**
+   * Adds `weight` times the bonus of each action to `advantages`. `observations` [T * B, d] are those in which the trajectory's steps
+   * acted.
+   */
   add(trajectory: Trajectory, observations: Float32Array, weight: number, advantages: Float32Array): void {
     const { environments, discounts, truncated } = trajectory
     const isFirst = this.#firstVisits(trajectory, observations)

@@ -1,10 +1,11 @@
 /**
- * Chooses GAE's lambda from evidence in the rollouts. Where the critic already foresees what an action causes, the TD errors that come later do
- * not depend on that action. The tail of an advantage is what a longer trace adds to it. If the policy gradient of the tails differs from 0 beyond
- * chance, actions have effects that the trace misses, and the trace grows. Otherwise it shrinks, which lowers the variance.
+ * Chooses GAE's lambda from evidence in the rollouts. Where the critic already foresees what an action causes, the TD errors that come
+ * later do not depend on that action. The tail of an advantage is what a longer trace adds to it. If the policy gradient of the tails
+ * differs from 0 beyond chance, actions have effects that the trace misses, and the trace grows. Otherwise it shrinks, which lowers the
+ * variance.
  *
- * The gradient is taken at the policy's outputs and summed over states, so it needs no backward pass. Members of a group add up `pending`, and
- * then choose alike.
+ * The gradient is taken at the policy's outputs and summed over states, so it needs no backward pass. Members of a group add up `pending`,
+ * and then choose alike.
  */
 import type { EngineNetwork } from '../../../engines/engine.ts'
 import { exp } from '../../../util/maths.ts'
