@@ -1,6 +1,6 @@
 /**
- * Plans the wrappers and the network of every new run: those of the preset of its algorithm and environment or, without a preset, what suits the
- * environment's spaces; what the run's creator chose wins over both. The environment is created once, to see its spaces.
+ * Plans the wrappers and the network of every new run. They come from the preset for the algorithm and environment or, without one, from
+ * the environment's spaces. The creator's choices override both. The environment is created once, to read its spaces.
  */
 
 import { NORMALISER_VALUES_MAX } from '../envs/limits.ts'
@@ -45,27 +45,27 @@ import { hasPicture, isConvolutional, withoutPictures } from './networks/picture
 import { CLASSIC_PRESET, forHindsight, hasPreset, networkFor, preset } from './presets.ts'
 import { presetSubject } from './trial-plan.ts'
 
-/** What a creator may choose instead of what the preset or the task gives. */
+/** The choices with which a run's creator can override the preset or the defaults. */
 export interface TaskChoices {
   /** Innermost first. */
   readonly wrappers?: readonly WrapperUse[]
-  /** Of rl-zoo3's `env_wrapper`: they go inside all others, and replace those of the same id. */
+  /** The wrappers from rl-zoo3's `env_wrapper`. They go inside all others, and replace those with the same id. */
   readonly innerWrappers?: readonly WrapperUse[]
-  /** Observations shown at once; 1: one. */
+  /** The number of stacked frames; 1 turns stacking off. */
   readonly frameStack?: number
   /** Units of the dense layers. */
   readonly layers?: readonly number[]
-  /** The same of the critic, which then shares none with the actor. */
+  /** The units of the critic's dense layers. If given, the critic shares no dense layer with the actor. */
   readonly criticLayers?: readonly number[]
   readonly normalisers?: Normalisers
-  /** Whether the network has convolutions; absent: where there are images. */
+  /** Whether the network has convolutions. By default it does if there are images. */
   readonly convolves?: boolean
-  /** What each picture passes first. */
+  /** The first layers for each image. */
   readonly convolutions?: readonly LayerSpec[]
-  /** Units of a memory behind them. */
+  /** The units of a recurrent layer (GRU) after the torso. */
   readonly memory?: number
   readonly network?: NetworkSpec
-  /** Of the dense layers. */
+  /** The activation of the dense layers. */
   readonly activation?: Activation
   /** Log standard deviation of continuous actions at the start. */
   readonly logStdInit?: number
@@ -77,23 +77,23 @@ export interface Task extends TaskChoices {
   readonly environmentOptions: Readonly<Record<string, unknown>>
   /** Name of a preset; the default one when absent. */
   readonly preset?: string
-  /** Whether it starts from Stable-Baselines3's defaults instead of the preset, as an entry of rl-zoo3 does. */
+  /** Set if the run starts from Stable-Baselines3's defaults instead of a preset, as an rl-zoo3 entry does. */
   readonly isEntry?: true
   /** Valid, and already merged with the preset and the defaults (settings/new-run.ts). */
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
-  /** Names of the hyperparameters that the user gave, which no plan changes; absent: none. */
+  /** The names of the hyperparameters that the user gave, which the plan never changes. */
   readonly given?: readonly string[]
-  /** Absent: the preset's. */
+  /** Defaults to the preset's horizon. */
   readonly horizonSteps?: number
-  /** What its peers vary in place of averaging; absent: nothing. */
+  /** The search space, if the peers search hyperparameters instead of averaging. */
   readonly search?: SearchSpace
-  /** What a few steps showed; null: they failed; absent: none were made. */
+  /** The findings of the start-up survey. Null if it failed, and absent if none was made. */
   readonly survey?: Survey | null
-  /** Whether a model of the user's own will replace the planned network. */
+  /** Set if a custom model will replace the planned network. */
   readonly hasOwnModel?: true
   /** Whether the policy is cloned from demonstrations first. */
   readonly isCloned?: true
-  /** Of the policy that the run starts from, which replaces the defaults. */
+  /** The network and wrappers of the policy that the run starts from, which replace the defaults. */
   readonly source?: Architecture
 }
 
@@ -103,7 +103,7 @@ export interface TaskPlan {
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
 }
 
-/** Throws GrapevineErrors of registry, wrappers and networks, and `usage` for a choice that does not suit the task. */
+/** Throws the errors of the registry, the wrappers and the networks, and `usage` for a choice that does not suit the environment. */
 export function planTask(task: Task): TaskPlan {
   const { algorithm, environment, hyperparameters } = task
   const subject = presetSubject(environment, task.environmentOptions)
@@ -126,7 +126,7 @@ export function planTask(task: Task): TaskPlan {
     const untuned = isAtari(environment, task.environmentOptions) ? withClippedRewards(suiting) : suiting
     const own = task.isEntry ? entryWrappers(inner.observationSpace, isAtari(environment, task.environmentOptions)) : chosen.wrappers
     const usual = tuned ? (own ?? []) : untuned
-    // A network of the user's that has other inputs needs other wrappers.
+    // If the user's network has other inputs than the source policy's, it cannot inherit that policy's wrappers.
     const source = task.network === undefined || String(task.network.input) === String(task.source?.network.input) ? task.source : undefined
     const given = source === undefined ? usual : inheritedWrappers(source, usual, inner)
     const { innerWrappers = [] } = task
@@ -163,7 +163,7 @@ export function planTask(task: Task): TaskPlan {
   }
 }
 
-/** With complete hyperparameters. */
+/** The general preset, fitted to this environment and budget, with complete hyperparameters. */
 function fittedTo(
   task: Task,
   general: Preset,
@@ -172,7 +172,7 @@ function fittedTo(
   wrappers: readonly WrapperUse[],
 ): Preset {
   const { algorithm, horizonSteps: budget = general.horizonSteps, search = {} } = task
-  // Three dimensions that no convolution reads are a vector.
+  // A three-dimensional observation that no convolution reads counts as a vector.
   const isRead = task.network === undefined ? task.convolutions !== undefined : isConvolutional(task.network)
   const observationSpace = isRead ? space : { ...space, shape: [space.low.length] }
   const all = resolveHyperparameters(algorithm, task.hyperparameters)
@@ -194,12 +194,15 @@ function fittedTo(
   return { ...fitted, network: besideGrids(fitted.network, space), hyperparameters: overPreset(algorithm, fitted.hyperparameters, given) }
 }
 
-/** Whether a run of this task has a network with a memory. */
+/** Whether the run's network has a recurrent layer. */
 export function hasMemory({ memory, network }: TaskChoices): boolean {
   return (network === undefined ? memory : network.memory) !== undefined
 }
 
-/** What makes a task learnable whatever its units are, innermost first. The smallest rewards and readings are still larger than these additions. */
+/**
+ * The default wrappers, innermost first, which make an environment learnable whatever its units are. The epsilons are so small that even
+ * tiny rewards and observations exceed them.
+ */
 const WRAPPERS: readonly WrapperUse[] = [
   { id: 'scalePictures', options: {} },
   { id: 'normaliseObservations', options: { epsilon: 1e-14 } },
@@ -208,7 +211,10 @@ const WRAPPERS: readonly WrapperUse[] = [
   { id: 'normaliseRewards', options: { epsilon: 1e-24 } },
 ]
 
-/** `misscaled`: observations need a normaliser although their bounds lie within 0 and 1, because they exceed these bounds or are tiny. */
+/**
+ * The default wrappers that suit these spaces. `misscaled` is true if observations need a normaliser although their bounds lie within 0 and
+ * 1, because they exceed those bounds or are tiny.
+ */
 function taskWrappers(
   normalisation: AlgorithmDefinition['normalisation'],
   spaces: VectorEnvironment,
@@ -218,7 +224,10 @@ function taskWrappers(
   return WRAPPERS.filter(({ id }) => (normalises(id) || !id.startsWith('normalise')) && suits(id, spaces, misscaled))
 }
 
-/** With grids, and without frames that tell nothing. null: the user's network expects other inputs. */
+/**
+ * The default wrappers, with grids added and useless frame stacking removed. Null if the user's own network or model may expect other
+ * inputs.
+ */
 function shapedWrappers(task: Task, inner: VectorEnvironment, misscaled: boolean): readonly WrapperUse[] | null {
   const { algorithm, network, survey } = task
   if (task.hasOwnModel) return null
@@ -233,13 +242,13 @@ function shapedWrappers(task: Task, inner: VectorEnvironment, misscaled: boolean
   return isConvolutional(network) && String(shape) === String(network.input) ? wrappers : null
 }
 
-/** Normalisers of observations last of all, so that what is kept can be scaled later. */
+/** Moves observation normalisers to the outermost position, so that stored observations can be normalised later. */
 function scaledLate(wrappers: readonly WrapperUse[]): readonly WrapperUse[] {
   const isNormaliser = ({ id }: WrapperUse) => id === 'normaliseObservations'
   return [...wrappers.filter((wrapper) => !isNormaliser(wrapper)), ...wrappers.filter(isNormaliser)]
 }
 
-/** Of Atari's games the field learns from the signs of rewards. */
+/** Replaces reward and value normalisation with reward clipping, as is standard for Atari games. */
 function withClippedRewards(wrappers: readonly WrapperUse[]): readonly WrapperUse[] {
   return [...wrappers.filter(({ id }) => id !== 'normaliseRewards' && id !== 'normaliseValues'), { id: 'clipRewards', options: {} }]
 }
@@ -251,7 +260,7 @@ function suits(id: string, { observationSpace, actionSpace, movers }: VectorEnvi
     case 'scalePictures':
       return brightnesses(observationSpace).length > 0
     case 'normaliseObservations': {
-      // Boards of 1, 0 and -1 are read as they stand.
+      // Game boards of 1, 0 and -1 need no normalising.
       const isSmall = movers !== undefined && observationSpace.low.every((low, i) => low >= -1 && observationSpace.high[i]! <= 1)
       const isOpen = (!isSmall && openVectors(observationSpace).length > 0) || (misscaled && !hasPicture(observationSpace))
       return isOpen && normalised(observationSpace) <= NORMALISER_VALUES_MAX
@@ -265,12 +274,12 @@ function suits(id: string, { observationSpace, actionSpace, movers }: VectorEnvi
   }
 }
 
-/** Values that normaliseObservations keeps statistics of. */
+/** The number of values for which normaliseObservations keeps statistics. */
 function normalised(space: BoxSpace): number {
   return normalisedSpans(space).reduce((sum, { size }) => sum + size, 0)
 }
 
-/** Statistics of more values than fit into a frame would keep every joiner out. */
+/** Throws `usage` if the normaliser's statistics would not fit into a parameter frame, because no peer could then join. */
 function requireJoinable(wrappers: readonly WrapperUse[], space: BoxSpace): void {
   const values = normalised(space)
   if (values <= NORMALISER_VALUES_MAX || !wrappers.some(({ id }) => id === 'normaliseObservations')) return
@@ -288,7 +297,10 @@ function withFrames(wrappers: readonly WrapperUse[], frames: number | undefined)
     : [...wrappers, stack]
 }
 
-/** The reward normaliser discounts as the algorithm does, unless somebody chose otherwise: `from`: the preset whose wrappers these are; null: the creator's. */
+/**
+ * Gives the reward and value normalisers the algorithm's gamma, unless a different gamma was chosen on purpose for normaliseRewards. `from`
+ * is the preset that supplied `wrappers`, or null if the creator did.
+ */
 function withGamma(
   wrappers: readonly WrapperUse[],
   from: Preset | null,
@@ -303,7 +315,7 @@ function withGamma(
   })
 }
 
-/** `layers` takes the place of the dense layers, wherever a plan has them; what stands between them stays between them. */
+/** Applies the creator's choices to a preset's plan. `layers` replaces the plan's dense layers; layer normalisation after them is kept. */
 function networkPlan(preset: NetworkPlan, { layers, criticLayers, convolutions, memory }: TaskChoices): NetworkPlan {
   const plan = memory === undefined ? preset : { ...preset, memory }
   const convolved =
@@ -322,8 +334,8 @@ function withUnits(before: readonly LayerSpec[], layers: readonly number[]): rea
 }
 
 /**
- * Shorter rollouts, and a smaller replay memory, where observations are so large that those of the preset would not fit. No entropy bonus where an
- * action is numbers alone: it would widen them for ever. What the creator chose stays.
+ * Shortens rollouts and shrinks the replay buffer if observations are so large that the preset's sizes would not fit. Removes the entropy
+ * bonus for purely continuous actions, whose standard deviation it would increase without bound. The creator's choices are kept.
  */
 function suited(
   { hyperparameters, given = [] }: Task,

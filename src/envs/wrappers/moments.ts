@@ -1,6 +1,6 @@
 /**
- * Running mean and variance of a stream of vectors, in float64, without keeping them (Chan, Golub and LeVeque 1983: moments of parts add up
- * to moments of the whole). The own part and what other peers have seen are kept apart, so that neither is ever counted twice.
+ * The running mean and variance of a stream of vectors, in float64 (Chan, Golub and LeVeque 1983, for combining the moments of parts). This
+ * peer's own samples and those of other peers are kept apart, so that neither is ever counted twice.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import type { StateArray } from '../memory.ts'
@@ -14,13 +14,13 @@ export interface Moments {
 
 export class RunningMoments {
   readonly size: number
-  /** While true the own part does not grow (evaluation). */
+  /** While true, `add` does nothing. This is used for evaluation. */
   frozen = false
   /** Whether `fade` has been called. */
   fades = false
-  /** For saved states: everything but `frozen` and `fades`. */
+  /** The arrays to save and restore: all state except `frozen` and `fades`. */
   readonly memory: readonly StateArray[]
-  /** Own, others'. */
+  /** The sample counts: this peer's own, then other peers'. */
   readonly #count = new Float64Array(2)
   readonly #ownMean: Float64Array
   readonly #ownM2: Float64Array
@@ -41,22 +41,22 @@ export class RunningMoments {
     this.memory = [this.#count, this.#ownMean, this.#ownM2, this.#othersMean, this.#othersM2]
   }
 
-  /** Samples that others have seen. */
+  /** The number of samples from other peers. */
   get othersCount(): number {
     return this.#count[1]!
   }
 
-  /** A copy of what was seen here: what travels to other peers. */
+  /** A copy of this peer's own moments, which are sent to other peers. */
   own(): Moments {
     return { count: this.#count[0]!, mean: this.#ownMean.slice(), m2: this.#ownM2.slice() }
   }
 
-  /** A copy of what others have seen. */
+  /** A copy of the other peers' combined moments. */
   others(): Moments {
     return { count: this.#count[1]!, mean: this.#othersMean.slice(), m2: this.#othersM2.slice() }
   }
 
-  /** A copy of everything, own and others': what a joiner begins with. */
+  /** A copy of the combined moments of this peer and the others. A joiner begins with these. */
   all(): Moments {
     const { count, mean, m2 } = this.own()
     const others = this.#count[1]!
@@ -64,7 +64,7 @@ export class RunningMoments {
     return { count: merge(mean, m2, count, this.#othersMean, this.#othersM2, others), mean, m2 }
   }
 
-  /** Replaces the own part (a restored replica). */
+  /** Replaces this peer's own moments, for example from a restored replica. */
   setOwn(moments: Moments): void {
     this.#check(moments)
     this.#count[0] = moments.count
@@ -77,7 +77,10 @@ export class RunningMoments {
     if (count > 0) this.#count[0] = merge(this.#ownMean, this.#ownM2, this.#count[0]!, mean, m2, count)
   }
 
-  /** Replaces what others have seen by the sum of `parts`, one for each peer. Throws `moments` when one has another size or is not finite. */
+  /**
+   * Replaces the other peers' moments with the combination of `parts`, one per peer. Throws `moments` if a part has another size or is not
+   * finite.
+   */
   setOthers(parts: readonly Moments[]): void {
     for (const part of parts) this.#check(part)
     this.#count[1] = 0
@@ -88,7 +91,7 @@ export class RunningMoments {
     }
   }
 
-  /** Makes all that is known the own part, with the weight of at most `samples`, so that later samples count for more. */
+  /** Merges all moments into the own part and caps its count at `samples`, so that later samples weigh more. */
   fade(samples: number): void {
     const { count, mean, m2 } = this.all()
     const kept = Math.min(count, samples)
@@ -97,7 +100,7 @@ export class RunningMoments {
     this.setOthers([])
   }
 
-  /** Counts `rows` samples, one after another in `values` [rows, size] from index 0 on. */
+  /** Adds the first `rows` samples of `values` [rows, size]. */
   add(values: Float32Array | Float64Array, rows: number): void {
     if (this.frozen || rows === 0) return
     const { size } = this
@@ -116,7 +119,7 @@ export class RunningMoments {
     this.#count[0] = merge(this.#ownMean, this.#ownM2, this.#count[0]!, mean, m2, rows)
   }
 
-  /** Writes mean and variance of everything, own and others'. Before any sample: 0 and 1. */
+  /** Writes the mean and variance over all samples, own and other peers'. Before the first sample they are 0 and 1. */
   read(mean: Float64Array, variance: Float64Array): void {
     const own = this.#count[0]!
     const others = this.#count[1]!
@@ -148,7 +151,7 @@ export class RunningMoments {
   }
 }
 
-/** Adds (mean, m2, count) to (intoMean, intoM2, intoCount) and returns the count of both. */
+/** Merges (mean, m2, count) into (intoMean, intoM2, intoCount), and returns the combined count. */
 function merge(
   intoMean: Float64Array,
   intoM2: Float64Array,

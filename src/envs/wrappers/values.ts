@@ -1,7 +1,7 @@
 /**
- * The wrapper normaliseValues: it keeps the statistics from which a learner normalises its value targets (value-units.ts), so that the scale and
- * the offset of rewards do not matter. Rewards pass unchanged. A time limit becomes a termination where the observation has a clock (clock.ts).
- * Outside training the wrapper only holds its statistics.
+ * The wrapper normaliseValues. It keeps the statistics with which a learner normalises its value targets (value-units.ts), so that the
+ * scale and offset of rewards do not matter. Rewards pass unchanged. If the observation has a step counter (clock.ts), a time limit becomes
+ * a termination. Outside training, the wrapper only holds its statistics.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { readOptions } from '../options.ts'
@@ -11,12 +11,12 @@ import { type Layer, overlay, type WrapContext } from './layer.ts'
 import { RunningMoments } from './moments.ts'
 import { HORIZON, RETURN, STEP, VALUE_OPTIONS, type ValueOptions, type ValueUnits, valueUnits } from './value-units.ts'
 
-/** Elements of an observation beyond which it is an image, in which no clock is looked for. */
+/** An observation with more elements than this counts as an image, and is not searched for a clock. */
 const MAX_CLOCKED_VALUES = 1_024
 
 export const VALUE_NORMALISER_SIZES = [STEP.size, RETURN.size, HORIZON.size] as const
 
-/** The statistics as a learner uses them. */
+/** The learner's interface to the wrapper's statistics. */
 export class ValueNormaliser {
   readonly moments: readonly [steps: RunningMoments, returns: RunningMoments, horizon: RunningMoments]
   options: ValueOptions
@@ -31,7 +31,7 @@ export class ValueNormaliser {
     return valueUnits(this.moments[0].all(), this.moments[1].all(), this.options)
   }
 
-  /** Whether an episode has terminated before another one, on any peer. */
+  /** Whether any peer has seen an episode terminate after fewer steps than another episode lasted. */
   get lengthsVary(): boolean {
     return this.moments[0].all().mean[STEP.lengthsVary]! > 0
   }
@@ -81,21 +81,21 @@ export function normaliseValues(inner: VectorEnvironment, options: Readonly<Reco
   return { ...layer, environment, discount }
 }
 
-/** Indices into the lengths that a counter has seen, in steps. */
+/** Indices into `StepCounter.#lengths`, which holds episode lengths in steps. */
 const [LONGEST, SHORTEST_TERMINATED, TIME_LIMIT] = [0, 1, 2]
 
-/** Adds the steps of one vector to the statistics. */
+/** Adds the steps of one vector environment to the statistics. */
 class StepCounter {
   readonly memory
   readonly #inner: VectorEnvironment
   readonly #values: ValueNormaliser
   readonly #clock: ClockSearch
   readonly #width: number
-  /** [rows] Of the episodes that run: their steps, and their discounted returns in the critic's terms. */
+  /** [rows] The steps of each running episode. `#returns` has their discounted returns, with the critic's offset removed. */
   readonly #elapsed: Int32Array
   readonly #returns: Float64Array
   readonly #lengths = Float64Array.of(0, Number.POSITIVE_INFINITY, 0)
-  /** Room for the samples of one step, and for the statistics that are read in it. */
+  /** Scratch buffers for one step's samples, and for the statistics read in that step. */
   readonly #samples: Float64Array
   readonly #means = new Float64Array(STEP.size)
   readonly #variances = new Float64Array(STEP.size)
@@ -129,7 +129,10 @@ class StepCounter {
     }
   }
 
-  /** A fault truncates episodes too, so a length counts as the time limit only from its second time on. */
+  /**
+   * Tracks episode lengths, and turns truncation at the time limit into termination if there is a clock. A fault also truncates, so a
+   * length counts as the time limit only from its second occurrence.
+   */
   #measureLengths({ terminated, truncated }: VectorBuffers): void {
     const lengths = this.#lengths
     const limit = lengths[TIME_LIMIT]!
@@ -147,7 +150,10 @@ class StepCounter {
     }
   }
 
-  /** Returns whether the lengths of episodes vary. Once any peer has seen that, all steps say so, and statistics that fade keep it. */
+  /**
+   * Adds the step's samples, and returns whether episode lengths vary. Once any peer has seen that, every later sample records it, so
+   * fading statistics keep it.
+   */
   #countSteps({ rewards, terminated }: VectorBuffers): boolean {
     const [steps] = this.#values.moments
     const samples = this.#samples

@@ -4,16 +4,22 @@ import { hyperparameterRules, overPreset } from '../hyperparameters.ts'
 
 type Values = Readonly<Record<string, HyperValue>>
 
-/** Critics learn alone for this share of the budget, up to so many steps. With a replay buffer each step brings an update. */
+/**
+ * The critics' warm-up lasts this share of the budget, capped at these steps. The off-policy cap is lower because each step brings an
+ * update.
+ */
 const WARM_UP = { share: 0.1, onPolicySteps: 50_000, offPolicySteps: 3_000 }
 
-/** Of each batch of an off-policy learner. */
+/** The share of each off-policy batch that comes from demonstrations. */
 const DEMONSTRATION_SHARE = 0.25
 
 /** SAC imitates for at least so many updates. Critics that have had fewer lead the actor away from a good clone. */
 const IMITATION_UPDATES = 10_000
 
-/** Of the usual divergence of an iteration. With all of it, a policy cloned on MountainCar lost up to a quarter of its score for a while. */
+/**
+ * The share of the usual `adaptiveKl` target that is used after cloning. With the full target, a policy cloned on MountainCar temporarily
+ * lost up to a quarter of its score.
+ */
 const KL_SHARE = 0.25
 
 interface Task {
@@ -23,7 +29,7 @@ interface Task {
   readonly horizonSteps?: number
 }
 
-/** `planned` with what its algorithm has of these, unless the user has `given` it. */
+/** For a cloned policy, adds to `planned` those demonstration defaults that the algorithm has and the user has not `given`. */
 export function withDemonstrations(planned: Values, task: Task, preset: { readonly horizonSteps: number }): Values {
   const { algorithm, isCloned, given = [], horizonSteps: budget = preset.horizonSteps } = task
   if (!isCloned) return planned

@@ -7,10 +7,10 @@ import { GrapevineError } from '../../util/errors.ts'
 import type { AlgorithmDefinition } from '../algorithms/definition.ts'
 import { algorithmNamed } from '../algorithms/registry.ts'
 
-/** The options of each wrapper; null: it is off. */
+/** The options of each normalising wrapper, or null to turn it off. */
 export type Normalisers = Readonly<Record<'normaliseObservations' | 'normaliseRewards', WrapperUse['options'] | null>>
 
-/** The width of an element's bounds below which a network would hardly notice the element without a normaliser. */
+/** Without a normaliser, a network hardly notices an element whose bounds are closer together than this. */
 const NARROW_BOUNDS = 0.5
 
 export function hasNarrowBounds({ low, high }: BoxSpace): boolean {
@@ -28,7 +28,10 @@ export function normalisationOf(
 
 export const SCREEN_OUTLIERS: WrapperUse = { id: 'screenOutliers', options: {} }
 
-/** `wrappers` with normalised value targets in place of normalised rewards. Both additions are innermost, since they read raw observations. */
+/**
+ * Replaces reward normalisation in `wrappers` with outlier screening and value normalisation. Both new wrappers are innermost, because they
+ * read raw observations.
+ */
 export function withValueNormaliser(wrappers: readonly WrapperUse[], popArt: boolean): readonly WrapperUse[] {
   return [
     SCREEN_OUTLIERS,
@@ -37,7 +40,10 @@ export function withValueNormaliser(wrappers: readonly WrapperUse[], popArt: boo
   ]
 }
 
-/** Those that are there keep their place. Throws `usage` for an algorithm that cannot normalise. */
+/**
+ * Applies the `chosen` normalisers. One that is already in `wrappers` keeps its position. Throws `usage` for an algorithm that cannot
+ * normalise.
+ */
 export function withNormalisers(
   wrappers: readonly WrapperUse[],
   chosen: Normalisers | undefined,

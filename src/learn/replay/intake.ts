@@ -1,8 +1,8 @@
 /**
- * The rhythm of algorithms that learn from a replay memory: rollouts of their actors go into it, and every environment step pays for so many updates
- * once the memory has some to begin with.
+ * Paces the algorithms that learn from a replay buffer. The actors' rollouts go into the buffer, and after `learningStarts` every
+ * environment step earns `updatesPerStep` updates.
  *
- *   while (intake.collect(parameters)) { ...one update...; intake.updates++ }
+ *     while (intake.collect(parameters)) { ...one update...; intake.updates++ }
  */
 
 import type { Arena } from '../../engines/engine.ts'
@@ -20,7 +20,7 @@ export interface IntakeOptions {
   readonly source: ExperienceSource
   readonly replay: PrioritisedReplay
   readonly episodes: Episodes
-  /** Environments of all actors. */
+  /** The total environments of all actors. */
   readonly rows: number
   readonly nStep: number
   readonly gamma: number
@@ -29,7 +29,7 @@ export interface IntakeOptions {
   /** Environment steps before the first update. */
   readonly learningStarts: number
   readonly updatesPerStep: number
-  /** What draws from the memory. */
+  /** The random stream for sampling from the replay buffer. */
   readonly draws: SeededRandom
 }
 
@@ -38,11 +38,11 @@ export class Intake {
   updates = 0
   readonly #options: IntakeOptions
   readonly #feed: ReplayFeed
-  /** Updates that the steps so far have paid for. */
+  /** The updates that have been earned but not yet made. */
   #due = 0
-  /** Updates that others' steps have paid for since. */
+  /** The updates that other peers' steps have earned since this peer's last rollout. */
   #paidByOthers = 0
-  /** Steps made before the memory began to fill. */
+  /** The step count at which the replay buffer began to fill. Other peers' steps lower it. */
   #emptyAtSteps = 0
   #badRewards = 0
   #tuned: Pick<IntakeOptions, 'updatesPerStep'>
@@ -53,7 +53,10 @@ export class Intake {
     this.#feed = new ReplayFeed(options)
   }
 
-  /** Takes rollouts until an update is due (before `learningStarts`: one). False: none is, also where no rollout came for a while. */
+  /**
+   * Takes rollouts until an update is due, or just one rollout before `learningStarts`. Returns false if no update is due, including when
+   * no rollout arrives in time.
+   */
   collect(parameters: Arena): boolean {
     const { source, replay, episodes, learningStarts } = this.#options
     while (this.#due < 1) {
@@ -72,8 +75,8 @@ export class Intake {
   }
 
   /**
-   * Steps that others made, and whose transitions are learned from here, pay as own ones do: once the next own rollout is there, so that a peer that is busy
-   * with updates goes on collecting.
+   * Credits other peers' steps whose transitions are learned from here. They earn updates like own steps, but only with the next own
+   * rollout, so that a peer that is busy updating keeps collecting.
    */
   pay(steps: number): void {
     this.#emptyAtSteps -= steps
@@ -84,7 +87,7 @@ export class Intake {
     this.#tuned = values
   }
 
-  /** Whether there were rewards since the last call that are not finite. */
+  /** Whether any reward since the last call was not finite. */
   hadBadReward(): boolean {
     const before = this.#badRewards
     const { refused, hindsight } = this.#options.replay
@@ -92,7 +95,7 @@ export class Intake {
     return this.#badRewards > before
   }
 
-  /** With the memory where it is wanted, or was saved. */
+  /** Saves or restores the counters. The replay buffer is saved if `withMemory` is true, and restored if it was saved. */
   state(fields: StateFields, withMemory: boolean): void {
     const { source, replay, episodes, draws } = this.#options
     const withReplay = fields.restoring ? fields.has('replay/counters') : withMemory
@@ -117,12 +120,15 @@ export class Intake {
   }
 }
 
-/** Each environment may hold n + 1 observations that are not complete transitions yet, and as many final ones where all its episodes are short. */
+/**
+ * The most stored observations that may not yet be complete transitions: n + 1 per environment, and as many final observations if all its
+ * episodes are short.
+ */
 export function unfinished(environments: number, n: number): number {
   return 2 * environments * (n + 1)
 }
 
-/** The capacity, which must hold those. Throws `hyperparameter`. */
+/** Returns `capacity`. Throws `hyperparameter` if it cannot hold the `unfinished` observations. */
 export function requireCapacity(algorithm: string, capacity: number, environments: number, n: number): number {
   const least = unfinished(environments, n)
   if (capacity >= least) return capacity

@@ -1,36 +1,36 @@
 /**
- * n-step transitions from the steps of a vector of environments, each on its own: R = sum of gamma^k r_k over m steps, then gamma^m times the
- * value of what followed. m = n inside an episode; at its end the steps still open are closed with the m they have, so that none is lost.
- * A terminated episode has no value behind it (discount 0), a truncated one that of its final observation. Nothing is allocated per step.
- * [Sutton and Barto 2018, 7.1; Horgan et al. 2018, arXiv 1803.00933, C]
+ * Builds n-step transitions from a vector environment's steps, separately for each row: R = the sum of gamma^k r_k over m steps, plus
+ * gamma^m times the value of the observation that follows. m = n within an episode. At an episode's end, the open steps are closed with a
+ * smaller m, so none is lost. A terminated episode gets discount 0, and a truncated one bootstraps from its final observation. Nothing is
+ * allocated per step. [Sutton and Barto 2018, 7.1; Horgan et al. 2018, arXiv 1803.00933, C]
  *
- *   for each step: follow(row, slot, value) with the observation acted in, then act(row, action, qValue), then reward(row, r);
- *   where the episode ended: terminate(row) or truncate(row, finalSlot, finalValue).
+ * For each step, call follow(row, slot, value) with the observation, then act(row, action, qValue), then reward(row, r). At the end of an
+ * episode, call terminate(row) or truncate(row, finalSlot, finalValue).
  */
 
 import type { StateFields } from '../state.ts'
 
-/** Who takes the transitions; `slot` and `nextSlot` are the caller's names for observations. */
+/** Receives the finished transitions. `slot` and `nextSlot` are the caller's identifiers for observations. */
 export interface TransitionSink {
   /**
-   * Acting with `action` in `slot` earned `reward` (the m-step sum) and led to `nextSlot`, whose value counts `discount` (gamma^m, or 0, and
-   * then `nextSlot` is `slot`). `tdError` is what the actor's own values say: reward + discount * value - qValue.
+   * Taking `action` in `slot` earned `reward` (the m-step sum) and led to `nextSlot`. `discount` is gamma^m, or 0 after termination, in
+   * which case `nextSlot` is `slot`. `tdError` comes from the actor's own values: reward + discount * value - qValue.
    */
   transition(slot: number, action: number, reward: number, discount: number, nextSlot: number, tdError: number): void
 }
 
-/** What the head of this file says, for one vector; the transitions go to a `TransitionSink`. */
+/** Builds the n-step transitions of one vector environment, and passes them to a `TransitionSink`. */
 export class NStepTransitions {
   readonly #n: number
   readonly #gamma: number
   readonly #sink: TransitionSink
-  /** Open steps per environment, a ring each [environments, n]. */
+  /** The open steps, in one ring buffer per environment [environments, n]. */
   readonly #slots: Int32Array
   readonly #actions: Int32Array
   readonly #qValues: Float64Array
   readonly #returns: Float64Array
   readonly #discounts: Float64Array
-  /** Place of the oldest open step, and how many there are. */
+  /** For each environment, the ring position of its oldest open step. `#open` has the number of open steps. */
   readonly #first: Int32Array
   readonly #open: Int32Array
   readonly #current: Int32Array
@@ -49,13 +49,15 @@ export class NStepTransitions {
     this.#current = new Int32Array(environments)
   }
 
-  /** Environment `row` is now in observation `slot` of value `value` (the largest Q there): closes the step of n steps ago. */
+  /** Environment `row` has reached the observation in `slot`, whose largest Q value is `value`. Closes the step of n steps ago. */
   follow(row: number, slot: number, value: number): void {
     this.#current[row] = slot
     if (this.#open[row] === this.#n) this.#closeOldest(row, slot, value)
   }
 
-  /** It acts in that observation, with the actor's Q value of the action. */
+  /**
+   * Opens a step for the action that environment `row` takes in its current observation. `qValue` is the actor's Q value of that action.
+   */
   act(row: number, action: number, qValue: number): void {
     const at = row * this.#n + ((this.#first[row]! + this.#open[row]!) % this.#n)
     this.#slots[at] = this.#current[row]!
@@ -71,7 +73,7 @@ export class NStepTransitions {
     this.truncate(row, this.#current[row]!, value)
   }
 
-  /** What that action earned. */
+  /** Adds the last action's reward to all open steps of environment `row`. */
   reward(row: number, reward: number): void {
     const open = this.#open[row]!
     for (let k = 0; k < open; k++) {
@@ -81,7 +83,7 @@ export class NStepTransitions {
     }
   }
 
-  /** Its episode is over for good: closes all open steps without a value. */
+  /** The episode terminated: closes all open steps with discount 0. */
   terminate(row: number): void {
     while (this.#open[row]! > 0) {
       const at = row * this.#n + this.#first[row]!
@@ -90,12 +92,12 @@ export class NStepTransitions {
     }
   }
 
-  /** Its episode was cut off: closes all open steps with the value of its final observation. */
+  /** The episode was truncated: closes all open steps with the value of its final observation. */
   truncate(row: number, finalSlot: number, finalValue: number): void {
     while (this.#open[row]! > 0) this.#closeOldest(row, finalSlot, finalValue)
   }
 
-  /** Forgets the open steps of environment `row`: it began anew, and what they led to is not known. */
+  /** Discards the open steps of environment `row`, because it was reset and their outcome is unknown. */
   forget(row: number): void {
     this.#open[row] = 0
   }

@@ -1,6 +1,6 @@
 /**
- * From rollouts of actors to the replay memory: their n-step transitions with the first priorities that the actors' own Q values give, or, where they
- * have none and priorities are all equal, with any. Steps of absent agents are left out. Counts steps and episodes on the way.
+ * Feeds actors' rollouts into the replay buffer as n-step transitions, and counts their steps and episodes. Initial priorities come from
+ * the actors' own Q values; actors without Q values must use uniform replay. Steps of absent agents are left out.
  */
 import { readGoalInfo } from '../../envs/goals/infos.ts'
 import { boxSpace } from '../../envs/spaces.ts'
@@ -11,11 +11,11 @@ import { NStepTransitions } from './n-step.ts'
 import type { PrioritisedReplay } from './replay.ts'
 import type { RewardUnits } from './units.ts'
 
-/** Continuous actions are stored before they are scaled to the environment's bounds. */
+/** The range of stored continuous actions, which are not yet scaled to the environment's bounds. */
 const SQUASHED = boxSpace([1], -1, 1)
 
 export interface ReplayFeedOptions {
-  /** Environments of all actors. */
+  /** The total environments of all actors. */
   readonly rows: number
   readonly nStep: number
   readonly gamma: number
@@ -90,7 +90,7 @@ export class ReplayFeed {
     hindsight?.realSteps.compare()
   }
 
-  /** Steps that are no complete transitions yet, whose observations lie in the memory. */
+  /** Saves or restores the steps that are not yet complete transitions. Their observations are in the replay buffer. */
   state(fields: StateFields): void {
     this.#transitions.state(fields)
     this.#replay.hindsight?.runningState(fields)

@@ -12,7 +12,7 @@ import { HYPERPARAMETERS } from './hyperparameters.ts'
 export const act: ActorLoop = (job, engine, life) =>
   actOn((settings) => plan(settings, new Float64Array(job.exploration!)), job, engine, life)
 
-/** Each actor explores with its stretch of `epsilons`. */
+/** Each actor explores with its own slice of `epsilons`. */
 function plan(settings: LearnerSettings, epsilons: Float64Array): ActorPlan {
   const { environments, rolloutLength, normaliseBatches } = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
   return {

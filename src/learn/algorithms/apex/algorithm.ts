@@ -1,9 +1,11 @@
 /**
- * Ape-X DQN [Horgan et al. 2018, arXiv 1803.00933]: n-step double dueling Q-learning from prioritised replay, with a ladder of explorers that
- * give their transitions the first priorities from their own Q values. Needs the outputs `value` and `advantage` and discrete actions.
- * Returns are reported of the third of the environments that explores least, or of all where DQN's schedule replaces the ladder.
- * An update whose loss or gradient is not finite is skipped and
- * named; a transition whose reward is not is left out and named as "reward".
+ * Ape-X DQN [Horgan et al. 2018, arXiv 1803.00933]: n-step double dueling Q-learning from prioritised replay. Each environment has its own
+ * epsilon, and the actors' Q values give new transitions their initial priorities. The network needs the outputs `value` and `advantage`,
+ * and actions must be discrete.
+ *
+ * Reported returns are those of the third of the environments with the lowest epsilons, or of all environments with DQN's epsilon schedule.
+ * An update whose loss or gradient is not finite is skipped and reported. A transition whose reward is not finite is dropped, and reported
+ * as "reward".
  */
 
 import { type Arena, copyArena, type EngineNetwork } from '../../../engines/engine.ts'
@@ -59,9 +61,9 @@ export class ApeX implements Algorithm {
   readonly #source: ExperienceSource
   readonly #intake: Intake
   readonly #demonstrated: DemonstratedRows | null
-  /** The rows of the batch that come from replay buffers. */
+  /** The rows of the batch that come from replay buffers, as opposed to demonstrations. */
   readonly #replayed: ReplayBatch<Actions>
-  /** Of each environment, and how they follow from the hyperparameters. */
+  /** The current epsilon of each environment. `#ladder` computes them from the hyperparameters. */
   readonly #epsilons: Float64Array
   readonly #ladder: () => Float64Array
   readonly #horizonSteps: number
@@ -114,7 +116,7 @@ export class ApeX implements Algorithm {
       const collector = new Collector(acting, (options) => epsilonGreedyPolicy(options, epsilons))
       this.#source = new InlineActors(collector, shape)
     } else {
-      // It has told what there is to know of it: threads make their own.
+      // This instance was needed only for its spaces and wrappers. The threads create their own environments.
       environment.close()
       if (!storesRaw) requireNoMoments(environment.moments)
       const shared = requireShared(engine)
@@ -169,7 +171,10 @@ export class ApeX implements Algorithm {
     return this.#source.faults
   }
 
-  /** Takes rollouts until an update is due (before `learningStarts`: one), and takes that one; neither where no rollout came for a while. */
+  /**
+   * Takes rollouts until an update is due, and makes that update. Before `learningStarts`, takes just one rollout. May return without
+   * either if no rollout arrives in time.
+   */
   iterate(steps: number, rateFactor: number): Iteration {
     const iteration = this.update.begin(steps, rateFactor)
     this.#followSchedule(this.update.scheduleSteps)
@@ -219,7 +224,7 @@ export class ApeX implements Algorithm {
     this.network.dispose()
   }
 
-  /** False: the run has no schedule of epsilon. */
+  /** Sets all epsilons from the schedule. Returns false if the run has no epsilon schedule. */
   #followSchedule(steps: number): boolean {
     const epsilon = scheduledEpsilon(this.#settings, steps, this.#horizonSteps)
     if (epsilon !== null) this.#epsilons.fill(epsilon)
@@ -260,13 +265,16 @@ export class ApeX implements Algorithm {
     if (isTaken && ++this.#intake.updates % targetPeriod === 0) copyArena(this.target, parameters)
   }
 
-  /** After a skipped update. Transitions whose errors have no finite square are hardly drawn again, so that one absurd reward ends no run. */
+  /**
+   * Called after a skipped update. Zeroes the TD errors whose square overflows, so that their transitions are hardly drawn again and one
+   * absurd reward cannot end the run.
+   */
   #forgetAbsurd(): void {
     const errors = this.#tdErrors
     for (let i = 0; i < errors.length; i++) if (!Number.isFinite(Math.fround(errors[i]! * errors[i]!))) errors[i] = 0
   }
 
-  /** By the errors of the batch. */
+  /** Updates the replay priorities from the batch's TD errors. */
   #prioritise(): void {
     const { slots } = this.#replayed
     const errors = prefix(this.#tdErrors, slots.length)
@@ -282,7 +290,7 @@ function isStoredRaw({ normaliseBatches }: Hyperparameters, wrappers: LearnerSet
   )
 }
 
-/** Null: nothing is shared. */
+/** Returns null if no experience is shared. */
 function foreignReplay(
   share: number,
   own: Hyperparameters,

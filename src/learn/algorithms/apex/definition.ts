@@ -20,7 +20,7 @@ export const apex: AlgorithmDefinition<Hyperparameters> = {
   sharing: { sampled: 'replay', pooled: true, automatic: 'modern' },
   normalisation: 'deferred',
   normalisesWith: 'normaliseBatches',
-  // Taken to be like PPO.
+  // Assumed to be the same as PPO's.
   consensus: { target: 0.15, danger: 0.5 },
   widens: 'replay',
   statistics: [

@@ -124,7 +124,7 @@ export const CONVERSIONS: Conversions = [
         environments = 1,
         updatesPerStep = preset.updatesPerStep ?? HYPERPARAMETERS.updatesPerStep.initial,
       } = given
-      // Their target network changes only between rounds of updates.
+      // In Stable-Baselines3, the target network changes only between rounds of updates.
       const steps = Math.max(Number(interval), Number(rolloutLength) * Number(environments))
       return { targetPeriod: Math.round(steps * Number(updatesPerStep)) || 1 }
     },

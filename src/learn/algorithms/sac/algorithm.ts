@@ -1,8 +1,11 @@
 /**
- * Soft actor-critic [Haarnoja et al. 2018, arXiv 1812.05905] with twin critics and a temperature that is learned: an actor whose actions tanh squashes
- * into their bounds, learning from a uniform replay memory. Needs the outputs `mean` and `logStd` [a], and critics with `q1`, `q2` and `logTemperature`.
- * Critics, temperature and, at every `actorPeriod`th step, the actor step together, all from the parameters before it, so that one optimiser and one replica hold them all. An
- * update whose loss or gradient is not finite is skipped and named; a transition whose reward is not is left out and named as "reward".
+ * Soft actor-critic [Haarnoja et al. 2018, arXiv 1812.05905] with twin critics, a learned temperature (entropy coefficient), a
+ * tanh-squashed Gaussian actor and a uniform replay buffer. The network needs the outputs `mean` and `logStd` [a], and critics with `q1`,
+ * `q2` and `logTemperature`.
+ *
+ * The critics, the temperature and, every `actorPeriod` updates, the actor are updated in one optimiser step, all from the parameters
+ * before that step. So one optimiser and one replica hold them all. An update whose loss or gradient is not finite is skipped and reported.
+ * A transition whose reward is not finite is dropped, and reported as "reward".
  */
 
 import type { Arena, Critics, EngineNetwork } from '../../../engines/engine.ts'
@@ -42,7 +45,7 @@ export class SAC implements Algorithm {
   readonly sharing: ReturnType<typeof replaySharing> | null
   readonly #settings: Hyperparameters
   #targetEntropy: number
-  /** The memory holds observations as they are; null: so they are learned from. */
+  /** Normalises the replay buffer's raw observations when a batch is drawn. Null if observations are not normalised. */
   readonly #scaling: Scaling | null
   readonly #units: RewardUnits
   readonly #critics: Critics
@@ -55,13 +58,13 @@ export class SAC implements Algorithm {
   readonly #source: InlineActors
   readonly #intake: Intake
   readonly #demonstrated: DemonstratedRows | null
-  /** The rows of the batch that come from replay buffers. */
+  /** The rows of the batch that come from replay buffers, as opposed to demonstrations. */
   readonly #replayed: ReplayBatch<Actions>
   readonly #draws: SeededRandom
   readonly #batch: ReplayBatch<Float32Array>
-  /** The batch's observations, then its next ones, where actor and critics read them without a copy [2 n, d]. */
+  /** The batch's observations followed by its next observations [2 n, d], placed where actor and critics read them without a copy. */
   readonly #bothObservations: Float32Array
-  /** Of a batch: what the policy draws and does, [n, a], and how likely that was [n]. */
+  /** The policy's noise for a batch [n, a]. `#acted` holds the resulting actions [n, a], and `#logProbs` their log-densities [n]. */
   readonly #noise: Float32Array
   readonly #acted: Float32Array
   readonly #logProbs: Float32Array
@@ -89,7 +92,7 @@ export class SAC implements Algorithm {
         hindsight: this.#goals,
         actionWidth: width,
       },
-      // Priorities are all equal.
+      // Uniform replay: all priorities are equal.
       alpha: 0,
     })
     this.network = engine.build(settings.network, Math.max(2 * rows, count))
@@ -135,7 +138,7 @@ export class SAC implements Algorithm {
     this.#targets = new Float32Array(rows)
   }
 
-  /** Takes rollouts until an update is due (before `learningStarts`: one), and takes that one. */
+  /** Takes rollouts until an update is due, and makes that update. Before `learningStarts`, takes just one rollout. */
   iterate(steps: number, rateFactor: number): Iteration {
     const iteration = this.update.begin(steps, rateFactor)
     const others = this.sharing?.heard() ?? 0
@@ -186,7 +189,7 @@ export class SAC implements Algorithm {
     this.network.dispose()
   }
 
-  /** Null: nothing is shared. `rows`: environments. */
+  /** Returns null if no experience is shared. `rows` is the number of environments. */
   #foreignReplay(
     share: number,
     rows: number,
@@ -199,7 +202,7 @@ export class SAC implements Algorithm {
     })
   }
 
-  /** `criticsOnly`: actor and temperature get no gradient. */
+  /** Makes one update. With `criticsOnly`, the actor and the temperature get no gradient. */
   #descend(criticsOnly: boolean): void {
     const { network, parameters, target, update } = this
     const { actorPeriod, targetShare } = this.#settings
@@ -218,7 +221,10 @@ export class SAC implements Algorithm {
     this.#intake.updates++
   }
 
-  /** Of critics and temperature. Critics that normalise batches see (s, a) and (s', a') together, so that both have the same statistics. */
+  /**
+   * Computes the gradient of the critics and the temperature. Critics with batch normalisation see (s, a) and (s', a') in one batch, so
+   * that both get the same statistics.
+   */
   #criticsGradient(holdsTemperature: boolean): void {
     const { observations, actions, rewards, discounts, nextObservations } = this.#batch
     const critics = this.#critics
@@ -251,7 +257,7 @@ export class SAC implements Algorithm {
     last.logProb = -temperatureSlope - this.#targetEntropy
   }
 
-  /** Follows that of the critics, whose batch statistics it keeps. */
+  /** Computes the actor's gradient. It must run after `#criticsGradient`, whose batch statistics it reuses. */
   #actorGradient(): void {
     const { network, parameters } = this
     const { observations } = this.#batch
@@ -272,7 +278,7 @@ export class SAC implements Algorithm {
     network.backward(parameters, observations, rows, this.#gradient)
   }
 
-  /** An action of the policy for each of `observations`. */
+  /** Samples one action per observation into `#acted`, with its log-density in `#logProbs`. */
   #act(observations: Float32Array): void {
     const { network } = this
     network.forward(this.parameters, observations, this.#logProbs.length)

@@ -19,9 +19,9 @@ export const sac: AlgorithmDefinition<Hyperparameters> = {
   sharing: { sampled: 'replay', pooled: true, automatic: 'modern' },
   changes: 'agree',
   needsWasm: true,
-  // The entropy coefficient adapts to the scale of rewards.
+  // Rewards need no normalising by default, because the entropy coefficient adapts to their scale.
   normalisation: 'deferred',
-  // Taken to be like PPO; 4 peers on Pendulum are unaffected at 0.1.
+  // Assumed to be the same as PPO's. 4 peers on Pendulum are unaffected at 0.1.
   consensus: { target: 0.15, danger: 0.5 },
   widens: 'replay',
   statistics: [
