@@ -72,7 +72,7 @@ export class RunningMoments {
     this.#ownM2.set(moments.m2)
   }
 
-  /** Adds to the own part what one of this peer's actor threads has seen. */
+  /** Adds the samples of one of this peer's actor threads to this peer's own moments. */
   addOwn({ count, mean, m2 }: Moments): void {
     if (count > 0) this.#count[0] = merge(this.#ownMean, this.#ownM2, this.#count[0]!, mean, m2, count)
   }

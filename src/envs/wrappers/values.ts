@@ -37,8 +37,8 @@ export class ValueNormaliser {
   }
 
   /**
-   * Turns the `rewards` of m-step transitions into the critic's units, in place. `discounts`: gamma^m, or 0 where the episode terminated.
-   * `steps`: their discounted numbers of steps, 1 + gamma + ... + gamma^(m - 1).
+   * Converts the `rewards` of m-step transitions to the critic's units, in place. `discounts` holds gamma^m, or 0 if the episode
+   * terminated. `steps` holds each transition's discounted step count, 1 + gamma + ... + gamma^(m - 1).
    */
   scale(rewards: Float32Array, discounts: Float32Array, steps: Float64Array): void {
     const { centre, mean, deviation } = this.units()

@@ -28,7 +28,7 @@ export interface AlgorithmContext {
   readonly threads: ActorThreads | null
   /** `count` environments of the run, wrapped, as one vector of `count` rows per agent. */
   makeEnvironments(count: number): WrappedVector
-  /** Reports an absurd value that the environment of an actor thread gave. `finding` continues a sentence whose subject is the environment. */
+  /** Reports an absurd value from an actor thread's environment. `finding` continues a sentence whose subject is the environment. */
   readonly warn: (finding: string) => void
   /** Recreates the environments, for an algorithm that changes their number. */
   readonly remaking: Remaking

@@ -29,7 +29,9 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   /** The hyperparameters that `--search` varies by default, all of which must be `mutable`. Absent if search is not supported. */
   readonly search?: DefaultRanges
   readonly presets: Presets
-  /** `--preset classic` means "* classic" also where an environment has a tuned preset, as it has in every release. */
+  /**
+   * Set if `--preset classic` means "* classic" even for an environment with a tuned preset, as it has in every release of this algorithm.
+   */
   readonly classicIsGeneral?: true
   /** Builds the network's specification. Throws `action_space` for an unsupported action space. */
   network(plan: NetworkPlan, observationSpace: BoxSpace, actionSpace: Space): NetworkSpec
@@ -74,7 +76,7 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
    * normalised, because a replay buffer or actor threads would mix different scales.
    */
   readonly normalisation?: 'running' | 'deferred'
-  /** The boolean hyperparameter without which a run has no `normalisation`; absent: every run has it. */
+  /** The boolean hyperparameter that turns `normalisation` on. If absent, every run has it. */
   readonly normalisesWith?: string
   /** How far apart replicas may be. If this was not measured, it is absent and cautious default levels apply. */
   readonly consensus?: ConsensusLevels
@@ -107,8 +109,8 @@ export interface Counterpart {
 /**
  * An algorithm's presets by name. A preset is named after its environment, and `*` serves all other environments. Further presets for an
  * environment are named "ENVIRONMENT NAME". If `*` uses abilities that released peers lack, "* classic" does without them. "* game"
- * replaces `*` for turn-based games, and "* goals" replaces it with hindsight replay.
- * "* large goals" replaces "* goals" where observations are large (learn/defaults/goals.ts).
+ * replaces `*` for turn-based games, and "* goals" replaces it with hindsight replay. "* large goals" replaces "* goals" if observations
+ * are large (learn/defaults/goals.ts).
  */
 export type Presets = Readonly<Record<string, Preset>> & { readonly '*': Preset }
 

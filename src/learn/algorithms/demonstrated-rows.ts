@@ -31,11 +31,11 @@ interface Options {
   readonly nStep: number
   /** The discount factor with which n-step transitions are stored. */
   readonly gamma: number
-  /** As in `RewardUnits`. */
+  /** See `RewardUnits.countsSteps`. */
   readonly countsSteps?: boolean
 }
 
-/** How far a learner has come. */
+/** A learner's progress, which decides how far imitation has faded. */
 interface Position {
   readonly scheduleSteps: number
   readonly updates: number
@@ -100,10 +100,13 @@ export class DemonstratedRows {
     if (!this.#lacksRewards) this.#replay.sample(random, 0, this.#rows)
   }
 
-  /** Draws the rows of demonstrations without rewards, once the critics have learned from the batch. `scaling` has scaled the other rows already. */
+  /**
+   * Draws the rows of demonstrations without rewards. Call this after the critics have learned from the batch. `scaling` normalises these
+   * rows, as it has already normalised the others.
+   */
   sampleForActor(random: Random, scaling: Scaling | null, position: Position): void {
     if (!this.#lacksRewards || this.#weight(position) === 0) return
-    // The slots stay those of the learner's own replay buffer, whose ages it reports.
+    // Draw into a copy of `slots`, because the learner reports sample ages from the slots of its own replay buffer.
     this.#replay.sample(random, 0, { ...this.#rows, slots: this.#rows.slots.slice() })
     scaling?.apply(this.#rows.observations)
   }

@@ -19,7 +19,7 @@ export interface ActorJob {
   readonly buffers: readonly SharedArrayBuffer[]
   /** For epsilon-greedy actors: one float64 epsilon per row of all actors, which the learner updates. */
   readonly exploration?: SharedArrayBuffer | undefined
-  /** The buffer of each actor's `StatisticsMailbox`; absent: the algorithm has none. */
+  /** The buffer of each actor's `StatisticsMailbox`, if the algorithm uses them. */
   readonly mailboxes?: readonly SharedArrayBuffer[]
 }
 

@@ -21,11 +21,11 @@ import { PolicySlots, policySlotBuffer, policySlotCount } from './threads/policy
 import { mailboxBytes, StatisticsMailbox } from './threads/statistics-mailbox.ts'
 import { waitWhile } from './threads/waiting.ts'
 
-/** What a learner shares with its actors beside policies and rollouts. */
+/** What a learner shares with its actors besides policies and rollouts. */
 interface Shared extends Pick<ActorJob, 'exploration'> {
-  /** The learner's normalisers, into which the actors count. */
+  /** The learner's normalisers, to which the actors' samples are added. */
   readonly moments: WrappedVector['moments']
-  /** Is told of the absurd values that the actors' environments gave. */
+  /** Receives reports of absurd values from the actors' environments. */
   readonly warn: (finding: string) => void
 }
 
@@ -80,7 +80,7 @@ export class ThreadedActors implements ExperienceSource {
 
   publish(parameters: Arena, version: number): void {
     this.#slots.publish(parameters, version)
-    // Before the threads start, so that their first steps are normalised by restored statistics.
+    // Publish the statistics before the threads start, so that their first steps are normalised with the restored values.
     if (this.#running === null) this.#collectStatistics()
     this.#running ??= this.#threads.start(this.#job)
   }
@@ -182,7 +182,7 @@ export interface ActorPlan {
   policy(options: CollectorOptions, index: number): RolloutPolicy
 }
 
-/** `deliver` passes the statistics of a rollout on before the learner can take the rollout itself. */
+/** Collects one rollout. `deliver` sends the rollout's statistics before the learner can take the rollout itself. */
 function step(collector: Collector, ring: ExperienceRing, slots: PolicySlots, life: ActorLife, deliver: () => void): void {
   life.rest(true)
   const experience = ring.next()

@@ -13,7 +13,7 @@ const WARM_UP = { share: 0.1, onPolicySteps: 50_000, offPolicySteps: 3_000 }
 /** The share of each off-policy batch that comes from demonstrations. */
 const DEMONSTRATION_SHARE = 0.25
 
-/** SAC imitates for at least so many updates. Critics that have had fewer lead the actor away from a good clone. */
+/** SAC imitates for at least this many updates. Critics with fewer updates lead the actor away from a good cloned policy. */
 const IMITATION_UPDATES = 10_000
 
 /**

@@ -1,6 +1,7 @@
 /**
- * The defaults of hindsight replay for large observations. Published runs on Fetch's tasks with an object replay 102 to 2,048 samples a step
- * through three hidden layers (OpenAI Baselines' HER; rl-zoo3's TQC). Small tasks are learned with a sixth of that, in far less CPU time. Pure.
+ * The defaults of hindsight replay for large observations. Published runs on the Fetch tasks with an object replay 102 to 2,048 samples per
+ * step through three hidden layers (OpenAI Baselines' HER; rl-zoo3's TQC). Small tasks are learned with a sixth of that, in far less CPU
+ * time.
  */
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { Preset } from '../algorithms/definition.ts'
@@ -8,7 +9,9 @@ import { algorithmNamed } from '../algorithms/registry.ts'
 import { overPreset, resolveHyperparameters } from '../hyperparameters.ts'
 import { startingInTime } from './first-update.ts'
 
-/** Values of an observation, goals included, up to which a task counts as small. A robot arm alone has 16, and with an object 24 or more. */
+/**
+ * The largest observation, including goals, of a task that counts as small. A robot arm alone has 16 values, and with an object 24 or more.
+ */
 const SMALL_TASK_VALUES = 16
 
 interface Task {
@@ -18,7 +21,10 @@ interface Task {
   readonly horizonSteps?: number
 }
 
-/** The preset that replaces `chosen` for observations of so many values, with complete hyperparameters that include the given ones; null: `chosen` stays. */
+/**
+ * The preset that replaces `chosen` for observations of `values` values, with complete hyperparameters that include the given ones. Null if
+ * `chosen` stays.
+ */
 export function forLargeGoals(
   { algorithm, hyperparameters, given = [], horizonSteps }: Task,
   chosen: Preset,

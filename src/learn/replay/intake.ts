@@ -24,7 +24,7 @@ export interface IntakeOptions {
   readonly rows: number
   readonly nStep: number
   readonly gamma: number
-  /** Of the actors' first priorities; absent: actors give none. */
+  /** Converts the TD errors that give the initial priorities. Absent if the actors compute none. */
   readonly units?: RewardUnits
   /** Environment steps before the first update. */
   readonly learningStarts: number

@@ -68,7 +68,10 @@ export class NStepTransitions {
     this.#open[row]!++
   }
 
-  /** Closes the open steps with the value of the current observation, so that the next action begins a transition of its own. Call it before `act`. */
+  /**
+   * Closes the open steps with the value of the current observation, so that the next action begins its own transition. Call this before
+   * `act`.
+   */
   cut(row: number, value: number): void {
     this.truncate(row, this.#current[row]!, value)
   }

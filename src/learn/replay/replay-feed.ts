@@ -21,7 +21,7 @@ export interface ReplayFeedOptions {
   readonly gamma: number
   readonly replay: PrioritisedReplay
   readonly episodes: Episodes
-  /** Absent: the actors' errors are in the units of the network already. */
+  /** Converts the actors' TD errors to the network's units. Absent if they are in those units already. */
   readonly units?: RewardUnits
 }
 

@@ -1,6 +1,6 @@
 /**
- * A replay buffer keeps observations and rewards raw, because the statistics that normalise them change while they are stored. This module turns
- * them into the units of the network when they are drawn.
+ * A replay buffer stores raw observations and rewards, because the statistics that normalise them keep changing. This module converts them
+ * to the network's units when they are drawn.
  */
 import type { Scaling } from '../../envs/wrappers/layer.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
@@ -8,7 +8,10 @@ import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { log, pow } from '../../util/maths.ts'
 
-/** Makes the environment give raw observations, and returns what normalises them later; null: nothing does. Throws `wrapper` where they cannot stay raw. */
+/**
+ * Makes the environment return raw observations, and returns the scaling that normalises them later, or null if there is none. Throws
+ * `wrapper` if a later wrapper prevents this.
+ */
 export function deferScaling({ scaling }: WrappedVector, { algorithm, wrappers }: LearnerSettings): Scaling | null {
   if (scaling !== null) {
     scaling.deferred = true
@@ -22,7 +25,10 @@ export function deferScaling({ scaling }: WrappedVector, { algorithm, wrappers }
   )
 }
 
-/** Where the number of steps must be told from a discount, the stored gamma lies in this range: powers of 0 and 1 do not tell their exponent. */
+/**
+ * If a transition's step count m must be recovered from its discount gamma^m, the stored gamma is kept in this range, because a power of 0
+ * or 1 does not reveal its exponent.
+ */
 const STORED_GAMMAS = [0.5, 0.9999] as const
 
 /** The gamma with which transitions are stored. */
@@ -33,16 +39,16 @@ export function storedGamma(gamma: number, { search, wrappers }: LearnerSettings
 }
 
 export class RewardUnits {
-  /** The gamma that is learned with, which a search changes. */
+  /** The gamma used for learning, which a search may change. */
   gamma: number
   readonly #stored: number
   readonly #nStep: number
   readonly #wrappers: Pick<WrappedVector, 'values' | 'scaleRewards'>
   #steps = new Float64Array(0)
-  /** Room for a single transition. */
+  /** Scratch buffers for a single transition. */
   readonly #one = { rewards: new Float32Array(1), discounts: new Float32Array(1) }
 
-  /** `gamma`: as `storedGamma` gives it. */
+  /** `gamma` must come from `storedGamma`. */
   constructor(wrappers: Pick<WrappedVector, 'values' | 'scaleRewards'>, gamma: number, nStep: number) {
     this.#wrappers = wrappers
     this.gamma = this.#stored = gamma
@@ -50,14 +56,17 @@ export class RewardUnits {
   }
 
   /**
-   * Whether a constant is taken from the reward of each step. A discount of 0 does not tell the number of steps, so a transition that terminates
-   * must then have only one. Once false, this stays false.
+   * Whether a constant is subtracted from each step's reward. A discount of 0 does not reveal a transition's step count, so a terminating
+   * transition must then have only one step. Once false, this stays false.
    */
   get countsSteps(): boolean {
     return this.#wrappers.values?.lengthsVary === false
   }
 
-  /** Turns stored rewards and discounts, [n] each, into those of the learner's targets, in place. The m rewards of a transition keep their sum. */
+  /**
+   * Converts stored rewards and discounts, [n] each, to those of the learner's targets, in place. An m-step reward sum is not recomputed
+   * for a changed gamma.
+   */
   apply(rewards: Float32Array, discounts: Float32Array): void {
     const { values, scaleRewards } = this.#wrappers
     const stored = this.#stored
@@ -79,7 +88,7 @@ export class RewardUnits {
     values?.scale(rewards, discounts, this.#steps)
   }
 
-  /** An actor's TD error in the units of the network. The actor added the raw `reward` to Q values that have those units already. */
+  /** Converts an actor's TD error to the network's units. The actor added the raw `reward` to Q values that were in those units already. */
   tdError(ofActor: number, reward: number, discount: number): number {
     if (this.#wrappers.values === null && this.#wrappers.scaleRewards === null) return ofActor
     const { rewards, discounts } = this.#one

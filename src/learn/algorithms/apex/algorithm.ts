@@ -50,7 +50,7 @@ export class ApeX implements Algorithm {
   readonly update: UpdateStep
   readonly episodes: Episodes
   readonly #settings: Hyperparameters
-  /** Normalises the raw observations of the replay buffer; null: they are learned from as they are. */
+  /** Normalises the replay buffer's raw observations when a batch is drawn. Null if they are learned from unchanged. */
   readonly #scaling: Scaling | null
   readonly #units: RewardUnits
   readonly #gradient: Arena
@@ -283,7 +283,9 @@ export class ApeX implements Algorithm {
   }
 }
 
-/** Whether no wrapper scales what is stored by running statistics, so that transitions mean the same whoever collected them. */
+/**
+ * Whether no wrapper scales stored values by running statistics, so that transitions mean the same whichever thread or peer collected them.
+ */
 function isStoredRaw({ normaliseBatches }: Hyperparameters, wrappers: LearnerSettings['wrappers']): boolean {
   return wrappers.every(({ id, options }) =>
     id === 'normaliseRewards' ? normaliseBatches && options.deferred === true : id !== 'normaliseObservations' || normaliseBatches,

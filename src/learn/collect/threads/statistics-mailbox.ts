@@ -1,7 +1,7 @@
 /**
- * Carries the statistics of wrappers between the learner and one actor thread. The two take turns, so neither waits and no lock outlives a crash.
- * The actor leaves what its normalisers have seen since its last turn, and its last warning of an absurd value. The learner adds those samples to
- * its own normalisers, and leaves their totals for the actor to normalise by.
+ * Carries normaliser statistics between the learner and one actor thread. The two take turns, so neither waits and no lock outlives a
+ * crash. The actor writes the samples that its normalisers have seen since its last turn, and its oldest pending warning about an absurd
+ * value. The learner adds those samples to its own normalisers, and writes back the totals with which the actor normalises.
  */
 import type { Moments, RunningMoments } from '../../../envs/wrappers/moments.ts'
 
@@ -9,7 +9,7 @@ import type { Moments, RunningMoments } from '../../../envs/wrappers/moments.ts'
 const WORD = { turn: 0, warningBytes: 1, count: 2 } as const
 const TURN = { learner: 0, actor: 1 } as const
 
-/** Room for one warning, which is two sentences and three numbers. */
+/** The bytes reserved for one warning, which has two sentences and three numbers. */
 const WARNING_BYTES = 1_024
 
 const HEAD_BYTES = WORD.count * Int32Array.BYTES_PER_ELEMENT + WARNING_BYTES
@@ -25,7 +25,7 @@ export class StatisticsMailbox {
   readonly #slots: readonly Float64Array[]
   readonly #moments: readonly RunningMoments[]
 
-  /** `moments`: the normalisers of this side. A new buffer begins with the learner's turn. */
+  /** `moments` are the normalisers of the calling side. A new buffer begins with the learner's turn. */
   constructor(buffer: SharedArrayBuffer, moments: readonly RunningMoments[]) {
     this.#words = new Int32Array(buffer, 0, WORD.count)
     this.#warning = new Uint8Array(buffer, this.#words.byteLength, WARNING_BYTES)
@@ -33,7 +33,7 @@ export class StatisticsMailbox {
     this.#slots = moments.map(({ size }, i) => new Float64Array(buffer, mailboxBytes(moments.slice(0, i)), 1 + 2 * size))
   }
 
-  /** The learner's turn, if it has come. */
+  /** For the learner: if it is the learner's turn, takes the actor's samples and warning, and writes back the totals. */
   collect(warn: (finding: string) => void): void {
     if (Atomics.load(this.#words, WORD.turn) !== TURN.learner) return
     for (const [i, moments] of this.#moments.entries()) {
@@ -45,7 +45,9 @@ export class StatisticsMailbox {
     Atomics.store(this.#words, WORD.turn, TURN.actor)
   }
 
-  /** The actor's turn, if it has come. The first of `warnings` is taken out and delivered. */
+  /**
+   * For the actor: if it is the actor's turn, takes the totals, and writes its new samples and the first of `warnings`, which is removed.
+   */
   deliver(warnings: string[]): void {
     if (Atomics.load(this.#words, WORD.turn) !== TURN.actor) return
     for (const [i, moments] of this.#moments.entries()) {
@@ -60,7 +62,7 @@ export class StatisticsMailbox {
     Atomics.store(this.#words, WORD.turn, TURN.learner)
   }
 
-  /** As views, which the next write changes. */
+  /** The moments in slot `i`, as views that the next write changes. */
   #read(i: number): Moments {
     const [slot, { size }] = [this.#slots[i]!, this.#moments[i]!]
     return { count: slot[0]!, mean: slot.subarray(1, 1 + size), m2: slot.subarray(1 + size) }
