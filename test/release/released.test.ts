@@ -84,7 +84,8 @@ test("peers of all releases are told that PPO's adaptive defaults need a newer v
   for (const release of RELEASES) {
     const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, '--no-http'], { launcher: installed(release).launcher })
     const { message } = await joiner.event('error', DEADLINE_MS)
-    assert.match(message, release === '95b1df5' ? /needs adaptive-ppo.*install/ : /which version of Grapevine the run needs/)
+    const namesAbilities = release === '95b1df5' || release === '19b934f'
+    assert.match(message, namesAbilities ? /needs adaptive-lambda.*normalised-values.*install/ : /which version of Grapevine the run needs/)
   }
   await creator.terminate()
 })
