@@ -1,19 +1,31 @@
 /** Limits of the kernels, each with its unit and reason. */
 
-/** Pages (64 KiB) to which a memory may grow: all that 32-bit addresses reach. Only address space is reserved; pages count when they are used. */
+/**
+ * The largest size of a memory in pages of 64 KiB: all that 32-bit addresses can reach. This reserves only address space; a page takes
+ * memory when it is used.
+ */
 export const MEMORY_MAXIMUM_PAGES = 65_536
 
-/** Bytes at the start of a memory that are never handed out: the allocator's own word, and the compiler's constants. Also makes address 0 mean "none". */
+/**
+ * The bytes at the start of a memory that are never allocated. They hold the allocator's counter and the compiler's constants, and let
+ * address 0 mean "none".
+ */
 export const RESERVED_BYTES = 4_096
 
 /** Bytes to which every block is aligned: a cache line, so that no two threads' blocks share one. */
 export const BLOCK_ALIGNMENT = 64
 
-/** Pages by which a memory grows at least: 1 MiB, so that small blocks do not each cost a system call. */
+/** The smallest growth of a memory, in pages: 1 MiB, so that small blocks do not each cost a system call. */
 export const GROWTH_PAGES = 16
 
-/** Milliseconds to wait for the second thread at first use: it starts in 50; a machine that takes this long has none to give. */
+/**
+ * The time to wait for the helper threads at first use, in milliseconds. A thread normally starts in 50 ms, so a machine that takes this
+ * long has none to spare.
+ */
 export const HELPER_START_MS = 10_000
 
-/** Milliseconds after which a second thread that has not answered counts as lost: half a pass over the largest network and batch takes seconds. */
+/**
+ * A helper thread that has not finished its part after this many milliseconds counts as lost. Even half a pass of the largest network and
+ * batch takes only seconds.
+ */
 export const HELPER_DEADLINE_MS = 60_000

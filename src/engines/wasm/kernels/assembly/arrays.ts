@@ -1,10 +1,10 @@
 /**
- * Whole arrays of `count` floats (any number of them): what averaging and the engine do besides networks.
- * On 2,048 floats one at a time takes 3 (allFinite), 4 (largest, axpy) and 10 times as long (dot).
+ * Kernels over whole arrays of `count` floats, for averaging and for the engine. `count` can be any number unless stated otherwise. On
+ * 2,048 floats, scalar loops take 3 (allFinite), 4 (largest, axpy) and 10 times (dot) as long.
  */
 import { high, low, madd, mulAdd, put, splat, sumWide, zero, BEFORE } from './simd'
 
-/** y += a x, `a` in memory at `k`. */
+/** y += a x, where `k` is the address of a. */
 export function axpy(y: usize, x: usize, count: i32, k: usize): void {
   const end = y + (<usize>count << 2)
   const whole = y + (<usize>(count & ~7) << 2)
@@ -16,7 +16,7 @@ export function axpy(y: usize, x: usize, count: i32, k: usize): void {
   for (; y < end; y += 4, x += 4) store<f32>(y, f32x4.extract_lane(madd(splat(x), splat(k), splat(y)), 0))
 }
 
-/** y += a (x - y), `a` in memory at `k`; `count` is a multiple of 8. */
+/** y += a (x - y), where `k` is the address of a. `count` is a multiple of 8. */
 export function follow(y: usize, x: usize, count: i32, k: usize): void {
   y -= BEFORE
   x -= BEFORE
@@ -26,7 +26,9 @@ export function follow(y: usize, x: usize, count: i32, k: usize): void {
   }
 }
 
-/** Floats that are summed in single precision before the sum moves to double: keeps the error of a sum below 1e-6 whatever the length. */
+/**
+ * The bytes that are summed in single precision before being added to a double. This keeps a sum's relative error below 1e-6 at any length.
+ */
 const BLOCK: usize = 1024 * 4
 
 /** sum of x_i y_i; with x = y the square of the norm. */
@@ -37,7 +39,8 @@ export function dot(x: usize, y: usize, count: i32): f64 {
   while (x < whole) {
     const stop = min(x + BLOCK, whole)
     let a = zero(), b = a, c = a, d = a
-    // Four sums in flight hide the latency of the multiply-add: two take 1.1 to 1.6 times as long, one 1.6 to 3 times, depending on the build.
+    // Four accumulators hide the latency of the multiply-add. Two take 1.1 to 1.6 times as long and one 1.6 to 3 times, depending on the
+    // build.
     for (; x + 64 <= stop; x += 64, y += 64) {
       a = mulAdd(v128.load(x), v128.load(y), a)
       b = mulAdd(v128.load(x, 16), v128.load(y, 16), b)
@@ -51,7 +54,10 @@ export function dot(x: usize, y: usize, count: i32): f64 {
   return total
 }
 
-/** x = weight (x - y), each operation rounded; the sum of squares of x - y in double precision, in the order of `squares`. */
+/**
+ * Sets x = weight (x - y), rounding each operation. Returns the sum of squares of x - y in double precision, summed in the same order as
+ * `squares`.
+ */
 export function difference(x: usize, y: usize, count: i32, weight: f32): f64 {
   const rate = f32x4.splat(weight)
   const end = x + (<usize>count << 2)
@@ -76,7 +82,7 @@ export function difference(x: usize, y: usize, count: i32, weight: f32): f64 {
   return total
 }
 
-/** Sum of squares in double precision: eight sums by position, added pairwise, then what is left over one by one. */
+/** The sum of squares in double precision. Eight interleaved partial sums are added pairwise, then the remaining elements one by one. */
 export function squares(x: usize, count: i32): f64 {
   const end = x + (<usize>count << 2)
   const whole = x + (<usize>(count & ~7) << 2)

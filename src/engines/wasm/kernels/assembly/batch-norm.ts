@@ -1,11 +1,12 @@
 /**
- * Batch normalisation of each of `columns` units (a multiple of 8) over the rows of a batch: y = gain (x - mean) / sqrt(variance + epsilon) + bias,
- * variance of the population. [Ioffe and Szegedy 2015, arXiv 1502.03167]
- * x, y and their gradients have one stride, in bytes. `statistics` holds the means [columns], then 1 / deviation [columns].
+ * Batch normalisation of `columns` units (a multiple of 8): y = gain (x - mean) / sqrt(variance + epsilon) + bias, with the population
+ * variance. [Ioffe and Szegedy 2015, arXiv 1502.03167]
+ * x, y and their gradients share one stride, in bytes. `statistics` holds the means [columns], then 1 / standard deviation [columns], which
+ * the formulas below call the rate.
  */
 import { madd, max4, zero } from './simd'
 
-/** Of the batch, into `statistics`. */
+/** Computes the batch's means and inverse standard deviations into `statistics`. */
 export function batchStatistics(x: usize, stride: usize, statistics: usize, rows: i32, columns: i32, epsilon: f32): void {
   const width = <usize>columns << 2
   const end = x + <usize>rows * stride
@@ -30,7 +31,7 @@ export function batchStatistics(x: usize, stride: usize, statistics: usize, rows
   }
 }
 
-/** y from `statistics`; `rectified`: max(y, 0). */
+/** Normalises x into y with the given `statistics`. If `rectified` is set, a ReLU follows. */
 export function batchNorm(x: usize, y: usize, stride: usize, gain: usize, bias: usize, statistics: usize, rows: i32, columns: i32, rectified: i32): void {
   const width = <usize>columns << 2
   const end = <usize>rows * stride
@@ -47,7 +48,10 @@ export function batchNorm(x: usize, y: usize, stride: usize, gain: usize, bias: 
   }
 }
 
-/** With h = (x - mean) rate: dgain = sum d h, dbias = sum d, and in the place of d, dx = gain rate (d - mean(d) - h mean(d h)). */
+/**
+ * The backward pass. With h = (x - mean) rate: dgain = sum d h, dbias = sum d, and d is overwritten by dx = gain rate (d - mean(d) - h
+ * mean(d h)).
+ */
 export function batchNormGradient(
   x: usize,
   d: usize,
@@ -89,7 +93,7 @@ export function batchNormGradient(
   }
 }
 
-/** Where the statistics are constants, of another batch: dx = gain rate d, in the place of d. */
+/** The backward pass if the statistics are constants from another batch: d is overwritten by dx = gain rate d. */
 export function heldNormGradient(d: usize, stride: usize, gain: usize, statistics: usize, rows: i32, columns: i32): void {
   const width = <usize>columns << 2
   const end = d + <usize>rows * stride
@@ -103,7 +107,7 @@ export function heldNormGradient(d: usize, stride: usize, gain: usize, statistic
   }
 }
 
-/** Squared length below which a unit's weights count as none, as those of padding do, and stay. */
+/** A unit whose weights have a smaller squared norm than this, as padding units do, is not rescaled. */
 const LEAST_SQUARES: f32 = 1e-30
 
 /** Scales the incoming weights of each unit of a packed kernel to length 1. [Palenicek et al. 2025, arXiv 2509.25174] */

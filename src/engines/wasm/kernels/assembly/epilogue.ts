@@ -1,6 +1,6 @@
 /**
- * What happens to eight sums of a matrix product before they are stored, while they still sit in registers. The pass over the output that this
- * saves is 2 to 3 % of what MLP 4-64-64 takes (inference with ReLU, backward with tanh), and not to be measured in 17-256-256 or MinAtar.
+ * Epilogues: operations applied to eight sums of a matrix product while they are still in registers. This saves a pass over the output,
+ * which is 2 to 3 % of the time of MLP 4-64-64 (inference with ReLU, backward with tanh), and not measurable for 17-256-256 or MinAtar.
  */
 import { one4 } from './maths'
 import { high, low, max4, put, zero } from './simd'
@@ -13,7 +13,10 @@ export const TANH_SLOPE: i32 = 2
 /** c where h > 0, else 0, the chain rule through h = relu(x) */
 export const RELU_SLOPE: i32 = 3
 
-/** Stores the epilogue of eight sums at the pair `c`; `h` is the pair of the layer's own outputs that belong to them. */
+/**
+ * Applies the epilogue to eight sums and stores them at `c`. `h` points to the matching layer outputs. Both are pair pointers (see BEFORE
+ * in simd.ts).
+ */
 // @ts-ignore: decorator
 @inline
 export function finish(c: usize, sum0: v128, sum1: v128, epilogue: i32, h: usize): void {

@@ -1,9 +1,9 @@
 /**
  * C[rows, columns] = epilogue(A[rows, depth] W + bias), or C += A W.
  *
- * A and C are row-major with a stride in bytes. W is packed in panels of eight columns, [columns / 8][panelRows][8] with panelRows >= depth:
- * the inner loop then reads W as one forward stream, and a panel's address needs no multiplication.
- * `columns` is a multiple of 8; padded columns of W and bias are zero and give zero.
+ * A and C are row-major with a stride in bytes. W is packed in panels of eight columns, [columns / 8][panelRows][8] with panelRows >=
+ * depth. The inner loop then reads W as one forward stream, and a panel's address needs no multiplication. `columns` is a multiple of 8;
+ * padded columns of W and bias are zero and give zero.
  */
 import { NONE } from './epilogue'
 import { gemv } from './gemv'
@@ -12,9 +12,10 @@ import { BEFORE, high, low, madd, splat, zero } from './simd'
 import { storeTile } from './tile'
 
 /**
- * Rows of W that are taken at a time, 128 KiB of a panel: a quarter of a second-level cache. Blocks that fit the first-level cache (256 rows) do not pay:
- * sums that leave the registers in between cost 1 to 6 %, a fifth for a single row. The loop over blocks earns its keep by its nesting: without
- * that level V8 unrolls the innermost loop less (see simd.ts), and the wide build takes 1.14 times as long; one level more changes nothing.
+ * The number of rows of W per block: 128 KiB of a panel, or a quarter of an L2 cache. Blocks that fit the L1 cache (256 rows) are slower,
+ * because storing the sums between blocks costs 1 to 6 %, and 20 % for a single row. The loop over blocks is also needed for its nesting
+ * level: without it V8 unrolls the innermost loop less (see simd.ts), and the wide build takes 1.14 times as long. One more level changes
+ * nothing.
  */
 const BLOCK: i32 = 4096
 
@@ -38,7 +39,8 @@ export function gemm(
     return
   }
   const panel = <usize>panelRows << 5
-  // A single row left over (batch 1, 5, 9, ...) would waste three quarters of a tile: inference of one row would take 2.0 to 2.4 times as long.
+  // A single remaining row (batch 1, 5, 9, ...) goes to gemv. In a tile it would waste three quarters of the work, and inference of one row
+  // would take 2.0 to 2.4 times as long.
   const tiled = (rows & 3) == 1 ? rows - 1 : rows
   const below = <usize>tiled
   for (let k = 0; k < depth; k += BLOCK) {
@@ -66,7 +68,7 @@ export function gemm(
   }
 }
 
-/** One panel of C, or two with `wide` (see tile.ts). */
+/** Computes one panel (eight columns) of C, or two with `wide` (see tile.ts). */
 // @ts-ignore: decorator
 @inline
 function tiles(
@@ -90,7 +92,7 @@ function tiles(
   const biasPair = bias ? bias - BEFORE : 0
   const wEnd = w + (<usize>depth << 5)
   for (let i = 0; i < rows; i += 4) {
-    // In a last tile of two or three rows the missing ones repeat the last: computed twice and stored twice, without a second kernel.
+    // A last tile of two or three rows repeats its last row. That row is computed and stored more than once, which avoids a second kernel.
     const step2: usize = i + 2 < rows ? 1 : 0
     const step3: usize = i + 3 < rows ? 1 : 0
     let a0 = a

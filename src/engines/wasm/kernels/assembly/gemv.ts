@@ -1,4 +1,7 @@
-/** One row of gemm: c[columns] = epilogue(a[depth] W + initial), `initial` = bias, c itself or 0 (none). `panel` is the distance of two panels of W in bytes. */
+/**
+ * gemm for one row: c[columns] = epilogue(a[depth] W + initial), where `initial` is the address of the bias, of c itself, or 0 for none.
+ * `panel` is the distance between two panels of W in bytes.
+ */
 import { NONE, finish } from './epilogue'
 import { BEFORE, high, low, madd, put, splat, zero } from './simd'
 
@@ -23,8 +26,8 @@ export function gemv(
 }
 
 /**
- * One panel of W, or two with `wide` (see tile.ts). Even and odd k apart: four sums in flight run at 33 GFLOP/s. Two leave the multiplier waiting,
- * and with eight in 128-bit builds V8 runs out of registers and drops to 20.
+ * One panel of W, or two with `wide` (see tile.ts). Even and odd k are summed separately, and the resulting four accumulators reach 33
+ * GFLOP/s. Two accumulators leave the multiplier idle, and with eight V8 runs out of registers in the 128-bit builds and drops to 20.
  */
 // @ts-ignore: decorator
 @inline

@@ -1,10 +1,11 @@
 /**
- * Layer normalisation over each of `groups` runs of `width` floats (`run` floats apart in x, `padded` in y) of a row:
- * y = gain (x - mean) / sqrt(variance + epsilon) + bias, variance of the population. Strides in bytes. [Ba et al. 2016, arXiv 1607.06450]
- * `statistics` holds (mean, 1 / deviation) per group for the way back.
+ * Layer normalisation of each of a row's `groups` groups of `width` floats: y = gain (x - mean) / sqrt(variance + epsilon) + bias, with the
+ * population variance. [Ba et al. 2016, arXiv 1607.06450] Groups start `run` floats apart in x and `padded` floats apart in y. Strides are
+ * in bytes. `statistics` saves (mean, 1 / standard deviation) per group for the backward pass.
  *
- * Four lanes at a time, the rest of a run one by one. All one by one takes 3.3 to 3.8 times as long forward and 3.8 to 4.0 backward (runs of 64 and
- * 256); with a norm behind both layers, an update of 320 rows of MLP 4-64-64 1.7 times, of 256 of 17-256-256 1.25.
+ * Four floats are processed at a time, and the remainder one by one. A scalar version takes 3.3 to 3.8 times as long forward and 3.8 to 4.0
+ * backward (widths 64 and 256). With a norm after both layers, it makes an update of 320 rows of MLP 4-64-64 take 1.7 times as long, and
+ * one of 256 rows of 17-256-256 1.25 times.
  */
 import { Kernel, call, isNativePass } from './native'
 import { madd, sum4, zero } from './simd'
@@ -68,8 +69,8 @@ export function layerNorm(
 }
 
 /**
- * With h = (x - mean) rate and e = gain d: dx = rate (e - mean(e) - h mean(e h)), dgain = sum d h, dbias = sum d.
- * `accumulate` is for gain and bias, `add` for dx.
+ * The backward pass. With rate = 1 / standard deviation, h = (x - mean) rate and e = gain d: dx = rate (e - mean(e) - h mean(e h)), dgain =
+ * sum d h, dbias = sum d. `accumulate` adds to the existing dgain and dbias, and `add` to the existing dx.
  */
 export function layerNormGradient(
   x: usize,

@@ -1,12 +1,14 @@
 /**
- * exp, log and tanh of four lanes at once, from + - * / and integer arithmetic alone, so that all but the relaxed build give the same bits everywhere.
- * Errors, held by tests: below 6e-7 relative for tanh and for x / (1 + e^-x), 1e-6 for a categorical head. NaN stays NaN.
+ * exp, log and tanh on four lanes. They use only + - * / and integer arithmetic, so every build except the relaxed one gives the same bits
+ * on every machine. Tests bound the relative error at 6e-7 for tanh and for x / (1 + e^-x), and at 1e-6 for a categorical head. NaN stays
+ * NaN.
  */
 import { madd, max4, min4, zero } from './simd'
 
 /**
- * 88 and -87; 1 / ln 2; 1.5 * 2^23, which added to a float below 2^22 rounds it to a whole number that then stands in the low bits of the sum;
- * -ln 2 in two parts, so that n times the first is exact; the polynomial from the highest power down; 1.
+ * The constants of exp4, in order: the clamp bounds 88 and -87; 1 / ln 2; 1.5 * 2^23, which when added to a float below 2^22 rounds it to
+ * an integer in the sum's low bits; -ln 2 in two parts, so that n times the first part is exact; the polynomial's coefficients from the
+ * highest power down; and 1.
  */
 const EXP = memory.data<f32>([
   88, -87, 1.44269504088896341, 12582912, -0.693359375, 2.12194440e-4, 1.9875691500e-4, 1.3981999507e-3, 8.3334519073e-3, 4.1665795894e-2,
@@ -14,9 +16,9 @@ const EXP = memory.data<f32>([
 ])
 
 /**
- * e^x for x clamped to [-87, 88]. x = n ln 2 + r with |r| <= ln 2 / 2; e^r is a polynomial of degree 6 [Cephes expf, S. Moshier];
- * 2^n goes straight into the exponent bits. The rounding trick takes the place of nearest and a saturating conversion, which cost 8 instructions:
- * with those a pass of SiLU takes 1.5 times as long, an update of 320 rows of MLP 4-64-64 with SiLU 1.17.
+ * e^x for x clamped to [-87, 88]. With x = n ln 2 + r and |r| <= ln 2 / 2, e^r is a polynomial [Cephes expf, S. Moshier] and 2^n is built
+ * directly in the exponent bits. Rounding by addition replaces `nearest` and a saturating conversion, which cost 8 instructions. With
+ * those, a SiLU pass takes 1.5 times as long, and an update of 320 rows of MLP 4-64-64 with SiLU 1.17 times.
  */
 // @ts-ignore: decorator
 @inline
@@ -39,7 +41,7 @@ export function exp4(x: v128): v128 {
 }
 
 /**
- * ln x for x in [2^-126, infinity). x = 2^n m with sqrt(1/2) <= m < sqrt(2); ln m is a polynomial of degree 9 in m - 1 [Cephes logf, S. Moshier].
+ * ln x for x in [2^-126, infinity). With x = 2^n m and sqrt(1/2) <= m < sqrt(2), ln m is a polynomial in m - 1 [Cephes logf, S. Moshier].
  */
 // @ts-ignore: decorator
 @inline
@@ -63,16 +65,17 @@ export function log4(x: v128): v128 {
   return madd(e, f32x4.splat(0.693359375), f32x4.add(m, y))
 }
 
-/** 7.9 and -7.9, then P and Q from the highest power down. */
+/** The constants of tanh4: the clamp bounds 7.9 and -7.9, then the coefficients of P and Q from the highest power down. */
 const TANH = memory.data<f32>([
   7.9, -7.9, 1.1531847121659666e-5, 2.960474230349064e-3, 0.129344180226326, 0.9999998807907104, 2.4925503794293036e-7, 2.4001215933822095e-4,
   2.385408617556095e-2, 0.46267643570899963, 1,
 ])
 
 /**
- * tanh x = x P(x^2) / Q(x^2), P of degree 3 and Q of degree 4, the least largest relative error on [-7.9, 7.9] (by weighted least squares,
- * reweighted until the error levels); beyond, tanh is 1 to 3e-7. Two multiply-adds less than the usual degrees 6 and 3 at the same error.
- * Constants are loaded, so that the wide build takes eight floats at a time.
+ * tanh x = x P(x^2) / Q(x^2), with P of degree 3 and Q of degree 4. The coefficients minimise the maximum relative error on [-7.9, 7.9],
+ * and were fitted by iteratively reweighted least squares. Outside that range, |tanh| is within 3e-7 of 1. This needs two multiply-adds
+ * fewer than the usual degrees 6 and 3, at the same error. The constants are loaded from memory so that the wide build can process eight
+ * floats at a time.
  */
 // @ts-ignore: decorator
 @inline

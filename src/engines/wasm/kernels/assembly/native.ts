@@ -1,19 +1,19 @@
 /**
- * Calls of the native kernels. Each product of a dense layer or a convolution is one call of ../native/product.h, with the arguments and layouts
- * of gemm.ts, weight-gradient.ts and the folder convolution.
+ * Calls into the native addon. Each matrix product of a dense layer or a convolution is one call of ../native/product.h, with the arguments
+ * and layouts of gemm.ts, weight-gradient.ts and the folder convolution.
  */
 import { NONE } from './epilogue'
 
 declare function setAxis(axis: i32, step: usize, period: i32, jump: usize, table: usize): void
-/** The fields of the kernel's structure, in their order. */
+/** Runs a native kernel. The arguments after `kernel` are the fields of that kernel's C struct, in order. */
 export declare function call(kernel: Kernel, a: usize, b: usize, c: usize, d: usize, e: usize, f: usize, g: usize, h: usize, i: usize, j: usize): void
 
-/** As in ../native/kernels.c. */
+/** The order must match ../native/kernels.c. */
 export const enum Kernel { PRODUCT, TANH, SILU, SILU_SLOPE, NORM, NORM_GRADIENT }
 
 const A_ROWS = 0, A_DEPTH = 1, B_DEPTH = 2, B_PANELS = 3, C_ROWS = 4, C_PANELS = 5
 
-/** Rows and multiply-adds from which a dense product repays copying W and the call, which takes 0.2 microseconds. */
+/** The fewest rows and multiply-adds at which a native product repays copying W and the call, which takes 0.2 microseconds. */
 const LEAST_ROWS = 8
 const LEAST_WORK: i64 = 24_000
 
@@ -23,9 +23,9 @@ export function isWorthCalling(rows: i32, depth: i32, columns: i32): bool {
   return rows >= LEAST_ROWS && <i64>rows * depth * columns >= LEAST_WORK
 }
 
-/** Floats from which a pass over rows repays the call. */
+/** The fewest floats at which a native pass over rows repays the call. */
 const LEAST_FLOATS = 512
-/** Of the widest vectors: native passes take only whole ones. */
+/** The lanes of the widest native vectors. Native passes need a column count that is a multiple of this. */
 const LANES = 16
 
 // @ts-ignore: decorator
@@ -34,7 +34,7 @@ export function isNativePass(rows: i32, columns: i32): bool {
   return columns % LANES == 0 && rows * columns >= LEAST_FLOATS
 }
 
-/** Both axes of a matrix, from `first` on, with even steps. */
+/** Describes a matrix with constant strides as the axes `first` and `first` + 1. */
 // @ts-ignore: decorator
 @inline
 function strided(first: i32, down: usize, across: usize): void {
@@ -42,7 +42,7 @@ function strided(first: i32, down: usize, across: usize): void {
   setAxis(first + 1, across, i32.MAX_VALUE, 0, 0)
 }
 
-/** The same of [images][places][filters], with a row for each place. */
+/** Describes an array [images][places][filters] as a matrix with one row per place, in the axes `first` and `first` + 1. */
 // @ts-ignore: decorator
 @inline
 function byPlace(first: i32, stride: usize, places: i32, filters: i32, across: usize): void {

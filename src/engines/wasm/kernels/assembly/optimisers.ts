@@ -1,14 +1,16 @@
 /**
- * One optimiser step over whole arenas of `count` floats (a multiple of 8). `scale` is the clipping factor, applied to the gradient on the fly:
- * clipping costs no pass of its own. That pass would not be measurable beside an update (0.95 to 1.04 times as long, without order).
+ * One optimiser step over whole arenas of `count` floats (a multiple of 8). `scale` is the clipping factor, which is applied to the
+ * gradient on the fly, so clipping needs no separate pass. The gain is within noise: with a separate pass, updates took 0.95 to 1.04 times
+ * as long.
  */
 import { BEFORE, high, low, mulAdd, put, splat } from './simd'
 
-// Coefficients are read from memory at `k`, in the order in which each comment names them, rather than passed: see simd.ts.
+// The coefficients are read from memory at `k` instead of being passed (simd.ts says why). Each function's comment lists their order.
 
 /**
- * A moment, or 0 where its magnitude does not pass `least`: a unit that is never active has gradients of 0, its moments decay to denormal numbers and stay
- * there, and x86 takes some 150 cycles for each of those (Adam on two layers of 256 that learn CartPole: 67 microseconds instead of 24).
+ * Flushes a moment to 0 if its magnitude is at most `least`. A unit that is never active has zero gradients, so its moments decay to
+ * denormal numbers and stay there, and x86 takes about 150 cycles for each. Adam on two layers of 256 units learning CartPole took 67
+ * microseconds instead of 24.
  */
 // @ts-ignore: decorator
 @inline

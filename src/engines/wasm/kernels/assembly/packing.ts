@@ -1,9 +1,12 @@
-/** Between the canonical order and packed panels of eight columns (../../packing.ts). */
+/** Copies between the canonical order and packed panels of eight columns (see ../../packing.ts). */
 
-/** As in ../../canonical.ts. */
+/** The order must match DIRECTIONS in ../../canonical.ts. */
 const enum Direction { READ, WRITE, ADD }
 
-/** `plain`: [rows, columns] without gaps. `packed`: the first of these rows in panel 0, where they begin at `column`. `panel`: floats between panels. */
+/**
+ * `plain` is a contiguous [rows, columns] matrix. `packed` is the address of its first row in panel 0, and `column` is its first column in
+ * the packed tensor. `panel` is the distance between panels in floats.
+ */
 export function repack(direction: Direction, packed: usize, plain: usize, rows: i32, columns: i32, column: i32, panel: i32): void {
   const stride = <usize>columns << 2
   for (let c = 0; c < columns; ) {

@@ -1,6 +1,6 @@
 /**
- * The way back for some rows of a chunk only. A block at `picked` holds their number, then their places in ascending order, as 32-bit integers.
- * Strides are in bytes.
+ * Helpers for a backward pass over only some rows of a chunk. The block at `picked` holds 32-bit integers: the number of picked rows, then
+ * their indices in ascending order. Strides are in bytes.
  */
 import { copyFloats } from './heads'
 
@@ -23,7 +23,10 @@ export function keepRows(x: usize, stride: usize, picked: usize): void {
   }
 }
 
-/** Adds `width` floats of each row at `from` to the row of `to` [rows, width] that it was picked from; `to` is cleared first unless `add`. */
+/**
+ * Adds `width` floats of each row at `from` to the row of `to` [rows, width] that it was picked from. `to` is cleared first unless `add` is
+ * set.
+ */
 export function emitRows(from: usize, stride: usize, to: usize, rows: i32, width: i32, add: i32, picked: usize): void {
   const bytes = <usize>width << 2
   if (!add) memory.fill(to, 0, <usize>rows * bytes)

@@ -1,11 +1,11 @@
 /**
- * A whole forward or backward pass in one call: a list of steps in memory, and the loop that walks it. A call from JavaScript costs about 20 ns and
- * a tensor library's operation 3 to 10 microseconds; for the networks of reinforcement learning that is most of their time. A call per step
- * costs MLP 4-64-64's inference of 16 rows 3 % at most.
+ * Runs a whole forward or backward pass in one call, by interpreting a list of steps in memory. A call from JavaScript costs about 20 ns,
+ * and a tensor library's operation 3 to 10 microseconds, which would be most of the time of the small networks in reinforcement learning.
+ * One call per step would add at most 3 % to inference of 16 rows of MLP 4-64-64.
  *
- * The rows of a batch pass in chunks, each through all steps before the next begins, so that what one step writes is still in the cache when
- * the next reads it. All rows at once take 1.57 times as long for a MinAtar update of 2048 rows and 1.09 of 320, for MLP 17-256-256 1.28 of 2048, for
- * MLP 4-64-64 1.07; updates of both of 256 and 320 rows hardly more (1.04 and 1.02).
+ * The batch is processed in chunks of rows. Each chunk goes through all steps before the next begins, so a step's output is still in the
+ * cache when the next step reads it. Without chunks, an update of 2048 rows takes 1.57 times as long for MinAtar, 1.28 for MLP 17-256-256
+ * and 1.07 for MLP 4-64-64. At 256 to 320 rows the factors are 1.09, 1.04 and 1.02.
  */
 import { activate, slope } from './activations'
 import { batchNorm, batchNormGradient, batchStatistics, heldNormGradient, unitLengths } from './batch-norm'
@@ -19,7 +19,7 @@ import { sparseGemm, sparseWeightGradient } from './sparse'
 import { transpose } from './transpose'
 import { columnSums } from './weight-gradient'
 
-// What a step does. The numbers are those of STEP_KINDS in src/engines/wasm/steps.ts.
+// The kinds of step. The numbers must match the order of STEP_KINDS in src/engines/wasm/steps.ts.
 const DENSE: i32 = 0
 const CONV: i32 = 1
 const NORM: i32 = 2
@@ -47,35 +47,38 @@ const PICK_ROWS: i32 = 23
 const KEEP_ROWS: i32 = 24
 
 /**
- * One step; the fields in the order of STEP_FIELDS in src/engines/wasm/steps.ts. Addresses and strides are in bytes.
- * `batch` matrices hold all rows of the batch, `chunk` matrices the rows of the present chunk.
+ * One step. The fields must be in the order of STEP_FIELDS in src/engines/wasm/steps.ts. Addresses and strides are in bytes. A batch matrix
+ * holds all rows of the batch, and a chunk matrix only those of the current chunk.
  */
 @unmanaged
 class Step {
   kind: i32
-  /** Batch matrix that is read: a layer's input. 0: the observations. */
+  /** The batch matrix of the layer's input, or 0 for the observations. */
   source: usize
   sourceStride: usize
   /** Batch matrix of a layer's output (forward), or chunk matrix of the gradient there (backward). */
   target: usize
   targetStride: usize
-  /** Chunk matrix of the gradient at a layer's input. 0: nobody needs it. */
+  /** The chunk matrix of the gradient at the layer's input, or 0 if that gradient is not needed. */
   inner: usize
   innerStride: usize
-  /** What was saved for the way back: SiLU's input, or a layer norm's statistics (stride below). */
+  /** Values saved for the backward pass: an activation's input or output, or a normalisation's statistics. */
   saved: usize
   savedStride: usize
-  /** Byte offsets in an arena. A bias never comes first: 0 is none. */
+  /** `weights` and `bias` are byte offsets in an arena. A bias is never at offset 0, so 0 means no bias. */
   weights: usize
   bias: usize
-  /** Address of a transposed copy of the weights; where observations are read: bytes of a row before the part that is. */
+  /**
+   * The address of a transposed copy of the weights. In a step that reads the observations, it is instead the byte offset of the part to
+   * read within a row.
+   */
   transposed: usize
   panelRows: i32
   depth: i32
   columns: i32
   /** Epilogue or activation. */
   mode: i32
-  /** Whether `inner` is added to. */
+  /** Whether to add to `inner` instead of overwriting it. */
   add: i32
   places: i32
   offsets: usize
@@ -86,9 +89,12 @@ class Step {
   width: i32
   /** Floats from one group to the next in `source`. */
   run: i32
-  /** Of a product with a factor that has many zeros (sparse.ts). 0: none has. */
+  /** Scratch space for a sparse product (sparse.ts), or 0 if few zeros are expected. */
   room: usize
-  /** Block that says how many rows are left for this step (picked-rows.ts, whose own steps have it in `offsets`). 0: all. */
+  /**
+   * The list of rows that this step processes (picked-rows.ts), or 0 for all rows. The steps of picked-rows.ts get that list in `offsets`
+   * instead.
+   */
   picked: usize
 }
 
@@ -98,7 +104,7 @@ const STEP_BYTES: usize = offsetof<Step>()
 const EPSILON: f32 = 1e-5
 
 /**
- * Walks `once` steps at `steps` a single time and the `count` steps after them for each chunk of rows in [begin, end).
+ * Runs the first `once` steps at `steps` a single time, then the following `count` steps for each chunk of the rows [begin, end).
  * `gradient` is 0 in a forward pass.
  */
 export function run(

@@ -1,29 +1,32 @@
 /**
- * The few vector operations of which the builds differ, and what every kernel needs besides. scripts/build-kernels.ts makes four builds:
+ * The few vector operations that differ between builds, and helpers that every kernel uses. scripts/build-kernels.ts makes four builds:
+ * - relaxed (RELAXED = 1): the processor may fuse multiply and add into one instruction, with one rounding instead of two.
+ * - deterministic: uses only instructions whose results IEEE 754 and the WebAssembly specification define exactly.
+ * - wide (WIDE = 1): bit-identical to the deterministic build, but with tiles of twice the width. It is for machines where V8's vectoriser
+ *   merges two adjacent 128-bit operations into one of 256 bits (see ../compile.ts); elsewhere V8 runs out of registers on such tiles. In
+ *   Node 22 the vectoriser does not support fused multiply-add, which makes these tiles take three times as long.
+ * - native (NATIVE = 1): the wide build, but large products, activations and layer norms run in an addon (native.ts).
  *
- * - relaxed (RELAXED = 1): the processor may fuse multiply and add into one instruction, with one rounding instead of two;
- * - deterministic: only instructions whose result IEEE 754 and the WebAssembly specification fix to the bit;
- * - wide (WIDE = 1): the same arithmetic in the same order as the deterministic build, to the bit, but with tiles of twice the width for machines
- *   where V8's vectoriser turns two neighbouring 128-bit operations into one of 256 bits (see compile.ts one folder up). Without it V8 runs
- *   out of registers on such tiles. The fused multiply-add is not among what that pass of Node 22 knows: with it these tiles take three times as long;
- * - native (NATIVE = 1): the wide build, which leaves large products, activations and layer norms to an addon (native.ts).
+ * The kernels are written around these properties of V8:
+ * - Eight floats are loaded and stored as a "pair" of adjacent vectors. The vectoriser sees two addresses as adjacent only if both have a
+ *   non-zero constant offset, so a pair's pointer points BEFORE bytes ahead of the data.
+ * - The vectoriser handles a splat only if it is a load, so loops read their constants from memory.
+ * - The vectoriser follows an accumulator through a loop only if the loop exits at the end of its body, so such loops are do-while.
+ * - V8 unrolls an inner loop according to its nesting depth (50 nodes per level), so tiles are inlined into the loops over blocks and
+ *   panels. As separate functions they run at two thirds of the speed.
+ * - V8 schedules all loads of a loop body before its arithmetic, and spills if they do not fit in registers. sparse.ts has a workaround.
  *
- * Eight floats are loaded and stored as a pair of neighbouring vectors. The vectoriser sees two addresses as neighbours only when both
- * carry a constant offset other than 0; so pairs are addressed by a pointer BEFORE bytes ahead of them. It also does not know constants
- * and scalars spread over a vector, only loads that spread one; so constants of such loops lie in memory. And it follows a sum through a loop only
- * when the value leaves from the end of the body: such loops are do-while. V8 unrolls an inner loop by how deep it is nested (50 nodes a level), so tiles
- * are inlined into the loops over blocks and panels: as functions of their own they run at two thirds of the speed.
- * V8 puts all loads of a loop's body before its arithmetic, and spills where they do not fit the registers; sparse.ts shows a way round that.
+ * The wide build was timed without each trick, on updates of MLP 4-64-64 (320 rows), 17-256-256 (256 rows) and MinAtar (320 rows). Without
+ * BEFORE they take 2.3, 3.5 and 3.9 times as long. With while loops they take 2.1, 2.5 and 2.5 times as long. With constants splatted from
+ * scalars they take 1.16, 1.07 and 1.0 times as long, and a tanh pass alone 2.5 times.
  *
- * What the wide build takes without these, over updates of MLP 4-64-64 (320 rows), 17-256-256 (256) and MinAtar (320): pointers without BEFORE 2.3,
- * 3.5 and 3.9 times as long, while loops 2.1, 2.5 and 2.5; constants spread from scalars 2.5 times as long for a pass of tanh, 1.16, 1.07 and 1.0.
- *
- * "Times as long" in this folder sets a build beside one that has the one thing written plainly: medians of 50 or more blocks in turn, processor time,
- * AMD EPYC, Node 22.23, other work on the machine; the wide build, for whole arrays and the categorical head the deterministic one. Two copies of
- * one build came out up to 2 % apart, and in whole updates of 32 or 80 rows, much of which is no kernel, up to 8 %.
+ * Every "times as long" in this folder compares the build with one that lacks only that optimisation. The figures are medians of CPU time
+ * over 50 or more alternating blocks, on a shared AMD EPYC with Node 22.23. They are for the wide build, except that whole arrays and the
+ * categorical head use the deterministic one. Two copies of one build differed by up to 2 %, and by up to 8 % on whole updates of 32 or 80
+ * rows, which spend much of their time outside the kernels.
  */
 
-/** How far ahead of its data the pointer to a pair stands. */
+/** The pointer to a pair of vectors is this many bytes lower than the address of the data, which V8's vectoriser needs. */
 export const BEFORE: usize = 16
 
 /** First half of the eight floats at p + BEFORE. */
@@ -40,7 +43,7 @@ export function high(p: usize): v128 {
   return v128.load(p, 32)
 }
 
-/** Eight floats to p + BEFORE. */
+/** Stores eight floats at p + BEFORE. */
 // @ts-ignore: decorator
 @inline
 export function put(p: usize, a: v128, b: v128): void {
@@ -55,7 +58,7 @@ export function putSum(p: usize, a: v128, b: v128): void {
   put(p, f32x4.add(a, low(p)), f32x4.add(b, high(p)))
 }
 
-/** a * b + c with two roundings in every build: peers that average gradients must step to the same bits on unlike processors. */
+/** a * b + c with two roundings in every build. Peers that average gradients need bit-identical optimiser steps on different processors. */
 // @ts-ignore: decorator
 @inline
 export function mulAdd(a: v128, b: v128, c: v128): v128 {
@@ -71,8 +74,9 @@ export function madd(a: v128, b: v128, c: v128): v128 {
 }
 
 /**
- * max(a, b) as `a < b ? b : a`: one instruction on x86, where f32x4.max needs seven to order NaN and -0. With those a pass of tanh takes 1.5 times as
- * long, inference of 16 rows by MLP 4-64-64 with ReLU 1.05, a MinAtar update the same.
+ * max(a, b) computed as `a < b ? b : a`. That is one instruction on x86, whereas f32x4.max needs seven to handle NaN and -0. With
+ * f32x4.max, a tanh pass takes 1.5 times as long and inference of 16 rows of MLP 4-64-64 with ReLU 1.05 times; a MinAtar update is
+ * unchanged.
  */
 // @ts-ignore: decorator
 @inline

@@ -1,11 +1,14 @@
 /**
- * The products of a dense layer without the zeros that ReLUs leave: half of a layer's outputs and of the gradients there, nine tenths behind MinAtar's
- * convolution. A mask says which of 64 factors are not 0, and each of those adds one row of the other matrix to a strip of sums in registers.
+ * Dense-layer products that skip the zeros that ReLUs produce. These are half of a layer's outputs and gradients, and nine tenths after
+ * MinAtar's convolution. A 64-bit mask marks the non-zero elements of A, and each of them adds one row of the other matrix to a strip of
+ * sums in registers.
  *
- * Each product counts its zeros, and is left to the tiles where they are too few. That choice depends on the numbers alone, so it is the same in every
- * build. The terms of a sum keep their order: where nothing is added to, finite results have the bits of the tiles'.
+ * Each product counts its zeros, and falls back to the dense tiles if there are too few. Apart from the native build's higher threshold,
+ * that choice depends only on the values. The terms of a sum keep their order, so unless the product adds to existing values, finite
+ * results have the same bits as the dense ones.
  *
- * `room` is a thread's own: COPY_BYTES, then a bit for each element of A, whose rows and columns count in whole 64s. 0: few zeros are expected.
+ * `room` is per-thread scratch space: COPY_BYTES, then one bit per element of A with both dimensions rounded up to 64. If it is 0, the
+ * dense tiles are used.
  */
 import { NONE, finish } from './epilogue'
 import { gemm } from './gemm'
@@ -13,32 +16,35 @@ import { isWorthCalling, nativeWeightGradient } from './native'
 import { BEFORE, high, low, madd, put, splat, zero } from './simd'
 import { weightGradient } from './weight-gradient'
 
-/** Factors of a mask; and columns are taken in multiples of it, the rest by the tiles. */
+/** The number of elements per mask. Columns are also processed in multiples of this, and the dense tiles handle the rest. */
 const BLOCK: i32 = 64
-/** Columns whose sums fill eight registers. */
+/** The columns per strip, chosen so that their sums fill eight registers. */
 const STRIP: i32 = WIDE ? 64 : 32
 const STRIP_BYTES: usize = <usize>STRIP << 2
-/** A block of W, row by row: half a first-level cache. SPARSE_COPY_BYTES of src/engines/wasm/matrices.ts. */
+/** The size of a row-major copy of one block of W: half an L1 cache. Must equal SPARSE_COPY_BYTES in src/engines/wasm/matrices.ts. */
 const COPY_BYTES: usize = 16_384
 
-// Costs in eighths of what a tile takes for one element of A (2 ns for 64 columns in the wide build). They put the limit where it was measured:
-// gemm gains where half of A is 0 at a depth of 64 and 0.4 at 256, the weights' gradient from 0.3.
-// The native product is faster until five sixths are.
+// The cost model. Its unit is an eighth of the time that a dense tile takes for one element of A (2 ns for 64 columns in the wide build).
+// The values reproduce the measured break-even points: sparse gemm wins if half of A is zero at depth 64, or 0.4 at depth 256, and the
+// sparse weight gradient wins from 0.3. The native product stays faster until five sixths of A are zero.
 const TILE_COST: i64 = NATIVE ? 3 : 8
-/** An element that is not 0 loads a row for itself, where a tile's four share one. */
+/** The cost of a non-zero element. It loads a row of W for itself, whereas four elements of a dense tile share one load. */
 const FACTOR_COST: i64 = 11
-/** The same beside the slower tiles of the weights' gradient. */
+/** The cost of a non-zero element in the weight gradient. It is lower because the dense tiles are slower there. */
 const GRADIENT_FACTOR_COST: i64 = 9
-/** A mask: its sums are loaded and stored, and the end of its loop is mispredicted. */
+/** The cost of a mask: its sums are loaded and stored, and its loop's exit is mispredicted. */
 const MASK_COST: i64 = 80
-/** A row of C: its epilogue is a pass of its own. */
+/** The cost of a row of C, whose epilogue needs a separate pass. */
 const ROW_COST: i64 = 80
-/** Copying a row of W. */
+/** The cost of copying a row of W. */
 const COPY_COST: i64 = 16
-/** Rows by which gemm chooses, and below which the tiles are taken unseen. Marking all costs a layer of 64 units 4 % where it does not pay. */
+/**
+ * The number of rows that are sampled to choose between sparse and dense; fewer rows always use dense. Scanning all rows would cost a layer
+ * of 64 units 4 % when dense wins.
+ */
 const SAMPLE: i32 = 12
 
-/** As gemm. */
+/** Like `gemm`, but skips the zeros of A if that is faster. */
 export function sparseGemm(
   a: usize,
   aStride: usize,
@@ -77,7 +83,10 @@ export function sparseGemm(
   gemm(a, aStride, w, panelRows, bias, c, cStride, rows, depth, columns, accumulate, epilogue, aux)
 }
 
-/** As weightGradient, from 0 unless `accumulate`: a row of dW is the sum of the rows of D whose samples have that input. */
+/**
+ * Like `weightGradient`, but skips zeros if that is faster, and clears dW first unless `accumulate` is set. A row of dW sums only over the
+ * samples in which that input is non-zero.
+ */
 export function sparseWeightGradient(
   a: usize,
   aStride: usize,
@@ -112,13 +121,13 @@ export function sparseWeightGradient(
   weightGradient(a, aStride, d, dStride, dw, panelRows, rows, depth, columns)
 }
 
-/** Whether gemm is faster without the zeros of A, going by its first rows. */
+/** Estimates from the first rows of A whether the sparse product is faster. */
 function pays(a: usize, aStride: usize, rows: i32, depth: i32, masks: usize): bool {
   const row = markRows(a, aStride, SAMPLE, depth, masks) / SAMPLE + ROW_COST
   return row * rows + COPY_COST * depth < TILE_COST * rows * depth
 }
 
-/** Masks [blocks of columns][rows] of A; what its product costs. */
+/** Writes the non-zero masks of A as [blocks of columns][rows], and returns the cost of the sparse product. */
 function markRows(a: usize, aStride: usize, rows: i32, depth: i32, masks: usize): i64 {
   let cost: i64 = 0
   for (let k = 0; k < depth; k += BLOCK) {
@@ -137,14 +146,17 @@ function markRows(a: usize, aStride: usize, rows: i32, depth: i32, masks: usize)
   return cost
 }
 
-/** Of eight floats, a lane of 16 bits each. */
+/** Tests eight floats for zero, giving one 16-bit lane each. */
 // @ts-ignore: decorator
 @inline
 function zeroLanes(p: usize): v128 {
   return i16x8.narrow_i32x4_s(f32x4.eq(v128.load(p), zero()), f32x4.eq(v128.load(p, 16), zero()))
 }
 
-/** Masks [blocks of rows][columns, up to a multiple of 4] of A, whose padding is 0; what its product costs. */
+/**
+ * Writes the non-zero masks of A as [blocks of rows][columns rounded up to 4], and returns the cost of the sparse product. A's padding must
+ * be 0.
+ */
 function markColumns(a: usize, aStride: usize, rows: i32, depth: i32, masks: usize): i64 {
   let cost: i64 = 0
   for (; rows > 0; rows -= BLOCK, a += aStride * BLOCK) {
@@ -159,7 +171,7 @@ function markColumns(a: usize, aStride: usize, rows: i32, depth: i32, masks: usi
   return cost
 }
 
-/** Of four columns, a bit for each of up to 32 rows. */
+/** The non-zero masks of four columns, with one bit for each of up to 32 rows. */
 // @ts-ignore: decorator
 @inline
 function columnBits(a: usize, aStride: usize, rows: i32): v128 {
@@ -171,7 +183,10 @@ function columnBits(a: usize, aStride: usize, rows: i32): v128 {
   return bits
 }
 
-/** `depth` rows of a strip's panels, side by side. In place they would each need a pointer, and fall into the same sets of the cache. */
+/**
+ * Copies `depth` rows of a strip's panels side by side. Read in place, each panel would need its own pointer, and the panels would collide
+ * in the same cache sets.
+ */
 function copyBlock(w: usize, panel: usize, depth: i32, block: usize): void {
   for (let column: usize = 0; column < STRIP_BYTES; column += 32, w += panel) {
     let from = w - BEFORE
@@ -186,8 +201,9 @@ function copyBlock(w: usize, panel: usize, depth: i32, block: usize): void {
 }
 
 /**
- * For each of `count` masks i and each of its bits k: strip i of C, from 0 unless `add`, += x[i, k] times row k of M. `Next` are bytes from one i to the next, `Step` from one
- * k to the next; the pairs of a strip lie `cPair` bytes apart.
+ * For each of `count` masks i and each set bit k, adds x[i, k] times row k of M to strip i of C. The strip starts from 0 unless `add` is
+ * set. The `Next` arguments are strides in bytes between values of i, and the `Step` arguments between values of k. A strip's groups of
+ * eight floats are `cPair` bytes apart.
  */
 function addProducts(
   masks: usize,
@@ -221,7 +237,8 @@ function addProducts(
       const p = m + k * mStep
       s0 = madd(v, v128.load(p, 16), s0); t0 = madd(v, v128.load(p, 32), t0)
       s1 = madd(v, v128.load(p, 48), s1); t1 = madd(v, v128.load(p, 64), t1)
-      // Never true. V8 loads a whole row before it multiplies, runs out of registers and takes 1.6 times as long, unless these sums may be needed here.
+      // This condition is never true. The branch stops V8 from loading the whole row before multiplying, which spills registers and takes
+      // 1.6 times as long.
       if (p == 0) {
         put(c, s0, t0)
         put(c1, s1, t1)
@@ -241,7 +258,7 @@ function addProducts(
   }
 }
 
-/** Biases and the epilogue on the first `bytes` of each row. */
+/** Adds the biases and applies the epilogue to the first `bytes` bytes of each row. */
 function finishRows(c: usize, cStride: usize, rows: i32, bytes: usize, bias: usize, epilogue: i32, aux: usize): void {
   c -= BEFORE
   aux -= BEFORE

@@ -1,19 +1,20 @@
 /**
- * The tile that matrix products and convolutions share: four rows of output by eight columns, or by sixteen in the wide build. Eight sums of four floats,
- * two vectors of W and one of the input fit V8's sixteen registers; six rows by eight columns, or two k per turn, spill and run at half the speed.
- * The wide build counts two 128-bit vectors as one register, so there the same holds of sixteen columns, which read each input once for both panels
- * (two k per turn cost it 1.4 to 1.7 times as long, too).
+ * The tile that matrix products and convolutions share: four output rows by eight columns, or by sixteen in the wide build. Eight
+ * accumulators, two vectors of W and one of the input fit in V8's sixteen registers. Six rows by eight columns, or two values of k per
+ * iteration, spill and run at half the speed. In the wide build one register holds two 128-bit vectors, so sixteen columns fit, and each
+ * input is read once for both panels. There, two values of k per iteration take 1.4 to 1.7 times as long.
  *
- * A kernel writes the loop over k itself, because sums cannot be handed out of a function; with the flag `wide`, a constant at every call, the same
- * lines make both widths, and the compiler drops the second half where it is false. What comes after the sums is here.
+ * Each kernel contains its own loop over k, because a function cannot return the accumulators. The flag `wide` is a constant at every call,
+ * so the same source gives both widths, and the compiler drops the second half if it is false. This file has the code that follows that
+ * loop.
  */
 import { NONE, RELU, RELU_SLOPE, TANH_SLOPE, finish } from './epilogue'
 import { high, low, put, putSum } from './simd'
 
 /**
- * Eight columns of four rows: adds what is there (`add`) or the biases at the pair `bias` (not 0), applies the epilogue and stores at the pairs c0 to c3.
- * h0 to h3 are the layer's own outputs for epilogues that need them. Rows may repeat: all is read before anything is written, so that
- * a repeated one is not added twice.
+ * Stores a tile of four rows by eight columns at the pair pointers c0 to c3 (see BEFORE in simd.ts). It first adds the existing values if
+ * `add` is set, or else the biases if `bias` is not 0, and applies the epilogue. h0 to h3 point to the layer outputs that some epilogues
+ * need. Rows may repeat: all rows are read before any is written, so a repeated row is not added twice.
  */
 // @ts-ignore: decorator
 @inline
@@ -35,7 +36,7 @@ export function storeTile(
     c20 = f32x4.add(c20, bias0); c21 = f32x4.add(c21, bias1)
     c30 = f32x4.add(c30, bias0); c31 = f32x4.add(c31, bias1)
   }
-  // One question for the whole tile: one for each row makes a layer of four inputs take 1.13 times as long.
+  // Branch once per tile. Branching for each row makes a layer with four inputs take 1.13 times as long.
   if (epilogue == NONE) {
     put(c0, c00, c01)
     put(c1, c10, c11)
@@ -59,7 +60,7 @@ export function storeTile(
   }
 }
 
-/** Adds four rows of eight to the pairs from `target` on, without the first `skip`. */
+/** Adds four rows of eight floats to consecutive rows at the pair pointer `target`, leaving out the first `skip` rows. */
 // @ts-ignore: decorator
 @inline
 export function addRows(

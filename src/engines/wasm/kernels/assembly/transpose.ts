@@ -1,7 +1,7 @@
 /**
- * Packed W [columns / 8][rows][8] to packed W^T [rows / 8][columns][8]; rows and columns are multiples of 8.
- * The gradient at a layer's input is D W^T, and with W^T packed it is the same gemm as the forward pass. Eight by eight blocks are contiguous
- * on both sides, so the copy runs at cache speed: 0.5 to 20 microseconds per update.
+ * Transposes packed W [columns / 8][rows][8] to packed W^T [rows / 8][columns][8]; rows and columns are multiples of 8. The gradient at a
+ * layer's input is D W^T, which with a packed W^T is the same gemm as the forward pass. Blocks of eight by eight are contiguous on both
+ * sides, so the copy runs at cache speed: 0.5 to 20 microseconds per update.
  */
 export function transpose(w: usize, target: usize, rows: i32, columns: i32): void {
   for (let j = 0; j < columns; j += 8) {
@@ -16,7 +16,7 @@ export function transpose(w: usize, target: usize, rows: i32, columns: i32): voi
   }
 }
 
-/** Four by four within blocks of row length eight. */
+/** Transposes one 4x4 quarter of an 8x8 block. */
 // @ts-ignore: decorator
 @inline
 function quarter(from: usize, to: usize): void {

@@ -24,7 +24,7 @@ export function weightGradient(
   for (; j < columns; j += 8) tiles(false, a, aStride, d + (<usize>j << 2), dStride, dSpan, dw + <usize>(j >> 3) * panel, panel, depth)
 }
 
-/** One panel of dW, or two with `wide` (see tile.ts): four rows of it at a time, summed over all samples in registers. */
+/** Computes one panel of dW, or two with `wide` (see tile.ts). Four rows at a time are summed in registers over all samples. */
 // @ts-ignore: decorator
 @inline
 function tiles(wide: bool, a: usize, aStride: usize, d: usize, dStride: usize, dSpan: usize, dw: usize, panel: usize, depth: i32): void {
@@ -32,8 +32,8 @@ function tiles(wide: bool, a: usize, aStride: usize, d: usize, dStride: usize, d
   const dEnd = dBegin + dSpan
   const target = dw - BEFORE
   for (let i = 0; i < depth; i += 4) {
-    // A last tile that would run over moves back, before the first input if need be, and adds only its new rows. Those one by one take 1.5 times as long
-    // for three inputs.
+    // A last tile that would overrun is moved back, even to before the first input, and adds only its new rows. Handling those rows one by
+    // one takes 1.5 times as long for three inputs.
     const begin = min(i, depth - 4)
     let p = a + (<usize>begin << 2)
     let q = dBegin
@@ -70,7 +70,8 @@ export function columnSums(d: usize, dStride: usize, sums: usize, rows: i32, col
     const column = <usize>j << 2
     let c0 = zero(), c1 = c0, c2 = c0, c3 = c0
     let q = d + column - BEFORE
-    // Two rows at a time: 2 % of an MLP 4-64-64's backward pass of 320, nothing measurable of 17-256-256's; and the order of the sums.
+    // Two rows at a time. This saves 2 % of MLP 4-64-64's backward pass of 320 rows, and nothing measurable for 17-256-256. It also defines
+    // the order of summation.
     const end = q + <usize>(rows & ~1) * dStride
     if (q < end) do {
       c0 = f32x4.add(c0, low(q)); c1 = f32x4.add(c1, high(q))

@@ -1,11 +1,13 @@
 /**
- * IEEE 754 half precision, ties to even. Finite values beyond 65,504 become 65,504; infinities and NaN stay what they are (NaN quiet, its payload lost).
+ * Conversion to and from IEEE 754 half precision, rounding ties to even. Finite values beyond 65,504 are clamped. Infinities are kept, and
+ * NaN becomes a quiet NaN without its payload.
  *
- * Encoding normal halves is integer arithmetic on the float's bits: the mantissa loses 13 bits with rounding, a carry runs into the
- * exponent as it should, and the exponent's bias falls by 112. Subnormal halves come from a float addition: next to 0.5 a float's last bit
- * is worth 2^-24, the smallest half, so adding 0.5 rounds there.
+ * Normal halves are encoded by integer arithmetic on the float's bits: the mantissa loses 13 bits with rounding, a carry moves into the
+ * exponent, and the exponent's bias falls by 112. Subnormal halves are encoded by adding 0.5, because near 0.5 a float's last bit is worth
+ * 2^-24, the smallest half, so the addition rounds correctly.
  *
- * On 2,048 floats one at a time takes 4.0 times as long to encode and 4.4 to decode; narrowing four to a store instead of eight, 1.1 times.
+ * On 2,048 floats, a scalar loop takes 4.0 times as long to encode and 4.4 to decode. Narrowing four values per store instead of eight
+ * takes 1.1 times as long.
  */
 const MAGNITUDE: i32 = 0x7fffffff
 const INFINITY_BITS: i32 = 0x7f800000
@@ -13,7 +15,7 @@ const INFINITY_BITS: i32 = 0x7f800000
 const TOO_LARGE: i32 = 0x477ff000
 /** 2^-14, the smallest normal half. */
 const SMALLEST_NORMAL: i32 = 0x38800000
-/** Of 0.5. */
+/** The bits of the float 0.5. */
 const HALF_BITS: i32 = 0x3f000000
 
 export function encodeF16(x: usize, h: usize, count: i32): void {
@@ -23,7 +25,7 @@ export function encodeF16(x: usize, h: usize, count: i32): void {
   for (; x < end; x += 4, h += 2) store<u16>(h, <u16>i32x4.extract_lane(halves(v128.load32_splat(x)), 0))
 }
 
-/** The bits of four halves in the low parts of four words. */
+/** Converts four floats to halves, each in the low 16 bits of its lane. */
 // @ts-ignore: decorator
 @inline
 function halves(x: v128): v128 {

@@ -1,6 +1,7 @@
 /**
- * Eight-bit integers with one scale per array: q = round(x / scale) within [-127, 127], ties to even; x is about q scale.
- * Narrowed and widened eight at a time. On 2,048 floats four take 1.2 times as long to encode and 1.3 to decode, one 3.8 and 5.0.
+ * Eight-bit quantisation with one scale per array: q = round(x / scale) clamped to [-127, 127], with ties to even, so x is about q scale.
+ * Eight values are converted at a time. On 2,048 floats, four at a time take 1.2 times as long to encode and 1.3 to decode, and one at a
+ * time 3.8 and 5.0.
  */
 
 /** `inverse` = 1 / scale. NaN becomes 0. */

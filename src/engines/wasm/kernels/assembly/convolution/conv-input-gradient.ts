@@ -1,10 +1,11 @@
 /**
- * The gradient at a convolution's input: each place's D W^T, added where the place lies. See conv.ts for the layout of images, places and W.
- * `dx` images must hold zeros (or what is to be added to). W^T is packed like a dense layer's with rows = filters; its eight-column panels never
- * straddle two runs because channels are a multiple of 8.
+ * The gradient at a convolution's input: D W^T for each place (kernel position), added to the pixels under that place. See conv.ts for the
+ * layout of images, places and W. The results are added to `dx`, so it must be initialised. W^T is packed like a dense layer's weights,
+ * with one row per filter. Its eight-column panels never straddle two kernel rows, because the channel count is a multiple of 8.
  *
- * Four places at a time: one after another takes 1.5 times as long, 1.07 to 1.09 for an update of 320 rows of MinAtar with a second convolution or of
- * 32 of Nature. D W^T by gemm into a buffer, added from there, takes 1.2 times as long on MinAtar's 8 by 8 and 0.93 on Nature's images.
+ * Four places are processed at a time. One at a time takes 1.5 times as long, which makes a whole update 1.07 to 1.09 times as long (320
+ * rows of MinAtar with a second convolution, or 32 rows of the Nature CNN). Computing D W^T by gemm into a buffer and adding from there
+ * takes 1.2 times as long on MinAtar's 8 by 8 images, and 0.93 on the Nature CNN's.
  */
 import { nativeConvInputGradient } from '../native'
 import { BEFORE, high, low, madd, putSum, splat, zero } from '../simd'
@@ -33,7 +34,7 @@ export function convInputGradient(
     for (let row = 0; row < kernel; row++) {
       const target = dx + <usize>row * imageRow
       let column = 0
-      // Both panels must be channels of one place in the image: else sums would meet in another order than in the other builds.
+      // Both panels must be channels of the same pixel, or the sums would be added in a different order than in the other builds.
       if (WIDE && (segment / kernel) % 16 == 0) {
         for (; column + 16 <= segment; column += 16, w += panel << 1) tiles(true, d, w, panel, target + (<usize>column << 2), places, offsets, filters)
       }
@@ -42,7 +43,7 @@ export function convInputGradient(
   }
 }
 
-/** One panel of one image, or two with `wide` (see tile.ts): four places at a time. */
+/** Computes one panel for one image, or two panels with `wide` (see tile.ts). Processes four kernel positions at a time. */
 // @ts-ignore: decorator
 @inline
 function tiles(wide: bool, d: usize, w: usize, panel: usize, target: usize, places: i32, offsets: usize, filters: i32): void {
@@ -83,7 +84,8 @@ function tiles(wide: bool, d: usize, w: usize, panel: usize, target: usize, plac
       a2 += 4
       a3 += 4
     } while (p < wEnd)
-    // Neighbouring places overlap in the image, so they add one after the other; repeated last places must not add again.
+    // Neighbouring places overlap in the image, so add them one after another. Padding repeats the last place, which must not be added
+    // twice.
     const left = places - i
     addPlace(wide, target + load<u32>(at), c00, c01, c02, c03)
     if (left > 1) addPlace(wide, target + load<u32>(at, 4), c10, c11, c12, c13)

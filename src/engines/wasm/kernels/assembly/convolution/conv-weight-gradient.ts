@@ -1,18 +1,18 @@
 /**
- * The parameter gradients of a convolution. See conv.ts for the layout of images, places and W; D [images][places][filters] is the gradient at
- * its output. Straight on the images, as the convolution itself.
+ * The parameter gradients of a convolution, computed directly on the images without im2col. See conv.ts for the layout of images, places
+ * and W. D [images][places][filters] is the gradient at the convolution's output.
  */
 import { nativeConvWeightGradient } from '../native'
 import { BEFORE, high, low, madd, putSum, splat, zero } from '../simd'
 import { addRows } from '../tile'
 
 /**
- * Images whose part of dW is summed in registers before it is written. Two are 1 to 3 % faster than one, four or eight; of 64 the second-level cache
- * does not hold all for the next tile of dW, which costs 8 %.
+ * The number of images whose contribution to dW is summed in registers before it is written. Two are 1 to 3 % faster than one, four or
+ * eight. With 64, the images leave the L2 cache before the next tile of dW, which costs 8 %.
  */
 const GROUP: i32 = 2
 
-/** dW (and db) over all images and places, or added to what is there. */
+/** Computes dW and db over all images and places. With `accumulate`, adds them to the existing values. */
 export function convWeightGradient(
   x: usize,
   xStride: usize,
@@ -72,7 +72,10 @@ function addGroup(
   }
 }
 
-/** One panel of dW, or two with `wide` (see tile.ts): four rows of it at a time, summed over all places of all images in registers. */
+/**
+ * Computes one panel of dW, or two with `wide` (see tile.ts). Four rows at a time are summed in registers over all kernel positions of all
+ * images.
+ */
 // @ts-ignore: decorator
 @inline
 function tiles(
@@ -96,8 +99,8 @@ function tiles(
   for (let row = 0; row < kernel; row++) {
     const target = dw - BEFORE + (<usize>(row * segment) << 5)
     for (let i = 0; i < segment; i += 4) {
-      // A last tile that would run over moves back and recomputes up to three rows, which are then not added again. Rows one by one take
-      // 1.1 times as long on MinAtar's images of 6 or 10 channels. The runs here are of four floats or more.
+      // A last tile that would overrun is moved back and recomputes up to three rows, which are not added again. Handling those rows one by
+      // one takes 1.1 times as long on MinAtar's images with 6 or 10 channels. `segment` is at least 4 here.
       const begin = min(i, segment - 4)
       let c00 = zero(), c01 = c00, c10 = c00, c11 = c00, c20 = c00, c21 = c00, c30 = c00, c31 = c00
       let c02 = zero(), c03 = c02, c12 = c02, c13 = c02, c22 = c02, c23 = c02, c32 = c02, c33 = c02
@@ -138,7 +141,7 @@ function tiles(
   }
 }
 
-/** Runs of one to three floats (a small kernel on one channel): row by row of W. */
+/** The fallback for a `segment` of one to three floats (a small kernel on one channel). It computes one row of dW at a time. */
 function shallowGroup(
   x: usize,
   xStride: usize,

@@ -1,13 +1,16 @@
 /**
- * Convolution with valid padding, and its gradients, straight on the image: no im2col copy, which for a 3x3 kernel would be nine times the image.
- * Measured: copying and then gemm takes 1.36 times as long on MinAtar's images, 1.31 times for the weights' gradient; a MinAtar update of 320 rows
- * 1.04 times, a Nature update hardly more (1.02).
+ * Convolution with valid padding, computed directly on the image. There is no im2col copy, which for a 3x3 kernel would be nine times the
+ * image. With im2col and gemm, MinAtar's forward pass took 1.36 times as long and its weight gradient 1.31 times. A whole MinAtar update of
+ * 320 rows took 1.04 times as long, and a Nature CNN update 1.02.
  *
- * Images are [height, width, channels] in a row of floats, with a stride in bytes from one image to the next; channels and filters are padded to
- * multiples of 8 (an observation's channels are not). A place is one position of the kernel; `offsets` [places, padded to a multiple of 4 by
- * repeating the last] holds the byte offset of its upper left corner in the image, so kernels know nothing of size, stride or width.
- * Under a place, each of the `kernel` rows is one run of `segment` = kernel * channels floats; runs are `imageRow` bytes apart.
- * W is packed like a dense layer's with depth = kernel * segment (see gemm). Outputs are [places][filters].
+ * Each image is one row of floats in [height, width, channels] order, with a stride in bytes between images. Channels and filters are
+ * padded to multiples of 8, except for an observation's channels.
+ *
+ * A "place" is one position of the kernel. `offsets` holds the byte offset of each place's upper left corner in the image, and is padded to
+ * a multiple of 4 by repeating the last entry. So this code needs no image size or convolution stride. At a place, each of the `kernel`
+ * rows is a contiguous run of `segment` = kernel width * channels floats, and the runs are `imageRow` bytes apart.
+ *
+ * W is packed like a dense layer's weights with depth = kernel * segment (see gemm.ts). The output is [places][filters].
  */
 import { nativeConv } from '../native'
 import { BEFORE, high, low, madd, splat, zero } from '../simd'
@@ -49,7 +52,7 @@ export function conv(
   }
 }
 
-/** One panel of filters of one image, or two with `wide` (see tile.ts): four places at a time. */
+/** Computes one panel of filters for one image, or two panels with `wide` (see tile.ts). Processes four kernel positions at a time. */
 // @ts-ignore: decorator
 @inline
 function tiles(
@@ -112,7 +115,7 @@ function tiles(
       a2 += skip
       a3 += skip
     }
-    // Places past the last one were computed from its repeated offset: they land on it again.
+    // Padding places repeat the last place, so their results are stored at its address again.
     const y0 = y + <usize>i * place
     const y1 = min(y0 + place, last), y2 = min(y1 + place, last), y3 = min(y2 + place, last)
     storeTile(y0, y1, y2, y3, c00, c01, c10, c11, c20, c21, c30, c31, 0, bias, epilogue, 0, 0, 0, 0)

@@ -1,13 +1,19 @@
 /**
- * The categorical head: log-softmax of rows of `classes` logits, what a loss needs of it, and the way back.
- * Four rows at a time, one to a lane: rows are short and many, and so no lane is wasted and nothing is summed across lanes. Measured on 320 rows of
- * 2 to 18 classes: one row after another takes 3 times as long; the lanes along each row 3 (2 classes) to 1.3 times (18), and their gradient 1.5 to 0.8.
- * An action that is no class counts as the last one, so that nothing outside the arrays is touched.
+ * The categorical head: the log-softmax of rows of `classes` logits, log-probabilities, entropies, and their gradient.
+ *
+ * Four rows are processed at a time, one per lane. Rows are short and many, so this wastes no lane and needs no sums across lanes. On 320
+ * rows of 2 to 18 classes, a scalar version takes 3 times as long. Vectorising along each row takes from 3 (2 classes) to 1.3 times (18
+ * classes) as long, and for the gradient from 1.5 to 0.8 times.
+ *
+ * An action that is out of range is treated as the last class, so that no memory outside the arrays is touched.
  */
 import { exp4, log4 } from '../maths'
 import { madd, max4, zero } from '../simd'
 
-/** Logits this far below the largest have probability 0; exp4 would give e^-87, and times minus infinity that is no number. */
+/**
+ * A logit this far below the largest gets probability exactly 0. exp4 would return e^-87, which times a logit of minus infinity would make
+ * the entropy non-finite.
+ */
 const FAR: f32 = -87
 
 /** Four floats from four addresses. */
@@ -27,15 +33,15 @@ function scatter(v: v128, p0: usize, p1: usize, p2: usize, p3: usize): void {
 }
 
 /**
- * For `rows` rows: log-softmax of `logits` [rows, classes] into `logPolicy`, that of the actions taken (32-bit integers) into `logProbs`, and the
- * entropies in nats.
+ * For each row of `logits` [rows, classes], writes the log-softmax to `logPolicy`, the log-probability of its action (a 32-bit integer in
+ * `actions`) to `logProbs`, and the entropy in nats to `entropies`.
  */
 export function categorical(logits: usize, classes: i32, actions: usize, logPolicy: usize, logProbs: usize, entropies: usize, rows: i32): void {
   const width = <usize>classes << 2
   const last = rows - 1
   const far = f32x4.splat(FAR)
   for (let i = 0; i < rows; i += 4) {
-    // Rows behind the last are the last again: computed and written twice.
+    // Lanes past the last row repeat that row, which is then computed and written more than once.
     const r0 = <usize>i * width, r1 = <usize>min(i + 1, last) * width, r2 = <usize>min(i + 2, last) * width, r3 = <usize>min(i + 3, last) * width
     let most = gather(logits + r0, logits + r1, logits + r2, logits + r3)
     for (let j: usize = 4; j < width; j += 4) most = max4(most, gather(logits + r0 + j, logits + r1 + j, logits + r2 + j, logits + r3 + j))
@@ -43,7 +49,7 @@ export function categorical(logits: usize, classes: i32, actions: usize, logPoli
     let weighted = zero()
     for (let j: usize = 0; j < width; j += 4) {
       const above = f32x4.sub(gather(logits + r0 + j, logits + r1 + j, logits + r2 + j, logits + r3 + j), most)
-      // Not "above > far": a NaN must stay.
+      // Not written as "above > far", because a NaN must propagate.
       const near = v128.not(f32x4.lt(above, far))
       const weight = v128.and(exp4(above), near)
       sum = f32x4.add(sum, weight)

@@ -1,6 +1,6 @@
 /**
- * The diagonal Gaussian head: `mean` and `actions` [rows, width], `logStd` [width]. One number at a time, a column after another, which then has one
- * deviation: that is a few nanoseconds a number, beside microseconds for the network's row.
+ * The diagonal Gaussian head, with `mean` and `actions` [rows, width] and `logStd` [width]. The code is scalar and goes column by column,
+ * because a column has one standard deviation. That costs a few nanoseconds per value, against microseconds per row for the network.
  */
 import { exp4 } from '../maths'
 
@@ -10,7 +10,7 @@ function exp(x: f32): f32 {
   return f32x4.extract_lane(exp4(f32x4.splat(x)), 0)
 }
 
-/** Makes actions of the standard normal numbers in `actions`. */
+/** Turns the standard normal samples in `actions` into actions, in place. */
 export function gaussianActions(mean: usize, logStd: usize, actions: usize, rows: i32, width: i32): void {
   const stride = <usize>width << 2
   for (let k: usize = 0; k < stride; k += 4) {
@@ -31,7 +31,7 @@ export function gaussianLogProbs(mean: usize, logStd: usize, actions: usize, log
   }
 }
 
-/** Replaces `mean` and `logStd` by the gradients there. */
+/** Overwrites `mean` and `logStd` with their gradients. */
 export function gaussianGradient(mean: usize, logStd: usize, actions: usize, dLogProbs: usize, dEntropy: f64, rows: i32, width: i32): void {
   const stride = <usize>width << 2
   for (let k: usize = 0; k < stride; k += 4) {

@@ -1,4 +1,7 @@
-/** What only the deterministic build exports: the kernels of averaging (arrays.ts two folders up) and of learn/maths (workspace.ts there). */
+/**
+ * The exports that only the deterministic build has: the kernels for averaging (called by ../../arrays.ts) and for learn/maths (called
+ * through ../../workspace.ts).
+ */
 export { allFinite, difference, largest, scale, squares } from '../arrays'
 export { decodeF16, encodeF16 } from '../codecs/f16'
 export { decodeInt8, encodeInt8 } from '../codecs/int8'

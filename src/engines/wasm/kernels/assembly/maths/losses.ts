@@ -1,6 +1,9 @@
-/** What learn/maths/losses.ts and returns.ts do for each sample of a minibatch. Sums run in double precision. */
+/** The per-sample loops of learn/maths/losses.ts and returns.ts. Sums use double precision. */
 
-/** Replaces `values` by `scale` times the errors that pull, and returns the mean squared error. `oldValues` 0: nothing is clipped. */
+/**
+ * Returns the mean squared error of the values, and overwrites `values` with their gradient: `scale` times the error, or 0 where clipping
+ * applies. If `oldValues` is 0, nothing is clipped.
+ */
 export function valueLoss(values: usize, oldValues: usize, returns: usize, epsilon: f64, scale: f64, count: i32): f64 {
   let sum: f64 = 0
   for (let at: usize = 0; at < <usize>count << 2; at += 4) {

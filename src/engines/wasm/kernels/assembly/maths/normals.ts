@@ -1,10 +1,13 @@
-/** Standard normal numbers from random bits, by inverting their distribution: each number comes from one word, however many are drawn together. */
+/**
+ * Turns random bits into standard normal samples by the inverse CDF. Each sample uses exactly one 32-bit word, however many are drawn
+ * together.
+ */
 import { log4 } from '../maths'
 import { madd, splat, zero } from '../simd'
 
 /**
- * erfinv(x) / x as polynomials, highest power first, where w = -ln(1 - x^2): in w - 2.5 for w < 5, and in sqrt(w) - 3 beyond, side by side.
- * [Giles 2010, "Approximating the erfinv function"]
+ * The coefficients of two polynomials for erfinv(x) / x, interleaved and highest power first. With w = -ln(1 - x^2), the first is in w -
+ * 2.5 for w < 5, and the second is in sqrt(w) - 3 otherwise. [Giles 2010, "Approximating the erfinv function"]
  */
 const TERMS = memory.data<f32>([
   2.81022636e-8, -2.00214257e-4, 3.43273939e-7, 1.00950558e-4, -3.5233877e-6, 1.34934322e-3, -4.39150654e-6, -3.67342844e-3, 2.1858087e-4,
@@ -12,7 +15,10 @@ const TERMS = memory.data<f32>([
 ])
 const TERM_BYTES: usize = 72
 
-/** Replaces `count` random words by floats: sqrt(2) erfinv(x), with x one of the 2^24 odd multiples of 2^-24 between -1 and 1. The largest is 5.4. */
+/**
+ * Replaces `count` random words by standard normal floats: sqrt(2) erfinv(x), with x one of the 2^24 odd multiples of 2^-24 between -1 and
+ * 1. The largest possible result is 5.4.
+ */
 export function normals(words: usize, count: i32): void {
   const one = f32x4.splat(1)
   for (const end = words + (<usize>count << 2); words < end; words += 16) {

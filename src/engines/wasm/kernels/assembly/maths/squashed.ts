@@ -1,7 +1,7 @@
 /**
- * Samples of a Gaussian that tanh squashes, a = tanh(u) with u = mean + std noise, and the way back; all arrays but `logProbs` are [rows, width].
- * With e = exp(-2 |u|): |a| = (1 - e) / (1 + e) and 1 - a^2 = 4 e / (1 + e)^2, which is right where a rounds to 1.
- * Log standard deviations count as at least `least` and at most `most`.
+ * Sampling from a tanh-squashed Gaussian, a = tanh(u) with u = mean + std noise, and its backward pass. All arrays except `logProbs` are
+ * [rows, width]. With e = exp(-2 |u|), |a| = (1 - e) / (1 + e) and 1 - a^2 = 4 e / (1 + e)^2, which stays accurate when a rounds to 1. Log
+ * standard deviations are clamped to [`least`, `most`].
  */
 import { exp4, log4 } from '../maths'
 import { madd, max4, min4 } from '../simd'
@@ -9,7 +9,7 @@ import { madd, max4, min4 } from '../simd'
 /** log(2 pi) / 2 + log 4 */
 const LOG_DENSITY_OFFSET: f32 = 2.3052328943245633
 
-/** Replaces `mean` by the actions; `logStd` is overwritten. */
+/** Overwrites `mean` with the actions and fills `logProbs`. `logStd` is used as scratch. */
 export function squashedSample(mean: usize, logStd: usize, noise: usize, logProbs: usize, rows: i32, width: i32, least: f32, most: f32): void {
   for (let at: usize = 0; at < <usize>(rows * width) << 2; at += 16) {
     const deviation = max4(min4(v128.load(logStd + at), f32x4.splat(most)), f32x4.splat(least))
@@ -29,7 +29,10 @@ export function squashedSample(mean: usize, logStd: usize, noise: usize, logProb
   }
 }
 
-/** Replaces `mean` and `logStd` by the gradients there: d(log p)/du = 2 a, du/d(logStd) = std noise, d(log p)/d(logStd) = -1 beside that. */
+/**
+ * Overwrites `mean` and `logStd` with their gradients, using d(log p)/du = 2 a, du/d(logStd) = std noise, and the direct term d(log
+ * p)/d(logStd) = -1.
+ */
 export function squashedGradient(mean: usize, logStd: usize, noise: usize, dActions: usize, dLogProb: f32, count: i32, least: f32, most: f32): void {
   for (let at: usize = 0; at < <usize>count << 2; at += 16) {
     const given = v128.load(logStd + at)
