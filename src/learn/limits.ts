@@ -51,8 +51,8 @@ export const ABSURD_RETURN_RATIO = 10
 
 /**
  * Returns that exceed both the threshold and all other returns by this factor are outliers even if there are more than MAX_ABSURD_RETURNS,
- * because parallel environments can meet the same absurd reward at once. Real returns need not be nearly so large: six returns of 17 times
- * the threshold already bring the mean of 100 episodes to the threshold.
+ * because parallel environments can meet the same absurd reward at once. The factor is high so that real returns are not taken for
+ * outliers. As a result, six or more absurd returns of 17 to 100 times the threshold can still make a run count as solved.
  */
 export const ABSURD_THRESHOLD_RATIO = 100
 
@@ -62,7 +62,7 @@ export const ABSURD_THRESHOLD_RATIO = 100
  */
 export const MAX_BAD_UPDATES = 10
 
-/** The half-life of the measurements of a learner's collecting share. Half a minute after a peer joins, the share is accurate again. */
+/** The half-life of the measured share of a learner's time that goes into stepping environments. It adapts to a new peer in half a minute. */
 export const COLLECTING_MEMORY_MS = 10_000
 
 /** Milliseconds between two progress reports, so that a fast learner does not flood its listeners. */

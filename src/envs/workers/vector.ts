@@ -35,7 +35,7 @@ export class WorkerVector implements VectorEnvironment {
   /** Lengths of one row's observation and action mask. */
   readonly #width: number
   readonly #choices: number
-  /** The lane that `next` returned last. */
+  /** The position of the round robin in which `next` looks for a lane that has finished. */
   #turn = -1
 
   constructor(transport: Transport) {

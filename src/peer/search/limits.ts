@@ -1,4 +1,8 @@
-/** Limits of a search between peers: each with its unit and the reason for its value. */
+/**
+ * Limits of population-based training between peers (`--search`). A candidate is a model with its own hyperparameters, and a claim is the
+ * message in which a peer reports the scores of its candidates. In a selection, a peer evaluates candidates that claim a higher score than
+ * its own, and copies the weights and hyperparameters of one that really is better.
+ */
 
 /**
  * Milliseconds between checks of which peers are present, and between repeats of a claim for a new peer. It equals the heartbeat period.
@@ -29,7 +33,7 @@ export const LAST_PLACE = 255
 /** The most peers whose claims are kept. They take at most 8 MB, and a larger population does not improve selection. */
 export const MAX_CLAIMANTS = 256
 
-/** The most copy events in the status: enough for a whole run with 32 peers. */
+/** The most records of one candidate copying another that the status lists: enough for a whole run with 32 peers. */
 export const KEPT_COPIES = 160
 
 /**

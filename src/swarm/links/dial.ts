@@ -1,6 +1,7 @@
 /**
- * Dials an address and finds out which peer is there; the address need not include a peer id. Every failure is explained in one sentence. A
- * dial takes at most DIAL_TIMEOUT_MS, plus either PROBE_TIMEOUT_MS or IDENTIFY_TIMEOUT_MS.
+ * Dials an address and finds out which peer is there; the address need not include a peer id. Every failure has a message for the user. A
+ * direct dial takes at most DIAL_TIMEOUT_MS, plus either PROBE_TIMEOUT_MS or IDENTIFY_TIMEOUT_MS. A relayed one first dials the relay, and
+ * so can take twice as long.
  */
 
 import type { Connection, Libp2p } from '@libp2p/interface'

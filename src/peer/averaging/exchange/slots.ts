@@ -14,7 +14,7 @@ export interface ExchangeName {
   readonly role: 'initiator' | 'responder'
   readonly partner: PeerId
   readonly id: ExchangeId
-  /** The initiator's round number, which also selects the coordinates in both frames. */
+  /** The initiator's round number, which also decides which parameters both frames hold if the codec sends only some of them. */
   readonly draw: number
   /** True if the partner rule pairs the two peers in the round `draw`. */
   readonly paired: boolean

@@ -17,7 +17,7 @@
  *   {"updates": 3, "steps": 2048, "returns": [21.5], "normalisers": [...]}
  * The counts and returns are those since the previous boundary, and the parameters are in the shared memory. "infos" may hold the final
  * infos of the most recent of those episodes. "save": true asks for a checkpoint. "iteration": true says that the program has just learned
- * from a whole rollout, so it can take part in rounds with a common start.
+ * from a whole rollout, so it can take part in rounds, in which all peers update from the same parameters and then combine their changes.
  */
 import { once } from 'node:events'
 import { rmdir } from 'node:fs/promises'
