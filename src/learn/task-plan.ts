@@ -122,7 +122,8 @@ export function planTask(task: Task): TaskPlan {
     const misscaled = isFar(task.survey?.outside) || (chosen.normalisesValues === true && hasNarrowBounds(inner.observationSpace))
     const spaced = (chosen.adapts && shapedWrappers(task, inner, misscaled)) || taskWrappers(normalisation, inner, misscaled)
     const screened = hyperparameters.hindsight === true && task.preset !== CLASSIC_PRESET ? [SCREEN_OUTLIERS, ...spaced] : spaced
-    const suiting = chosen.normalisesValues ? withValueNormaliser(spaced, chosen.adapts === true && !task.hasOwnModel) : screened
+    const isBuiltIn = !task.hasOwnModel && task.network?.own === undefined
+    const suiting = chosen.normalisesValues ? withValueNormaliser(spaced, chosen.adapts === true && isBuiltIn) : screened
     const untuned = isAtari(environment, task.environmentOptions) ? withClippedRewards(suiting) : suiting
     const own = task.isEntry ? entryWrappers(inner.observationSpace, isAtari(environment, task.environmentOptions)) : chosen.wrappers
     const usual = tuned ? (own ?? []) : untuned

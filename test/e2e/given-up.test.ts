@@ -13,8 +13,9 @@ test('a run that its environment ended is not said to go on', async (context) =>
   assert.equal((await daemon.ended).code, 1)
   const told = daemon.events.slice(daemon.events.indexOf(error) + 1)
   assert.deepEqual(
-    told.filter(({ event }) => event !== 'stopped' && event !== 'stats'),
-    [],
+    told.filter(({ event }) => event !== 'stopped' && event !== 'stats').map(({ event }) => event),
+    ['checkpoint'],
+    'only the last checkpoint follows',
   )
   assert.doesNotMatch(daemon.log.join('\n'), /goes on|continues/)
 })

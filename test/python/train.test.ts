@@ -1,4 +1,4 @@
-/** `grapevine.train`: within one Python process (test_environments.py, test_train.py, test_agents.py), and as scripts on hosts and side by side. */
+/** `grapevine.train` as scripts on hosts and side by side. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -9,24 +9,12 @@ import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { freePort } from '../support/free-port.ts'
 import { eventually, FakeHosts, peersIn, processesIn } from '../support/hosts.ts'
 import { scratchFolder } from '../support/scratch.ts'
-import { packaged, runPython } from './support.ts'
+import { packaged } from './support.ts'
 
 /** Generous: a clone whose dist is stale is built first, and the machines that run this are slow and busy. */
 const DEADLINE_MS = 180_000
 const skip = withoutGymnasium()
 const onLinux = skip || (process.platform === 'linux' ? false : 'finds processes in /proc')
-
-test('what an environment is, and when two are the same', { skip }, () => runPython('test_environments'))
-
-test("the workers' environment is the user's", { skip }, () => runPython('test_copies'))
-
-test('policies, continued runs and errors', { skip }, () => runPython('test_train'))
-
-test('steps over several calls and peers', { skip }, () => runPython('test_steps'))
-
-test('a callback sets attributes', { skip }, () => runPython('test_curriculum'))
-
-test('agents with different spaces, and games in turns', { skip }, () => runPython('test_agents'))
 
 /** Without a main guard. Its class imports one module at once and one late, and reads a file beside it. It ends once `PEERS` others were seen. */
 const SCRIPT = `

@@ -143,7 +143,7 @@ test('a program includes files, evaluates with other options, and begins a harde
   assert.deepEqual([mean, differences], [3, ['option env.level is 3 here and was not set in training']])
 
   await first.export(at('policy.safetensors'))
-  assert.equal(Math.round((await readInitialWeights(at('policy.safetensors'))).normalisers[0]!.mean[0]!), 5_000)
+  assert.equal(Math.round((await readInitialWeights(at('policy.safetensors'))).normalisers.at(-1)!.mean[0]!), 5_000)
   const second = createPeer({
     env: 'Level-v0',
     set: ['env.level=2'],

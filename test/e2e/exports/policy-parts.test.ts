@@ -52,11 +52,10 @@ test('its file and its ONNX graph say what happens to an observation, and to an 
   const { wrappers, network } = planOverPreset({ algorithm: 'ppo', environment: ID, environmentOptions: {}, hyperparameters: {} })
   const vector = wrapVector(makeVectorEnv(ID, 1), wrappers)
   const moments = { count: 10, mean: Float64Array.of(1_002, 1_003, 1_001), m2: Float64Array.of(20, 30, 40) }
-  const [observed, rewarded] = vector.moments
-  observed!.setOwn(moments)
+  vector.moments.at(-1)!.setOwn(moments)
   for (const each of vector.moments) each.frozen = true
   const facts = policyFacts({
-    ...{ environment: { id: ID, options: {} }, wrappers, algorithm: 'ppo', network, normalisers: [moments, rewarded!.own()] },
+    ...{ environment: { id: ID, options: {} }, wrappers, algorithm: 'ppo', network, normalisers: vector.moments.map((each) => each.own()) },
     ...{ run: 'ab'.repeat(32), version: 1, steps: 1, returnMean: null },
   })
   const parameters = someParameters(network, 3)

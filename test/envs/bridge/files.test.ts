@@ -139,10 +139,11 @@ test('a harder level begins with the weights and the statistics of an easier one
     'steps=1',
   )
   assert.match(two.run.all('warning').find(({ code }) => code === 'init_from')!.message, /option env\.length is 20 here and was 10/)
-  for (const [name, { data }] of Object.entries(one.tensors))
+  // PopArt rescales the critic's last layer to the returns of the new level, however low the learning rate is.
+  for (const [name, { data }] of Object.entries(one.tensors).filter(([name]) => name !== 'value/kernel' && name !== 'value/bias'))
     assert.ok(
       [...data].every((value, i) => Math.abs(Number(value) - Number(two.tensors[name]!.data[i])) < 1e-4),
       name,
     )
-  assert.ok(two.normalisers[0]!.count > one.normalisers[0]!.count)
+  assert.ok(two.normalisers.at(-1)!.count > one.normalisers.at(-1)!.count)
 })

@@ -1,0 +1,18 @@
+/** `grapevine.train` within one Python process. The tests themselves are in the Python files that are named here. */
+import { test } from 'node:test'
+import { withoutGymnasium } from '../envs/bridge/support.ts'
+import { runPython } from './support.ts'
+
+const skip = withoutGymnasium()
+
+test('what an environment is, and when two are the same', { skip }, () => runPython('test_environments'))
+
+test("the workers' environment is the user's", { skip }, () => runPython('test_copies'))
+
+test('policies, continued runs and errors', { skip }, () => runPython('test_train'))
+
+test('steps over several calls and peers', { skip }, () => runPython('test_steps'))
+
+test('a callback sets attributes', { skip }, () => runPython('test_curriculum'))
+
+test('agents with different spaces, and games in turns', { skip }, () => runPython('test_agents'))
