@@ -38,12 +38,12 @@ for (const [name, fault, meanwhile] of [
   for (const seed of [1, 2]) {
     test(`a member ${name}: the others go on, all agree again, and they learn (seed ${seed})`, async () => {
       const scenario = [{ ...fault, at: `${10_000 + seededRandom(name, seed).below(1_000)}ms`, for: '10s' }]
-      const { sizes, counts, seconds, end, warnings } = await simulated({ ...LAN, seed, scenario })
+      const { sizes, counts, seconds, end, warnings } = await simulated({ ...LAN, rounds: 160, seed, scenario })
       assert.deepEqual([sizes(9), sizes(19), sizes(-1)], [[4, 4, 4, 4], meanwhile, [4, 4, 4, 4]])
       assert.ok(counts('groupWaitMs', 19)[0]! - counts('groupWaitMs', 10)[0]! < 3_000)
       // A digest that differed would be followed by a copy.
       assert.deepEqual(counts('groupCopies'), counts('groupCopies', 35))
-      assert.ok(meanLength(seconds[32]![0]!, end[0]!) > 350)
+      assert.ok(meanLength(seconds[144]![0]!, end[0]!) > 350)
       assert.deepEqual(warnings, [])
     })
   }
