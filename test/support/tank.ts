@@ -15,6 +15,9 @@ import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { presetSettings } from './preset-settings.ts'
 
+/** Holding the level at 0.5 takes a quarter of the steps for pumping, and so returns 0.25 a step. */
+export const GOOD_SCORE = 0.22
+
 export interface Changes {
   readonly length?: number
   readonly continuous?: boolean
