@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RunningMoments } from '../../src/envs/wrappers/moments.ts'
-import { ValueNormaliser } from '../../src/envs/wrappers/values.ts'
+import { ValueNormaliser } from '../../src/envs/wrappers/value-normaliser.ts'
 import { mailboxBytes, StatisticsMailbox } from '../../src/learn/collect/threads/statistics-mailbox.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { RewardUnits } from '../../src/learn/replay/units.ts'

@@ -5,7 +5,7 @@
 import { checkStateLength, packArrays, type StateArray, unpackArrays } from '../memory.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 import type { RunningMoments } from './moments.ts'
-import type { ValueNormaliser } from './values.ts'
+import type { ValueNormaliser } from './value-normaliser.ts'
 
 /** What a wrapper is given beside its environment and its options. */
 export interface WrapContext {

@@ -16,7 +16,8 @@ import { normaliseObservations, normaliseRewards } from './normalise.ts'
 import { screenOutliers } from './outliers.ts'
 import { scalePictures } from './pictures.ts'
 import { limitSteps, stackFrames } from './time.ts'
-import { normaliseValues, VALUE_NORMALISER_SIZES, type ValueNormaliser } from './values.ts'
+import { VALUE_NORMALISER_SIZES, type ValueNormaliser } from './value-normaliser.ts'
+import { normaliseValues } from './values.ts'
 
 export interface WrapperUse {
   readonly id: string

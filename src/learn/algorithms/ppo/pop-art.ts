@@ -10,8 +10,8 @@
  * layer changes.
  */
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
+import type { ValueNormaliser } from '../../../envs/wrappers/value-normaliser.ts'
 import { RETURN, type ValueUnits } from '../../../envs/wrappers/value-units.ts'
-import type { ValueNormaliser } from '../../../envs/wrappers/values.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { ofPresent } from '../../maths/absent.ts'
 import type { Samples } from '../minibatches.ts'
