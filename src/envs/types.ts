@@ -202,7 +202,8 @@ export interface TeamRows extends TeamStep {
 
 /**
  * Steps the workers of a vector environment independently, so that one slow step or reset does not delay the others. A lane is the adjacent
- * rows of one worker. Reset the whole vector first. While a lane is stepping, only these methods and `close` may be called.
+ * rows of one worker, or half of them. Reset the whole vector first. While a lane is stepping, only these methods, `hasAnswer` and `close`
+ * may be called.
  */
 export interface Lanes {
   /** The number of rows in each lane, in order. An environment's agents are never split between lanes. */
@@ -244,6 +245,8 @@ export interface VectorEnvironment {
    * result. Offered only by environments that step in other threads or processes, so that the caller can work meanwhile.
    */
   begin?(actions: Int32Array | Float32Array): void
+  /** Offered by workers: whether the `step` after `begin` would return without waiting. With `ofAnyLane`, whether `Lanes.next` would. */
+  hasAnswer?(ofAnyLane: boolean): boolean
   /**
    * The last info of the episode that the last `step` or `restart` ended in `row`, for metrics such as the success rate. With several
    * agents, `row` is the environment's first row. Call this only for rows whose episode has just ended.

@@ -1,10 +1,10 @@
 /**
- * The transport to Python worker processes. Requests block the caller, go through a thread that owns the processes, and are answered in
- * shared memory. Python starts at the first reset, and sends only finite values. If the thread is silent for longer than all of its own
- * deadlines, a request throws `bridge_lost`. The processes and the thread end at `close`, or at the latest when the caller's thread exits.
+ * The transport to Python worker processes. Steps go directly to a worker (direct-steps.ts). All other requests, and the steps of a worker
+ * that has failed or has no named pipes, go through a thread that owns the processes. Python starts at the first reset, and sends only
+ * finite values. If the thread is silent for longer than all of its own deadlines, a request throws `bridge_lost`. The processes and the
+ * thread end at `close`, or at the latest when the caller's thread exits.
  */
 
-import { writeSync } from 'node:fs'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -17,8 +17,9 @@ import { readInfo } from '../infos/read.ts'
 import type { Picture } from '../picture.ts'
 import type { BoxSpace, ComputeRewards, GoalRewards, Space } from '../types.ts'
 import { closedError, type LaneRows, type Transport } from '../workers/transport.ts'
+import { DirectSteps } from './direct-steps.ts'
 import { WORKER } from './files.ts'
-import { decodeRewards, goalsFrame, HEADER_BYTES, KIND, newFrame, type RowsLayout, setSequence } from './frames.ts'
+import { decodeRewards, goalsFrame, type RowsLayout } from './frames.ts'
 import { beforeCall, keepOpen } from './life/instances.ts'
 import { CLOSE_TIMEOUT_MS } from './life/limits.ts'
 import { claimIndex, moved, openInProcess, releaseIndex } from './life/threads.ts'
@@ -30,17 +31,15 @@ import {
   type BridgePlan,
   type BridgeRequest,
   type BridgeThreadData,
-  BUSY,
   type Drawn,
   type Move,
   type Moved,
   NOTICES,
-  PIPE,
   PULSE,
   READY,
+  type RowNotice,
+  SENT,
   SLOT,
-  STATE,
-  WRITING,
 } from './plan.ts'
 import { actionSpaceOf, isTeam, observationSpaceOf } from './tasks/description.ts'
 import { DRAWING } from './tasks/options.ts'
@@ -58,12 +57,12 @@ export class Bridge implements Transport {
   /** Rewards are NaN while the first lane's process is lost. */
   readonly computeRewards?: ComputeRewards
   readonly #plan: BridgePlan
-  /** The actions are kept in shared memory, so that the bridge thread can read them if it has to send the step itself. */
+  /** The actions of the steps that the bridge thread sends, in shared memory. */
   readonly #actions: Int32Array | Float32Array
-  /** Per lane: its two answer slots. The next three fields hold each lane's actions as bytes, its step frame, and its request count. */
+  /** Per lane: its two answer slots. */
   readonly #slots: readonly (readonly [LaneRows, LaneRows])[]
-  readonly #actionBytes: readonly Uint8Array[]
-  readonly #frames: readonly Uint8Array[]
+  readonly #direct: DirectSteps
+  /** Per lane: the number of requests to the bridge thread. */
   readonly #requests: Int32Array
   readonly #timeoutMs: number
   readonly #report: (message: string) => void
@@ -95,16 +94,16 @@ export class Bridge implements Transport {
     const numbers = (plan.count * actionBytesPerRow) / 4
     this.#actions = description.action.kind === 'discrete' ? new Int32Array(shared, 0, numbers) : new Float32Array(shared, 0, numbers)
     this.#slots = lanes.map(({ layout, slots }) => [rowsAt(plan, layout, slots[0]), rowsAt(plan, layout, slots[1])])
-    this.#actionBytes = lanes.map(
-      ({ first, layout }) => new Uint8Array(shared, first * actionBytesPerRow, layout.count * actionBytesPerRow),
-    )
-    this.#frames = lanes.map(({ layout }) => newFrame(KIND.step, layout.count * actionBytesPerRow))
+    this.#direct = new DirectSteps(plan, {
+      notice: (lane, notice) => this.#note(lane, notice),
+      invalid: (lane, invalid) => this.#send({ lane, request: { invalid } }),
+    })
     this.#requests = new Int32Array(lanes.length)
     this.#timeoutMs = Math.max(options.startTimeoutMs, options.stepTimeoutMs, CLOSE_TIMEOUT_MS) + WORKER_GRACE_MS
   }
 
   rows(lane: number): LaneRows {
-    return this.#slots[lane]![Atomics.load(this.#plan.lanes[lane]!.words, SLOT)]!
+    return this.#slots[lane]![this.#plan.lanes[lane]!.words[SLOT]!]!
   }
 
   /** A first reset without a seed uses 0, as in every other environment. `options` is JSON for the environments' reset, or empty. */
@@ -119,20 +118,18 @@ export class Bridge implements Transport {
   /** Writes the step directly to the Python process if that process is ready. Otherwise the bridge thread sends the step. */
   begin(lane: number, actions: Int32Array | Float32Array): void {
     if (!this.#wasReset) throw episodeOver(true)
-    const { first, layout, words } = this.#plan.lanes[lane]!
+    if (this.#over !== null) throw this.#over
+    const { lanes } = this.#plan
+    const { first, layout, words, worker, half } = lanes[lane]!
+    for (let row = first; row < first + layout.count; row++) this.infos[row] = this.goalInfos[row] = undefined
+    // Two threads must not write to one pipe at once, so a direct step waits while the bridge thread serves the worker's other half.
+    const other = lane + 1 - 2 * half
+    const isAlone = lanes[other]?.worker !== worker || this.#isServed(other)
+    const isReady = isAlone || Atomics.load(words, READY) === 1
+    if (isReady && !isAlone) this.finish([other])
+    if (isReady && this.#direct.begin(lane, actions)) return
     this.#actions.set(actions, (first * actions.length) / layout.count)
-    this.infos.fill(undefined, first, first + layout.count)
-    this.goalInfos.fill(undefined, first, first + layout.count)
-    Atomics.store(words, WRITING, 1)
-    const isReady = this.#over === null && Atomics.compareExchange(words, STATE, READY, BUSY) === READY
-    if (isReady) {
-      const frame = this.#frames[lane]!
-      setSequence(frame, ++this.#requests[lane]! >>> 0)
-      frame.set(this.#actionBytes[lane]!, HEADER_BYTES)
-      writeWhole(Atomics.load(words, PIPE), frame)
-    }
-    Atomics.store(words, WRITING, 0)
-    if (!isReady) this.#send({ lane, request: 'step' })
+    this.#send({ lane, request: 'step' })
   }
 
   finish(lanes: readonly number[]): void {
@@ -148,7 +145,15 @@ export class Bridge implements Transport {
   }
 
   isDone(lane: number): boolean {
-    return Atomics.load(this.#plan.lanes[lane]!.words, ANSWERED) === this.#requests[lane]
+    const { words } = this.#plan.lanes[lane]!
+    if (words[SENT] === 0) return this.#isServed(lane)
+    // The worker failed during a direct step. The bridge thread replaces the worker, and truncates the episodes.
+    if (Atomics.load(words, READY) === 0) this.#send({ lane, request: 'step' })
+    return false
+  }
+
+  poll(): void {
+    this.#direct.poll()
   }
 
   pulse(): number {
@@ -156,13 +161,18 @@ export class Bridge implements Transport {
   }
 
   sleep(pulse: number, timeoutMs = this.#timeoutMs): void {
+    if (this.#direct.open > 0) {
+      beforeCall()
+      if (this.#direct.wait(pulse)) return
+      throw this.#giveUp(lost(this.#plan.id, 'has ended'))
+    }
     for (let waitedMs = 0; waitedMs < timeoutMs; waitedMs += LEAVE_WATCH_MS) {
       if (!this.#closing) beforeCall()
       if (Atomics.wait(this.#plan.control, PULSE, pulse, LEAVE_WATCH_MS) === 'timed-out') continue
       if (this.#closing) moved()
       return
     }
-    throw this.#giveUp(lost(this.#plan.id, timeoutMs))
+    throw this.#giveUp(lost(this.#plan.id, `was silent for ${timeoutMs} ms, longer than any child may take`))
   }
 
   /** Asks a game's scripted opponent for its move. The bridge must have a single lane, and must have been reset. */
@@ -175,6 +185,18 @@ export class Bridge implements Transport {
   close(): void {
     this.#end()
     this.#over ??= closedError(this.#plan.id)
+  }
+
+  /** Whether the bridge thread has answered all requests of the lane. */
+  #isServed(lane: number): boolean {
+    return Atomics.load(this.#plan.lanes[lane]!.words, ANSWERED) === this.#requests[lane]
+  }
+
+  #note(lane: number, notice: RowNotice): void {
+    const row = this.#plan.lanes[lane]!.first + notice.row
+    if ('info' in notice) this.infos[row] = readInfo(notice.info)
+    else if ('goalInfos' in notice) this.goalInfos.splice(row, notice.goalInfos.length, ...notice.goalInfos)
+    else this.#report(`Environment ${row} of ${this.#plan.id} ${notice.reason}; it was recreated and its episode was cut.`)
   }
 
   #render(row: number): Picture {
@@ -218,6 +240,7 @@ export class Bridge implements Transport {
   #send(message: BridgeMessage): void {
     if (this.#over !== null) throw this.#over
     this.#thread ??= this.#start()
+    this.#direct.forget(message.lane)
     this.#requests[message.lane]!++
     this.#thread.port.postMessage(message)
   }
@@ -249,8 +272,7 @@ export class Bridge implements Transport {
       if (notice.kind === 'drawn') this.#drawn = notice.drawn
       else if (notice.kind === 'moved') this.#moved = notice.moved
       else if (notice.kind === 'rewards') this.#rewards = notice.payload
-      else if (notice.kind === 'info') this.infos[notice.row] = readInfo(notice.info)
-      else if (notice.kind === 'goalInfos') this.goalInfos.splice(notice.row, notice.texts.length, ...notice.texts)
+      else if (notice.kind === 'row') this.#note(notice.lane, notice.notice)
       else this.#report(notice.message)
     }
     return null
@@ -266,15 +288,6 @@ export class Bridge implements Transport {
 
 function warn(message: string): void {
   process.emitWarning(message, { type: 'Bridge', code: 'bridge_restart' })
-}
-
-/** Writes the whole frame. A broken pipe is ignored: it means that the process has ended, which the bridge thread handles. */
-function writeWhole(descriptor: number, frame: Uint8Array): void {
-  try {
-    for (let at = 0; at < frame.length; ) at += writeSync(descriptor, frame, at)
-  } catch (error) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'EPIPE')) throw error
-  }
 }
 
 interface Thread {
@@ -313,11 +326,11 @@ function rowsAt({ shared, description }: BridgePlan, layout: RowsLayout, at: num
   }
 }
 
-function lost(id: string, timeoutMs: number): GrapevineError {
+function lost(id: string, what: string): GrapevineError {
   return new GrapevineError(
     'bridge_lost',
     'local',
-    `The thread that steps ${id} was silent for ${timeoutMs} ms, longer than any child may take; this is a bug in Grapevine or a lack of memory.`,
+    `The thread that steps ${id} ${what}; this is a bug in Grapevine or a lack of memory.`,
     { id },
   )
 }

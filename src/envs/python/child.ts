@@ -11,12 +11,12 @@ import { closeSync, write } from 'node:fs'
 import { assignment } from '../../util/advice.ts'
 import { showPrinted } from '../../util/prints.ts'
 import { pixelPicture } from '../picture.ts'
-import { decodeHeader, HEADER_BYTES, type Header, isRowsLength, KIND, newFrame, type RowsLayout, setSequence } from './frames.ts'
+import { decodeHeader, HEADER_BYTES, type Header, isRowsLength, KIND, newFrame, type RowsLayout, readJson, setSequence } from './frames.ts'
 import { endProcess } from './interpreter.ts'
 import type { Started, WorkerProcess } from './life/start.ts'
 import type { Warden } from './life/warden.ts'
 import { ANSWER_BUFFER_BYTES, LAST_WORDS_CHARACTERS, LAST_WORDS_MS, PICTURE_BYTES_MAX, TEXT_BYTES_MAX } from './limits.ts'
-import type { Drawn } from './plan.ts'
+import type { Drawn, RowNotice } from './plan.ts'
 import { readInto } from './read-into.ts'
 import { ending, refused, slowStart, startFailure } from './tasks/refusals.ts'
 
@@ -31,22 +31,8 @@ export class ChildFailure extends Error {
   }
 }
 
-/**
- * A report about one row: its episode was lost and its environment recreated (`reason` continues "it ..."), or its episode ended with an
- * `info`, or the goal infos from that row on. `row` counts from the child's first row.
- */
-export type RowNotice = { readonly row: number } & (
-  | { readonly reason: string }
-  | { readonly info: unknown }
-  | { readonly goalInfos: readonly string[] }
-)
-
-/** Callbacks for direct steps, which the caller's thread writes to the child without going through this thread. */
-export interface Steps {
-  /** Where to write the answer. Null if no direct step with this sequence number is in progress. */
-  target(sequence: number): NonNullable<Request['rows']> | null
-  /** The answer has been written, and is `length` bytes long. */
-  answered(length: number): void
+/** What a child reports outside the answers to requests. */
+export interface ChildWatch {
   /** The child failed while this thread had no request in progress. */
   lost(error: Error): void
   /** The child began another call of one of its instances, during any kind of request. */
@@ -65,7 +51,7 @@ export class PythonChild {
   readonly #id: string
   readonly #python: string
   readonly #onNotice: (notice: RowNotice) => void
-  readonly #steps: Steps
+  readonly #watch: ChildWatch
   /** The file descriptor of the named pipe for requests. If null, requests go to the process's stdin stream. */
   #requests: number | null
   readonly #process: WorkerProcess
@@ -79,8 +65,6 @@ export class PythonChild {
   readonly #header = new Uint8Array(HEADER_BYTES)
   #headerBytes = 0
   #incoming: { readonly header: Header; readonly payload: Uint8Array } | null = null
-  /** True if the incoming frame answers a direct step. */
-  #direct = false
   #payloadBytes = 0
   #request: Request | null = null
   #sequence = 0
@@ -94,11 +78,11 @@ export class PythonChild {
    * `id` is the user's name for the environment, for messages. `onNotice` is called before the answer that a notice belongs to. If `isOwn`
    * is true (a custom environment), what the environment prints is shown to the user.
    */
-  constructor(id: string, python: string, started: Started, isOwn: boolean, onNotice: (notice: RowNotice) => void, steps: Steps) {
+  constructor(id: string, python: string, started: Started, isOwn: boolean, onNotice: (notice: RowNotice) => void, watch: ChildWatch) {
     this.#id = id
     this.#python = python
     this.#onNotice = onNotice
-    this.#steps = steps
+    this.#watch = watch
     this.#process = started.process
     this.#requests = started.requests
     this.#warden = started.warden
@@ -179,13 +163,13 @@ export class PythonChild {
     const deadlines = endProcess(this.#process, failed)
     this.#closing = () => {
       deadlines.alive()
-      this.#steps.alive()
+      this.#watch.alive()
     }
     this.#closeRequests()
     await this.#exited
     this.#closing = null
     deadlines.ended()
-    this.#steps.alive()
+    this.#watch.alive()
     await this.#warden.sweep()
   }
 
@@ -198,6 +182,11 @@ export class PythonChild {
   /** Fails the child because a direct step got no answer within `timeoutMs`. */
   late(timeoutMs: number): void {
     this.#end(this.#late(KIND.rows, timeoutMs))
+  }
+
+  /** Fails the child because its answer to a direct step was invalid. `reason` continues "it ...". */
+  reject(reason: string): void {
+    this.#end(new ChildFailure(reason))
   }
 
   #ask(frame: Uint8Array, expects: number, rows: Request['rows'], timeoutMs: number): Promise<Uint8Array> {
@@ -259,19 +248,17 @@ export class PythonChild {
   #begin(): void {
     const header = decodeHeader(this.#header)
     const request = this.#request
-    const expects = request?.expects ?? KIND.rows
-    const direct = request === null && header !== null ? this.#steps.target(header.sequence) : null
-    // `alive` frames are accepted between requests too, because a child that exits by itself sends them while closing its instances.
+    // A child sends `alive` and `failed` frames during direct steps too, of which this thread knows nothing.
     const expected =
       header !== null &&
-      (header.kind === KIND.alive || (request === null ? direct !== null : header.sequence === this.#sequence)) &&
-      [expects, KIND.failed, KIND.notice, KIND.alive].includes(header.kind)
+      (header.kind === KIND.alive ||
+        header.kind === KIND.failed ||
+        (request !== null && header.sequence === this.#sequence && [request.expects, KIND.notice].includes(header.kind)))
     if (!expected) {
       this.#end(new ChildFailure('wrote something that is no answer'))
       return
     }
-    const rows = header.kind === KIND.rows ? (request === null ? direct : request.rows) : null
-    this.#direct = request === null
+    const rows = header.kind === KIND.rows ? request!.rows : null
     const most = header.kind === KIND.picture ? PICTURE_BYTES_MAX : TEXT_BYTES_MAX
     const fits = rows === null ? header.length >= 1 && header.length <= most : isRowsLength(rows.layout, header.length)
     if (!fits) {
@@ -288,7 +275,7 @@ export class PythonChild {
     this.#headerBytes = 0
     if (header.kind === KIND.alive) {
       if (this.#request !== null) this.#deadline?.refresh()
-      this.#steps.alive()
+      this.#watch.alive()
       return
     }
     if (header.kind === KIND.notice) {
@@ -300,10 +287,6 @@ export class PythonChild {
     if (header.kind === KIND.failed) {
       const refusal = readJson(payload)
       this.#end(refusal === undefined ? new ChildFailure('failed with text that is not JSON') : refused(this.#id, this.#python, refusal))
-      return
-    }
-    if (this.#direct) {
-      this.#steps.answered(payload.length)
       return
     }
     const { resolve } = this.#request!
@@ -328,18 +311,9 @@ export class PythonChild {
   #end(error: Error): Error {
     if (this.#over !== null) return this.#over
     this.#over = error
-    if (this.#request === null) this.#steps.lost(error)
+    if (this.#request === null) this.#watch.lost(error)
     else this.#request.reject(error)
     this.#request = null
     return error
-  }
-}
-
-/** Returns undefined for invalid JSON. */
-function readJson(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(new TextDecoder().decode(bytes))
-  } catch {
-    return undefined
   }
 }

@@ -12,6 +12,7 @@ export const HEADER_BYTES = 16
 /**
  * The frame kinds. The child answers `open` with `ready`, `reset` and `step` with `rows`, `render` with `picture`, `move` with `moved`, and
  * `goals` with `rewards`. It may answer any request with `failed`, and may send any number of `notice` and `alive` frames before an answer.
+ * The child answers `directStep` through the answer file (answer-file.ts).
  */
 export const KIND = {
   open: 1,
@@ -19,6 +20,7 @@ export const KIND = {
   step: 3,
   render: 4,
   move: 5,
+  directStep: 6,
   goals: 8,
   ready: 16,
   rows: 17,
@@ -91,7 +93,22 @@ export function decodeRewards(payload: Uint8Array, count: number): GoalRewards |
 }
 
 export function setSequence(frame: Uint8Array, sequence: number): void {
-  new DataView(frame.buffer, frame.byteOffset).setUint32(8, sequence, true)
+  for (let byte = 0; byte < 4; byte++) frame[8 + byte] = sequence >>> (8 * byte)
+}
+
+/** Addresses a request to one half of a worker's environments, in the second byte of its kind. Returns `frame`. */
+export function setHalf(frame: Uint8Array, half: number): Uint8Array {
+  frame[5] = half
+  return frame
+}
+
+/** Returns undefined for invalid JSON. */
+export function readJson(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(new TextDecoder().decode(bytes))
+  } catch {
+    return undefined
+  }
 }
 
 /** A value of the terminated or truncated flag: a fault ended the row's episode, so its final observation is the last one that was seen. */

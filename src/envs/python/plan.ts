@@ -6,7 +6,7 @@ import type { MessagePort } from 'node:worker_threads'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Picture } from '../picture.ts'
 import { padded, type RowsLayout, rowsLayout } from './frames.ts'
-import { SHARED_BYTES_MAX } from './limits.ts'
+import { SHARED_BYTES_MAX, TEXT_BYTES_MAX } from './limits.ts'
 import type { Description } from './tasks/description.ts'
 import type { PythonTask } from './tasks/names.ts'
 import type { BridgeOptions } from './tasks/options.ts'
@@ -17,26 +17,29 @@ import type { BridgeOptions } from './tasks/options.ts'
 export const PULSE = 0
 /** Counts the notices posted to the port, so that a step without notices need not read the port. */
 export const NOTICES = 1
-const CONTROL_WORDS = 2
+/** The descriptor of the answer file (answer-file.ts). */
+export const ANSWER_FILE = 2
+/** The descriptor from which the receipts of direct steps are read. */
+export const RECEIPTS = 3
+/** 1 while the caller waits for a receipt, and so would not notice a change of PULSE. */
+export const LISTENING = 4
+const CONTROL_WORDS = 5
 
-/** Indices of each lane's words. ANSWERED counts the requests answered so far, modulo 2^32. */
+/** Indices of each lane's words. ANSWERED counts the requests that the bridge thread has answered, modulo 2^32. */
 export const ANSWERED = 0
-/**
- * The word that says who sends the next step. READY: the caller may write it directly to the child, and sets BUSY until the child has
- * answered. SLOW: the caller asks the bridge thread, as for all other requests, because the child must be started first or has no named
- * pipe.
- */
-export const STATE = 1
-export const SLOW = 0
+/** 1 while the child takes direct steps. 0 if the child has failed, must be started or reset first, or cannot reach the answer file. */
 export const READY = 1
-export const BUSY = 2
 /** 1 while the caller writes to the child's pipe, which must not be closed during that time. */
 export const WRITING = 2
 /** Which of the lane's two slots holds the last answer. */
 export const SLOT = 3
 /** The file descriptor to which steps are written. */
 export const PIPE = 4
-const LANE_WORDS = 5
+/** The sequence number of the direct step whose answer the caller has not read yet, or 0. */
+export const SENT = 5
+/** The steps since the child was started, up to RECOVERED_STEPS. */
+export const GOOD_STEPS = 6
+const LANE_WORDS = 7
 
 export interface BridgeMessage {
   readonly lane: number
@@ -46,6 +49,8 @@ export interface BridgeMessage {
 export type BridgeRequest =
   | 'step'
   | 'close'
+  /** Completes a direct step whose answer was invalid for this reason, by replacing the child. */
+  | { readonly invalid: string }
   | { readonly render: number }
   | { readonly move: Move }
   /** A complete goals frame, including its header. */
@@ -62,13 +67,21 @@ export type BridgeRequest =
 export type BridgeNotice =
   | { readonly kind: 'failed'; readonly code: string; readonly message: string; readonly data: Readonly<Record<string, unknown>> }
   | { readonly kind: 'lost'; readonly message: string }
-  | { readonly kind: 'info'; readonly row: number; readonly info: unknown }
-  /** The encoded goal infos of the rows from `row` on. */
-  | { readonly kind: 'goalInfos'; readonly row: number; readonly texts: readonly string[] }
+  | { readonly kind: 'row'; readonly lane: number; readonly notice: RowNotice }
   | { readonly kind: 'drawn'; readonly drawn: Drawn }
   | { readonly kind: 'moved'; readonly moved: Moved }
   /** `payload` is null if the process was lost. */
   | { readonly kind: 'rewards'; readonly payload: Uint8Array | null }
+
+/**
+ * A report about one row: its episode was lost and its environment recreated (`reason` continues "it ..."), or its episode ended with an
+ * `info`, or the goal infos from that row on. `row` counts from the lane's first row.
+ */
+export type RowNotice = { readonly row: number } & (
+  | { readonly reason: string }
+  | { readonly info: unknown }
+  | { readonly goalInfos: readonly string[] }
+)
 
 /** A rendered row, or the reason why it could not be rendered ("raised ..."). */
 export type Drawn = { readonly picture: Picture } | { readonly reason: string }
@@ -84,8 +97,16 @@ export interface Move {
 /** An opponent's action as a flat row, or the reason why there is none ("raised ..."). */
 export type Moved = { readonly action: readonly number[] } | { readonly reason: string }
 
-/** A lane: the rows that one process steps. An environment's agents are never split between lanes. */
+/** A lane: the rows that one request steps, which are all or half of a worker's. An environment's agents are never split between lanes. */
 export interface LanePlan {
+  /** The number of the lane's process. */
+  readonly worker: number
+  /** The lane's number within its process: 0 or 1. */
+  readonly half: number
+  /** The byte offset of the lane's rows in the answer file. */
+  readonly answerAt: number
+  /** The byte offset of the lane's notices in the answer file. It lies beyond `answerBytes`, where the file is sparse. */
+  readonly noticesAt: number
   readonly first: number
   readonly layout: RowsLayout
   /**
@@ -110,6 +131,8 @@ export interface BridgePlan {
   /** Holds the actions at offset 0, followed by the lanes' answer slots. */
   readonly shared: SharedArrayBuffer
   readonly actionBytesPerRow: number
+  /** The size of the part of the answer file that workers map into memory. */
+  readonly answerBytes: number
   readonly lanes: readonly LanePlan[]
 }
 
@@ -135,12 +158,22 @@ export function planBridge(
   const count = worlds * agents
   const processes = Math.min(options.processes, worlds)
   let at = padded(count * actionBytesPerRow)
-  const lanes = Array.from({ length: processes }, (_, index): LanePlan => {
-    const first = agents * Math.floor((index * worlds) / processes)
-    const layout = rowsLayout(agents * Math.floor(((index + 1) * worlds) / processes) - first, description)
-    const slots = [at, at + padded(layout.maxBytes)] as const
-    at += 2 * padded(layout.maxBytes)
-    return { first, layout, slots, words: sharedWords(LANE_WORDS) }
+  const parts = divided(worlds, processes).flatMap((own, worker) =>
+    divided(own, options.halves ? Math.min(2, own) : 1).map((size, half) => ({
+      worker,
+      half,
+      layout: rowsLayout(agents * size, description),
+    })),
+  )
+  let [first, answerAt] = [0, padded(Int32Array.BYTES_PER_ELEMENT * parts.length)]
+  const answerBytes = parts.reduce((sum, { layout }) => sum + padded(layout.maxBytes), answerAt)
+  const lanes = parts.map((part, index): LanePlan => {
+    const bytes = padded(part.layout.maxBytes)
+    const places = { first, answerAt, noticesAt: answerBytes + index * TEXT_BYTES_MAX, slots: [at, at + bytes] as const }
+    first += part.layout.count
+    answerAt += bytes
+    at += 2 * bytes
+    return { ...part, ...places, words: sharedWords(LANE_WORDS) }
   })
   if (at > SHARED_BYTES_MAX)
     throw new GrapevineError(
@@ -149,7 +182,12 @@ export function planBridge(
       `${count} rows of ${id} would need ${Math.ceil(at / 1_048_576)} MiB of shared memory, but the bridge takes at most ${SHARED_BYTES_MAX / 1_048_576}; use fewer rows.`,
       { id, count },
     )
-  return { ...facts, count, control: sharedWords(CONTROL_WORDS), shared: new SharedArrayBuffer(at), actionBytesPerRow, lanes }
+  return { ...facts, count, control: sharedWords(CONTROL_WORDS), shared: new SharedArrayBuffer(at), actionBytesPerRow, answerBytes, lanes }
+}
+
+/** `parts` nearly equal whole numbers that add up to `total`. */
+function divided(total: number, parts: number): number[] {
+  return Array.from({ length: parts }, (_, i) => Math.floor(((i + 1) * total) / parts) - Math.floor((i * total) / parts))
 }
 
 function sharedWords(count: number): Int32Array {

@@ -1,150 +1,127 @@
 /**
- * The bridge's thread. It passes requests to each lane's supervisor, one at a time (`close` at any time), and wakes the caller when they
- * are done. A direct step, which the caller writes to the process itself, is only timed here, and completed if the process fails.
+ * The bridge's thread. It passes requests to each worker's supervisor, one at a time (`close` at any time), and wakes the caller when they
+ * are done. Direct steps (direct-steps.ts) do not pass through this thread; a timer here only watches their deadline.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import { STEP_WATCH_MS } from './limits.ts'
+import { AnswerFile } from './answer-file.ts'
+import { LEAVE_WATCH_MS, STEP_WATCH_MS } from './limits.ts'
 import {
   ANSWERED,
   type BridgeMessage,
   type BridgeNotice,
-  type BridgePlan,
   type BridgeRequest,
   type BridgeThreadData,
-  BUSY,
   NOTICES,
   PULSE,
   READY,
-  SLOW,
-  STATE,
+  SENT,
 } from './plan.ts'
-import { Supervisor } from './supervisor.ts'
+import { type Lane, Supervisor } from './supervisor.ts'
 
 /** Serves until every lane is closed, after which nothing keeps the thread alive. */
-export function serveBridge({ plan, indices, port }: BridgeThreadData): void {
-  const servers = plan.lanes.map((_, lane) => new Server(plan, lane, indices, (notice) => port.postMessage(notice)))
-  let open = servers.length
+export function serveBridge(data: BridgeThreadData): void {
+  const { plan, port } = data
+  const answerFile = AnswerFile.open(plan)
+  const servers = Array.from({ length: plan.lanes.at(-1)!.worker + 1 }, (_, worker) => new Server(data, worker, answerFile))
+  const watch = () => {
+    for (const server of servers) server.watch()
+    answerFile?.wake()
+  }
+  setInterval(watch, Math.min(LEAVE_WATCH_MS, STEP_WATCH_MS, plan.options.stepTimeoutMs / 4)).unref()
+  let open = plan.lanes.length
   port.on('message', async ({ lane, request }: BridgeMessage) => {
-    await servers[lane]!.answer(request)
+    const { worker, half } = plan.lanes[lane]!
+    await servers[worker]!.answer(half, request)
     if (request === 'close' && --open === 0) port.close()
   })
   // The caller waits for this first pulse before it sends a request.
-  pulse(plan)
+  servers[0]!.pulse()
 }
 
-function pulse({ control }: BridgePlan): void {
-  Atomics.add(control, PULSE, 1)
-  Atomics.notify(control, PULSE)
-}
-
-/** Serves one lane. */
+/** Serves the lanes of one worker process. */
 class Server {
-  readonly #plan: BridgePlan
-  readonly #words: Int32Array
-  readonly #post: (notice: BridgeNotice) => void
+  readonly #data: BridgeThreadData
+  readonly #answerFile: AnswerFile | null
   readonly #supervisor: Supervisor
-  readonly #watch: NodeJS.Timeout
-  /** When a call of an instance last began. */
+  #queue: Promise<void> = Promise.resolve()
+  /** The lane whose request is being answered. */
+  #serving = 0
+  /** When the worker was last seen idle, or making progress. */
   #aliveAtMs = 0
-  /** True while a replacement child is being started. Its requests have their own deadlines. */
-  #mending = false
+  /** The sequence numbers of the direct steps that were unanswered at the last look. */
+  #unanswered = ''
   #closing = false
 
-  constructor(plan: BridgePlan, index: number, indices: readonly number[], post: (notice: BridgeNotice) => void) {
-    this.#plan = plan
-    this.#words = plan.lanes[index]!.words
-    this.#post = post
-    this.#supervisor = new Supervisor(plan, index, indices, {
+  constructor(data: BridgeThreadData, worker: number, answerFile: AnswerFile | null) {
+    this.#data = data
+    this.#answerFile = answerFile
+    this.#supervisor = new Supervisor(data.plan, worker, data.indices, answerFile, {
       lost: (message) => {
         this.#notify({ kind: 'lost', message })
-        pulse(plan)
+        this.pulse()
       },
-      info: (row, info) => this.#notify({ kind: 'info', row, info }),
-      goalInfos: (row, texts) => this.#notify({ kind: 'goalInfos', row, texts }),
-      stepped: () => this.#settle(),
-      broken: (error) => void this.#mend(error),
-      alive: () => {
+      notice: (notice) => this.#notify({ kind: 'row', lane: this.#serving, notice }),
+      changed: () => {
         this.#aliveAtMs = performance.now()
-        pulse(plan)
+        this.pulse()
       },
     })
-    this.#watch = this.#watchSteps()
   }
 
-  async answer(request: BridgeRequest): Promise<void> {
-    if (request === 'close') {
-      this.#closing = true
-      clearInterval(this.#watch)
-      // Closing also ends a direct step in progress, so count that step as answered.
-      if (Atomics.load(this.#words, STATE) === BUSY) Atomics.add(this.#words, ANSWERED, 1)
-    }
+  answer(half: number, request: BridgeRequest): Promise<void> {
+    const answer = () => this.#answer(this.#supervisor.lanes[half]!, request)
+    this.#closing ||= request === 'close'
+    this.#queue = this.#closing ? answer() : this.#queue.then(answer)
+    return this.#queue
+  }
+
+  /** Ends a child that does not answer a direct step in time. An answer counts even if the caller has not read it yet. */
+  watch(): void {
+    const sequences = this.#supervisor.lanes.flatMap(({ words, index }) => {
+      const sent = Atomics.load(words, SENT)
+      return sent !== 0 && Atomics.load(words, READY) === 1 && this.#answerFile!.answered(index) !== sent ? [sent] : []
+    })
+    if (sequences.length === 0 || sequences.join() !== this.#unanswered) this.#aliveAtMs = performance.now()
+    else if (performance.now() - this.#aliveAtMs > this.#data.plan.options.stepTimeoutMs) this.#supervisor.late()
+    this.#unanswered = sequences.join()
+  }
+
+  /** Wakes the caller. */
+  pulse(): void {
+    Atomics.add(this.#data.plan.control, PULSE, 1)
+    Atomics.notify(this.#data.plan.control, PULSE)
+    this.#answerFile?.wake()
+  }
+
+  async #answer(lane: Lane, request: BridgeRequest): Promise<void> {
+    this.#serving = lane.index
     try {
-      const answer = await perform(this.#supervisor, request)
+      const answer = await perform(this.#supervisor, lane, request)
       if (answer !== null) this.#notify(answer)
-      this.#finish()
     } catch (error) {
-      this.#finish(error)
+      // A request that `close` interrupted is not a failure.
+      if (!this.#closing) this.#notify(failed(error))
     }
-  }
-
-  /** Completes the direct step, unless the lane is closing. */
-  #settle(failure?: unknown): void {
-    if (!this.#closing) this.#finish(failure)
-  }
-
-  /**
-   * Handles a lost child. If a direct step was in progress, restarts the child and completes that step. Otherwise the next step restarts
-   * it.
-   */
-  async #mend(error: Error): Promise<void> {
-    if (Atomics.compareExchange(this.#words, STATE, READY, SLOW) !== BUSY || this.#mending) return
-    this.#mending = true
-    const failure = await this.#supervisor.step(error).then(
-      () => undefined,
-      (reason: unknown) => reason,
-    )
-    this.#mending = false
-    this.#settle(failure)
-  }
-
-  /** Marks the caller's request as done, and wakes the caller. */
-  #finish(failure?: unknown): void {
-    // A request that `close` interrupted is not a failure.
-    if (failure !== undefined && !this.#closing) this.#notify(failed(failure))
-    Atomics.store(this.#words, STATE, !this.#closing && this.#supervisor.isReady ? READY : SLOW)
-    Atomics.add(this.#words, ANSWERED, 1)
-    pulse(this.#plan)
+    for (const each of this.#supervisor.lanes) this.#supervisor.offer(each)
+    Atomics.add(lane.words, ANSWERED, 1)
+    this.pulse()
   }
 
   #notify(notice: BridgeNotice): void {
-    this.#post(notice)
-    Atomics.add(this.#plan.control, NOTICES, 1)
-  }
-
-  /** Ends a child that does not answer a direct step in time. */
-  #watchSteps(): NodeJS.Timeout {
-    const { stepTimeoutMs } = this.#plan.options
-    let step = 0
-    let sinceMs = 0
-    const look = () => {
-      const now = Atomics.load(this.#words, ANSWERED)
-      if (Atomics.load(this.#words, STATE) !== BUSY || now !== step) {
-        step = now
-        sinceMs = performance.now()
-      } else if (!this.#mending && performance.now() - Math.max(sinceMs, this.#aliveAtMs) > stepTimeoutMs) this.#supervisor.late()
-    }
-    return setInterval(look, Math.min(STEP_WATCH_MS, stepTimeoutMs / 4))
+    this.#data.port.postMessage(notice)
+    Atomics.add(this.#data.plan.control, NOTICES, 1)
   }
 }
 
 /** Runs one request. Resolves with its result (a move, rewards, or the picture of a row in this lane), or with null if it has none. */
-async function perform(supervisor: Supervisor, request: BridgeRequest): Promise<BridgeNotice | null> {
-  if (request === 'step') await supervisor.step()
+async function perform(supervisor: Supervisor, lane: Lane, request: BridgeRequest): Promise<BridgeNotice | null> {
+  if (request === 'step') await supervisor.step(lane)
   else if (request === 'close') await supervisor.close()
+  else if ('invalid' in request) await supervisor.step(lane, request.invalid)
   else if ('move' in request) return { kind: 'moved', moved: await supervisor.move(request.move) }
   else if ('goals' in request) return { kind: 'rewards', payload: await supervisor.rewards(request.goals) }
-  else if ('render' in request) return supervisor.render(request.render).then((drawn) => drawn && { kind: 'drawn', drawn })
-  else await supervisor.reset(request.seed, request.flags, request.options)
+  else if ('render' in request) return supervisor.render(lane, request.render).then((drawn) => drawn && { kind: 'drawn', drawn })
+  else await supervisor.reset(lane, request.seed, request.flags, request.options)
   return null
 }
 

@@ -95,6 +95,12 @@ export class WorkerVector implements VectorEnvironment {
     this.#finish(this.#lanes, out)
   }
 
+  hasAnswer(ofAnyLane: boolean): boolean {
+    this.#transport.poll?.()
+    for (const { index, stepping } of this.#lanes) if (stepping && this.#transport.isDone(index) === ofAnyLane) return ofAnyLane
+    return !ofAnyLane
+  }
+
   finalInfo(row: number): EpisodeInfo | undefined {
     return this.#transport.infos[row]
   }

@@ -7,10 +7,12 @@
 goes to standard error. A frame is a header of four little-endian 32-bit words (MAGIC, kind, sequence, length of the payload) and the payload:
 
     OPEN   JSON: task, arguments, count (of worlds), indexed (each world's own arguments), seed (of the import), seeds (of each
-           world's constructor), separateRandom, keepsVariant, attributes (the file of set_attr),
+           world's constructor), separateRandom, keepsVariant, attributes (the file of set_attr), answerFile,
+           halves (the worlds of each; the second byte of a request's kind says which half it is for),
            maxEpisodeSteps (null: none), autoreset, mask, faults (how many are borne)                       -> READY, JSON: the spaces
     RESET  flags u8[w] padded to 8, seeds u64[w] (all ones: the stream goes on), JSON                       -> ROWS
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
+    DIRECT as STEP, but the rows and notices go to the answer file (grapevine_bridge/answer_file.py)
     RENDER row u32                                                                                          -> PICTURE
     MOVE   JSON: name (of an opponent), observation, mask, seed                                             -> MOVED, JSON: action or reason
     GOALS  k u32, achieved and desired goals f32[k, 2, g], a line with the info of each                      -> REWARDS
@@ -41,6 +43,7 @@ sys.dont_write_bytecode, WRITES = True, sys.dont_write_bytecode
 if not sys.path or os.path.realpath(sys.path[0]) != HERE:
     sys.path.insert(0, HERE)
 import grapevine_bridge.tasks as tasks  # noqa: E402
+from grapevine_bridge.answer_file import open_answer_file  # noqa: E402
 from grapevine_bridge.life.chance import SeparateGlobals, seed_globals  # noqa: E402
 from grapevine_bridge.life.instances import Leave, instances  # noqa: E402
 from grapevine_bridge.life.interrupts import on_sigint  # noqa: E402
@@ -53,7 +56,7 @@ del sys.path[0]
 
 MAGIC = 0x31425647
 HEADER = struct.Struct("<IIII")
-OPEN, RESET, STEP, RENDER, MOVE = 1, 2, 3, 4, 5
+OPEN, RESET, STEP, RENDER, MOVE, DIRECT = 1, 2, 3, 4, 5, 6
 READY, ROWS, FAILED, NOTICE, PICTURE, ALIVE, MOVED = 16, 17, 18, 19, 20, 21, 22
 GOALS, REWARDS = 8, 25
 STREAM_GOES_ON = 2**64 - 1
@@ -133,16 +136,26 @@ def reset(rows, payload):
     return rows.reset(payload[:worlds], [None if seed == STREAM_GOES_ON else seed for seed in seeds], json.loads(text) if text else None)
 
 
+def requests_of_halves(request):
+    first = 0
+    for count in request["halves"]:
+        own = slice(first, first + count)
+        yield {**request, "first": first, "count": count, "indexed": request["indexed"][own], "seeds": request["seeds"][own]}
+        first += count
+
+
 def serve(pipes):
-    rows = None
+    halves, answer_file = [None], None
     instances.alive = pipes.write_alive
     while True:
         message = pipes.read()
         if message is None:
             break
         kind, sequence, payload = message
+        half, kind = kind >> 8, kind & 255
+        rows = halves[half]
         try:
-            if kind == STEP:
+            if kind == DIRECT or kind == STEP:
                 ended = rows.step(payload)
             elif kind == RESET:
                 ended = reset(rows, payload)
@@ -159,23 +172,28 @@ def serve(pipes):
                 continue
             else:
                 request = json.loads(payload)
+                answer_file = open_answer_file(request["answerFile"])
                 task, _, rows_module, *_ = open_task(request)
                 seeds = [None if seed == request["seed"] else seed for seed in request["seeds"]]
                 if request["separateRandom"]:
                     instances.on_turn = SeparateGlobals(seeds)
                 elif seeds[0] is not None:
                     seed_globals(seeds[0])
-                rows = rows_module.Rows(task, request, HEADER.size)
-                pipes.write_json(READY, sequence, rows.form.described())
+                halves = [rows_module.Rows(task, own, HEADER.size) for own in requests_of_halves(request)]
+                pipes.write_json(READY, sequence, {**halves[0].form.described(), "direct": answer_file is not None})
                 continue
         except Refusal as refusal:
             pipes.write_json(FAILED, sequence, refusal.json)
             return
+        length = rows.fixed_bytes + ended * rows.row_bytes
+        if kind == DIRECT:
+            answer_file.write(half, sequence, memoryview(rows.frame)[HEADER.size : HEADER.size + length], rows.notices)
+            rows.notices.clear()
+            continue
         if rows.notices:
             for notice in rows.notices:
                 pipes.write_json(NOTICE, sequence, notice)
             rows.notices.clear()
-        length = rows.fixed_bytes + ended * rows.row_bytes
         HEADER.pack_into(rows.frame, 0, MAGIC, ROWS, sequence, length)
         pipes.write(memoryview(rows.frame)[: HEADER.size + length])
 

@@ -28,20 +28,30 @@ export interface Started {
   readonly warden: Warden
 }
 
-/** `step` is the measured cost of a step, or null if unknown. A process that cannot start emits `error`. */
-export async function startWorker({ python, processes, separateRandom }: BridgeOptions, step: StepCost | null): Promise<Started> {
+/**
+ * `step` is the measured cost of a step, or null if unknown. A child inherits the descriptors `inherited`, from 3 on. A process that cannot
+ * start emits `error`.
+ */
+export async function startWorker(
+  { python, processes, separateRandom }: BridgeOptions,
+  step: StepCost | null,
+  inherited: readonly number[],
+): Promise<Started> {
   // Multi-threaded sums round differently, so a run whose result must not depend on its number of workers uses one thread per worker.
   const oneThread = processes > 1 || separateRandom || (step !== null && step.cpuMs < THREADED_STEP_MS)
   const mark = newMark()
   // Await even without a fork: resuming here lets the caller attach its listeners before a failed spawn emits its error.
   const forked = await (oneThread ? forkWorker(python, mark) : null)
-  const { process, pipe } = forked ?? spawnWorker(python, mark, oneThread)
+  const { process, pipe } = forked ?? spawnWorker(python, mark, oneThread, inherited)
   if (pipe !== null) closeSync(pipe.readEnd)
   return { process, requests: pipe?.writeEnd ?? null, warden: new Warden(mark, process.pid) }
 }
 
-function spawnWorker(python: string, mark: string, oneThread: boolean) {
+function spawnWorker(python: string, mark: string, oneThread: boolean, inherited: readonly number[]) {
   const pipe = makePipe()
-  const process = spawn(python, [SCRIPT], { stdio: [pipe?.readEnd ?? 'pipe', 'pipe', 'pipe'], ...spawnOptions(mark, oneThread) })
+  const process = spawn(python, [SCRIPT], {
+    stdio: [pipe?.readEnd ?? 'pipe', 'pipe', 'pipe', ...inherited],
+    ...spawnOptions(mark, oneThread),
+  })
   return { process: process as WorkerProcess, pipe }
 }

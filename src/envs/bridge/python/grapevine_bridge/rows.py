@@ -81,6 +81,7 @@ class Rows:
         self.task, self.arguments, self.limit = task, request["arguments"], request["maxEpisodeSteps"]
         self.autoreset = request["autoreset"]
         self.indexed = request["indexed"]
+        self.first = request["first"]
         self.keeps_variant = request.get("keepsVariant", False)
         self.in_turns = request.get("players") == 2
         self.attributes = Attributes(request.get("attributes"))
@@ -135,7 +136,7 @@ class Rows:
         self.checks = dtype.kind == "f"
 
     def made(self, at):
-        instances.turn(at)
+        instances.turn(self.first + at)
         world = make_world(self.task, {**self.arguments, **self.indexed[at]}, self.limit, self.in_turns)
         if self.keeps_variant:
             world.env = KeptVariant(world.env)
@@ -166,7 +167,7 @@ class Rows:
         if self.is_team:
             self.over[:] = 0
         for at in range(len(self.worlds)):
-            instances.turn(at)
+            instances.turn(self.first + at)
             try:
                 if at in overdue:
                     self.attributes.give(at, self.worlds[at].env)
@@ -302,7 +303,7 @@ class Rows:
             self.faults[at].seed = seed
         self.forget_infos(at)
         while True:
-            instances.turn(at)
+            instances.turn(self.first + at)
             if seed is not None:
                 seed_globals(seed)
             try:

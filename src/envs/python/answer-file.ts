@@ -1,0 +1,75 @@
+/**
+ * The file and the pipe through which Python workers answer direct steps (bridge/python/grapevine_bridge/answer_file.py). Node cannot wait
+ * for several pipes without its event loop. So each worker writes its rows to one file that all workers map into memory, and then a
+ * receipt to one pipe that all workers share. Neither has a name in the file system.
+ *
+ *   file     per lane the sequence number of its last receipt, i32; each lane's rows at `answerAt`; each lane's notices at `noticesAt`
+ *   receipt  lane, sequence number, bytes of rows, bytes of notices: i32 each. Sequence number 0 only wakes the reader
+ */
+import { randomUUID } from 'node:crypto'
+import { closeSync, fstatSync, openSync, readSync, unlinkSync, writeFileSync, writeSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { makePipe, type Pipe } from './pipe.ts'
+import { ANSWER_FILE, type BridgePlan, LISTENING, RECEIPTS } from './plan.ts'
+
+export const RECEIPT_WORDS = 4
+
+/** Linux keeps the files of this folder in memory. */
+const MEMORY_FOLDER = '/dev/shm'
+
+/** Belongs to the bridge thread, whose end closes the descriptors. */
+export class AnswerFile {
+  /** The file, and the write end of the pipe. */
+  readonly descriptors: readonly [number, number]
+  readonly #control: Int32Array
+
+  /** Returns null if the system has no named pipes, or no room for the file. All steps then go through the bridge thread. */
+  static open({ control, answerBytes }: BridgePlan): AnswerFile | null {
+    const pipe = makePipe()
+    const file = pipe && (namelessFile(MEMORY_FOLDER, answerBytes) ?? namelessFile(tmpdir(), answerBytes))
+    return file === null ? null : new AnswerFile(control, file, pipe!)
+  }
+
+  private constructor(control: Int32Array, file: number, { readEnd, writeEnd }: Pipe) {
+    this.descriptors = [file, writeEnd]
+    this.#control = control
+    Atomics.store(control, ANSWER_FILE, file)
+    Atomics.store(control, RECEIPTS, readEnd)
+  }
+
+  /** Where a forked worker finds the descriptors, and how any worker recognises them. */
+  get addresses(): readonly { readonly path: string; readonly identity: string }[] {
+    return this.descriptors.map((descriptor) => {
+      const { dev, ino } = fstatSync(descriptor, { bigint: true })
+      return { path: `/proc/${process.pid}/fd/${descriptor}`, identity: `${dev}:${ino}` }
+    })
+  }
+
+  /** The sequence number of the last direct step that `lane` answered. */
+  answered(lane: number): number {
+    const word = new Int32Array(1)
+    readSync(this.descriptors[0], word, 0, word.byteLength, lane * word.byteLength)
+    return word[0]!
+  }
+
+  /** Wakes the caller if it is waiting for a receipt. */
+  wake(): void {
+    if (Atomics.exchange(this.#control, LISTENING, 0) === 1) writeSync(this.descriptors[1], new Int32Array(RECEIPT_WORDS))
+  }
+}
+
+function namelessFile(folder: string, bytes: number): number | null {
+  const path = join(folder, `grapevine-${randomUUID()}`)
+  let file: number | null = null
+  try {
+    file = openSync(path, 'wx+', 0o600)
+    unlinkSync(path)
+    // The bytes are really written, because a worker that touches a mapped page for which there is no room is killed.
+    writeFileSync(file, new Uint8Array(bytes))
+    return file
+  } catch {
+    if (file !== null) closeSync(file)
+    return null
+  }
+}

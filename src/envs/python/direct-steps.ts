@@ -1,0 +1,132 @@
+/**
+ * The short path of a step: the caller writes the actions to a Python worker and reads the answer itself (answer-file.ts). The bridge
+ * thread takes no part. It only watches the deadline, and clears the lane's word READY if the worker fails.
+ */
+import { readSync, writeSync } from 'node:fs'
+import { RECEIPT_WORDS } from './answer-file.ts'
+import { HEADER_BYTES, isRowsLength, KIND, newFrame, readJson, setHalf, setSequence } from './frames.ts'
+import { LaneSlots } from './lane-slots.ts'
+import { TEXT_BYTES_MAX } from './limits.ts'
+import { ANSWER_FILE, type BridgePlan, LISTENING, PIPE, PULSE, READY, RECEIPTS, type RowNotice, SENT, WRITING } from './plan.ts'
+
+/** Sequence numbers run from 1 to this and begin again, so that they stay small integers in V8. */
+const SEQUENCE_MAX = 2 ** 30 - 1
+
+export interface DirectOwner {
+  notice(lane: number, notice: RowNotice): void
+  /** The lane's answer was invalid. `reason` continues "it ...". */
+  invalid(lane: number, reason: string): void
+}
+
+export class DirectSteps {
+  /** The number of lanes whose answer has not been read yet. */
+  open = 0
+  readonly #plan: BridgePlan
+  readonly #owner: DirectOwner
+  readonly #lanes: readonly { readonly slots: LaneSlots; readonly frame: Uint8Array; readonly actions: Int32Array | Float32Array }[]
+  readonly #receipts: Int32Array
+  readonly #answered: Int32Array
+  #sequence = 0
+
+  constructor(plan: BridgePlan, owner: DirectOwner) {
+    const Actions = plan.description.action.kind === 'discrete' ? Int32Array : Float32Array
+    this.#plan = plan
+    this.#owner = owner
+    this.#lanes = plan.lanes.map((lane) => {
+      const frame = setHalf(newFrame(KIND.directStep, lane.layout.count * plan.actionBytesPerRow), lane.half)
+      return { slots: new LaneSlots(plan, lane), frame, actions: new Actions(frame.buffer as ArrayBuffer, HEADER_BYTES) }
+    })
+    this.#receipts = new Int32Array(RECEIPT_WORDS * (plan.lanes.length + 1))
+    this.#answered = new Int32Array(plan.lanes.length)
+  }
+
+  /** Returns false if the worker is not ready for a direct step. */
+  begin(lane: number, actions: Int32Array | Float32Array): boolean {
+    const { words } = this.#plan.lanes[lane]!
+    Atomics.store(words, WRITING, 1)
+    const isReady = Atomics.load(words, READY) === 1
+    if (isReady) {
+      const own = this.#lanes[lane]!
+      words[SENT] = this.#sequence = (this.#sequence % SEQUENCE_MAX) + 1
+      this.open++
+      own.actions.set(actions)
+      setSequence(own.frame, this.#sequence)
+      writeWhole(words[PIPE]!, own.frame)
+    }
+    Atomics.store(words, WRITING, 0)
+    return isReady
+  }
+
+  /** Stops waiting for the lane's answer. */
+  forget(lane: number): void {
+    const { words } = this.#plan.lanes[lane]!
+    if (words[SENT] !== 0) this.open--
+    words[SENT] = 0
+  }
+
+  /** Reads the answers that have arrived, without waiting. */
+  poll(): void {
+    if (this.open === 0) return
+    const { control, lanes } = this.#plan
+    const answered = this.#answered
+    readSync(control[ANSWER_FILE]!, answered, 0, answered.byteLength, 0)
+    for (let lane = 0; lane < lanes.length; lane++) if (answered[lane] !== 0 && answered[lane] === lanes[lane]!.words[SENT]) this.#receive()
+  }
+
+  /** Waits for an answer while the word PULSE has the value `pulse`, at most LEAVE_WATCH_MS. Returns false if the bridge thread has ended. */
+  wait(pulse: number): boolean {
+    const { control } = this.#plan
+    Atomics.store(control, LISTENING, 1)
+    const isAlive = Atomics.load(control, PULSE) !== pulse || this.#receive()
+    control[LISTENING] = 0
+    return isAlive
+  }
+
+  #receive(): boolean {
+    const { control, lanes } = this.#plan
+    const receipts = this.#receipts
+    let words: number
+    try {
+      words = readSync(control[RECEIPTS]!, receipts, 0, receipts.byteLength, -1) / receipts.BYTES_PER_ELEMENT
+    } catch (error) {
+      return (error as NodeJS.ErrnoException).code === 'EINTR'
+    }
+    for (let at = 0; at < words; at += RECEIPT_WORDS) {
+      const lane = receipts[at]!
+      if (receipts[at + 1] === 0 || receipts[at + 1] !== lanes[lane]?.words[SENT]) continue
+      this.forget(lane)
+      const reason = this.#take(lane, receipts[at + 2]! >>> 0, receipts[at + 3]! >>> 0)
+      if (reason !== null) this.#owner.invalid(lane, reason)
+    }
+    return words > 0
+  }
+
+  /** Reads an answer into the lane's next slot. Returns why the answer is invalid, or null. */
+  #take(lane: number, length: number, noticeBytes: number): string | null {
+    const { layout, answerAt, noticesAt } = this.#plan.lanes[lane]!
+    const { slots } = this.#lanes[lane]!
+    const file = this.#plan.control[ANSWER_FILE]!
+    if (!isRowsLength(layout, length) || noticeBytes > TEXT_BYTES_MAX)
+      return `announced an answer of ${length + noticeBytes} bytes, which it cannot have`
+    readSync(file, slots.next, 0, length, answerAt)
+    if (noticeBytes > 0) {
+      const text = new Uint8Array(noticeBytes)
+      readSync(file, text, 0, noticeBytes, noticesAt)
+      const notices = readJson(text)
+      if (!Array.isArray(notices)) return 'reported a fault with text that is not JSON'
+      for (const notice of notices) this.#owner.notice(lane, notice)
+    }
+    const reason = slots.whyInvalid(length)
+    if (reason === null) slots.completeStep(false)
+    return reason
+  }
+}
+
+/** Writes the whole frame. A broken pipe is ignored: it means that the process has ended, which the bridge thread handles. */
+function writeWhole(descriptor: number, frame: Uint8Array): void {
+  try {
+    for (let at = 0; at < frame.length; ) at += writeSync(descriptor, frame, at, frame.length - at)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EPIPE') throw error
+  }
+}
