@@ -13,6 +13,7 @@ export type Reason =
   | ('turned_off' | 'custom_averaging' | 'algorithm' | 'training_loop' | 'custom_model' | 'recurrent' | 'deterministic' | 'many_peers')
   // Sizes and timings that rule out a way for the whole run.
   | (
+      | 'policy_lag'
       | 'not_timed'
       | 'fast_steps'
       | 'slow_updates'
@@ -100,6 +101,8 @@ export interface Facts {
    * which makes a longer common step unnecessary.
    */
   readonly roundWork?: number
+  /** Whether the run collects during its updates, which shared rollouts cannot. */
+  readonly hasPolicyLag?: boolean
   readonly observing?: boolean
   /** The number of other trusted peers that are present. */
   readonly trustedPeers?: number | undefined

@@ -126,6 +126,11 @@ export interface EngineNetwork extends Passes {
   write(arena: Arena, canonical: Float32Array): void
   /** arena += canonical */
   add(arena: Arena, canonical: Float32Array): void
+  /**
+   * Makes passes call `work` after each layer of each chunk of rows; null ends that. `work` must run no pass of this network. Absent if the engine
+   * cannot pause within a pass.
+   */
+  interleave?(work: (() => void) | null): void
   /** The Polyak update of a target network: target += share * (parameters - target). */
   follow(target: Arena, parameters: Arena, share: number): void
   createOptimiser(spec: OptimiserSpec): OptimiserState

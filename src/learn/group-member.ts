@@ -122,6 +122,7 @@ export class GroupMember {
     for (const moments of this.#normalisers) replace(moments, { count: take(1)[0]!, mean: take(moments.size), m2: take(moments.size) })
     for (const arena of this.#arenas) network.write(arena, takeValues(network.parameterCount))
     update.optimiser.count = count
+    this.#algorithm.actor?.follow(this.#algorithm.parameters)
     this.#counters.place(version, scheduleSteps)
     if (this.#group.adapted) this.#group.adapted.numbers = [...take(sums.length)]
   }

@@ -145,6 +145,11 @@ export class LearnerCore {
     return this.#settledTotal >= this.#untilTotal || (this.#untilSteps !== null && this.steps >= this.#untilSteps)
   }
 
+  /** Whether the step limit allows another rollout after the steps that have been counted. */
+  get needsMore(): boolean {
+    return this.#totalSteps < this.#untilTotal && this.steps < (this.#untilSteps ?? Number.POSITIVE_INFINITY)
+  }
+
   get #settledTotal(): number {
     return this.#totalAtUpdate ?? this.scheduleSteps
   }
@@ -242,7 +247,8 @@ export class LearnerCore {
     const { goalWarning } = this.#algorithm
     const lateSteps = this.#algorithm.sharing?.lateSteps
     return {
-      steps: within === null ? this.steps : Math.max(this.steps, this.#stepsBefore + within),
+      // With a policy lag, `within` includes steps of the next rollout, which do not count yet.
+      steps: within === null || this.#algorithm.actor ? this.steps : Math.max(this.steps, this.#stepsBefore + within),
       updates: this.#updates,
       episodes: episodes.finished,
       returnMean,
@@ -351,6 +357,7 @@ export class LearnerCore {
   adopt(replica: Replica): void {
     const { network, parameters, target } = this.#algorithm
     network.write(parameters, replica.parameters)
+    this.#algorithm.actor?.follow(parameters)
     if (target !== null) network.write(target, replica.target ?? replica.parameters)
     this.place(replica.version, replica.steps)
     this.#adoptedNormalisers = replica.normalisers
@@ -465,6 +472,7 @@ export async function createLearner(
     threads: settings.actors > 0 ? (threads ?? null) : null,
     makeEnvironments: make,
     warn,
+    overlap: { isParallel: settings.machine?.overlaps === true, needsMore: (): boolean => core.needsMore },
     remaking: {
       least: Math.max(settings.machine?.workers ?? 1, Number(settings.environment.options.processes) || 1),
       make: (count) => make(count, true),

@@ -264,7 +264,7 @@ export function optimiserFields(fields: StateFields, network: EngineNetwork, opt
   )
 }
 
-export function randomField(fields: StateFields, name: string, random: SeededRandom): void {
+export function randomField(fields: StateFields, name: string, random: Pick<SeededRandom, 'state'>): void {
   fields.numbers(
     name,
     () => random.state,

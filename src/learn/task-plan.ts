@@ -33,6 +33,7 @@ import {
   withNormalisers,
   withValueNormaliser,
 } from './defaults/normalisers.ts'
+import { defaultLag, type LagFacts, requireLagFits } from './defaults/policy-lag.ts'
 import { fittedPreset } from './defaults/recipe.ts'
 import { besideGrids, gridsIn, needsFrames } from './defaults/shapes.ts'
 import { suitsGames } from './games-support.ts'
@@ -71,7 +72,7 @@ export interface TaskChoices {
   readonly logStdInit?: number
 }
 
-export interface Task extends TaskChoices {
+export interface Task extends TaskChoices, Pick<LagFacts, 'cooperation'> {
   readonly algorithm: string
   readonly environment: string
   readonly environmentOptions: Readonly<Record<string, unknown>>
@@ -106,6 +107,7 @@ export interface TaskPlan {
 /** Throws the errors of the registry, the wrappers and the networks, and `usage` for a choice that does not suit the environment. */
 export function planTask(task: Task): TaskPlan {
   const { algorithm, environment, hyperparameters } = task
+  requireLagFits(task, hyperparameters.policyLag)
   const subject = presetSubject(environment, task.environmentOptions)
   const game = takesTurns(environment, task.environmentOptions)
   const chosen = task.isEntry
@@ -187,6 +189,7 @@ function fittedTo(
     hasPopArt,
     isNormalised,
     actionSpace,
+    policyLag: defaultLag(task, hasMemory(task) || task.source?.network.memory !== undefined),
     agents,
     budget,
     given,

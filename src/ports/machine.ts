@@ -51,6 +51,10 @@ export interface MachinePlan {
   readonly widening: number
   /** The number of threads for the numerical kernels. */
   readonly threads: number
+  /** Set if the workers step while the learner updates. */
+  readonly overlaps?: true
+  /** Set if each worker steps half of its environments while the policy acts on the other half. */
+  readonly halves?: true
   readonly reason: MachineReason
   /** The measured cost of a step, or null if it was not measured. */
   readonly step: StepCost | null

@@ -49,7 +49,7 @@ import { chosenSpace } from './search/choice.ts'
 import { taskChoices } from './task-choices.ts'
 
 /** What `start` chooses for a new run; everything else comes from the preset of the algorithm and environment. */
-export interface NewRun extends Omit<Task, 'horizonSteps'>, AveragingChoice, Horizon {
+export interface NewRun extends Omit<Task, 'horizonSteps' | 'cooperation'>, AveragingChoice, Horizon {
   /** The user's input, kept so that alternatives.ts can propose other runs from it. */
   readonly asked: Asked
   readonly reason: AlgorithmReason

@@ -55,6 +55,7 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'normalised-batches': ({ algorithm }) => algorithm?.hyperparameters?.normaliseBatches !== undefined,
   'adaptive-lambda': ({ algorithm }) => algorithm?.hyperparameters?.adaptiveLambda !== undefined,
   'novelty-bonus': ({ algorithm }) => algorithm?.hyperparameters?.noveltyBonus !== undefined,
+  'policy-lag': ({ algorithm }) => algorithm?.hyperparameters?.policyLag !== undefined,
   grids: ({ wrappers = [] }) => wrappers.some(({ id }) => id === 'grid'),
   trials: ({ environment: { options = {} } = {} }) => 'trialEpisodes' in options,
   search: ({ search }) => search !== undefined,

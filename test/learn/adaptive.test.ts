@@ -16,6 +16,7 @@ const ROBOT = {
   isFlags: false,
   hasPopArt: true,
   isNormalised: true,
+  policyLag: 0,
   agents: 1,
   budget: 100_000,
   given: {},

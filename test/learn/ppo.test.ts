@@ -138,6 +138,7 @@ test('a truncated episode bootstraps from its final observation, a terminated on
     const makeEnvironments = (count: number) => wrapVector(makeVectorEnv('Toy/Once', count, options), [])
     const hyperparameters = withDefaults(HYPERPARAMETERS, own.algorithm.hyperparameters)
     const algorithm = new PPO({
+      overlap: { isParallel: false, needsMore: () => true },
       remaking: { least: 1, make: () => assert.fail() },
       ...{ settings: own, engine, threads: null, makeEnvironments },
       warn: assert.fail,

@@ -12,6 +12,9 @@ import { ANSWER_FILE, type BridgePlan, LISTENING, PIPE, PULSE, READY, RECEIPTS, 
 /** Sequence numbers run from 1 to this and begin again, so that they stay small integers in V8. */
 const SEQUENCE_MAX = 2 ** 30 - 1
 
+/** The least time between two looks for answers, in milliseconds. A look is a system call, which takes about a twentieth of this. */
+const POLL_EVERY_MS = 0.02
+
 export interface DirectOwner {
   notice(lane: number, notice: RowNotice): void
   /** The lane's answer was invalid. `reason` continues "it ...". */
@@ -27,6 +30,7 @@ export class DirectSteps {
   readonly #receipts: Int32Array
   readonly #answered: Int32Array
   #sequence = 0
+  #polledAtMs = 0
 
   constructor(plan: BridgePlan, owner: DirectOwner) {
     const Actions = plan.description.action.kind === 'discrete' ? Int32Array : Float32Array
@@ -66,7 +70,9 @@ export class DirectSteps {
 
   /** Reads the answers that have arrived, without waiting. */
   poll(): void {
-    if (this.open === 0) return
+    const nowMs = performance.now()
+    if (this.open === 0 || nowMs - this.#polledAtMs < POLL_EVERY_MS) return
+    this.#polledAtMs = nowMs
     const { control, lanes } = this.#plan
     const answered = this.#answered
     readSync(control[ANSWER_FILE]!, answered, 0, answered.byteLength, 0)

@@ -18,7 +18,13 @@ export class RunningMoments {
   frozen = false
   /** Whether `fade` has been called. */
   fades = false
-  /** The arrays to save and restore: all state except `frozen` and `fades`. */
+  /**
+   * True while an actor collects ahead of its learner. `add` then keeps its samples apart until `commit`, and `read` and `all` include those
+   * samples only while this is true.
+   */
+  isStaging = false
+  #staged: RunningMoments | null = null
+  /** The arrays to save and restore: all state except the flags and the staged samples. */
   readonly memory: readonly StateArray[]
   /** The sample counts: this peer's own, then other peers'. */
   readonly #count = new Float64Array(2)
@@ -59,9 +65,7 @@ export class RunningMoments {
   /** A copy of the combined moments of this peer and the others. A joiner begins with these. */
   all(): Moments {
     const { count, mean, m2 } = this.own()
-    const others = this.#count[1]!
-    if (others === 0) return { count, mean, m2 }
-    return { count: merge(mean, m2, count, this.#othersMean, this.#othersM2, others), mean, m2 }
+    return { count: this.#withRest(mean, m2, count), mean, m2 }
   }
 
   /** Replaces this peer's own moments, for example from a restored replica. */
@@ -103,6 +107,11 @@ export class RunningMoments {
   /** Adds the first `rows` samples of `values` [rows, size]. */
   add(values: Float32Array | Float64Array, rows: number): void {
     if (this.frozen || rows === 0) return
+    if (this.isStaging) {
+      this.#staged ??= new RunningMoments(this.size)
+      this.#staged.add(values, rows)
+      return
+    }
     const { size } = this
     const mean = this.#batchMean
     const m2 = this.#batchM2
@@ -119,19 +128,29 @@ export class RunningMoments {
     this.#count[0] = merge(this.#ownMean, this.#ownM2, this.#count[0]!, mean, m2, rows)
   }
 
+  /** Adds the staged samples to this peer's own moments. */
+  commit(): void {
+    if (this.#staged !== null) this.addOwn(this.#staged.own())
+    this.#staged = null
+  }
+
   /** Writes the mean and variance over all samples, own and other peers'. Before the first sample they are 0 and 1. */
   read(mean: Float64Array, variance: Float64Array): void {
-    const own = this.#count[0]!
-    const others = this.#count[1]!
-    if (own + others === 0) {
-      mean.fill(0)
-      variance.fill(1)
-      return
+    for (let i = 0; i < this.size; i++) {
+      mean[i] = this.#ownMean[i]!
+      variance[i] = this.#ownM2[i]!
     }
-    mean.set(this.#ownMean)
-    variance.set(this.#ownM2)
-    const count = others === 0 ? own : merge(mean, variance, own, this.#othersMean, this.#othersM2, others)
-    for (let i = 0; i < variance.length; i++) variance[i]! /= count
+    const count = this.#withRest(mean, variance, this.#count[0]!)
+    if (count === 0) mean.fill(0)
+    for (let i = 0; i < variance.length; i++) variance[i] = count === 0 ? 1 : variance[i]! / count
+  }
+
+  /** Merges other peers' samples and the visible staged ones into a copy of the own moments, and returns the combined count. */
+  #withRest(mean: Float64Array, m2: Float64Array, own: number): number {
+    const others = this.#count[1]!
+    const count = others === 0 ? own : merge(mean, m2, own, this.#othersMean, this.#othersM2, others)
+    const staged = this.isStaging ? this.#staged : null
+    return staged === null ? count : merge(mean, m2, count, staged.#ownMean, staged.#ownM2, staged.#count[0]!)
   }
 
   #check({ count, mean, m2 }: Moments): void {

@@ -13,6 +13,7 @@ import type { Progress } from '../../ports/learner.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { ActorThreads } from '../collect/actors.ts'
 import type { Episodes } from '../collect/episodes.ts'
+import type { LaggingActor, Overlap } from '../collect/lagging-actor.ts'
 import type { Remaking } from '../collect/sized-rollouts.ts'
 import type { Sharing } from '../sharing/sharing.ts'
 import type { StateFields } from '../state.ts'
@@ -32,6 +33,7 @@ export interface AlgorithmContext {
   readonly warn: (finding: string) => void
   /** Recreates the environments, for an algorithm that changes their number. */
   readonly remaking: Remaking
+  readonly overlap: Overlap
   /** Creates the optimiser that the algorithm's definition names, for `parameters`, with the run's learning rate schedule. */
   makeUpdateStep(network: EngineNetwork, parameters: Arena): UpdateStep
 }
@@ -49,6 +51,8 @@ export interface Algorithm {
   readonly sharing?: Sharing | null
   /** How the algorithm averages gradients in a group. Absent or null if it cannot. */
   readonly group?: GroupAlgorithm | null
+  /** Collects the next rollout during the update. Absent or null without a policy lag. */
+  readonly actor?: LaggingActor | null
   /** Crashes and hangs of its actor threads; null without threads. */
   readonly actors?: Progress['actors']
   /** A problem that hindsight replay has found with the environment's rewards. */

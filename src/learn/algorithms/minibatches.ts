@@ -20,8 +20,10 @@ export interface Samples {
   readonly masks: Uint8Array | null
   /** 1 for the step of an absent agent, from which nothing is learned. Null or missing if there are no such steps. */
   readonly absent?: Uint8Array | null
-  /** Log-probabilities of the actions under the policy that took them. */
+  /** Log-probabilities of the actions under the policy that the update is clipped against. */
   readonly logProbs: Float32Array
+  /** Importance weights for the policy loss. Null or missing without a policy lag. */
+  readonly weights?: Float32Array | null
   /** The critic's values when the samples were collected. */
   readonly values: Float32Array
   readonly advantages: Float32Array
@@ -39,7 +41,7 @@ export interface Samples {
  */
 const LONG_ROW = 64
 
-const COLUMNS = ['observations', 'actions', 'masks', 'absent', 'logProbs', 'values', 'advantages', 'returns', 'tails'] as const
+const COLUMNS = ['observations', 'actions', 'masks', 'absent', 'logProbs', 'values', 'advantages', 'returns', 'tails', 'weights'] as const
 
 /** Asks for exactly `count` minibatches of nearly equal size, which may be empty. `rank` shifts which of them get the remainder. */
 export interface Dealing {
@@ -185,6 +187,7 @@ export function rowsOf(samples: Samples, first: number, end: number): Samples {
     values: view(values),
     advantages: view(advantages),
     returns: view(returns),
+    weights: samples.weights ? view(samples.weights) : null,
     tails: samples.tails ? view(samples.tails) : null,
     memory: memory && { steps: memory.steps, states: view(memory.states), begins: view(memory.begins) },
   }

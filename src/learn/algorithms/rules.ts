@@ -144,6 +144,14 @@ export const COMMON = {
     about: 'beta2 of Adam, or the decay of the mean square of RMSprop',
   },
   optimiserEpsilon: { kind: 'number', initial: 1e-5, min: 1e-12, max: 1, about: 'outside the square root for Adam, inside it for RMSprop' },
+  policyLag: {
+    kind: 'integer',
+    initial: 0,
+    min: 0,
+    max: 1,
+    added: true,
+    about: '1: the next rollout is collected during the update, with the weights from before it; 0: collecting and updating take turns',
+  },
   orthogonalInit: {
     kind: 'boolean',
     initial: true,

@@ -3,9 +3,11 @@
  * masks, recurrent state, absent agents, turns and final observations for every algorithm. Episodes continue across rollouts. Nothing is
  * allocated per step.
  *
- * If the environments are split into lanes (one per worker), each lane makes its T steps at its own pace, and the policy acts for one lane
+ * If the environments are split into lanes (one or two per worker), each lane makes its T steps at its own pace, and the policy acts for one lane
  * while the others step. While a slow lane finishes, the others may continue into the next rollouts, as far as the caller allows. The order
  * of random draws then depends on timing.
+ *
+ * A learner that collects during its update calls `open`, then `advance` as often as it can, and `collect` when it needs the rollout.
  */
 
 import type { Arena, EngineNetwork } from '../../engines/engine.ts'
@@ -98,6 +100,8 @@ export class Collector {
   readonly #open: Experience[] = []
   readonly #spare: Experience[] = []
   #fresh = true
+  /** Set between `open` and `collect`. `random` is the state of the random stream at `open`, which does not depend on timing. */
+  #early: { readonly version: number; readonly length: number; readonly random: SeededRandom['state'] } | null = null
 
   /** Resets all environments. */
   constructor(options: CollectorOptions, createPolicy: (options: CollectorOptions) => RolloutPolicy) {
@@ -125,20 +129,56 @@ export class Collector {
     return { states }
   }
 
+  /** The most steps that any lane has made or begun of the next rollout. */
+  get begunLength(): number {
+    return Math.max(...this.#parts.map(({ at, stepping }) => at + Number(stepping)))
+  }
+
+  /**
+   * Lets `advance` make up to `length` steps of the next rollout, which `collect` must then complete with the same `into`. Returns false,
+   * and does nothing, unless workers step the environments. So it does if a checkpoint holds the environments' state, or a game's rival
+   * may change, since either would then depend on timing.
+   */
+  open(parameters: Arena, version: number, into: Experience, length = into.shape.steps): boolean {
+    const { environment, random } = this.#options
+    if (!environment.hasAnswer || !environment.begin || environment.saveState || (environment.rival && !environment.split)) return false
+    this.#take(into, version, parameters)
+    this.#early ??= { version, length, random: random.state }
+    return true
+  }
+
+  /**
+   * Takes the workers' answers that have arrived, and sends their next actions. With `waits`, it waits for one answer. Returns false once
+   * nothing is left to do before `collect`.
+   */
+  advance(waits: boolean): boolean {
+    if (this.#early === null) return false
+    const { version, length } = this.#early
+    const { split, hasAnswer } = this.#options.environment
+    const parts = this.#parts
+    for (let taken = 0; ; taken++) {
+      let isStepping = false
+      for (const part of parts) {
+        if (!part.stepping && part.at < length) this.#act(part, version)
+        isStepping ||= part.stepping
+      }
+      if (!isStepping || taken === parts.length || !((waits && taken === 0) || hasAnswer!(split !== undefined))) return isStepping
+      this.#step(parts[split?.next() ?? 0]!)
+    }
+  }
+
   /**
    * Fills `into` with the next steps under `parameters`, the policy after `version` updates. Fast lanes may meanwhile continue into at most
-   * `ahead` further rollouts of the same shape. Later calls return those, with the version under which they were begun.
+   * `ahead` further rollouts of the same shape. Later calls return those, with the version under which they were begun. Without `ahead`,
+   * `length` may ask for fewer steps than `into` has room for, but no fewer than `begunLength`.
    */
-  collect(parameters: Arena, version: number, into: Experience, ahead = 0): void {
+  collect(parameters: Arena, version: number, into: Experience, ahead = 0, length = into.shape.steps): void {
     const { split } = this.#options.environment
     const parts = this.#parts
-    const length = into.steps.length
     const limit = length * (split === undefined ? 1 : 1 + Math.min(ahead, Math.floor(AHEAD_BYTES / into.bytes.length)))
-    this.#take(into, version)
-    for (const part of parts) {
-      part.parameters = parameters
-      if (!part.stepping && part.at < limit) this.#act(part, version)
-    }
+    this.#take(into, version, parameters)
+    this.#early = null
+    for (const part of parts) if (!part.stepping && part.at < limit) this.#act(part, version)
     for (let done = this.#record(0); done < length; ) {
       const part = parts[split?.next() ?? 0]!
       this.#step(part)
@@ -146,9 +186,13 @@ export class Collector {
       if (part.at < limit) this.#act(part, version)
     }
     if (split !== undefined) into.sortFinals()
-    for (const part of parts) part.at -= length
+    for (const part of parts) {
+      if (length < into.shape.steps) part.current.set(into.rows(part.first, part.environment.count)[length]!.observations)
+      part.at -= length
+    }
     this.#open.shift()
-    this.#options.episodes?.signs?.noteActions(into.actions, this.#options.environment.actionSpace)
+    const actions = length < into.shape.steps ? into.actions.subarray(0, (into.actions.length / into.shape.steps) * length) : into.actions
+    this.#options.episodes?.signs?.noteActions(actions, this.#options.environment.actionSpace)
   }
 
   /**
@@ -158,7 +202,7 @@ export class Collector {
   state(fields: StateFields): boolean {
     const { environment, random } = this.#options
     const { current, remembered } = this.#parts[0]!
-    randomField(fields, 'random', random)
+    randomField(fields, 'random', this.#early === null ? random : { state: this.#early.random })
     const continues = environment.split === undefined && environmentFields(fields, environment, current, random)
     if (continues && remembered !== null) fields.array('memory', remembered.states)
     if (!fields.restoring) return continues
@@ -178,11 +222,12 @@ export class Collector {
   }
 
   /** Makes `into` the first open rollout, and copies into it any steps that lanes have already made of that rollout. */
-  #take(into: Experience, version: number): void {
+  #take(into: Experience, version: number, parameters: Arena): void {
     const [begun] = this.#open
+    for (const part of this.#parts) part.parameters = parameters
     this.#open[0] = into
     if (begun === undefined) into.begin(version, this.#fresh)
-    else {
+    else if (begun !== into) {
       into.copy(begun)
       this.#spare.push(begun)
     }
@@ -228,7 +273,7 @@ export class Collector {
     this.#policy.act(step, part)
     this.#options.environment.rival?.reply(step, part, this.#options.network, this.#options.random)
     part.stepping = true
-    if (environment !== this.#options.environment) environment.begin!(this.#policy.executable(step.actions))
+    if (environment !== this.#options.environment || this.#early !== null) environment.begin!(this.#policy.executable(step.actions))
   }
 
   #step(part: Part): void {

@@ -27,7 +27,7 @@ export function makeEnvironments(
   const { input } = network
   const inner = makeVectorEnv(id, count, trainingOptions(settings), faults, machine?.workers)
   const training = { warn: (finding: string) => faults?.warn?.(finding) }
-  const made = wrapFor(input, inner, wrappers, moments, training)
+  const made = { ...wrapFor(input, inner, wrappers, moments, training), ...(inner.hasAnswer && { hasAnswer: inner.hasAnswer.bind(inner) }) }
   const { shape } = made.observationSpace
   if (shape.length === input.length && shape.every((size, i) => size === input[i])) {
     // Hindsight replay reads each step's infos from the whole vector, which is therefore not split into lanes.

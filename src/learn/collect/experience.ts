@@ -104,7 +104,7 @@ export class Experience {
   readonly nextValues: Float32Array
   /** The actor's recurrent state at the start of the rollout [B, units]. Empty if the network is not recurrent. */
   readonly memory: Float32Array
-  readonly steps: readonly ExperienceStep[]
+  #steps: readonly ExperienceStep[] | null = null
   /** The final info of each episode that ended with one, by row. */
   readonly finalInfos = new Map<number, EpisodeInfo>()
   /** The rollout's whole buffer. It holds everything except `finalInfos` and `finalRows`. */
@@ -162,7 +162,12 @@ export class Experience {
     this.finalMasks = maskSize === 0 || !qValues ? null : new Uint8Array(buffer, at + rows * maskSize, rows * maskSize)
     this.#goalInfos = this.bytes.subarray(this.bytes.length - goalInfoBytes(shape))
     this.#views = { observations, bestQ, actionQ, finalObservations: new Float32Array(count * width) }
-    this.steps = this.rows(0, count)
+  }
+
+  /** The step buffers for all environments. They are created at the first use, because their views can outweigh the rollout. */
+  get steps(): readonly ExperienceStep[] {
+    this.#steps ??= this.rows(0, this.shape.environments)
+    return this.#steps
   }
 
   /** The step buffers for `count` environments, starting at index `first`. */
@@ -267,6 +272,8 @@ export interface ExperienceSource {
   /** The next rollout, which the caller owns until `release`. Null if none arrived in time, so that the caller can do other work. */
   take(): Experience | null
   release(experience: Experience): void
+  /** Called before each update, so that the next rollout is collected meanwhile. Absent if the actors have their own threads. */
+  keepUp?(): void
   /** Crashes and hangs of actor threads; null without threads. */
   readonly faults: Progress['actors']
   /** Adds this source's own statistics. */

@@ -1,6 +1,6 @@
 /**
- * Actors in the learner's own thread: a rollout is collected when it is asked for. They act on the live parameters, or on those of `lag`
- * updates ago, which reproduces the policy lag of actor threads deterministically.
+ * Actors in the learner's own thread: a rollout is collected when it is asked for, or by `keepUp` between the updates before that. They
+ * act on the live parameters, or on those of `lag` updates ago, which reproduces the policy lag of actor threads deterministically.
  */
 
 import { type Arena, copyArena, type EngineNetwork } from '../../engines/engine.ts'
@@ -41,6 +41,11 @@ export class InlineActors implements ExperienceSource {
     const version = Math.max(this.#first ?? 0, this.#version - this.#policies.length + 1)
     this.#collector.collect(this.#policy(version), version, this.#experience, Math.floor(AHEAD_STEPS / this.#experience.steps.length))
     return this.#experience
+  }
+
+  keepUp(): void {
+    const parameters = this.#policy(this.#version)
+    if (parameters !== undefined && this.#collector.open(parameters, this.#version, this.#experience)) this.#collector.advance(false)
   }
 
   release(): void {}

@@ -1,7 +1,7 @@
 /**
  * On-policy rollouts: T steps of B environments under one set of parameters, with the values that advantages need. Step t of environment b
  * is row t * B + b. The next rollout reuses the arrays. The final observation of a truncated episode is valued at once, while its recurrent
- * state is still available.
+ * state is still available. With a policy lag, a `LaggingActor` collects, and the newest critic computes all values afterwards.
  */
 
 import type { Arena, EngineNetwork, Memory } from '../../engines/engine.ts'
@@ -13,7 +13,9 @@ import type { Actions, PolicyHead } from '../networks/heads/head.ts'
 import type { StateFields } from '../state.ts'
 import { Collector, type CollectorOptions, type EpisodeRecord, experienceShape, type RolloutPolicy } from './collector.ts'
 import { Experience } from './experience.ts'
+import type { LaggingActor } from './lagging-actor.ts'
 import type { TrainingVector } from './lanes.ts'
+import { rescore } from './rescore.ts'
 import { samplingPolicy } from './sampling-policy.ts'
 
 /** The recurrent state at the start of a rollout of `steps` steps, and the rows at which episodes begin. */
@@ -43,6 +45,8 @@ export interface RolloutSource {
    * log-probabilities were not requested.
    */
   readonly logProbs: Float32Array | null
+  /** With a policy lag: the log-probabilities of the actions under the current parameters [rows]. */
+  readonly currentLogProbs?: Float32Array | null
   /** Null if the network is not recurrent. */
   readonly memory: RolloutMemory | null
   /** Steps the environments, and returns true if a rollout is then complete. `steps` is the schedules' position in environment steps. */
@@ -70,6 +74,8 @@ export interface RolloutOptions {
   readonly seed: number
   /** Whether `logProbs` are recorded, as they always are with a recurrent layer. */
   readonly scores?: boolean
+  /** The actor of a run with a policy lag, and the longest rollout that these environments may be asked for. */
+  readonly lagging?: { readonly actor: LaggingActor; readonly mostLength: number } | null
 }
 
 /**
@@ -106,6 +112,7 @@ export class Rollout implements RolloutSource {
   readonly absent: Uint8Array | null
   readonly values: Float32Array
   readonly logProbs: Float32Array | null
+  readonly currentLogProbs: Float32Array | null
   readonly memory: RolloutMemory | null
   readonly othersSteps = 0
   gamma: number
@@ -117,19 +124,22 @@ export class Rollout implements RolloutSource {
 
   /** `before` is a rollout of another length whose episodes continue in this one. Without it, the environments are reset. */
   constructor(options: RolloutOptions, before: Rollout | null = null) {
-    const { environment, network, policy, length } = options
+    const { environment, network, policy, length, lagging = null } = options
     const experience = new Experience({ ...experienceShape(environment, length, network.spec), values: true })
     const { rewards, truncated, values, nextValues } = experience
     const rows = rewards.length
     const recurrent = network.spec.memory !== undefined
-    const scores = recurrent || options.scores === true
+    const scores = recurrent || lagging !== null || options.scores === true
     this.#options = options
     this.gamma = options.gamma
     this.#experience = experience
     // Lanes would wait for each other at the end of every piece.
-    const inPieces = environment.split === undefined && length % PIECE_STEPS === 0 && experience.lastObservations.length <= SMALL_STEP
+    const inPieces = !lagging && !environment.split && length % PIECE_STEPS === 0 && experience.lastObservations.length <= SMALL_STEP
     this.#piece = inPieces && length > PIECE_STEPS ? new Experience({ ...experience.shape, steps: PIECE_STEPS }) : experience
-    this.#collector = before === null ? new Collector(options, (acting) => valuingPolicy(acting, policy, scores)) : before.#collector
+    this.#collector =
+      before === null
+        ? (lagging?.actor.enter(options, lagging.mostLength) ?? new Collector(options, (acting) => valuingPolicy(acting, policy, scores)))
+        : before.#collector
     this.trajectory = {
       steps: length,
       environments: environment.count,
@@ -146,22 +156,26 @@ export class Rollout implements RolloutSource {
     this.absent = experience.absent
     this.values = values
     this.logProbs = scores ? experience.logProbs : null
+    this.currentLogProbs = lagging && new Float32Array(rows)
     this.memory = recurrent ? { steps: length, states: experience.memory, begins: new Uint8Array(rows) } : null
   }
 
   /** Steps the environments T times; afterwards every array of this rollout and its trajectory is complete. */
   collect(parameters: Arena): true {
-    const { network } = this.#options
+    const { network, policy, lagging } = this.#options
     const { environments: count, discounts } = this.trajectory
     const { lastObservations, terminated, truncated, handedOver, values, nextValues } = this.#experience
     const beforeLast = this.rows - count
-    for (let step = 0; step < this.trajectory.steps; step += this.#piece.shape.steps) {
+    const finals = lagging && this.#takeFrom(lagging.actor, parameters)
+    for (let step = 0; !lagging && step < this.trajectory.steps; step += this.#piece.shape.steps) {
       this.#collector.collect(parameters, 0, this.#piece)
-      if (this.#piece !== this.#experience) this.#place(step)
+      if (this.#piece !== this.#experience) this.#place(this.#piece, step, PIECE_STEPS)
     }
     discountsOf(terminated, this.gamma, discounts, handedOver)
     if (this.memory !== null) for (let i = 0; i < beforeLast; i++) this.memory.begins[i + count] = terminated[i]! | truncated[i]!
-    network.forward(parameters, lastObservations, count, this.#collector.memory)
+    const begins = this.memory?.begins
+    const states = finals && rescore(this.#experience, { network, policy, parameters, finals, begins }, this.currentLogProbs!)
+    network.forward(parameters, lastObservations, count, begins && states ? { states } : this.#collector.memory)
     const last = network.output('value')
     for (let i = 0; i < this.rows; i++) {
       if (truncated[i] !== 1) nextValues[i] = i < beforeLast ? values[i + count]! : last[i - beforeLast]!
@@ -178,6 +192,7 @@ export class Rollout implements RolloutSource {
   }
 
   state(fields: StateFields): boolean {
+    this.#options.lagging?.actor.state(fields)
     return this.#collector.state(fields)
   }
 
@@ -185,11 +200,24 @@ export class Rollout implements RolloutSource {
     this.#collector.close()
   }
 
-  /** Copies the piece into the whole rollout, starting at step `step`. */
-  #place(step: number): void {
-    const [piece, whole] = [this.#piece, this.#experience]
-    for (const name of PER_STEP) whole[name]?.set(piece[name]!, (piece[name]!.length / PIECE_STEPS) * step)
-    whole.lastObservations.set(piece.lastObservations)
+  /** Copies the actor's rollout, and lets the actor begin the next. Returns the final observations of the truncated episodes. */
+  #takeFrom(actor: LaggingActor, parameters: Arena): Float32Array {
+    const { steps } = this.trajectory
+    const collected = actor.finish(parameters, steps)
+    const finals = collected.finalObservations.slice(0, collected.finalRows.length * collected.shape.observationSize)
+    this.#place(collected, 0, steps)
+    actor.begin(parameters)
+    return finals
+  }
+
+  /** Copies the first `steps` steps of `piece` into the whole rollout, starting at step `step`. */
+  #place(piece: Experience, step: number, steps: number): void {
+    const whole = this.#experience
+    for (const name of PER_STEP) {
+      const width = (piece[name]?.length ?? 0) / piece.shape.steps
+      whole[name]?.set(piece[name]!.subarray(0, width * steps), width * step)
+    }
+    whole.lastObservations.set(piece.steps[steps - 1]!.out.observations)
     if (step === 0) whole.memory.set(piece.memory)
   }
 }

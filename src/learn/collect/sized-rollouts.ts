@@ -6,6 +6,7 @@
 import { MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import type { EpisodeRecord } from './collector.ts'
 import type { Episodes } from './episodes.ts'
+import type { LaggingActor } from './lagging-actor.ts'
 import type { TrainingVector } from './lanes.ts'
 import { Rollout, type RolloutOptions } from './rollout.ts'
 
@@ -24,7 +25,7 @@ export interface Remaking {
   make(count: number): TrainingVector
 }
 
-type Options = RolloutOptions & { readonly episodes: Episodes }
+type Options = RolloutOptions & { readonly episodes: Episodes; readonly actor?: LaggingActor | null }
 
 export class SizedRollouts {
   readonly #whole: Options
@@ -40,12 +41,12 @@ export class SizedRollouts {
     this.#whole = this.#options = whole
     this.#all = this.#count = environments
     this.#remaking = remaking
-    this.#rollout = new Rollout(whole)
+    this.#rollout = this.#build(whole.length, null)
   }
 
   /** A rollout `times` times smaller than configured. The same object is returned while the size stays the same. */
   next(times: number, inGroup = false): Rollout {
-    const { length: usual, network } = this.#whole
+    const { length: usual, network, actor } = this.#whole
     const isRecurrent = network.spec.memory !== undefined
     const stretch = (count: number) => (usual * this.#all) / count / times
     const least = STRETCH.least * (isRecurrent ? usual : Math.min(usual, LONG_STRETCH))
@@ -55,12 +56,22 @@ export class SizedRollouts {
     this.#longRollouts = isLong ? this.#longRollouts + 1 : 0
     const remakes = wanted < this.#count || this.#longRollouts > STRETCH.patience
     if (remakes) this.#remake(wanted)
-    // The network's buffers hold at most the configured sequence length and the configured rollout size.
-    const most = isRecurrent ? usual : Math.floor((usual * this.#all) / this.#count)
-    const length = Math.max(1, Math.min(most, Math.round(stretch(this.#count))))
-    if (remakes || length !== this.#rollout.trajectory.steps)
-      this.#rollout = new Rollout({ ...this.#options, length }, remakes ? null : this.#rollout)
+    const asked = Math.max(1, Math.min(this.#mostLength, Math.round(stretch(this.#count))))
+    const length = remakes ? asked : Math.max(asked, actor?.begunLength ?? 0)
+    if (actor) actor.length = asked
+    if (remakes || length !== this.#rollout.trajectory.steps) this.#rollout = this.#build(length, remakes ? null : this.#rollout)
     return this.#rollout
+  }
+
+  /** The network's buffers hold at most the configured sequence length and the configured rollout size. */
+  get #mostLength(): number {
+    const { length, network } = this.#whole
+    return network.spec.memory === undefined ? Math.floor((length * this.#all) / this.#count) : length
+  }
+
+  #build(length: number, before: Rollout | null): Rollout {
+    const { actor = null } = this.#whole
+    return new Rollout({ ...this.#options, length, lagging: actor && { actor, mostLength: this.#mostLength } }, before)
   }
 
   #remake(count: number): void {

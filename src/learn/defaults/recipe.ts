@@ -22,6 +22,7 @@ export interface Situation {
   /** Whether value targets are normalised by PopArt. `isNormalised` says whether observations are normalised. */
   readonly hasPopArt: boolean
   readonly isNormalised: boolean
+  readonly policyLag: number
   /** The rows per environment. */
   readonly agents: number
   /** Steps over which the schedules run. */
@@ -97,6 +98,7 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset {
   const actions = actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length
   const usual: Values = {
     ...preset.hyperparameters,
+    policyLag: situation.policyLag,
     explorationSteps: Math.min(EXPLORATION.mostSteps, Math.ceil(EXPLORATION.share * budget)),
     // The KL divergences of independent action dimensions add up, so the target grows with their number.
     adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.6)),

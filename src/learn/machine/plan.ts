@@ -47,7 +47,8 @@ export function planMachine(workload: Workload): MachinePlan {
   const collectMs = (step?.stepMs ?? 0) / workers
   const isPaced = 1_000 / (given.maxStepsPerSecond ?? Number.POSITIVE_INFINITY) > collectMs + updateMs
   const limit = isPaced ? 'pace' : paysForWorkers(step) && updateMs > collectMs ? 'updates' : reason
-  return { cores, workers, environments: widening * environments, widening, threads, reason: limit, step }
+  const overlaps = cores > 1 || (step !== null && mostlyWaits(step))
+  return { ...(overlaps && { overlaps }), cores, workers, environments: widening * environments, widening, threads, reason: limit, step }
 }
 
 /** Whether a step is slow enough for workers to pay off. */

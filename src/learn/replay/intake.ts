@@ -10,6 +10,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import type { Episodes } from '../collect/episodes.ts'
 import type { ExperienceSource } from '../collect/experience.ts'
+import type { Overlap } from '../collect/lagging-actor.ts'
 import { MAX_UPDATES_DUE } from '../limits.ts'
 import { randomField, type StateFields } from '../state.ts'
 import type { PrioritisedReplay } from './replay.ts'
@@ -29,6 +30,8 @@ export interface IntakeOptions {
   /** Environment steps before the first update. */
   readonly learningStarts: number
   readonly updatesPerStep: number
+  /** Absent if the next rollout is collected only after the updates. */
+  readonly overlap?: Overlap | undefined
   /** The random stream for sampling from the replay buffer. */
   readonly draws: SeededRandom
 }
@@ -58,7 +61,7 @@ export class Intake {
    * no rollout arrives in time.
    */
   collect(parameters: Arena): boolean {
-    const { source, replay, episodes, learningStarts } = this.#options
+    const { source, replay, episodes, learningStarts, overlap } = this.#options
     while (this.#due < 1) {
       source.publish(parameters, this.updates)
       const experience = source.take()
@@ -71,6 +74,7 @@ export class Intake {
     }
     if (this.#due < 1) return false
     this.#due--
+    if (overlap?.isParallel && overlap.needsMore()) source.keepUp?.()
     return true
   }
 

@@ -53,7 +53,11 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
   const { parameterCount, slices } = layout(network)
   const moments = newRun.moments === 'averaged' ? momentsOf(algorithm, hyperparameters) : []
   const model = { parameterCount, slices: slices.map(({ length }) => length), moments }
-  const facts = { times: newRun.times, roundWork: samplesPerRound(newRun, hyperparameters) * parameterCount }
+  const facts = {
+    times: newRun.times,
+    hasPolicyLag: hyperparameters.policyLag === 1,
+    roundWork: samplesPerRound(newRun, hyperparameters) * parameterCount,
+  }
   const { agreed, cooperation } = agreedBy(newRun, model, facts, random, self)
   const listing = listFiles(environment, newRun.environmentOptions, files)
   const plan: RunPlan = {

@@ -8,6 +8,7 @@
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { Episodes } from '../../collect/episodes.ts'
+import { LaggingActor } from '../../collect/lagging-actor.ts'
 import { SizedRollouts } from '../../collect/sized-rollouts.ts'
 import { ofPresent } from '../../maths/absent.ts'
 import { createPolicyHead } from '../../networks/policy-head.ts'
@@ -33,12 +34,13 @@ export class A2C implements Algorithm {
   readonly update: UpdateStep
   readonly episodes: Episodes
   readonly sharing: SharedRollouts | null
+  readonly actor: LaggingActor | null
   readonly group: GroupAlgorithm | null
   /** Null if rollouts are shared with other peers. */
   readonly #rollouts: SizedRollouts | null
   readonly #worker: ActorCriticWorker
 
-  constructor({ settings, engine, makeEnvironments, remaking, makeUpdateStep }: AlgorithmContext) {
+  constructor({ settings, engine, makeEnvironments, remaking, makeUpdateStep, overlap }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     this.network = engine.build(settings.network, actorCriticRows(environment, own))
@@ -56,7 +58,8 @@ export class A2C implements Algorithm {
     const rows = actorCriticRows(environment, own)
     const policy = createPolicyHead(this.network, environment.actionSpace, rows)
     this.sharing = SharedRollouts.of(settings, { ...sized, maxRows: rows, maxLag: MAX_PART_LAG })
-    this.#rollouts = this.sharing ? null : new SizedRollouts({ ...sized, policy }, own.environments, remaking)
+    this.actor = own.policyLag === 1 ? new LaggingActor(engine, acting, overlap) : null
+    this.#rollouts = this.sharing ? null : new SizedRollouts({ ...sized, policy, actor: this.actor }, own.environments, remaking)
     this.#worker = new ActorCriticWorker({ ...acting, settings: own, rollout: this.#rollouts?.next(1) ?? this.sharing })
     const description = { steps: rows, updates: 1, exchanges: own.normaliseAdvantages ? 2 : 1 }
     this.group = this.#rollouts && { description, iterate: (steps, { share }) => this.#iterateTogether(steps, share) }
@@ -107,6 +110,7 @@ export class A2C implements Algorithm {
 
   dispose(): void {
     this.#worker.dispose()
+    this.actor?.dispose()
     this.network.dispose()
   }
 }

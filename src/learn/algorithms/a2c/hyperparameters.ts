@@ -6,6 +6,7 @@ import { COMMON, type DefaultRanges, type HyperparameterRules, SEARCHED, type Va
 export const HYPERPARAMETERS = {
   environments: COMMON.environments,
   rolloutLength: COMMON.rolloutLength,
+  policyLag: COMMON.policyLag,
   gamma: COMMON.gamma,
   lambda: COMMON.lambda,
   learningRate: { ...COMMON.learningRate, initial: 7e-4 },

@@ -2,7 +2,7 @@
 import { HYPERPARAMETERS as A2C } from '../a2c/hyperparameters.ts'
 import type { HyperparameterRules, ValuesOf } from '../rules.ts'
 
-const { optimiser: _, ...FROM_A2C } = A2C
+const { optimiser: _, policyLag: _lag, ...FROM_A2C } = A2C
 
 export const HYPERPARAMETERS = {
   ...FROM_A2C,

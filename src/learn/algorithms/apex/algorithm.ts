@@ -76,7 +76,7 @@ export class ApeX implements Algorithm {
   readonly #tdErrors: Float32Array
   readonly #last = { loss: 0 }
 
-  constructor({ settings, engine, threads, makeEnvironments, makeUpdateStep, warn }: AlgorithmContext) {
+  constructor({ settings, engine, threads, makeEnvironments, makeUpdateStep, warn, overlap }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     const { actionSpace, observationSpace, count } = environment
@@ -142,6 +142,7 @@ export class ApeX implements Algorithm {
     this.#intake = new Intake({
       ...own,
       source: this.#source,
+      overlap: settings.deterministic ? undefined : overlap,
       replay: this.#replay,
       episodes: this.episodes,
       draws,

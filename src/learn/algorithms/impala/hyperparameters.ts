@@ -2,8 +2,10 @@
 import { HYPERPARAMETERS as A2C } from '../a2c/hyperparameters.ts'
 import type { HyperparameterRules, ValuesOf } from '../rules.ts'
 
+const { policyLag: _, ...FROM_A2C } = A2C
+
 export const HYPERPARAMETERS = {
-  ...A2C,
+  ...FROM_A2C,
   rolloutLength: { ...A2C.rolloutLength, initial: 20 },
   lambda: { kind: 'number', initial: 1, min: 0, max: 1, mutable: true, about: 'scales the trace coefficients of V-trace' },
   rhoBar: { kind: 'number', initial: 1, min: 1e-6, max: 1e6, mutable: true, about: 'bound of the importance weights in the value targets' },

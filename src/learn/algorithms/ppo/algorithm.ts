@@ -12,6 +12,7 @@ import type { Share } from '../../../ports/group.ts'
 import { exp } from '../../../util/maths.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { Episodes } from '../../collect/episodes.ts'
+import { LaggingActor } from '../../collect/lagging-actor.ts'
 import type { RolloutSource } from '../../collect/rollout.ts'
 import { SizedRollouts } from '../../collect/sized-rollouts.ts'
 import { ofPresent, standardisePresent } from '../../maths/absent.ts'
@@ -32,7 +33,7 @@ import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import { type PpoCoefficients, PpoLoss, type PpoTerms } from './loss.ts'
 import { PolicyRate } from './policy-rate.ts'
 import { PopArt } from './pop-art.ts'
-import { type PpoSamples, type Spread, samplesOf } from './samples.ts'
+import { type PpoSamples, type Spread, samplesOf, weighSamples } from './samples.ts'
 import { badTerms, meansOf, Sums, weighted } from './sums.ts'
 import { TraceLength } from './trace-length.ts'
 
@@ -54,6 +55,7 @@ export class PPO implements Algorithm {
   readonly update: UpdateStep
   readonly episodes: Episodes
   readonly sharing: SharedRollouts | null
+  readonly actor: LaggingActor | null
   readonly group: GroupAlgorithm | null
   readonly #settings: Hyperparameters
   readonly #horizonSteps: number
@@ -78,7 +80,7 @@ export class PPO implements Algorithm {
   /** The updates on the current rollout stop when a minibatch's approximate KL exceeds this. */
   #mostKl = Number.POSITIVE_INFINITY
 
-  constructor({ settings, engine, makeEnvironments, remaking, makeUpdateStep }: AlgorithmContext) {
+  constructor({ settings, engine, makeEnvironments, remaking, makeUpdateStep, overlap }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     const { count, actionSpace } = environment
@@ -93,7 +95,7 @@ export class PPO implements Algorithm {
     this.#gradient = this.network.allocate()
     this.update = makeUpdateStep(this.network, this.parameters)
     requireOutput(this.network, 'value', 1)
-    this.#policy = createPolicyHead(this.network, actionSpace, batchRows)
+    this.#policy = createPolicyHead(this.network, actionSpace, this.network.maxBatch)
     this.episodes = new Episodes(count, settings.threshold)
     const acting = {
       environment,
@@ -106,10 +108,13 @@ export class PPO implements Algorithm {
     }
     const clipped = { policy: this.#policy, rows: batchSize }
     this.sharing = SharedRollouts.of(settings, { ...acting, clipped, maxRows: Math.max(batchSize, count), maxLag: MAX_PART_LAG })
+    this.actor = own.policyLag === 1 ? new LaggingActor(engine, acting, overlap) : null
     const random = seededRandom(settings.actorSeed, 'minibatches')
     // With one environment, log-probabilities are computed later in batches, because the kernels round a single row differently and the
     // first ratios should be exactly 1.
-    const source = this.sharing ?? new SizedRollouts({ ...acting, policy: this.#policy, scores: count > 1 }, own.environments, remaking)
+    const source =
+      this.sharing ??
+      new SizedRollouts({ ...acting, policy: this.#policy, scores: count > 1, actor: this.actor }, own.environments, remaking)
     const dealt = (rollout: RolloutSource, size: number, spread?: Spread) =>
       samplesOf(rollout, size, own, random, this.network.inputs, spread)
     this.#at = dealt(source instanceof SizedRollouts ? source.next(1) : source, batchSize)
@@ -160,6 +165,7 @@ export class PPO implements Algorithm {
     if (!complete) return iteration
     const rateShare = this.update.learningRate / learningRate
     const collected = yield* this.#advantages.estimate(this.#at, rateShare, share !== null)
+    weighSamples(this.#at)
     if (rollout.logProbs === null) this.#recordLogProbs()
     if (targetKl !== null) this.#mostKl = KL_TOLERANCE * targetKl + (this.sharing === null ? 0 : this.#klOfActors())
     // Peers that learn from the same rollout shuffle it identically, and so make the same updates.
@@ -231,6 +237,7 @@ export class PPO implements Algorithm {
 
   dispose(): void {
     this.#at.rollout.dispose()
+    this.actor?.dispose()
     this.network.dispose()
   }
 
@@ -274,6 +281,7 @@ export class PPO implements Algorithm {
     this.#sums.clear()
     for (let epoch = 0; epoch < this.#settings.epochs; epoch++) {
       this.#sums.beginEpoch()
+      this.actor?.keepUp()
       minibatches.shuffle()
       if (normalise && inGroup) {
         const sums = yield* summed(minibatches.all.flatMap(({ advantages, absent }) => powerSums(advantages, absent)))
@@ -290,9 +298,12 @@ export class PPO implements Algorithm {
   /** Writes the loss's gradient to `#gradient`, and returns the loss terms. Null if the minibatch has no present agent. */
   #differentiate(batch: Samples): PpoTerms | null {
     const { network, parameters } = this
-    const { observations, masks, memory, advantages, absent = null } = batch
+    const { observations, masks, memory, advantages, weights, absent = null } = batch
     const rows = advantages.length
     if (rows === 0 || absent?.includes(0) === false) return null
+    // A weight is positive, so weighting an advantage weights the sample's whole clipped surrogate.
+    if (weights) for (let i = 0; i < rows; i++) advantages[i]! *= weights[i]!
+    this.actor?.keepUp()
     network.forward(parameters, observations, rows, memory)
     forbidChoices(network, masks)
     if (this.#sums.epochs === 1) this.#adaptation.trace?.measure(batch)

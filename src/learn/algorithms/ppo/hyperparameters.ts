@@ -25,6 +25,7 @@ export const HYPERPARAMETERS = {
     cleanRl: 'update_epochs',
     about: 'passes over each rollout',
   },
+  policyLag: COMMON.policyLag,
   gamma: COMMON.gamma,
   lambda: { ...COMMON.lambda, initial: 0.95 },
   learningRate: COMMON.learningRate,

@@ -2,6 +2,7 @@
  * The buffers of one PPO iteration: a rollout, its samples, and their minibatches. They are recreated when the rollout or minibatch size
  * changes.
  */
+import { exp } from '../../../util/maths.ts'
 import type { SeededRandom } from '../../../util/random.ts'
 import type { RolloutSource } from '../../collect/rollout.ts'
 import { type Dealing, Minibatches, rowsOf, type Samples } from '../minibatches.ts'
@@ -12,6 +13,9 @@ import type { Hyperparameters } from './hyperparameters.ts'
  * learning.
  */
 const NORMALISED_SAMPLES = 64
+
+/** The largest importance weight, which bounds the variance that one sample can add. [Hilton et al. 2021, arXiv 2110.00641] */
+const MAX_WEIGHT = 100
 
 export interface PpoSamples<Source extends RolloutSource> {
   readonly rollout: Source
@@ -40,7 +44,8 @@ export function samplesOf<Source extends RolloutSource>(
   const { rows, observations, actions, masks, memory, logProbs, values, absent } = rollout
   const samples = {
     ...{ observations, actions, masks, absent, memory, values },
-    logProbs: logProbs ?? new Float32Array(rows),
+    logProbs: rollout.currentLogProbs ?? logProbs ?? new Float32Array(rows),
+    weights: rollout.currentLogProbs ? new Float32Array(rows) : null,
     advantages: new Float32Array(rows),
     returns: new Float32Array(rows),
     tails: adaptiveLambda ? new Float32Array(rows) : null,
@@ -53,5 +58,17 @@ export function samplesOf<Source extends RolloutSource>(
     normalise:
       spread?.normalise ??
       (normalise === 'always' || (normalise === 'auto' && Math.max(batchSize, memory?.steps ?? 0) >= NORMALISED_SAMPLES)),
+  }
+}
+
+/**
+ * Sets the weights of the decoupled loss, which corrects a policy lag. PPO then clips against the policy at the start of the update, and
+ * weights each sample by that policy's probability over the actor's. [Hilton et al. 2021, arXiv 2110.00641]
+ */
+export function weighSamples({ rollout, samples: { logProbs, weights, tails } }: PpoSamples<RolloutSource>): void {
+  if (!weights) return
+  for (let i = 0; i < weights.length; i++) {
+    weights[i] = Math.min(MAX_WEIGHT, exp(logProbs[i]! - rollout.logProbs![i]!))
+    if (tails) tails[i]! *= weights[i]!
   }
 }

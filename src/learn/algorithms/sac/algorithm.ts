@@ -71,7 +71,7 @@ export class SAC implements Algorithm {
   readonly #targets: Float32Array
   readonly #last = { actorLoss: 0, criticLoss: 0, temperature: 0, logProb: 0 }
 
-  constructor({ settings, engine, makeEnvironments, makeUpdateStep }: AlgorithmContext) {
+  constructor({ settings, engine, makeEnvironments, makeUpdateStep, overlap }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     this.#scaling = deferScaling(environment, settings)
@@ -113,6 +113,7 @@ export class SAC implements Algorithm {
     this.#intake = new Intake({
       ...own,
       source: this.#source,
+      overlap: settings.deterministic ? undefined : overlap,
       replay: this.#replay,
       episodes,
       draws: this.#draws,

@@ -5,7 +5,7 @@
  * then a single worker.
  */
 
-import { SEPARATE_RANDOM } from '../../../envs/python/tasks/options.ts'
+import { IN_HALVES, SEPARATE_RANDOM } from '../../../envs/python/tasks/options.ts'
 import { stepsInThreads } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { algorithmNamed } from '../../../learn/algorithms/registry.ts'
@@ -114,7 +114,11 @@ async function bearsCompany({ environment: { id, options }, modules: [module] }:
 function withPlan(settings: LearnerSettings, plan: MachinePlan): LearnerSettings {
   const { environment, deterministic, modules } = settings
   // Custom environments often draw from Python's global generators, which the instances of a process would share.
-  const inPython = { processes: plan.workers, ...(deterministic && modules.length > 0 ? { [SEPARATE_RANDOM]: true } : {}) }
+  const inPython = {
+    processes: plan.workers,
+    ...(plan.halves && { [IN_HALVES]: true }),
+    ...(deterministic && modules.length > 0 ? { [SEPARATE_RANDOM]: true } : {}),
+  }
   return {
     ...settings,
     environment: sourceOf(environment.id).inPython ? { ...environment, options: { ...environment.options, ...inPython } } : environment,

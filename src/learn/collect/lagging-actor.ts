@@ -1,0 +1,128 @@
+/**
+ * The actor of an on-policy algorithm with a policy lag of one: rollout k + 1 is collected with the weights from before update k. If
+ * workers step the environments, that happens during update k, whose passes pause for `advance`. Otherwise it happens after the update.
+ * Both orders give the same bits, because the actor has its own network, and nothing of a rollout is counted (steps, episodes, normaliser
+ * statistics) before the learner asks for that rollout. So a checkpoint holds the actor's weights, but no rollout.
+ */
+import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
+import type { RunningMoments } from '../../envs/wrappers/moments.ts'
+import { arenaField, type StateFields } from '../state.ts'
+import { Collector, type CollectorOptions, experienceShape } from './collector.ts'
+import { Experience } from './experience.ts'
+import { samplingPolicy } from './sampling-policy.ts'
+
+/** When this peer may collect ahead. None of it changes what is learned. */
+export interface Overlap {
+  /** Whether the environments can step while the learner computes. If not, collecting ahead only fills time in which the learner waits. */
+  readonly isParallel: boolean
+  /** Whether the run needs more steps than have been counted. */
+  needsMore(): boolean
+}
+
+export class LaggingActor {
+  /** The steps per environment that are collected ahead. */
+  length = 0
+  readonly #learning: EngineNetwork
+  readonly #network: EngineNetwork
+  readonly #parameters: Arena
+  readonly #overlap: Overlap
+  /** A buffer for the learner's parameters in canonical order. */
+  readonly #canonical: Float32Array
+  #collector!: Collector
+  #experience!: Experience
+  #moments: readonly RunningMoments[] = []
+  #hasWeights = false
+  #isAhead = false
+
+  constructor(engine: Engine, { network, environment }: CollectorOptions, overlap: Overlap) {
+    const { spec } = network
+    // The learner computes all values, so the actor leaves out the critic. A custom model and a game's rival need whole networks.
+    const isWhole = spec.own !== undefined || environment.rival !== undefined
+    this.#learning = network
+    this.#network = engine.build({ ...spec, heads: spec.heads.filter(({ name }) => isWhole || name !== 'value') }, environment.count)
+    this.#parameters = this.#network.allocate()
+    this.#canonical = new Float32Array(network.parameterCount)
+    this.#overlap = overlap
+  }
+
+  /** Resets the environments of `options`, and acts in them from now on, for rollouts of at most `mostLength` steps. */
+  enter(options: CollectorOptions, mostLength: number): Collector {
+    this.#setAhead(false)
+    this.#moments = options.environment.moments
+    this.#collector = new Collector({ ...options, network: this.#network }, samplingPolicy)
+    this.#experience = new Experience(experienceShape(options.environment, mostLength, this.#network.spec))
+    return this.#collector
+  }
+
+  /** The steps that the fastest environments have begun of the next rollout, which therefore cannot be shorter. */
+  get begunLength(): number {
+    return this.#collector.begunLength
+  }
+
+  /** Completes a rollout of `length` steps, which is valid until `begin`. Only a run's first rollout uses the learner's `parameters`. */
+  finish(parameters: Arena, length: number): Experience {
+    if (!this.#hasWeights) this.#copy(parameters)
+    this.#setAhead(false)
+    this.#stage(true)
+    this.#collector.collect(this.#parameters, 0, this.#experience, 0, length)
+    this.#stage(false)
+    for (const moments of this.#moments) moments.commit()
+    return this.#experience
+  }
+
+  /** Fixes the weights of the next rollout. Call this before the update. */
+  begin(parameters: Arena): void {
+    this.#copy(parameters)
+    this.#setAhead(this.#overlap.needsMore() && this.#collector.open(this.#parameters, 0, this.#experience, this.length))
+    this.keepUp()
+  }
+
+  /** Gives idle workers their next actions, if they can step beside the learner. The learner calls this between pieces of its work. */
+  readonly keepUp = (): void => {
+    if (this.#overlap.isParallel) this.advance(false)
+  }
+
+  /** See `Collector.advance`. */
+  advance(waits: boolean): boolean {
+    if (!this.#isAhead) return false
+    this.#stage(true)
+    if (!this.#collector.advance(waits)) this.#setAhead(false)
+    this.#stage(false)
+    return this.#isAhead
+  }
+
+  /** Acts with `parameters` from now on, because they have replaced the learner's own. */
+  follow(parameters: Arena): void {
+    if (this.#hasWeights) this.#copy(parameters)
+  }
+
+  state(fields: StateFields): void {
+    if (fields.restoring) this.#hasWeights = fields.has('actor')
+    if (this.#hasWeights) arenaField(fields, 'actor', this.#network, this.#parameters)
+  }
+
+  dispose(): void {
+    this.#network.dispose()
+  }
+
+  #setAhead(isAhead: boolean): void {
+    this.#isAhead = isAhead
+    this.#learning.interleave?.(isAhead && this.#overlap.isParallel ? this.keepUp : null)
+  }
+
+  #stage(isStaging: boolean): void {
+    for (const moments of this.#moments) moments.isStaging = isStaging
+  }
+
+  #copy(parameters: Arena): void {
+    const canonical = this.#canonical
+    this.#learning.read(parameters, canonical)
+    // The actor's slices are among the learner's and in the same order, so each moves only towards the front.
+    for (const { name, offset, length } of this.#network.slices) {
+      const from = this.#learning.slices.find((slice) => slice.name === name)!.offset
+      canonical.copyWithin(offset, from, from + length)
+    }
+    this.#network.write(this.#parameters, canonical.subarray(0, this.#network.parameterCount))
+    this.#hasWeights = true
+  }
+}

@@ -1,0 +1,34 @@
+/** Decides whether a new run with the general preset collects while it learns, and refuses a policy lag that the run cannot have. */
+import { sourceOf } from '../../envs/source.ts'
+import { assignment, flag } from '../../util/advice.ts'
+import { GrapevineError } from '../../util/errors.ts'
+
+/** A module whose step takes this many milliseconds is surely stepped in worker threads. The learner's own thread steps a fast one. */
+const LAGGING_MODULE_STEP_MS = 0.5
+
+export interface LagFacts {
+  readonly environment: string
+  readonly search?: unknown
+  readonly survey?: { readonly stepMs?: number | null } | null
+  /** `share` is the value of `--share-experience`. */
+  readonly cooperation?: { readonly share: number | string; readonly deterministic: boolean }
+}
+
+/** A lag saves time only if workers step the environments. A recurrent policy gets none, because its stored states would be stale too. */
+export function defaultLag(task: LagFacts, isRecurrent: boolean): number {
+  const isSlow = !task.cooperation?.deterministic && (task.survey?.stepMs ?? 0) >= LAGGING_MODULE_STEP_MS
+  return Number((sourceOf(task.environment).inPython || isSlow) && !isRecurrent && conflictOf(task) === null)
+}
+
+/** Throws `usage`. */
+export function requireLagFits(task: LagFacts, policyLag: unknown): void {
+  const conflict = policyLag === 1 ? conflictOf(task) : null
+  if (conflict !== null) throw new GrapevineError('usage', 'local', `${conflict}; leave ${assignment('policyLag', 1)} out.`)
+}
+
+function conflictOf({ environment, search, cooperation }: LagFacts): string | null {
+  const share = cooperation?.share ?? 'auto'
+  if (search !== undefined) return `The candidates of ${flag('search')} take turns in the same environments, so none can collect ahead`
+  if (sourceOf(environment).kind === 'program') return 'Agents in your own loop already act while the peer learns'
+  return share === 'auto' || share === 'none' ? null : `Shared rollouts (${flag('share-experience')}) have no fixed policy lag`
+}
