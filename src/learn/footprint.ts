@@ -44,6 +44,7 @@ interface Sizes {
   readonly replayCapacity?: number
   readonly byteObservations?: boolean
   readonly workers?: number
+  readonly policyLag?: number
   readonly inlineLag?: number
 }
 
@@ -98,13 +99,22 @@ export function footprint(
   learner: Sized,
   { actors, until }: Holder,
 ): { readonly inEngine: readonly Use[]; readonly beside: readonly Use[] } {
-  const { environments, rolloutLength, batchSize, replayCapacity, byteObservations = false, workers, inlineLag } = sizesOf(learner)
+  const {
+    environments,
+    rolloutLength,
+    batchSize,
+    replayCapacity,
+    byteObservations = false,
+    workers,
+    inlineLag,
+    policyLag = 0,
+  } = sizesOf(learner)
   const network = layout(learner.network)
   const { inputSize, parameterCount } = network
   const steps = environments * rolloutLength
   const isOffPolicy = replayCapacity !== undefined
   // A3C has one rollout per worker, or per actor thread if it has threads.
-  const rollouts = workers === undefined ? 1 : actors > 0 ? actors : workers
+  const rollouts = workers === undefined ? 1 + policyLag : actors > 0 ? actors : workers
   const minibatch = batchSize === undefined ? steps : isOffPolicy ? batchSize : Math.min(batchSize, steps)
   const rows = Math.max(minibatch, environments, network.memory === null ? 0 : rolloutLength)
   const laggingPolicies = inlineLag === undefined || actors > 0 ? 0 : inlineLag + 1

@@ -131,11 +131,6 @@ export function defaultEngine(hasOwnModel: boolean): PeerSettings['engine'] {
   return hasOwnModel ? OWN_MODEL_ENGINE : DEFAULT_ENGINE
 }
 
-/** Leaves one core to other programs, if at least two remain. */
-export function defaultCores(available: number): number {
-  return Math.min(available, Math.max(2, available - 1))
-}
-
 /**
  * The number of actor threads. `auto` gives one per core except the learner's, or none with `--deterministic`, because actor threads are
  * not reproducible.
@@ -183,7 +178,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const beside = hosts?.find(isLocal)?.peers
   const available = sources.cores ?? 1
   const share = coresOfRank(available, sources.variables ?? {})
-  const cores = given.cores ?? (beside === undefined ? (share ?? defaultCores(available)) : coresOfEach(share ?? available, beside + 1))
+  const cores = given.cores ?? (beside === undefined ? (share ?? available) : coresOfEach(share ?? available, beside + 1))
   // Actor threads are of no use to an observer or to agents, and cannot run a custom model.
   const threadCores = (given.observe === true && hosts === undefined) || given.network !== undefined || isAgents ? 1 : cores
   const actors = actorCount(given, threadCores)

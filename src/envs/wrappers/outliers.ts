@@ -103,11 +103,14 @@ class Ranges {
 
   /** Replaces the outliers of the row that begins at `values[from]`. Returns whether one of them was absurd. */
   screen(values: Float32Array, from: number): boolean {
-    const [elements, low, high] = [this.#elements, this.#low, this.#high]
+    const elements = this.#elements
+    const low = this.#low
+    const high = this.#high
     let isAbsurd = false
     for (let i = 0; i < elements.length; i++) {
       const at = from + elements[i]!
-      if (values[at]! < low[i]! || values[at]! > high[i]!) isAbsurd = this.#judge(values, at, i) || isAbsurd
+      const value = values[at]!
+      if (value < low[i]! || value > high[i]!) isAbsurd = this.#judge(values, at, i) || isAbsurd
     }
     return isAbsurd
   }

@@ -35,6 +35,7 @@ export function scalePictures(inner: VectorEnvironment, options: Readonly<Record
   const width = sizeOf(observationSpace)
   const apply = (values: Float32Array, row: number): void => {
     for (const { from, size, low, high } of pictures) {
+      if (low === 0 && high === 1) continue
       const scale = 1 / (high - low)
       const start = row * width + from
       for (let i = start; i < start + size; i++) values[i] = (values[i]! - low) * scale

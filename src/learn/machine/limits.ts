@@ -6,6 +6,9 @@ export const WORKER_STEP_MS = 0.1
 /** The CPU time of one round trip to a worker, on both sides and including the policy's forward pass. */
 export const EXCHANGE_CPU_MS = 0.1
 
+/** The time of a forward pass on a few rows, per parameter. Such a pass mostly waits for the weights to come from memory. */
+export const FORWARD_MS_PER_PARAMETER = 1e-6
+
 /** The least stepping time that a worker is given per request, so that the round trips stay the smaller part of its work. */
 export const WORKER_SHARE_MS = 0.2
 

@@ -1,12 +1,13 @@
 /**
  * Plans how many environment workers, environments and kernel threads a peer runs. The plan is a pure function of measurements, and the
- * same for Python environments and modules. Collecting and updating take turns, so workers and kernel threads may each use all `cores`. A
- * worker that mostly waits counts as only the fraction of a core that it keeps busy.
+ * same for Python environments and modules. Workers and kernel threads may each use all `cores`, because both sleep while they have no
+ * work. A worker that mostly waits counts as only the fraction of a core that it keeps busy.
  */
 import { usefulThreads } from '../../engines/capabilities.ts'
 import type { MachinePlan, MachineReason, StepCost } from '../../ports/machine.ts'
 import {
   EXCHANGE_CPU_MS,
+  FORWARD_MS_PER_PARAMETER,
   MAX_WORKERS,
   PACE_HEADROOM,
   WAITING_WORKERS_BYTES,
@@ -25,6 +26,12 @@ export interface Workload {
   readonly updateMs: number
   /** The samples in one update's batch. */
   readonly batch: number
+  /** The network's size. Absent in a deterministic run, which splits neither small batches nor a worker's environments. */
+  readonly parameters?: number | undefined
+  /** Whether the algorithm can collect its next rollout during an update. */
+  readonly collectsAhead?: boolean
+  /** Whether the workers are Python processes. A module's single worker is the learner's own thread. */
+  readonly inPython?: boolean
   /** The cores that actor threads leave for the kernels; 1 if the engine has no threads. */
   readonly kernelCores: number
   /** The number of environments in the manifest. */
@@ -40,15 +47,20 @@ export interface Workload {
 }
 
 export function planMachine(workload: Workload): MachinePlan {
-  const { cores, step, given, environments, batch, kernelCores } = workload
-  const threads = given.threads ?? Math.min(kernelCores, usefulThreads(batch))
-  const updateMs = workload.updateMs / Math.min(threads, usefulThreads(batch))
+  const { cores, step, given, environments, batch, kernelCores, parameters, collectsAhead, inPython } = workload
+  const threads = given.threads ?? Math.min(kernelCores, usefulThreads(batch, parameters))
+  const updateMs = workload.updateMs / Math.min(threads, usefulThreads(batch, parameters))
   const { workers, widening, reason } = planWorkers({ ...workload, updateMs })
   const collectMs = (step?.stepMs ?? 0) / workers
   const isPaced = 1_000 / (given.maxStepsPerSecond ?? Number.POSITIVE_INFINITY) > collectMs + updateMs
   const limit = isPaced ? 'pace' : paysForWorkers(step) && updateMs > collectMs ? 'updates' : reason
-  const overlaps = cores > 1 || (step !== null && mostlyWaits(step))
-  return { ...(overlaps && { overlaps }), cores, workers, environments: widening * environments, widening, threads, reason: limit, step }
+  const waits = step !== null && mostlyWaits(step)
+  const overlaps = collectsAhead && (inPython || workers > 1) && (cores > 1 || waits)
+  // Halves double the policy's forward passes. That pays only if the policy has a core to itself, and is quicker than half a worker's step.
+  const halfMs = Math.floor((widening * environments) / workers / 2) * (step?.stepMs ?? 0)
+  const halves = inPython && (workers < cores || waits) && parameters !== undefined && halfMs > parameters * FORWARD_MS_PER_PARAMETER
+  const overlap = { ...(overlaps && { overlaps }), ...(halves && { halves }) }
+  return { cores, workers, environments: widening * environments, widening, threads, ...overlap, reason: limit, step }
 }
 
 /** Whether a step is slow enough for workers to pay off. */

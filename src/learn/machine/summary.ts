@@ -23,7 +23,7 @@ export function summaryOf(plan: MachinePlan, { environment, maxStepsPerSecond }:
   const kernels = threads > 1 ? `, updates in ${threads} threads` : ''
   const limits: Readonly<Record<MachineReason, string>> = {
     unmeasured: threads + actors > 1 ? 'the cores that these run on' : 'one core',
-    fast_steps: `${workers * threads > 1 ? 'the cores that these run on' : 'one core'}, as more workers would not pay`,
+    fast_steps: `${workers * threads > 1 || plan.overlaps || plan.halves ? 'the cores that these run on' : 'one core'}, as more workers would not pay`,
     given: inPython && actors === 0 ? `env.processes=${workers}` : `the number of ${flag('actors')}`,
     cores: `${several(cores, 'core')} (${flag('cores')})`,
     memory: 'the memory that more workers would take',

@@ -31,7 +31,7 @@ export interface IntakeOptions {
   readonly learningStarts: number
   readonly updatesPerStep: number
   /** Absent if the next rollout is collected only after the updates. */
-  readonly overlap?: Overlap | undefined
+  readonly overlap?: Overlap
   /** The random stream for sampling from the replay buffer. */
   readonly draws: SeededRandom
 }

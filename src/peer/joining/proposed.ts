@@ -74,6 +74,7 @@ function leftOpen(proposed: ProposedRun, manifest: RunManifest, { rendezvous }: 
     [flag('seed')]: rendezvous?.seeded !== true,
     [flag('share-experience')]: isTimed && (manifest.experience === undefined || pooling(manifest) === 'adaptive'),
     'averaging.outer': cooperation.outer === 'auto' && (outer === undefined || hasRounds(manifest)),
+    policyLag: 'newRun' in proposed && !proposed.newRun.given?.includes('policyLag'),
     'averaging.shrink': presetShrink !== undefined && shrink === presetShrink,
   }
 }

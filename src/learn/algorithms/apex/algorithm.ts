@@ -142,7 +142,7 @@ export class ApeX implements Algorithm {
     this.#intake = new Intake({
       ...own,
       source: this.#source,
-      overlap: settings.deterministic ? undefined : overlap,
+      overlap,
       replay: this.#replay,
       episodes: this.episodes,
       draws,

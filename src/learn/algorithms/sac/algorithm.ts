@@ -113,7 +113,7 @@ export class SAC implements Algorithm {
     this.#intake = new Intake({
       ...own,
       source: this.#source,
-      overlap: settings.deterministic ? undefined : overlap,
+      overlap,
       replay: this.#replay,
       episodes,
       draws: this.#draws,

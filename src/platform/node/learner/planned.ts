@@ -5,6 +5,7 @@
  * then a single worker.
  */
 
+import { layout } from '../../../engines/layout/layout.ts'
 import { IN_HALVES, SEPARATE_RANDOM } from '../../../envs/python/tasks/options.ts'
 import { stepsInThreads } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
@@ -68,9 +69,18 @@ async function workloadOf(settings: LearnerSettings, cores: number): Promise<Wor
     // A checkpoint that contains the instances' states can only be loaded with the same number of instances.
     widenings: saves || actorsOf(settings) > 0 ? [1] : wideningsOf(settings),
     batch: updatesOf(algorithm.hyperparameters).batch,
+    parameters: settings.deterministic ? undefined : layout(settings.network).parameterCount,
+    collectsAhead: !saves && collectsAhead(settings),
+    inPython: sourceOf(settings.environment.id).inPython && actorsOf(settings) === 0,
     kernelCores: threads,
     given: { threads: chosen?.includes('threads') ? threads : undefined, workers, maxStepsPerSecond: maxStepsPerSecond ?? undefined },
   }
+}
+
+/** With a replay buffer, the steps that are made during updates depend on timing, and in a search they would be another candidate's. */
+function collectsAhead(settings: LearnerSettings): boolean {
+  const { policyLag, updatesPerStep } = settings.algorithm.hyperparameters
+  return policyLag === 1 || (updatesPerStep !== undefined && !settings.deterministic && !settings.search && actorsOf(settings) === 0)
 }
 
 async function measured({ environment: { id, options }, modules: [module] }: LearnerSettings): ReturnType<typeof measuredModule> {

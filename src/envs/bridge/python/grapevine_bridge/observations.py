@@ -67,7 +67,7 @@ def wrong(space, value):
 
 def surely_numbers(numbers):
     """Whether all float32 of a flat array can be learned from: the squares of others have no finite sum. It is quicker than a look at each."""
-    return len(numbers) <= DOT_MAX and math.isfinite(numpy.dot(numbers, numbers))
+    return len(numbers) <= DOT_MAX and math.isfinite(numbers.dot(numbers))
 
 
 def require_numbers(numbers):

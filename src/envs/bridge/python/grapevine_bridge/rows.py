@@ -21,6 +21,7 @@ from .life.variants import KeptVariant
 from .lives import LIFE_LOST
 from .mask_sources import MASK, says_mask
 from .observations import require_numbers, surely_numbers
+from .plain_steps import STEP_VALUES, PlainSteps
 from .refusal import Refusal, Trouble, reason_of
 from .rewards import reward_of
 from .worlds import SharedWorld, SoloWorld
@@ -29,8 +30,6 @@ from .worlds import SharedWorld, SoloWorld
 SEED_STRIDE = 0x9E3779B1
 # In the place of a flag: the episode ended so, and where it was last seen.
 LOST = 2
-# What Gymnasium's step returns; that of Gym, before it, returned one less.
-STEP_VALUES = 5
 LATE_MASKS = f'Warning: info["{MASK}"] is ignored, because reset gave none; give one from reset on (None allows everything).'
 
 
@@ -134,6 +133,8 @@ class Rows:
         self.observations, self.finals = both[:count], both[count:]
         self.writers = form.writers(self.observations)
         self.checks = dtype.kind == "f"
+        is_plain = type(self.worlds[0]) is SoloWorld and not (form.mask or form.lives or self.goal_infos)
+        self.plain = PlainSteps(self) if is_plain else None
 
     def made(self, at):
         instances.turn(self.first + at)
@@ -158,7 +159,6 @@ class Rows:
         return 0
 
     def step(self, payload):
-        actions = self.form.read(payload, self.worlds)
         if self.ended:
             self.flags[:] = 0
         self.steps += 1
@@ -166,16 +166,10 @@ class Rows:
         self.ended = False
         if self.is_team:
             self.over[:] = 0
-        for at in range(len(self.worlds)):
-            instances.turn(self.first + at)
-            try:
-                if at in overdue:
-                    self.attributes.give(at, self.worlds[at].env)
-                self.advance(at, actions)
-            except Refusal:
-                raise
-            except Exception as error:
-                self.lose(at, reason_of(error))
+        if self.plain is None or overdue:
+            self.advance_all(self.form.read(payload, self.worlds), overdue)
+        else:
+            self.plain.advance(payload)
         if self.checks and not surely_numbers(self.seen):
             for at in range(len(self.worlds)):
                 try:
@@ -190,6 +184,18 @@ class Rows:
             # Any step may be the last: the time limit is the other side's.
             self.report(0)
         return self.pack_finals() if self.autoreset and self.ended else 0
+
+    def advance_all(self, actions, overdue):
+        for at in range(len(self.worlds)):
+            instances.turn(self.first + at)
+            try:
+                if at in overdue:
+                    self.attributes.give(at, self.worlds[at].env)
+                self.advance(at, actions)
+            except Refusal:
+                raise
+            except Exception as error:
+                self.lose(at, reason_of(error))
 
     def render(self, row):
         """Width, height and RGB bytes; 0, 0 and the reason where there is no picture."""
@@ -220,7 +226,11 @@ class Rows:
         if isinstance(world, GameWorld):
             self.advance_game(at, world, actions[at])
             return
-        answer = world.env.step(actions[at])
+        self.take(at, world.env.step(actions[at]))
+
+    def take(self, at, answer):
+        """Writes what the step of a Gymnasium environment returned."""
+        world = self.worlds[at]
         if len(answer) != STEP_VALUES:
             raise Trouble(f"returned {len(answer)} values from step instead of observation, reward, terminated, truncated, info")
         observation, reward, terminated, truncated, info = answer
