@@ -135,7 +135,7 @@ export const LOCAL_FLAGS = {
     value: '<n>',
     type: { min: 1, max: MAX_CORES },
     help: 'cores for environment workers and kernels',
-    otherwise: 'all but one',
+    otherwise: 'all',
     inherited: 'adapted',
     combined: true,
   },

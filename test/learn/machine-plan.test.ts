@@ -50,6 +50,10 @@ test('kernel threads follow the batch and the cores, unless they are given', () 
   assert.equal(threads({ kernelCores: 16 }), 1)
   assert.equal(threads({ batch: 2_048 }), 2)
   assert.equal(threads({ batch: 2_048, kernelCores: 16 }), 8)
+  assert.deepEqual(
+    [10_000, 130_000].map((parameters) => threads({ batch: 128, parameters })),
+    [1, 2],
+  )
   assert.equal(threads({ given: { threads: 3 } }), 3)
 })
 
@@ -68,4 +72,19 @@ test('a step costs its mean without the slowest one, and its share of the quicke
   const noisy = [0.02, 0.02, 0.1, 0.15, 9].map((ms) => [ms, ms] as const)
   assert.equal(stepCostOf({ steps: noisy, resets: [], episodes: 0, workerBytes: 7 }, null, 'linux')?.stepMs, 0.02)
   assert.equal(stepCostOf({ steps: [], resets, episodes: 0, workerBytes: 7 }, null, 'linux'), null)
+})
+
+test('work is handed over only where a core is free for it', () => {
+  const handed = (workload: Partial<Workload>) => {
+    const step = { ...computing, stepMs: 0.02, cpuMs: 0.02 }
+    const plan = planMachine({ ...usual, step, inPython: true, collectsAhead: true, parameters: 10_000, ...workload })
+    return (['overlaps', 'halves'] as const).filter((name) => plan[name])
+  }
+  assert.deepEqual(handed({}), ['overlaps', 'halves'])
+  assert.deepEqual(handed({ cores: 1 }), [])
+  assert.deepEqual(handed({ inPython: false }), [])
+  assert.deepEqual(handed({ cores: 1, step: waiting }), ['overlaps', 'halves'])
+  assert.deepEqual(handed({ step: computing }), ['overlaps'])
+  assert.deepEqual(handed({ parameters: 130_000 }), ['overlaps'])
+  assert.deepEqual(handed({ collectsAhead: false }), ['halves'])
 })

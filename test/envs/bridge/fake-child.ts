@@ -8,6 +8,8 @@ import { appendFileSync, readFileSync, readSync, writeSync } from 'node:fs'
 interface Arguments {
   /** A file with one line, the process id, for each process that opened environments. */
   readonly starts: string
+  /** Whether all steps go through the bridge thread, as on Windows. */
+  readonly relayed?: boolean
   readonly length?: number
   readonly fault?: string
   readonly at?: number
@@ -33,7 +35,27 @@ function write(bytes: Uint8Array): void {
   for (let at = 0; at < bytes.length; ) at += writeSync(1, bytes, at)
 }
 
+const [ANSWER_FILE, RECEIPTS] = [3, 4]
+/** Set during a direct step. */
+let direct: { readonly place: readonly [lane: number, rowsAt: number, noticesAt: number]; readonly notices: Uint8Array[] } | null = null
+
+function answerDirectly(sequence: number, rows: Uint8Array, length: number): void {
+  const [lane, rowsAt, noticesAt] = direct!.place
+  writeSync(ANSWER_FILE, rows, 0, rows.length, rowsAt)
+  // A worker that dies while it writes its rows sends no receipt.
+  if (rows.length > 0 && rows.length < length) return
+  const noticeBytes = direct!.notices.length && writeSync(ANSWER_FILE, `[${direct!.notices}]`, noticesAt)
+  writeSync(RECEIPTS, Int32Array.of(lane, sequence, length, noticeBytes))
+  writeSync(ANSWER_FILE, Int32Array.of(sequence), 0, 4, 4 * lane)
+}
+
 function answer(kind: number, sequence: number, payload: Uint8Array, length = payload.length): void {
+  if (direct !== null && kind === 19) direct.notices.push(payload)
+  else if (direct !== null && kind === 17) answerDirectly(sequence, payload, length)
+  else answerByFrame(kind, sequence, payload, length)
+}
+
+function answerByFrame(kind: number, sequence: number, payload: Uint8Array, length = payload.length): void {
   const header = Buffer.alloc(16)
   header.writeUInt32LE(MAGIC, 0)
   header.writeUInt32LE(kind, 4)
@@ -47,6 +69,7 @@ const words = (value: unknown) => Buffer.from(JSON.stringify(value))
 function serve(): void {
   let given: Arguments = { starts: '' }
   let count = 0
+  let place = [0, 0, 0] as const
   let autoreset = true
   let steps = 0
   let faulty = false
@@ -57,10 +80,12 @@ function serve(): void {
     const kind = header.readUInt32LE(4)
     const sequence = header.readUInt32LE(8)
     const payload = read(header.readUInt32LE(12))
+    direct = kind === 6 ? { place, notices: [] } : null
     if (kind === 1) {
       const request = JSON.parse(payload.toString())
       given = request.arguments
       count = request.count
+      place = request.answerFile?.lanes[0]
       autoreset = request.autoreset
       seeds = new Array(count).fill(0)
       ages = new Array(count).fill(0)
@@ -69,7 +94,7 @@ function serve(): void {
       if (given.fault === 'refuse') answer(18, sequence, words({ code: 'make', reason: 'raised ValueError: no', message: 'no' }))
       else if (given.fault === 'other spaces') answer(16, sequence, words({ ...form, agents: 2 }))
       else if (given.fault === 'sleep at start') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)
-      else answer(16, sequence, words(form))
+      else answer(16, sequence, words({ ...form, direct: place !== undefined && !given.relayed }))
       continue
     }
     const flagsAt = 8 * count
@@ -119,7 +144,7 @@ function serve(): void {
     } else if (fault === 'print') {
       write(Buffer.from('Hello from a library that prints!'))
     } else if (fault === 'stale') {
-      answer(17, sequence - 1, whole)
+      answerByFrame(17, sequence - 1, whole)
     } else if (fault === 'long') {
       answer(17, sequence, new Uint8Array(0), 4_000_000_000)
     } else if (fault === 'flags') {

@@ -89,29 +89,30 @@ for (const [fault, reason] of [
   ['long', /announced an answer of 4000000000 bytes, which it cannot have/],
   ['flags', /answered with flags that make no sense/],
 ] as const) {
-  test(`a child with the fault "${fault}" is named, started again and counted; its rows are truncated where they were last seen`, async (context) => {
-    const { out, pids, step } = begin(context, { fault, at: 3, ...(fault === 'hang' ? { stepTimeoutMs: HANG_TIMEOUT_MS } : {}) })
-    step()
-    step()
-    step()
-    assert.deepEqual([...out.terminated, ...out.truncated], [0, 0, 1, 1])
-    assert.deepEqual([...out.rewards], [0, 0])
-    assert.deepEqual([...out.finalObservations], [2, 40, 2, 41])
-    const [age0, seed0, age1, seed1] = out.observations
-    assert.deepEqual([age0, age1], [0, 0])
-    assert.ok(seed0 !== 40 && seed1 !== 41, 'the episodes that killed it do not come back')
-    step()
-    assert.deepEqual([...out.observations], [1, seed0, 1, seed1])
-    assert.deepEqual([...out.truncated], [0, 0])
-    const [first, second, ...more] = pids()
-    assert.equal(more.length, 0)
-    assert.deepEqual([isAlive(first!), isAlive(second!)], [false, true])
-    // Warnings come with the next turn of the event loop.
-    await new Promise(setImmediate)
-    const told = warnings.filter((message) => message.startsWith(`Python process ${first} of gym:Fake-v0 (rows 0 to 1) `))
-    assert.equal(told.length, 1)
-    assert.match(told[0]!, new RegExp(`\\) ${reason.source}; it is started again .*\\(restart 1\\)`))
-  })
+  for (const relayed of [false, true])
+    test(`a ${relayed ? 'relayed' : 'direct'} child with the fault "${fault}" is named, started again and counted; its rows are truncated where they were last seen`, async (context) => {
+      const { out, pids, step } = begin(context, { fault, relayed, at: 3, ...(fault === 'hang' ? { stepTimeoutMs: HANG_TIMEOUT_MS } : {}) })
+      step()
+      step()
+      step()
+      assert.deepEqual([...out.terminated, ...out.truncated], [0, 0, 1, 1])
+      assert.deepEqual([...out.rewards], [0, 0])
+      assert.deepEqual([...out.finalObservations], [2, 40, 2, 41])
+      const [age0, seed0, age1, seed1] = out.observations
+      assert.deepEqual([age0, age1], [0, 0])
+      assert.ok(seed0 !== 40 && seed1 !== 41, 'the episodes that killed it do not come back')
+      step()
+      assert.deepEqual([...out.observations], [1, seed0, 1, seed1])
+      assert.deepEqual([...out.truncated], [0, 0])
+      const [first, second, ...more] = pids()
+      assert.equal(more.length, 0)
+      assert.deepEqual([isAlive(first!), isAlive(second!)], [false, true])
+      // Warnings come with the next turn of the event loop.
+      await new Promise(setImmediate)
+      const told = warnings.filter((message) => message.startsWith(`Python process ${first} of gym:Fake-v0 (rows 0 to 1) `))
+      assert.equal(told.length, 1)
+      assert.match(told[0]!, new RegExp(`\\) ${reason.source}; it is started again .*\\(restart 1\\)`))
+    })
 }
 
 test('a child killed between two steps is noticed at the next', (context) => {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { availableCores } from '../../../src/platform/node/cores.ts'
-import { defaultCores } from '../../../src/settings/settings.ts'
 
 const within = (cgroup: string, files: Readonly<Record<string, string>>, allowed = 16) =>
   availableCores(allowed, (path) => (path === '/proc/self/cgroup' ? cgroup : (files[path.replace('/sys/fs/cgroup/', '')] ?? null)))
@@ -21,8 +20,4 @@ test('cgroup v1: a container finds its quota at the root of the mount, and -1 is
 test('the affinity mask wins where it allows less, and where there are no cgroups', () => {
   assert.equal(within('0::/\n', { 'cpu.max': '800000 100000\n' }, 2), 2)
   assert.equal(within('', {}, 6), 6)
-})
-
-test('by default one core is left free, where that leaves two', () => {
-  assert.deepEqual([1, 2, 3, 4, 64].map(defaultCores), [1, 2, 2, 3, 63])
 })
