@@ -85,8 +85,8 @@ test('other hosts make the launcher listen on the network, and localhost divides
     const { listen, mdns, trust, cores } = settingsOf(flags)
     return [listen[0], mdns, trust, cores]
   }
-  assert.deepEqual(facts({ hosts: 'a' }), ['/ip4/0.0.0.0/tcp/0', false, true, 11])
-  assert.deepEqual(facts({ hosts: 'a', listen: '127.0.0.1:0' }), ['/ip4/127.0.0.1/tcp/0', false, true, 11])
+  assert.deepEqual(facts({ hosts: 'a' }), ['/ip4/0.0.0.0/tcp/0', false, true, 12])
+  assert.deepEqual(facts({ hosts: 'a', listen: '127.0.0.1:0' }), ['/ip4/127.0.0.1/tcp/0', false, true, 12])
   assert.deepEqual(facts({ hosts: 'localhost:3' }), ['/ip4/127.0.0.1/tcp/0', false, true, 3])
   assert.deepEqual(facts({ hosts: 'localhost', lan: true }), ['/ip4/0.0.0.0/tcp/0', true, false, 6])
   assert.deepEqual(

@@ -203,7 +203,7 @@ test("actor threads: none unless asked for, as many as asked for, or one for eac
 test('threads of the engine: as many as asked for, or at most the cores that actors leave', () => {
   assert.equal(resolve().threads, 1)
   assert.equal(resolve({ flags: { threads: '2', deterministic: true } }).threads, 2)
-  assert.equal(resolve({ cores: 8 }).threads, 7)
+  assert.equal(resolve({ cores: 8 }).threads, 8)
   assert.equal(resolve({ flags: { threads: 'auto', cores: 3 }, cores: 8 }).threads, 3)
   assert.equal(resolve({ flags: { actors: 'auto' }, cores: 8 }).threads, 1)
   assert.equal(resolve({ flags: { engine: 'tfjs' }, cores: 8 }).threads, 1)

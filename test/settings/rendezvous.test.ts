@@ -126,7 +126,7 @@ test('the ranks on a node divide its cores, once', () => {
     resolveSettings({ command: 'start', addresses: [], flags, file: null, variables, randomSeed: 1, cores: available }).cores
   assert.deepEqual(
     ['8', '64', '1', '0', 'x'].map((LOCAL_WORLD_SIZE) => cores(32, { LOCAL_WORLD_SIZE })),
-    [4, 1, 31, 31, 31],
+    [4, 1, 32, 32, 32],
   )
   assert.equal(cores(32, { LOCAL_WORLD_SIZE: '8' }, { cores: 6 }), 6)
   const step = { SLURM_STEP_TASKS_PER_NODE: '4(x2),2', SLURM_CPUS_ON_NODE: '16' }
