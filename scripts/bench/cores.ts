@@ -1,39 +1,71 @@
 /**
- * Steps a second of one daemon, over --limit seconds: on one core, on two with one environment worker, and on two with the defaults. The tasks python
- * and module compute for 2 ms a step; MuJoCo's steps are barely slow enough for workers. It needs taskset and idle cores.
+ * Steps a second of `grapevine.train` with default PPO on one core and on two, beside the machine's ceilings: one bare loop, two side by side, and
+ * two separate one-core runs. It needs taskset, idle cores, MuJoCo, dm_control, shimmy and minatar. README.md has the method.
  */
-import { setTimeout as sleep } from 'node:timers/promises'
-import { type DaemonRun, withDaemons } from './measures/daemons.ts'
+import { short } from '../../src/sim/compare/table.ts'
+import { type PinnedRun, pinned } from './measures/pinned.ts'
+import { markdownTable } from './runner/report.ts'
+import { median } from './runner/statistics.ts'
 import type { Run, Study } from './runner/study.ts'
 
-const LOOK_MS = 50
+interface CoresRun extends PinnedRun, Run<'algo' | 'episodes' | 'flags'> {
+  readonly bare?: true
+  /** The same environment in TypeScript. */
+  readonly copy?: string
+  readonly usesCopy?: true
+}
 
-export const study: Study<DaemonRun & Run<'limit'>> = {
-  setup: { peers: 1, limit: 10, cores: '0,1', flags: {} },
+/** The rate of one core that pays only for Python's steps and for training the TypeScript copy. */
+const ALLOWED = '(bare and typescript)'
+
+const RATIOS = [
+  ['two-bare', 'bare'],
+  ['one-core', 'bare'],
+  ['two-runs', 'one-core'],
+  ['two-cores', 'one-core'],
+  ['two-cores', 'two-runs'],
+  ['one-core', ALLOWED],
+  ['one-core', 'before-one-core'],
+  ['two-cores', 'before-two-cores'],
+] as const
+
+export const study: Study<CoresRun> = {
+  setup: { script: 'cores/run.py', python: 'python3', algo: 'ppo', episodes: 4, cores: ['0'], flags: {} },
   tasks: {
-    python: { env: './scripts/bench/machines/computing.py' },
-    module: { env: './scripts/bench/machines/computing.ts' },
-    cheetah: { env: 'gym:HalfCheetah-v5' },
-    hopper: { env: 'gym:Hopper-v5' },
-    ant: { env: 'gym:Ant-v5' },
+    cheetah: { env: 'cores/environments.py:cheetah', steps: 80_000 },
+    'dm-cheetah': { env: 'cores/environments.py:dm_cheetah', steps: 50_000 },
+    asterix: { env: 'cores/environments.py:asterix', steps: 80_000, episodes: 32 },
+    stock: { env: 'tasks/stock.py:Stock', copy: 'tasks/stock.ts', steps: 400_000 },
+    hopper: { env: 'cores/environments.py:hopper', steps: 60_000 },
+    ant: { env: 'cores/environments.py:ant', steps: 40_000 },
+    computing: { env: 'machines/computing.py:Computing', copy: 'machines/computing.ts', steps: 12_000 },
   },
-  sides: { 'one-core': { cores: '0' }, 'one-worker': { flags: { 'set.env.processes': '1' } }, defaults: {} },
+  defaultTasks: ['cheetah', 'dm-cheetah', 'asterix', 'stock'],
+  sides: {
+    bare: { bare: true },
+    'two-bare': { bare: true, cores: ['0', '1'] },
+    typescript: { usesCopy: true },
+    'one-core': {},
+    'two-runs': { cores: ['0', '1'] },
+    'two-cores': { cores: ['0,1'] },
+    'before-one-core': { before: '' },
+    'before-two-cores': { before: '', cores: ['0,1'] },
+  },
   seeds: { first: 1, count: 1 },
   figure: { name: 'stepsPerSecond', better: 'higher' },
-  measure: (run) =>
-    withDaemons(run, async ([daemon]) => {
-      // From one update to another, so that the time spans whole iterations.
-      const nextUpdate = async () => {
-        const { updates } = await daemon.status()
-        for (;;) {
-          await sleep(LOOK_MS)
-          const now = await daemon.status()
-          if (now.updates > updates) return { steps: now.steps, atMs: performance.now() }
-        }
-      }
-      const first = await nextUpdate()
-      await sleep(1_000 * run.limit)
-      const last = await nextUpdate()
-      return { figures: { stepsPerSecond: (1_000 * (last.steps - first.steps)) / (last.atMs - first.atMs) } }
-    }),
+  async measure(run) {
+    const env = run.usesCopy ? run.copy : run.env
+    return { figures: env === undefined ? {} : (await pinned({ ...run, env })).figures }
+  },
+  derive: (rows) => rows.filter(({ results }) => results.some(({ figures }) => 'stepsPerSecond' in figures)),
+  overall(all) {
+    const lines = [...Map.groupBy(all, ({ task }) => task)].map(([task, rows]) => {
+      const rate = (side: string): number =>
+        side === ALLOWED
+          ? 1 / (1 / rate('bare') + 1 / rate('typescript'))
+          : median(rows.find((row) => row.side === side)?.results.flatMap(({ figures }) => figures.stepsPerSecond ?? []) ?? [])
+      return [task, ...RATIOS.map(([over, under]) => rate(over) / rate(under)).map((ratio) => (Number.isNaN(ratio) ? '' : short(ratio)))]
+    })
+    return { text: markdownTable(['task', ...RATIOS.map((pair) => pair.join(' / '))], lines) }
+  },
 }

@@ -20,7 +20,7 @@ export const study: Study<Run<'env' | 'steps' | 'python'> & { readonly library: 
   seeds: { first: 1, count: 3 },
   figure: { name: 'cpuSeconds', better: 'lower' },
   async measure({ library, env, steps, seed, python, settings = {} }) {
-    if (library === 'grapevine') useBuiltPackage()
+    if (library === 'grapevine') await useBuiltPackage()
     const program = await requirePython(python, 'hindsight/run.py', [library, env, steps, seed, scratchFolder(), JSON.stringify(settings)])
     return { figures: await nextLine<{ cpuSeconds: number; success: number }>(program) }
   },

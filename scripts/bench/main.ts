@@ -38,7 +38,8 @@ async function bench(name: string): Promise<void> {
   const overall = study.overall?.(rows)
   if (overall !== undefined) console.log(`\n${overall.text}`)
   const command = ['npm run bench --', name, ...args].join(' ')
-  if (plan.svg !== undefined) writeFileSync(plan.svg, overall ? drawPicture({ ...overall.picture, command }) : plot(name, command, rows))
+  if (plan.svg !== undefined)
+    writeFileSync(plan.svg, overall?.picture ? drawPicture({ ...overall.picture, command }) : plot(name, command, rows))
 }
 
 function helpOf({ setup, tasks = {}, defaultTasks, sides = {}, defaultSides, peers = [], seeds }: Study): string[] {

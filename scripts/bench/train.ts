@@ -29,7 +29,7 @@ export const study: Study<Run<'env' | 'threshold' | 'limit' | 'python'> & { read
   figure: { name: 'seconds', better: 'lower' },
   async measure({ library, env, threshold, seed, limit, python }) {
     const dataDir = scratchFolder()
-    if (library === 'grapevine') useBuiltPackage()
+    if (library === 'grapevine') await useBuiltPackage()
     const beganMs = performance.now()
     const elapsed = () => (performance.now() - beganMs) / 1_000
     const program = await requirePython(python, 'train/run.py', [library, env, threshold, seed, limit, dataDir])

@@ -32,7 +32,7 @@ const UNUSED = /\.d\.ts$|\/built-from\.json$|\/platform\/browser\/built\//
 
 /** Throws if this is a clone that cannot be built. */
 export async function ownPackage(): Promise<Package> {
-  const root = IS_SOURCE ? await built() : ROOT
+  const root = IS_SOURCE ? await builtFolder() : ROOT
   const paths = (await pathsBelow(root, 'lib')).filter(([name]) => !UNUSED.test(name))
   const files = await sourceFiles(new Map([...paths, ['package.json', join(root, 'package.json')]]))
   return { files, agent: await readFile(join(root, AGENT), 'utf8') }
@@ -48,7 +48,8 @@ export async function sourcesId(): Promise<string> {
   return treeId(await sourceFiles(new Map([...sources, ...inputs.map((name) => [name, join(ROOT, name)] as const)])))
 }
 
-async function built(): Promise<string> {
+/** The folder with a build of this clone's current sources, which is made if there is none. */
+export async function builtFolder(): Promise<string> {
   const id = await sourcesId()
   if ((await readFile(join(ROOT, 'dist', BUILT_FROM), 'utf8').catch(() => null)) === JSON.stringify(id)) return join(ROOT, 'dist')
   const cache = join(ROOT, 'node_modules/.cache/grapevine-hosts')

@@ -18,6 +18,8 @@ export interface Setup {
   readonly limit: number
   readonly python: string
   readonly fastest: boolean
+  /** Another checkout, built, that runs in place of this one. A side sets it to '', and then runs only with --before. */
+  readonly before: string
   readonly flags: Flags
 }
 
@@ -55,6 +57,6 @@ export interface Study<R extends Run = Run & Partial<Setup>> {
   measure(run: R): Promise<Result>
   /** Figures that depend on all sides of a task, such as the steps to a return that the baseline sets. */
   derive?(rows: readonly Row[]): readonly Row[]
-  /** What all tasks show together: printed last, and plotted in place of their curves. */
-  overall?(rows: readonly Row[]): { readonly text: string; readonly picture: Omit<Picture, 'command'> }
+  /** What all tasks show together: printed last, and its picture plotted in place of their curves. */
+  overall?(rows: readonly Row[]): { readonly text: string; readonly picture?: Omit<Picture, 'command'> }
 }
