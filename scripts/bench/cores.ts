@@ -32,9 +32,9 @@ const RATIOS = [
 export const study: Study<CoresRun> = {
   setup: { script: 'cores/run.py', python: 'python3', algo: 'ppo', episodes: 4, cores: ['0'], flags: {} },
   tasks: {
-    cheetah: { env: 'cores/environments.py:cheetah', steps: 80_000 },
-    'dm-cheetah': { env: 'cores/environments.py:dm_cheetah', steps: 50_000 },
-    asterix: { env: 'cores/environments.py:asterix', steps: 80_000, episodes: 32 },
+    cheetah: { env: 'cores/environments.py:cheetah', steps: 60_000 },
+    'dm-cheetah': { env: 'cores/environments.py:dm_cheetah', steps: 40_000 },
+    asterix: { env: 'cores/environments.py:asterix', steps: 60_000, episodes: 32 },
     stock: { env: 'tasks/stock.py:Stock', copy: 'tasks/stock.ts', steps: 400_000 },
     hopper: { env: 'cores/environments.py:hopper', steps: 60_000 },
     ant: { env: 'cores/environments.py:ant', steps: 40_000 },

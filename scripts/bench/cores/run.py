@@ -55,7 +55,7 @@ def train(run: dict[str, Any]) -> dict[str, Any]:
     policy = grapevine.train(
         find(run["env"]),
         run["steps"],
-        algo=run["algo"],
+        algo=run.get("algo", "ppo"),
         seed=run["seed"],
         data_dir="run",
         callback=lambda now: reports.append((time.monotonic(), now)),

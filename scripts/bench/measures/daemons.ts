@@ -20,9 +20,7 @@ const ORPHAN_MINUTES = 15
 const LOCAL = /^--set=(maxStepsPerSecond|minPeriodMs|env\.python|env\.processes)=/
 
 export interface DaemonRun extends Run<'env' | 'peers' | 'flags'> {
-  /** Those that all daemons share, as taskset takes them. */
-  readonly cores?: string
-  /** What each daemon's command begins with, in place of that. */
+  /** What each daemon's command begins with. */
   readonly prefixes?: readonly (readonly string[])[]
   /** What it ends with. */
   readonly suffixes?: readonly (readonly string[])[]
@@ -32,11 +30,10 @@ export interface DaemonRun extends Run<'env' | 'peers' | 'flags'> {
 
 /** Calls `use` once all run, the creator first, and stops them afterwards. They begin to train together. */
 export async function withDaemons<T>(run: DaemonRun, use: (all: readonly [Daemon, ...Daemon[]]) => Promise<T>): Promise<T> {
-  const { env, peers, seed, flags, cores, prefixes = [], suffixes = [], launcher = LAUNCHER } = run
-  const pinned = cores === undefined ? [] : ['taskset', '-c', cores]
+  const { env, peers, seed, flags, prefixes = [], suffixes = [], launcher = LAUNCHER } = run
   let started = 0
   const start = (...command: string[]) =>
-    new Daemon([...(prefixes[started] ?? pinned), ...command, ...(suffixes[started++] ?? []), `--wait-for-peers=${peers - 1}`])
+    new Daemon([...(prefixes[started] ?? []), ...command, ...(suffixes[started++] ?? []), `--wait-for-peers=${peers - 1}`])
   const words = wordsOf({ env, seed: String(seed), ...flags })
   const all: [Daemon, ...Daemon[]] = [start(process.execPath, launcher, 'start', ...words)]
   try {

@@ -17,12 +17,17 @@ const LOOK_MS = 1_000
 /** The share of a run's steps that is not timed, because workers start and V8 compiles. */
 export const WARM_UP = 0.2
 
+/** Where Python caches compiled modules, so that runs start quickly and write nothing into another checkout. */
+const BYTECODE = join(import.meta.dirname, '../../../node_modules/.cache/bench-bytecode')
+
 export interface PinnedRun extends Run<'env' | 'steps' | 'python'> {
   /** Relative to scripts/bench. It gets the run as JSON, and prints a Report as its last line. */
   readonly script: string
   /** One program runs for each entry, all at once, on those cores as taskset lists them. */
   readonly cores: readonly string[]
   readonly before?: string
+  /** Of `grapevine.train`. */
+  readonly keywords?: Readonly<Record<string, unknown>>
 }
 
 /** Seconds are those of the machine's monotonic clock, which all processes share. */
@@ -67,7 +72,7 @@ export async function pinned(run: PinnedRun) {
 async function reportOf(run: PinnedRun, cores: string, logFile: string): Promise<Report> {
   const python = run.python.includes('/') ? resolve(run.python) : run.python
   const words = ['-c', cores, python, join(import.meta.dirname, '..', run.script), JSON.stringify(run)]
-  const env = { ...process.env, BENCH_LOG: logFile, MUJOCO_GL: 'disable', PYTHONDONTWRITEBYTECODE: '1' }
+  const env = { ...process.env, BENCH_LOG: logFile, MUJOCO_GL: 'disable', PYTHONPYCACHEPREFIX: BYTECODE, PYTHONDONTWRITEBYTECODE: '' }
   const { stdout } = await promisify(execFile)('taskset', words, { cwd: scratchFolder(), env, maxBuffer: Infinity })
   return JSON.parse(stdout.trimEnd().split('\n').at(-1)!)
 }
