@@ -4,7 +4,7 @@
  */
 import type { BackendName, EngineName } from '../ports/learner-settings.ts'
 import { MEMORY_MAXIMUM_PAGES } from './wasm/kernels/limits.ts'
-import { partsOf, partsOfSmall } from './wasm/kernels/parts.ts'
+import { partsOf } from './wasm/kernels/parts.ts'
 
 interface Features {
   /** Recurrent layers (GRU). */
@@ -51,12 +51,9 @@ export const BACKEND_NAMES: readonly BackendName[] = ['tensorflow', 'wasm', 'cpu
 
 export const DEFAULT_ENGINE: EngineName = 'wasm'
 
-/**
- * The largest number of threads that an engine with the `threads` feature can use on a batch of `rows` rows. Give the network's number of
- * `parameters` unless the engine is deterministic.
- */
-export function usefulThreads(rows: number, parameters = 0): number {
-  return partsOf(rows) > 1 ? partsOf(rows) : partsOfSmall(rows, parameters)
+/** The largest number of threads that an engine with the `threads` feature can use on a batch of `rows` rows. */
+export function usefulThreads(rows: number): number {
+  return partsOf(rows)
 }
 
 /** The preferred engine among those with `feature`. */

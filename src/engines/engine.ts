@@ -157,7 +157,7 @@ export interface EngineOptions {
   readonly backend?: BackendName | undefined
   /** `wasm` only: a memory to build in, shared with other threads. If absent, the engine creates its own. */
   readonly memory?: WebAssembly.Memory
-  /** `wasm` only: the number of threads that share large batches (default 1). With `deterministic`, any number gives the same bits. */
+  /** `wasm` only: the number of threads that share batches of 1024 rows or more (default 1). Results are bit-identical for any number. */
   readonly threads?: number
 }
 

@@ -102,18 +102,6 @@ function pass(network: WasmNetwork, from: number, to: number) {
   return { outputs, gradient: canonical }
 }
 
-test('threads that share a small batch of a large network give the gradient of all its rows', () => {
-  const large: NetworkSpec = { ...conv, torso: [...conv.torso, { kind: 'dense', units: 5_000, activation: 'tanh' }] }
-  const [one, three] = [1, 3].map((threads) => createWasmEngine({ deterministic: false, threads }).build(large, 500))
-  for (const batch of [128, 209, 500]) {
-    const [alone, shared] = [pass(one!, 0, batch).gradient, pass(three!, 0, batch).gradient]
-    const squares = (values: Float32Array) => values.reduce((sum, value) => sum + value * value, 0)
-    const error = Math.sqrt(squares(alone.map((value, i) => value - shared[i]!)) / squares(alone))
-    // The first batch is always shared, so its sums are rounded differently.
-    assert.ok(error < 1e-5 && (batch > 128 || error > 0), `${batch}: ${error}`)
-  }
-})
-
 test('work that is interleaved with a pass changes no bit', () => {
   for (const threads of [1, 2]) {
     const network = engines.get(threads)!.build(conv, 1_300)

@@ -50,10 +50,6 @@ test('kernel threads follow the batch and the cores, unless they are given', () 
   assert.equal(threads({ kernelCores: 16 }), 1)
   assert.equal(threads({ batch: 2_048 }), 2)
   assert.equal(threads({ batch: 2_048, kernelCores: 16 }), 8)
-  assert.deepEqual(
-    [10_000, 130_000].map((parameters) => threads({ batch: 128, parameters })),
-    [1, 2],
-  )
   assert.equal(threads({ given: { threads: 3 } }), 3)
 })
 

@@ -9,7 +9,7 @@ import { Interleaving } from './interleaving.ts'
 import type { Helpers } from './kernels/helper.ts'
 import type { Kernels } from './kernels/load.ts'
 import type { Heap } from './kernels/memory.ts'
-import { partsOf, partsOfSmall } from './kernels/parts.ts'
+import { partsOf } from './kernels/parts.ts'
 import { COEFFICIENTS, takeStep } from './optimisers.ts'
 import { Packing } from './packing.ts'
 import { KernelPasses, shape } from './passes.ts'
@@ -47,8 +47,8 @@ export class KernelNetwork implements WasmNetwork {
   readonly #coefficients: Float32Array
   readonly #owned: number[] = []
 
-  /** `helpers` provides the threads that share large batches. `smallThreads` is the number of threads that may share a small one. */
-  constructor(spec: NetworkSpec, maxBatch: number, kernels: Kernels, heap: Heap, helpers: (() => Helpers) | null = null, smallThreads = 1) {
+  /** `helpers` provides the threads that share large batches. */
+  constructor(spec: NetworkSpec, maxBatch: number, kernels: Kernels, heap: Heap, helpers: (() => Helpers) | null = null) {
     if (!Number.isSafeInteger(maxBatch) || maxBatch < 1) {
       throw shape(`A network needs room for a whole number of rows, at least 1, and was asked to take ${maxBatch}.`)
     }
@@ -62,16 +62,11 @@ export class KernelNetwork implements WasmNetwork {
     this.#heap = heap
     this.#coefficients = heap.floats(this.#allocate(COEFFICIENTS * 4), COEFFICIENTS)
     this.#interleaving = new Interleaving(kernels.exports)
-    const sharedParts = (batch: number) =>
-      partsOf(batch) > 1 ? partsOf(batch) : Math.min(smallThreads, partsOfSmall(batch, made.parameterCount))
-    const mostParts = Math.max(partsOf(maxBatch), Math.min(smallThreads, partsOfSmall(maxBatch, made.parameterCount)))
     const options = {
-      sharedParts,
-      mostParts,
       run: this.#interleaving.run,
       ...{ maxBatch, kernels: kernels.exports, heap, packing: this.#packing, coefficients: this.#coefficients },
       allocate: (bytes: number) => this.#allocate(bytes),
-      helpers: mostParts > 1 && helpers !== null ? helpers() : null,
+      helpers: partsOf(maxBatch) > 1 && helpers !== null ? helpers() : null,
       address: (arena: Arena) => this.address(arena),
     }
     this.#acting = made.memory === null ? new KernelPasses(made, options, null) : new RecurrentPasses(made, made.memory, options)

@@ -19,9 +19,6 @@ import { plan } from './plan.ts'
 import { type Program, STEP_WORDS, type Step, writeSteps } from './steps.ts'
 import type { WayToActions } from './to-actions.ts'
 
-/** The chunks of a small batch's parts are multiples of this many rows, so that two threads never write to one cache line. */
-const ROW_BLOCK = 16
-
 /** A list of steps that has been written to the kernels' memory. */
 interface Loaded {
   readonly address: number
@@ -54,9 +51,6 @@ export interface PassOptions {
   readonly allocate: Allocate
   /** The threads that share large batches, or null for a single thread. */
   readonly helpers: Helpers | null
-  /** The number of parts of a batch that the helpers share. It is never above `mostParts`. */
-  sharedParts(batch: number): number
-  readonly mostParts: number
   /** The arena layout, to which these passes append their parameters. */
   readonly packing: Packing
   /** The buffer from which axpy reads its factor. */
@@ -121,7 +115,7 @@ export class KernelPasses implements Critics {
     this.#toActions = made.toActions === null ? null : { ...this.#pass(made.toActions), actions: this.#actionOutput(made.toActions) }
     // A layer norm's backward step always writes its parameter gradient too, so `actionGradient` needs a buffer to discard it in.
     const isTwofold = made.toActions?.perChunk.some(({ kind }) => kind === 'normGradient') === true
-    const partials = Math.max(Number(isTwofold), helpers === null ? Math.min(1, partsOf(maxBatch) - 1) : options.mostParts - 1)
+    const partials = Math.max(Number(isTwofold), helpers === null ? Math.min(1, partsOf(maxBatch) - 1) : partsOf(maxBatch) - 1)
     this.#partialStride = roundUp(packing.size * 4, BLOCK_ALIGNMENT)
     this.#partials = partials === 0 ? 0 : allocate(partials * this.#partialStride)
     made.outputs.forEach((buffers, index) => {
@@ -212,7 +206,7 @@ export class KernelPasses implements Critics {
     const chunk = this.#chunk
     const observations = this.#observations
     kernels.run(once.address, once.count, 0, chunk, parameters, observations, gradient, 0, batch)
-    if (helperStride === null || this.#options.sharedParts(batch) === 1) {
+    if (helperStride === null || partsOf(batch) === 1) {
       this.#options.run(perChunk.address, 0, perChunk.count, chunk, parameters, observations, gradient, 0, batch)
     } else if (helpers === null) this.#runAlone(pass, parameters, gradient, batch)
     else this.#runHelped(helpers, pass, parameters, gradient, batch)
@@ -233,13 +227,11 @@ export class KernelPasses implements Critics {
       if (!shares) return this.#runAlone(pass, parameters, gradient, batch)
       const { address, count } = pass.perChunk
       const [partials, stride] = [this.#partials, this.#partialStride]
-      const parts = this.#options.sharedParts(batch)
-      const chunk = Math.min(this.#chunk, Math.floor(batch / parts / ROW_BLOCK) * ROW_BLOCK)
       helpers.share(
-        [address, pass.helperStride!, count, chunk, parameters, this.#observations, gradient, partials, stride, batch, parts],
+        [address, pass.helperStride!, count, this.#chunk, parameters, this.#observations, gradient, partials, stride, batch],
         this.#options.run,
       )
-      if (gradient !== 0) for (let part = 1; part < parts; part++) this.#add(gradient, partials + (part - 1) * stride)
+      if (gradient !== 0) for (let part = 1; part < partsOf(batch); part++) this.#add(gradient, partials + (part - 1) * stride)
     })
   }
 

@@ -45,7 +45,7 @@ export function createWasmEngine(options: WasmEngineOptions): WasmEngine {
     kernels: kernels.build,
     build: (spec, maxBatch) => {
       requireLayers(spec, 'the engine wasm', `use ${flag('engine', 'tfjs')}`)
-      return new KernelNetwork(spec, maxBatch, kernels, heap, helpers, options.deterministic ? 1 : threads)
+      return new KernelNetwork(spec, maxBatch, kernels, heap, helpers)
     },
   }
 }

@@ -26,7 +26,7 @@ export interface Workload {
   readonly updateMs: number
   /** The samples in one update's batch. */
   readonly batch: number
-  /** The network's size. Absent in a deterministic run, which splits neither small batches nor a worker's environments. */
+  /** The network's size. Absent in a deterministic run, whose environments step together. */
   readonly parameters?: number | undefined
   /** Whether the algorithm can collect its next rollout during an update. */
   readonly collectsAhead?: boolean
@@ -48,8 +48,8 @@ export interface Workload {
 
 export function planMachine(workload: Workload): MachinePlan {
   const { cores, step, given, environments, batch, kernelCores, parameters, collectsAhead, inPython } = workload
-  const threads = given.threads ?? Math.min(kernelCores, usefulThreads(batch, parameters))
-  const updateMs = workload.updateMs / Math.min(threads, usefulThreads(batch, parameters))
+  const threads = given.threads ?? Math.min(kernelCores, usefulThreads(batch))
+  const updateMs = workload.updateMs / Math.min(threads, usefulThreads(batch))
   const { workers, widening, reason } = planWorkers({ ...workload, updateMs })
   const collectMs = (step?.stepMs ?? 0) / workers
   const isPaced = 1_000 / (given.maxStepsPerSecond ?? Number.POSITIVE_INFINITY) > collectMs + updateMs

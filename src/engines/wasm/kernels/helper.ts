@@ -18,7 +18,7 @@ import { newWorker } from '../../../util/threads/new-worker.ts'
 import { HELPER_DEADLINE_MS, HELPER_START_MS } from './limits.ts'
 import { instantiate, type KernelExports, type Kernels } from './load.ts'
 import type { Heap } from './memory.ts'
-import { firstRowOf } from './parts.ts'
+import { firstRowOf, partsOf } from './parts.ts'
 import { Payoff } from './payoff.ts'
 
 const SPINS = 20_000
@@ -45,10 +45,9 @@ export type SharedPass = readonly [
   partials: number,
   partialStride: number,
   batch: number,
-  parts: number,
 ]
 
-const PASS_WORDS: SharedPass['length'] = 11
+const PASS_WORDS: SharedPass['length'] = 10
 
 interface HelperData {
   readonly helper: 'kernels'
@@ -101,7 +100,7 @@ export class Helpers {
    */
   share(pass: SharedPass, run: KernelExports['run']): void {
     const { words, numbers } = this.#taker
-    const parts = pass[10]
+    const parts = partsOf(pass[9])
     numbers.set(pass)
     Atomics.store(words, DONE, 0)
     Atomics.store(words, OPEN, parts)
@@ -132,10 +131,11 @@ class PartTaker {
       if (Atomics.compareExchange(words, OPEN, open, open - 1) !== open) continue
       // Read the pass only after claiming a part, because only then is it guaranteed not to change.
       const pass = this.numbers as unknown as SharedPass
-      const [steps, stepsStride, count, chunk, parameters, observations, gradient, partials, partialStride, batch, parts] = pass
+      const [steps, stepsStride, count, chunk, parameters, observations, gradient, partials, partialStride, batch] = pass
+      const parts = partsOf(batch)
       const part = parts - open
       const into = gradient === 0 || part === 0 ? gradient : partials + (part - 1) * partialStride
-      const [begin, end] = [firstRowOf(part, batch, chunk, parts), firstRowOf(part + 1, batch, chunk, parts)]
+      const [begin, end] = [firstRowOf(part, batch, chunk), firstRowOf(part + 1, batch, chunk)]
       run(steps + this.#thread * stepsStride, 0, count, chunk, parameters, observations, into, begin, end)
       if (Atomics.add(words, DONE, 1) === parts - 1) Atomics.notify(words, DONE)
     }
