@@ -5,6 +5,7 @@
  */
 import type { EpisodeInfo } from '../../ports/info.ts'
 import type { TeamStep } from '../types.ts'
+import { wasIdle } from './team-rows.ts'
 
 /** Called when an episode ends. `row` is the first row of that episode's environment. */
 export type EpisodeEnd = (row: number, episodeReturn: number, length: number, info?: EpisodeInfo) => void
@@ -34,6 +35,7 @@ export class RunningEpisodes {
   add(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep, finalInfo?: FinalInfo, first = 0): void {
     const agents = team?.agents ?? 1
     for (let at = 0; at < rewards.length; at += agents) {
+      if (wasIdle(team, at)) continue
       for (let i = at; i < at + agents; i++) {
         this.returns[first + i]! += rewards[i]!
         this.lengths[first + i]! += 1

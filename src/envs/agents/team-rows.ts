@@ -1,5 +1,5 @@
 /** Helpers that maintain `TeamRows` for vector environments with several agents. Nothing is allocated per step. */
-import type { BoxSpace, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
+import type { BoxSpace, TeamRows, TeamStep, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { overlay } from '../wrappers/layer.ts'
 
 /** Allocates the flags for `rows` rows, in environments of `agents` agents each. All agents start as present. */
@@ -11,6 +11,11 @@ export function teamRows(agents: number, rows: number): TeamRows {
 export function blankObservation({ low, high }: BoxSpace, rows = 1): Float32Array {
   const width = low.length
   return Float32Array.from({ length: rows * width }, (_, i) => Math.min(high[i % width]!, Math.max(low[i % width]!, 0)))
+}
+
+/** Whether the last step of `row` lay between two episodes, such as a step that only reset it. */
+export function wasIdle(team: TeamStep | undefined, row: number): boolean {
+  return team?.agents === 1 && team.absent[row] === 1
 }
 
 /** Marks each absent agent's step as `TeamStep` specifies: terminated, not truncated, and with a zeroed final observation. */

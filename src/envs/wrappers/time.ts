@@ -1,6 +1,7 @@
 /** The wrappers timeLimit and frameStack, which keep state across steps. */
 import { assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { wasIdle } from '../agents/team-rows.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../limits.ts'
 import { readOptions } from '../options.ts'
 import { sizeOf } from '../spaces.ts'
@@ -41,6 +42,7 @@ export function limitSteps(inner: VectorEnvironment, options: Options): Layer {
         let late = false
         for (let row = 0; row < count; row++) {
           flags[row] = 0
+          if (wasIdle(team, row)) continue
           const ended = (out.terminated[row]! | out.truncated[row]!) !== 0
           const begunAgain = team === undefined ? ended : team.over[row] === 1
           const over = ++elapsed[row]! >= steps

@@ -4,6 +4,7 @@
  * a termination. Outside training, the wrapper only holds its statistics.
  */
 import { GrapevineError } from '../../util/errors.ts'
+import { wasIdle } from '../agents/team-rows.ts'
 import { readOptions } from '../options.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 import { ClockSearch } from './clock.ts'
@@ -80,7 +81,9 @@ class StepCounter {
 
   begin(row: number, observations: Float32Array): void {
     this.#elapsed[row] = this.#returns[row] = 0
-    this.#clock.see(observations, row * this.#width, 0)
+    const { team } = this.#inner
+    // A row that is between two episodes has no observation yet.
+    if (team?.agents !== 1 || team.present[row] === 1) this.#clock.see(observations, row * this.#width, 0)
   }
 
   count(out: VectorBuffers): void {
@@ -90,7 +93,7 @@ class StepCounter {
     const lengthsVary = this.#countSteps(out)
     if (!this.#values.options.popArt) this.#countReturns(out, lengthsVary)
     for (let row = 0; row < elapsed.length; row++) {
-      if (terminated[row] === 1 && !lengthsVary) this.#countHorizon(elapsed[row]!)
+      if (terminated[row] === 1 && !lengthsVary && !wasIdle(this.#inner.team, row)) this.#countHorizon(elapsed[row]!)
       if ((terminated[row]! | truncated[row]!) === 0) this.#clock.see(observations, row * this.#width, elapsed[row]!)
       else this.begin(row, observations)
     }
@@ -105,6 +108,7 @@ class StepCounter {
     const limit = lengths[TIME_LIMIT]!
     const absent = this.#inner.team?.absent
     for (let row = 0; row < terminated.length; row++) {
+      if (wasIdle(this.#inner.team, row)) continue
       const length = ++this.#elapsed[row]!
       if (length > lengths[LONGEST]!) lengths[LONGEST] = length
       if (truncated[row] === 1) {
