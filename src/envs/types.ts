@@ -185,6 +185,7 @@ export interface Movers {
  * The per-agent flags of a vector step: [n], 0 or 1, with `agents` adjacent rows per environment. A row's `terminated` and `truncated` are
  * that agent's own. An absent agent's step is flagged terminated, so that no value, trace, stacked frame or recurrent state carries across
  * it, and nothing is learned from it. One agent with lives is a team of one: a lost life terminates its row, but the episode is not `over`.
+ * So is a row of a vector environment that cannot reset single rows: it is absent between its episodes.
  */
 export interface TeamStep {
   readonly agents: number
@@ -217,6 +218,12 @@ export interface Lanes {
    * `team` and `movers`.
    */
   finish(lane: number, out: VectorBuffers): void
+}
+
+/** A user's vector environment in Python. Its rows may share one random stream, so its steps depend on how the rows are divided. */
+export interface OwnVector {
+  /** The number of environments in a vector that was given as an instance. Null if it can be created with any number. */
+  readonly size: number | null
 }
 
 /** `count` environments (or agents) as rows. */
@@ -350,6 +357,8 @@ export interface EnvironmentSpec {
   readonly drawn?: Readonly<Record<string, unknown>> | undefined
   /** The known wrappers inside the environment whose running statistics are not saved. */
   readonly unsaved?: readonly { readonly name: string; readonly of: 'observations' | 'rewards' }[] | undefined
+  /** Set for a Python environment that the user gave as a vector environment. */
+  readonly vector?: OwnVector | undefined
   /** A Python environment's original spaces, which are stored in its policy files. */
   readonly storedSpaces?: readonly StoredSpaces[] | undefined
   /** The cost of a step on this machine, for a Python environment that was timed when it was described. */

@@ -474,7 +474,11 @@ export async function createLearner(
     warn,
     overlap: { isParallel: settings.machine?.overlaps === true, needsMore: (): boolean => core.needsMore },
     remaking: {
-      least: Math.max(settings.machine?.workers ?? 1, Number(settings.environment.options.processes) || 1),
+      // A vector environment of a fixed size would step all its rows anyway.
+      least:
+        settings.machine?.reason === 'one_vector'
+          ? settings.machine.environments
+          : Math.max(settings.machine?.workers ?? 1, Number(settings.environment.options.processes) || 1),
       make: (count) => make(count, true),
     },
     makeUpdateStep: (network, parameters) => new UpdateStep(network, parameters, optimiser(hyperparameters), complete.algorithm),

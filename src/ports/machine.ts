@@ -21,6 +21,7 @@ export interface StepCost {
  * - `pace`: `maxStepsPerSecond` is the limit.
  * - `refused`: the environment could not be created in more workers or instances.
  * - `shared_state`: a module's instances depend on each other, and `--deterministic` requires the same results on any machine.
+ * - `one_vector`: the user's vector environment has a fixed size, or `--deterministic` keeps it whole.
  */
 export type MachineReason =
   | 'unmeasured'
@@ -33,6 +34,7 @@ export type MachineReason =
   | 'pace'
   | 'refused'
   | 'shared_state'
+  | 'one_vector'
 
 /** The settings that the user gave explicitly, and that the machine plan must not change. */
 export type Chosen = 'actors' | 'threads' | 'environments' | 'rolloutLength'

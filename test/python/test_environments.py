@@ -126,8 +126,6 @@ class Kinds(unittest.TestCase):
             first, second = made(environment_of(env, None))
             self.assertIsNot(first, second)
             self.assertEqual(second.breaks, 70)
-        with self.assertRaisesRegex(TypeError, "n_envs="):
-            environment_of(gym.make_vec("CartPole-v1", 2), None)
 
 
 class Sentences(unittest.TestCase):

@@ -16,3 +16,5 @@ test('steps over several calls and peers', { skip }, () => runPython('test_steps
 test('a callback sets attributes', { skip }, () => runPython('test_curriculum'))
 
 test('agents with different spaces, and games in turns', { skip }, () => runPython('test_agents'))
+
+test('vector environments', { skip }, () => runPython('test_vectors'))

@@ -54,15 +54,16 @@ export function surveyEnvironment(id: string, options: Options, { instances, dep
     const { digests } = play(makeVectorEnv(id, count, { ...options, ...more }, QUIET), { nowMs, depth }, alone, begun)
     return digests.every((digest, step) => digest === alone.digests[step])
   }
-  // A module's own vector form is not tried with a second row, because its rows may legitimately share one random stream.
-  const hasCompany = instances > 1 && (sourceOf(id).inPython || findEnvironment(id, options).makeVector === undefined)
+  // A user's own vector environment is not tried with a second row, because its rows may legitimately share one random stream.
+  const spec = findEnvironment(id, options)
+  const hasCompany = instances > 1 && (sourceOf(id).inPython ? spec.vector : spec.makeVector) === undefined
   if (depth === 'brief' && (!hasCompany || nowMs() - beganMs > SURVEY_REPEAT_MS)) return { ...found, differs: null }
   if (!hasCompany) return { ...found, differs: repeats(1) ? null : 'unseeded' }
   // The two test instances share a process if any two instances of the run would.
   const placed = sourceOf(id).inPython ? { processes: Number(options.processes ?? 1) >= instances ? 2 : 1 } : {}
   let wereCompared = false
   const compare: Begun = (pair, observations, firstResetMs) => {
-    const { resetMs = firstResetMs / 2 } = findEnvironment(id, options)
+    const { resetMs = firstResetMs / 2 } = spec
     wereCompared = halvesAgree(observations) && 2 * resetMs + SURVEY_STEPS_MIN * pair.count * alone.stepMs < TWIN_EPISODE_MAX_MS
     if (!wereCompared) return
     found.identical = areTwins(pair, observations, alone.stepMs, nowMs)

@@ -3,9 +3,11 @@
  * same synchronous interface as all other environments; starting and restarting those processes is hidden.
  */
 
+import { assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { isPettingZooId } from '../pettingzoo-names.ts'
 import { gymnasiumId, sourceOf } from '../source.ts'
+import { TRIAL_EPISODES } from '../trials/option.ts'
 import type { EnvironmentSpec } from '../types.ts'
 import { WorkerVector } from '../workers/vector.ts'
 import { Bridge } from './bridge.ts'
@@ -49,7 +51,12 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
   const facts = (): Description => described(readBridgeOptions(id, rest))
   const plan = (worlds: number, given: Options, maxEpisodeSteps: number | null, autoreset: boolean): BridgePlan => {
     const own = readBridgeOptions(id, given)
-    return planBridge({ id, task: known.task, options: own, description: described(own), maxEpisodeSteps, autoreset }, worlds)
+    const description = described(own)
+    if (description.vector && own.keepsVariant) {
+      const message = `Trials (${assignment(TRIAL_EPISODES)}) seed each environment separately, and ${id} is a vector environment; give a single one.`
+      throw new GrapevineError('option', 'local', message, { id, option: TRIAL_EPISODES })
+    }
+    return planBridge({ id, task: known.task, options: own, description, maxEpisodeSteps, autoreset }, worlds)
   }
   return {
     id,
@@ -74,6 +81,10 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
     get goals() {
       // Built-in environments and Atari games have no goals, so Python is not started to ask about their ids.
       return isGame(id) || sourceOf(gymnasiumId(id) ?? id).kind === 'builtin' ? undefined : facts().goals
+    },
+    get vector() {
+      // Only a file can have a vector environment, so Python is not started to ask about an id.
+      return 'file' in known.task ? facts().vector : undefined
     },
     get hidesTurns() {
       return facts().hidesTurns

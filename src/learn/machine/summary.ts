@@ -31,6 +31,7 @@ export function summaryOf(plan: MachinePlan, { environment, maxStepsPerSecond }:
     updates: 'the updates',
     pace: `maxStepsPerSecond=${maxStepsPerSecond}`,
     refused: 'the environment, which failed in more workers or instances',
+    one_vector: `the vector environment, which is not divided if it is given as an instance or with ${flag('deterministic', true)}`,
     shared_state: `one thread, which ${flag('deterministic', true)} needs as the instances share state or draw without a seed`,
   }
   return `${several(vectors * environments, 'environment')}${cost} in ${where}${kernels}; the speed is limited by ${limits[plan.reason]}`

@@ -255,16 +255,17 @@ class Policy:
         env_kwargs: Mapping[str, Any] | None = None,
         opponent: str | os.PathLike[str] | Policy | None = None,
         n_envs: int | None = None,
+        vector: bool = False,
     ) -> Evaluation:
         """
-        Plays whole episodes in worker processes, as `grapevine eval` does: the same ones for the same `seed`. `env` and `env_kwargs` are as for `train`,
+        Plays whole episodes in worker processes, as `grapevine eval` does: the same ones for the same `seed`. `env`, `env_kwargs` and `vector` are as for `train`,
         and need the same spaces; by default they are those of training, or the environment that `load_policy` was given. A game is played against
         `opponent`, half of the episodes in each seat: "random", one that the environment brings, a policy or its file; by default that of training.
         `n_envs` copies share the episodes, and copy i is seeded with `seed` + i; with 1, one instance plays them in order, as a test set needs.
         """
         against = opponent._data if isinstance(opponent, Policy) else opponent
         chosen = self._env if env is None else env
-        result, seeds = saved.evaluated(self._data, saved.played_in(chosen, env_kwargs, self.facts), episodes, deterministic, seed, against, n_envs)
+        result, seeds = saved.evaluated(self._data, saved.played_in(chosen, env_kwargs, self.facts, vector), episodes, deterministic, seed, against, n_envs)
         saved.warn_of_overlap(seeds, self._seeds)
         self._seeds |= {seeds}
         return result

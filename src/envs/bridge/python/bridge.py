@@ -124,6 +124,10 @@ def load_bridge():
 def open_task(request):
     task = tasks.load(request["task"], request.get("seed", 0))
     modules = load_bridge()
+    if task.is_vector:
+        from grapevine_bridge.vectors import description, rows
+
+        modules = description, rows, description, modules[-1]
     sys.dont_write_bytecode = WRITES
     return task, *modules
 
@@ -207,7 +211,7 @@ def describe_once(pipes):
         stopwatch = timing.Stopwatch()
         description, found, world = form.describe(task, request["arguments"], stopwatch)
         answer = {"description": description}
-        answer["description"]["unsaved"] = [one for env in instances.all() for one in unsaved_statistics(env)]
+        description.setdefault("unsaved", [one for env in instances.all() for one in unsaved_statistics(env)])
         answer["description"]["files"] = watch.report(request["task"])
         answer["description"]["packages"] = installed_modules()
         if found.players == 2:

@@ -13,7 +13,7 @@ import type { UsedFiles } from '../../files/used.ts'
 import { withIndex } from '../../indexed.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../../limits.ts'
 import { type CallTimes, stepCostOf } from '../../step-cost.ts'
-import type { BoxSpace, ObservationPart, Space } from '../../types.ts'
+import type { BoxSpace, ObservationPart, OwnVector, Space } from '../../types.ts'
 import { runDescribe } from '../interpreter.ts'
 import { claimIndex, releaseIndex } from '../life/threads.ts'
 import { type PythonTask, wordsOf } from './names.ts'
@@ -39,7 +39,10 @@ export interface Form {
   readonly mask: 'info' | 'observation' | 'method' | 'padding' | null
   /** The number of rows per environment. */
   readonly agents: number
-  /** A lost life ends the agent's episode, while that of the environment goes on. */
+  /**
+   * The rows are teams of one. Either a lost life ends the agent's episode while that of the environment goes on, or a vector environment
+   * cannot reset single rows, which are then absent between their episodes.
+   */
   readonly lives?: true
   /** Set for a turn-based game. */
   readonly players?: 2
@@ -74,6 +77,7 @@ export interface Description extends Form {
   /** True if the agents take turns although the environment declares simultaneous moves, and it is not suitable for self-play. */
   readonly hidesTurns?: true
   readonly goals?: Goals
+  readonly vector?: OwnVector
   /** Whether the environment can render images. */
   readonly draws: boolean
   /** The wrappers inside the environment that keep running statistics, if any. */

@@ -125,6 +125,13 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
         'environment_failed',
         `${words} ${KINDS[String(said.kind)] ?? `gave a ${said.type}, which is no environment of Gymnasium`}.`,
       )
+    case 'vector':
+      return fail('environment_failed', `${words} cannot be used as a vector environment: ${said.reason}; ${said.remedy}.`)
+    case 'undeclared vector':
+      return fail(
+        'environment_failed',
+        `${words} gave a ${said.type}, which is a vector environment; let the function take the number of environments first, and ${byCaller({ shell: 'set vector = True in the file', python: 'give vector=True (a file sets vector = True itself)' })}.`,
+      )
     case 'missing': {
       const missing = [said.names].flat().map(String)
       const given = flagsText({ set: missing.map((name) => `env.${name}=VALUE`) })

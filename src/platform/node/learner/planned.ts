@@ -7,7 +7,7 @@
 
 import { layout } from '../../../engines/layout/layout.ts'
 import { IN_HALVES, SEPARATE_RANDOM } from '../../../envs/python/tasks/options.ts'
-import { stepsInThreads } from '../../../envs/registry.ts'
+import { findEnvironment, stepsInThreads } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { algorithmNamed } from '../../../learn/algorithms/registry.ts'
 import { paysForWorkers, planMachine, type Workload } from '../../../learn/machine/plan.ts'
@@ -35,6 +35,8 @@ export async function startPlanned(settings: LearnerSettings, start: (planned: L
     return start(settings.chosen?.includes('threads') ? settings : { ...settings, threads: 1 })
   const workload = await workloadOf(settings, cores)
   const narrow = planMachine({ ...workload, widenings: [1] })
+  if (staysWhole(settings) && settings.environment.options.processes === undefined)
+    return start(withPlan(settings, { ...narrow, workers: 1, reason: 'one_vector' }))
   const wide = planMachine(workload)
   // Instances of a module share state only within a thread. If they do share state, results would depend on the number of threads, so a
   // deterministic run uses one.
@@ -52,6 +54,15 @@ export async function startPlanned(settings: LearnerSettings, start: (planned: L
     }
   }
   return start(withPlan(settings, plans.at(-1)!))
+}
+
+/**
+ * Whether the user's vector environment must not be divided by the plan: it has a fixed size, or the run is deterministic, and its rows may
+ * share a random stream.
+ */
+function staysWhole({ environment: { id, options }, deterministic }: LearnerSettings): boolean {
+  const vector = sourceOf(id).inPython ? findEnvironment(id, options).vector : undefined
+  return vector !== undefined && (deterministic || vector.size !== null)
 }
 
 async function workloadOf(settings: LearnerSettings, cores: number): Promise<Workload> {

@@ -57,7 +57,7 @@ class Curriculum:
         if not note.exists():
             raise TypeError("set_attr needs an environment in Python, and this one is built in or in TypeScript; for an id, give gymnasium.make(ID).")
         names = json.loads(note.read_bytes())
-        if name not in names:
+        if names is not None and name not in names:
             close = difflib.get_close_matches(str(name), names, 1)
             advice = f"did you mean {close[0]!r}?" if close else "create it in __init__."
             raise AttributeError(f"The environment and its wrappers have no attribute {name!r} that can be set; {advice}")

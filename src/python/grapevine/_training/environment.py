@@ -36,6 +36,8 @@ OF_DAEMON = ("maxEpisodeSteps", "startTimeoutMs", "stepTimeoutMs")
 # Whole numbers beyond this are rounded by the daemon.
 EXACT_MAX = 2**53
 
+VECTOR_CALL = "grapevine.train(lambda n: ..., vector=True)"
+
 
 @dataclasses.dataclass(frozen=True)
 class Environment:
@@ -57,13 +59,18 @@ class Environment:
     processes: int | None = None
     #: The environment and its arguments, as the user gave them.
     given: tuple[Any, Mapping[str, Any]] | None = None
+    #: The user said that it is a function of the number of environments.
+    vector: bool = False
+    #: The number of environments, of a vector environment that was given as an instance.
+    vector_size: int | None = None
 
     def with_arguments(self, env_kwargs: Mapping[str, Any] | None) -> Environment:
         """With these over its own."""
         if not env_kwargs or self.given is None:
             return self
         env, own = self.given
-        return dataclasses.replace(environment_of(env, {**own, **env_kwargs}), restarts=self.restarts, processes=self.processes)
+        changed = environment_of(env, {**own, **env_kwargs}, self.vector)
+        return dataclasses.replace(changed, restarts=self.restarts, processes=self.processes)
 
     def stored_in(self, folder: Path) -> Environment:
         """As the run in this data folder knows it."""
@@ -83,12 +90,39 @@ class Environment:
         return [f"env.{name}={value}" for name, value in written.items()]
 
 
-def environment_of(env: EnvLike, env_kwargs: Mapping[str, Any] | None) -> Environment:
+def environment_of(env: EnvLike, env_kwargs: Mapping[str, Any] | None, vector: bool = False) -> Environment:
     """Raises TypeError, ValueError, FileNotFoundError and ImportError, each with what to do."""
     if not isinstance(env_kwargs or {}, Mapping) or not all(isinstance(name, str) for name in env_kwargs or {}):
         raise TypeError(f"env_kwargs must be a dictionary of the environment's keyword arguments, not {env_kwargs!r}.")
     arguments = {name: value.item() if isinstance(value, np.integer) else value for name, value in (env_kwargs or {}).items()}
-    return dataclasses.replace(_read(env, arguments), given=(env, arguments))
+    if not isinstance(vector, bool):
+        raise TypeError(f"vector must be True or False, not {vector!r}; n_envs= sets the number of environments.")
+    if not isinstance(env, type) and hasattr(env, "num_envs"):
+        read = _of_vector(env, arguments)
+    elif vector or (isinstance(env, type) and bridge("vectors.layers").is_vector_class(env) and not is_environment(env)):
+        read = _of_vector_function(env, arguments)
+    else:
+        read = _read(env, arguments)
+    return dataclasses.replace(read, given=(env, arguments), vector=vector)
+
+
+def _of_vector_function(create: Any, arguments: Mapping[str, Any]) -> Environment:
+    is_file = isinstance(create, (str, os.PathLike)) and os.fspath(create).endswith(".py")
+    if not is_file and not (callable(create) and bridge("vectors.task").takes_count(create)):
+        raise TypeError(f"With vector=True, give a function of the number of environments, not {create!r}: {VECTOR_CALL}.")
+    made = _read(create, arguments)
+    return made if isinstance(made.source, str) else dataclasses.replace(made, source=made.source.as_vector(None))
+
+
+def _of_vector(env: Any, arguments: Mapping[str, Any]) -> Environment:
+    name, size = type(env).__name__, int(env.num_envs)
+    if any(key not in OF_DAEMON for key in arguments):
+        raise TypeError(f"env_kwargs cannot change a {name} that exists; give a function that creates it: {VECTOR_CALL}.")
+    try:
+        source = pickled(bridge("vectors.copies").GivenVector(env)).as_vector(size)
+    except Exception as error:
+        raise TypeError(f"This {name} cannot be copied to worker processes ({error}); give a function that creates it: {VECTOR_CALL}.") from error
+    return Environment(_file_name(f"{name}-env"), source, arguments, vector_size=size)
 
 
 def _read(env: EnvLike, arguments: Mapping[str, Any]) -> Environment:
@@ -96,8 +130,6 @@ def _read(env: EnvLike, arguments: Mapping[str, Any]) -> Environment:
         return _of_file(os.path.abspath(env), arguments)
     if isinstance(env, str):
         return _of_id(env, arguments)
-    if not isinstance(env, type) and hasattr(env, "num_envs"):
-        raise TypeError("Grapevine creates the vector of environments itself; give the class or function of one, and n_envs= for their number.")
     if not isinstance(env, type) and hasattr(env, "step") and hasattr(env, "reset"):
         return _of_instance(env, arguments)
     if not callable(env):

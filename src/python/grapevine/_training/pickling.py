@@ -22,7 +22,7 @@ from .files import write_whole
 from .fingerprint import Fingerprint, below, names_in
 from .sameness import Sameness
 from .surroundings import OwnModules, is_users, registrations
-from .values import is_generator
+from .values import bridge, is_generator
 
 # Hex digits of the digest in the name of the file's folder: 64 bits tell accidents apart.
 DIGEST_DIGITS = 16
@@ -72,6 +72,13 @@ class Pickled:
     def __reduce__(self) -> tuple[Any, ...]:
         """A policy holds this, and the plain pickle module must be able to write it."""
         return Pickled, (self.digest, self.text, self.name)
+
+    def as_vector(self, size: int | None) -> Pickled:
+        """For a function of the number of environments. `size`: the only number that it can make, if there is one."""
+        assert self.original is not None
+        task = bridge("vectors.task").VectorTask(self.original.create, size)
+        original = Original(lambda **arguments: task.make(arguments, None), self.original.generators, self.original.has_instance or bool(size))
+        return replace(self, text=f"{self.text}\n\nvector, make.vector_size = True, {size}\n", original=original)
 
     def stored_in(self, folder: pathlib.Path, stem: str) -> Pickled:
         """With the digest of version 0.2.0, if that stored it in `folder`. From then on the file's second line says which data it had."""

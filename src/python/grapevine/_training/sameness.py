@@ -51,6 +51,8 @@ class Sameness(Fingerprint):
         kind = type(value)
         if is_generator(value):
             return "random"
+        if kind is bridge("vectors.copies").GivenVector:
+            return [self._vector_layer(layer) for layer in bridge("vectors.layers").layers_of(value.env)]
         if kind is Unordered:
             return sorted(map(self._of, value))
         if package_of(value) == "networkx" and hasattr(value, "adjacency"):
@@ -65,6 +67,15 @@ class Sameness(Fingerprint):
             items = dict(value) if isinstance(value, dict) else list(value) if isinstance(value, COLLECTIONS) else None
             return self._of([kind, items]), self._members(value, _attributes(value))
         return super()._object(value)
+
+    def _vector_layer(self, layer: Any) -> object:
+        """A vector environment, or one of its wrappers without what that wraps. The arrays and lists of a library's class are buffers."""
+        if (recipe := bridge("vectors.copies").recipe_of(layer)) is not None:
+            return self._of(recipe)
+        kind, link = type(layer), bridge("vectors.layers").link_of(layer)
+        members = dict(_attributes(layer)) if is_own(kind.__module__) else {**dict(settings_of(layer)), "envs": vars(layer).get("envs")}
+        skipped = (link, "env_fns", "class_attributes")
+        return self._of(kind), self._members(layer, [(name, value) for name, value in members.items() if name not in skipped])
 
     def _table(self, table: Any) -> object:
         """By its labels and values: pandas rearranges and caches what it holds."""

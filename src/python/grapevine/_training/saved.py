@@ -43,10 +43,10 @@ def export_at(path: Path, env: Any) -> bytes:
         raise
 
 
-def played_in(env: Any, env_kwargs: Mapping[str, Any] | None, facts: Mapping[str, Any]) -> Environment:
+def played_in(env: Any, env_kwargs: Mapping[str, Any] | None, facts: Mapping[str, Any], vector: bool = False) -> Environment:
     """`env`: as the user gave it, as `train` read it, or None for the one that the policy's facts name."""
     if env is not None:
-        return env.with_arguments(env_kwargs) if isinstance(env, Environment) else environment_of(env, env_kwargs)
+        return env.with_arguments(env_kwargs) if isinstance(env, Environment) else environment_of(env, env_kwargs, vector)
     stated = facts["environment"]
     if stated["id"].startswith("gym:") and stated["version"] != "1":
         raise ValueError("A policy's file does not hold its custom environment; give it: policy.evaluate(env=MyEnv).")

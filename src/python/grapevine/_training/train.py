@@ -23,7 +23,7 @@ from .command import Command, Message, answer
 from .curriculum import Curriculum
 from .demonstrations import demonstrations_flag
 from .display import Display
-from .environment import Environment, EnvLike, environment_of
+from .environment import VECTOR_CALL, Environment, EnvLike, environment_of
 from .errors import Raised, TrainingError, with_class_names
 from .signals import before_termination
 from .statistics import Statistics, info_metrics
@@ -49,6 +49,7 @@ def train(
     seed: int | None = None,
     config: str | os.PathLike[str] | Mapping[str, Any] | None = None,
     env_kwargs: Mapping[str, Any] | None = None,
+    vector: bool = False,
     data_dir: str | os.PathLike[str] | None = None,
     callback: Callable[[Statistics], object] | None = None,
     demonstrations: Any = None,
@@ -79,6 +80,8 @@ def train(
     seed: of a new run; with `deterministic=True` a single peer repeats it exactly
     config: a settings file as for `grapevine start --config`, one of rl-zoo3, or a dictionary of the same; keywords override it
     env_kwargs: keyword arguments of the environment
+    vector: `env` is a function of n that returns n environments as a Gymnasium VectorEnv, a Stable-Baselines3 VecEnv or an EnvPool. An instance of
+        these is recognised without it, and sets `n_envs`
     data_dir: where checkpoints are kept; a run that is there is continued. By default a new folder in ~/.grapevine
     callback: called with `Statistics` up to four times a second, and at the end. Training ends when it returns False, and
         `now.set_attr(name, value)` changes the environment
@@ -128,7 +131,10 @@ def train(
     with contextlib.closing(display), Command(["start", "--attached"], display.printed) as command, before_termination(command.terminate):
         if demonstrations is not None:
             request["keywords"]["demonstrations"] = demonstrations_flag(demonstrations, command.folder)
-        environment = dataclasses.replace(environment_of(env, env_kwargs), restarts=restart_envs, processes=_plain("processes", processes))
+        environment = environment_of(env, env_kwargs, vector)
+        environment = dataclasses.replace(environment, restarts=restart_envs, processes=_plain("processes", processes))
+        if environment.vector_size is not None and join is None:
+            request["keywords"] = _with_size(request["keywords"], environment.vector_size, processes)
         folder = _new_folder(environment) if data_dir is None else Path(data_dir).expanduser().absolute()
         environment = environment.stored_in(folder)
         call = _Call(command, environment, display, callback, request["keywords"])
@@ -295,6 +301,15 @@ class _Call:
         """Only this process knows what Gymnasium said of an id."""
         is_unknown = self._command.error_code == "unknown_environment" and self._environment.unknown is not None
         return ValueError(self._environment.unknown) if is_unknown else failure
+
+
+def _with_size(keywords: Mapping[str, Any], size: int, processes: int | None) -> Mapping[str, Any]:
+    """The keywords for a vector environment that was given as an instance, and so can neither grow nor be divided."""
+    counts = {name: keywords[name] for name in ("n_envs", "num_envs", "environments") if name in keywords}
+    misfits = [f"{name}={count}" for name, count in counts.items() if count != size] + ([] if processes in (None, 1) else [f"{processes=}"])
+    if misfits:
+        raise ValueError(f"{misfits[0]} does not fit one vector of {size} environments; leave it out, or give a function: {VECTOR_CALL}.")
+    return keywords if counts else {**keywords, "n_envs": size}
 
 
 def _new_folder(environment: Environment) -> Path:

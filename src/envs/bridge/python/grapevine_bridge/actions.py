@@ -112,7 +112,7 @@ class Actions:
         numbers = {"size": len(low), **(bounds(low, high) if len(low) > 0 else {"low": 0, "high": 0})}
         return {"kind": "composite", "choices": self.choices, **numbers} if self.choices else {"kind": "box", **numbers}
 
-    def read(self, payload, rows):
+    def read(self, payload, rows, batched=False):
         """The actions of `rows` rows: i32[rows] where they are one choice, else f32[rows, width]."""
         if self.build is next and not self.choices:
             return self.numbers[0].natively(numpy.frombuffer(payload, "<f4").reshape((rows, self.width)))
@@ -129,8 +129,8 @@ class Actions:
         for leaf in self.leaves:
             own, choices, numbers = leaf.read(choices, numbers)
             columns.append(own)
-        if self.build is next:
-            return columns[0]
+        if self.build is next or batched:
+            return self.build(iter(columns))
         return [self.build(iter(values)) for values in zip(*columns)]
 
 

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import functools
 import inspect
 import json
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -61,17 +62,18 @@ class Attributes:
         # What each world had at the last look, if that was not the newest.
         self._behind: dict[int, dict[str, Any]] = {}
 
-    def give(self, at: int, env: Any) -> None:
-        """What this instance has not got yet. Raises what a setter raises."""
+    def give(self, at: int, env: Any, setter: Callable[[str, Callable[[], Any]], None] | None = None) -> None:
+        """What this instance has not got yet. `setter`: that of a vector environment. Raises what a setter raises."""
         self._read()
         holder, given = self._given.get(at, (None, {}))
         if holder is env and given is self._values:
             return
         for name, (call, value) in self._values.items():
             if holder is not env or name not in given or given[name][0] != call:
-                layers = list(_layers(env))
-                # One that `reset` creates is not there yet.
-                setattr(next((layer for layer in layers if name in dir(layer)), layers[-1]), name, decoded(value))
+                if setter is None:
+                    set_attribute(env, name, decoded(value))
+                else:
+                    setter(name, functools.partial(decoded, value))
         self._given[at] = (env, self._values)
 
     def have_changed(self) -> bool:
@@ -84,7 +86,7 @@ class Attributes:
         if steps % PATIENCE_STEPS != 1 or self._path is None:
             return ()
         if steps == 1:
-            note_attributes(name for layer in _layers(worlds[0].env) for name in dir(layer) if _is_settable(layer, name))
+            note_attributes(settable_names(worlds[0].env))
         self._read()
         before = self._behind
         self._behind = {at: given for at, (_, given) in self._given.items() if given is not self._values}
@@ -101,6 +103,16 @@ class Attributes:
         except OSError:
             # Windows and NFS refuse while the file is being replaced. The next reset reads it.
             return
+
+
+def set_attribute(env: Any, name: str, value: Any) -> None:
+    layers = list(_layers(env))
+    # One that `reset` creates is not there yet.
+    setattr(next((layer for layer in layers if name in dir(layer)), layers[-1]), name, value)
+
+
+def settable_names(env: Any) -> Iterator[str]:
+    return (name for layer in _layers(env) for name in dir(layer) if _is_settable(layer, name))
 
 
 def _layers(env: Any) -> Iterator[Any]:

@@ -38,11 +38,11 @@ def note_spaces(names: Sequence[Any], spaces: Sequence[tuple[Any, Any]]) -> None
         _write(SPACES, cloudpickle.dumps(types.SimpleNamespace(possible_agents=names, observation_space=seen.get, action_space=done.get)))
 
 
-def note_attributes(names: Iterable[str]) -> None:
-    """Those that `set_attr` may set."""
+def note_attributes(names: Iterable[str] | None) -> None:
+    """Those that `set_attr` may set; None if they cannot be listed."""
     if VARIABLE in os.environ:
         with contextlib.suppress(OSError):
-            _write(ATTRIBUTES, json.dumps(sorted(set(names))).encode())
+            _write(ATTRIBUTES, json.dumps(None if names is None else sorted(set(names))).encode())
 
 
 def note_failure(error: BaseException, reason: str) -> None:

@@ -49,10 +49,11 @@ def load(file: str, *, digest: str, python: str | None, folder: str, paths: Sequ
     chance.seed_copied()
     first, first_at = None, 0
 
-    def make(**arguments: Any) -> Any:
+    def make(*count: int, **arguments: Any) -> Any:
+        """`count`: the number of environments, for a vector environment."""
         nonlocal first, first_at
-        env = create(**arguments)
-        inner = getattr(env, "unwrapped", env)
+        env = create(*count, **arguments)
+        inner = env if count else getattr(env, "unwrapped", env)
         if first is None:
             first, first_at = inner, instances.at
         elif inner is first:
@@ -61,7 +62,7 @@ def load(file: str, *, digest: str, python: str | None, folder: str, paths: Sequ
             chance.copied[None] = {number: generators[number] for number in shared}
             chance.copied.setdefault(first_at, of_first)
             chance.copied[instances.at] = own = copy.deepcopy(of_first)
-            return _Unpickler(data, folder, root, {**generators, **own}).load()(**arguments)
+            return _Unpickler(data, folder, root, {**generators, **own}).load()(*count, **arguments)
         return env
 
     return make
@@ -93,7 +94,10 @@ class OfFile:
         self._path = path
         self._task: Any = None
 
-    def __call__(self, **arguments: Any) -> Any:
+    def __call__(self, *count: int, **arguments: Any) -> Any:
         if self._task is None:
             self._task = importlib.import_module(f"{__package__}.tasks").load({"file": self._path})
-        return self._task.make(arguments, self._task.limit)
+        if self._task.is_vector != bool(count):
+            remedy = "set vector = True in the file" if count else "with these env_kwargs, give vector=True as well"
+            raise Refusal("vector", reason="the file and the call disagree on whether it is one", remedy=remedy)
+        return self._task.create(*count, **arguments) if count else self._task.make(arguments, self._task.limit)

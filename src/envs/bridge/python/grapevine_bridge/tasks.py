@@ -18,6 +18,7 @@ from .life.chance import seed_globals
 from .life.instances import instances
 from .known import packages_of
 from .refusal import Refusal, reason_of
+from .vectors.layers import has_base, is_vector_class
 
 
 def import_gymnasium():
@@ -33,6 +34,8 @@ def import_gymnasium():
 
 class Task:
     """Something that makes environments, and what was registered of it."""
+
+    is_vector = False
 
     def __init__(self, make, spec=None, module=None):
         """`make`: of arguments and a limit of steps (None: none). `module`: the name of the one that has it."""
@@ -136,6 +139,8 @@ def from_file(gymnasium, path, module, before):
     if factory is None or factory is getattr(sys.modules.get("pettingzoo"), "make", None):
         factory = getattr(module, "parallel_env", None)
     new = sorted(set(gymnasium.registry) - before)
+    if callable(factory) and getattr(module, "vector", None) is True:
+        return vector_task(factory, getattr(factory, "vector_size", None))
     if callable(factory):
         return Task(lambda arguments, limit: limited(gymnasium, factory(**arguments), limit))
     if len(new) == 1:
@@ -150,9 +155,18 @@ def from_file(gymnasium, path, module, before):
     factory = None if last else zoo.factory_in(module)
     if factory is not None:
         return Task(lambda arguments, limit: limited(gymnasium, factory(**arguments), limit))
+    vectors = [one for one in vars(module).values() if is_vector_class(one) and one.__module__ == module.__name__]
+    if not last and len(vectors) == 1 and not has_base(vectors[0], "VectorWrapper", "VecEnvWrapper"):
+        return vector_task(vectors[0], None)
     if len(last) != 1:
         raise Refusal("nothing" if not last else "classes", names=[one.__name__ for one in last])
     return Task(lambda arguments, limit: limited(gymnasium, last[0](**arguments), limit))
+
+
+def vector_task(create, size):
+    from .vectors.task import VectorTask
+
+    return VectorTask(create, size)
 
 
 def is_old_gym(value):

@@ -6,10 +6,11 @@ interrupted. Time spent waiting for a core is left out where the kernel tells it
 
 from __future__ import annotations
 
+import contextlib
 import os
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from random import Random
 from typing import Any
 
@@ -79,18 +80,23 @@ class Stopwatch:
 
     def _timed(self, call: Callable[..., Any], times: list[list[float]]) -> Callable[..., Any]:
         def timed(*arguments: Any) -> Any:
-            queued, cpu, wall = queued_s(), time.process_time(), time.perf_counter()
-            try:
+            with self._timing(times):
                 answer = call(*arguments)
-            finally:
-                wall, cpu = time.perf_counter() - wall, time.process_time() - cpu
-                wall = max(min(wall, cpu), wall - (queued_s() - queued))
-                times.append([1000 * wall, 1000 * cpu])
             self._seen = (answer[0], answer[1], len(answer) > 2 and bool(answer[2]))
             self._episodes += self._seen[2]
             return answer
 
         return timed
+
+    @contextlib.contextmanager
+    def _timing(self, times: list[list[float]]) -> Iterator[None]:
+        queued, cpu, wall = queued_s(), time.process_time(), time.perf_counter()
+        try:
+            yield
+        finally:
+            wall, cpu = time.perf_counter() - wall, time.process_time() - cpu
+            wall = max(min(wall, cpu), wall - (queued_s() - queued))
+            times.append([1000 * wall, 1000 * cpu])
 
 
 def _proc_field(path: str, index: int) -> int | None:

@@ -13,16 +13,24 @@ def unsaved_statistics(env: Any) -> list[dict[str, str]]:
     found = []
     for _ in range(DEPTH_MAX):
         members = getattr(env, "__dict__", {})
-        # Frozen statistics are part of the environment's code, and the same everywhere.
-        if members.get("_update_running_mean", True):
-            name = type(env).__name__
-            for member, value in members.items():
-                if _is_running(value) or (isinstance(value, dict) and any(map(_is_running, value.values()))):
-                    of_rewards = "reward" in name.lower() or member.lstrip("_").startswith(("ret", "rew"))
-                    found.append({"name": name, "of": "rewards" if of_rewards else "observations"})
+        found += statistics_in(env)
         env = members.get("env", members.get("aec_env"))
         if env is None:
             break
+    return found
+
+
+def statistics_in(env: Any) -> list[dict[str, str]]:
+    """The running statistics of one wrapper or environment, without those of what it wraps."""
+    found = []
+    members = getattr(env, "__dict__", {})
+    # Frozen statistics are part of the environment's code, and the same everywhere.
+    if members.get("_update_running_mean", True):
+        name = type(env).__name__
+        for member, value in members.items():
+            if _is_running(value) or (isinstance(value, dict) and any(map(_is_running, value.values()))):
+                of_rewards = "reward" in name.lower() or member.lstrip("_").startswith(("ret", "rew"))
+                found.append({"name": name, "of": "rewards" if of_rewards else "observations"})
     return found
 
 

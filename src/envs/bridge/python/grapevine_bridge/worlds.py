@@ -14,6 +14,8 @@ from .agents.cycles import Cycles
 from .agents.games import GameWorld
 from .mask_sources import METHOD
 from .refusal import Refusal, Trouble
+from .vectors.drivers import Driver
+from .vectors.layers import is_pool, is_vector_class
 
 
 class SoloWorld:
@@ -139,8 +141,10 @@ class SharedWorld:
 
 
 def world_of(env, limit, in_turns=False):
-    if isinstance(env, gymnasium.Env):
+    if isinstance(env, (gymnasium.Env, Driver)) and not is_pool(env):
         return SoloWorld(env)
+    if is_vector_class(type(env)):
+        raise Refusal("undeclared vector", type=type(env).__name__)
     if hasattr(env, "possible_agents") and hasattr(env, "last"):
         if in_turns or not (getattr(env, "metadata", None) or {}).get("is_parallelizable"):
             if len(env.possible_agents) > 2:

@@ -27,6 +27,8 @@ from ..form import ATARI, Form, found_mask
 from ..lives import SWITCHES
 from ..refusal import reason_of
 from ..timing import queued_s
+from ..vectors.description import begun
+from ..vectors.drivers import Driver
 from ..worlds import SharedWorld, SoloWorld, world_of
 from .chance import seed_globals
 
@@ -142,7 +144,7 @@ def _play(create: Callable[[], Any], seed: int, lengths: tuple[int, int] | None,
     try:
         seed_globals(seed)
         env = create()
-        player = _Player(env, seed)
+        player = _VectorPlayer(env, seed) if isinstance(env, Driver) else _Player(env, seed)
         parts: list[tuple[list[Any], Callable[[], Any]]] = [(played.steps, player.step), (played.episodes, player.episode)]
         for (results, play), length in zip(parts, lengths or LENGTHS):
             end = time.monotonic() - queued_s() + PART_S
@@ -189,6 +191,29 @@ class _Player:
         while self._seen is not None and len(steps) <= EPISODE_STEPS:
             steps.append(self.step())
         return steps
+
+
+class _VectorPlayer:
+    """Plays all rows of a vector environment as if they were one environment."""
+
+    def __init__(self, driver: Driver, seed: int) -> None:
+        _, self._batch = begun(SoloWorld(driver), seed)
+        self._random = numpy.random.default_rng(0)
+        self._is_first = True
+
+    def step(self) -> dict[str, Any]:
+        batch = self._batch
+        if self._is_first:
+            self._is_first = False
+            return {"first observation": _numbers(batch.observations)}
+        batch.step(batch.random_actions(self._random))
+        given = {"observation": batch.observations, "reward": batch.rewards, "terminated": batch.terminated, "truncated": batch.truncated}
+        return {name: _numbers(values) for name, values in given.items()}
+
+    def episode(self) -> list[dict[str, Any]]:
+        self._batch.reset(None)
+        self._is_first = True
+        return [self.step() for _ in range(1 + EPISODE_STEPS)]
 
 
 def _numbers(value: Any) -> Any:

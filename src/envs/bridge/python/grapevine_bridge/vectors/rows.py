@@ -1,0 +1,193 @@
+"""The frame of rows.py, filled by a vector environment.
+
+A bad value costs the episode of its row. An exception costs the episodes of the whole vector, which is created again. A vector of a fixed size is
+copied as often as the rows need.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import types
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+import numpy
+
+from .. import rows as single
+from ..caller import note_attributes
+from ..infos import numbers_of
+from ..life.chance import seed_globals
+from ..life.instances import instances
+from ..refusal import Refusal, reason_of
+from ..rows import LOST
+from .batch import Batch, action_type
+from .description import vector_world
+
+
+class Rows(single.Rows):
+    """`at` is always the first row of a vector environment."""
+
+    def __init__(self, task: Any, request: Mapping[str, Any], header: int) -> None:
+        self._size: int = task.vector_size or request["count"]
+        self._first: int = request.get("first", 0)
+        self._world: Any = None
+        super().__init__(task, request, header)  # type: ignore[no-untyped-call]
+        self._batches = {at: self._batch_of(at, self.worlds[at]) for at in range(0, self.count, self._size)}
+        # The entries serve only `render` from here on, and must not keep a replaced vector alive.
+        self.worlds = [self._drawn(row) for row in range(self.count)]
+        self._notes_attributes = request.get("attributes") is not None
+        self._action_type = action_type(self.form)
+
+    def made(self, at: int) -> Any:
+        if at % self._size == 0:
+            instances.turn(self._first + at)
+            self._world = vector_world(self.task, {**self.arguments, **self.indexed[at]}, self._size)
+        return self._world
+
+    def reset(self, flags: bytes, seeds: Sequence[int | None], options: Any) -> int:
+        self.rewards[:] = self.flags[:] = 0
+        for at, batch in self._batches.items():
+            chosen = numpy.frombuffer(flags, "u1", batch.used, at) != 0
+            self.returns[at : at + batch.used][chosen] = 0
+            if self.autoreset:
+                # A time limit on the other side may have ended these episodes.
+                for row in numpy.flatnonzero(chosen & (batch.elapsed[: batch.used] > 0)).tolist():
+                    self._report(at + row, numbers_of(batch.driver.info_of(batch.infos, row)))
+            # Without autoreset, the batch has begun the episode that is asked for now.
+            has_begun = not self.autoreset and self.ended and seeds[at] is None and options is None
+            if chosen.any() and not has_begun:
+                self._begin(at, seeds[at], options, None if chosen.all() else chosen)
+            self._show(at)
+        self.ended = False
+        return 0
+
+    def step(self, payload: bytes) -> int:
+        actions = numpy.frombuffer(payload, self._action_type).reshape(self.count, -1)
+        self.flags[:] = self.over[:] = 0
+        self.ended = False
+        self.steps += 1
+        if self.steps == 1 and self._notes_attributes:
+            note_attributes(self._batches[0].driver.attribute_names())
+        finals = 0
+        for at, batch in self._batches.items():
+            rows = slice(at, at + batch.used)
+            instances.turn(self._first + at)
+            try:
+                self.attributes.give(at, batch.driver, batch.driver.set_attr)
+                is_eventful = batch.step(actions[rows])
+            except Refusal:
+                raise
+            except Exception as error:  # noqa: BLE001
+                finals += self._lose_all(at, reason_of(error))
+                continue
+            self.rewards[rows] = batch.rewards[: batch.used]
+            if is_eventful:
+                finals += self._end_episodes(at, finals)
+            else:
+                self.returns[rows] += self.rewards[rows]
+                self.observations[rows], self.masks[rows] = batch.observations[: batch.used], batch.masks[: batch.used]
+        self.ended = finals > 0
+        if self.autoreset:
+            return finals
+        if self.ended:
+            self.observations[0], self.masks[0] = self.finals[0], self.final_masks[0]
+        else:
+            self._report(0, numbers_of(self._batches[0].driver.info_of(self._batches[0].infos, 0)))
+        return 0
+
+    def _end_episodes(self, at: int, place: int) -> int:
+        """Returns how many ended. Their final observations go to `finals` from `place` on."""
+        batch = self._batches[at]
+        rows = slice(at, at + batch.used)
+        self.terminated[rows], self.truncated[rows] = batch.terminated[: batch.used], batch.truncated[: batch.used]
+        for row, reason in batch.lost.items():
+            if row < batch.used:
+                self._lose(at + row, reason)
+        self.returns[rows] += self.rewards[rows]
+        for row, info in batch.final_infos.items():
+            if row not in batch.lost:
+                self.faults[at + row].whole(float(self.returns[at + row]))
+                self._report(at + row, info)
+        ended = numpy.flatnonzero(self.terminated[rows] | self.truncated[rows])
+        self.over[at + ended], self.returns[at + ended] = 1, 0
+        self.finals[place : place + len(ended)], self.final_masks[at + ended] = batch.finals[ended], batch.final_masks[ended]
+        self._show(at)
+        return len(ended)
+
+    def _show(self, at: int) -> None:
+        """Writes what the rows see now."""
+        batch = self._batches[at]
+        rows, idle = slice(at, at + batch.used), batch.idle[: batch.used]
+        self.observations[rows], self.masks[rows], self.present[rows] = batch.observations[: batch.used], batch.masks[: batch.used], ~idle
+        self.observations[rows][idle], self.masks[rows][idle] = 0, 1
+        for row, reason in batch.false_starts.items():
+            if row < batch.used:
+                self._count_fault(at + row, reason)
+        batch.false_starts.clear()
+
+    def _begin(self, at: int, seed: int | None, options: Any, chosen: Any = None) -> None:
+        """Resets the `chosen` rows, by default all. A vector that fails is created again with another seed."""
+        if seed is not None:
+            self.faults[at].seed = seed
+        while True:
+            batch = self._batches[at]
+            instances.turn(self._first + at)
+            if seed is not None:
+                seed_globals(seed)
+            try:
+                self.attributes.give(at, batch.driver, batch.driver.set_attr)
+                return batch.reset(seed, options) if chosen is None else batch.restart(chosen)
+            except Exception as error:
+                # The answer to a reset cannot say that the other rows lost their episodes, but the end of this process does.
+                if chosen is not None:
+                    raise
+                self._replace(at, reason_of(error))
+                seed = self.faults[at].seed
+
+    def _lose(self, row: int, reason: str) -> None:
+        """By the rules of `lose`."""
+        faults = self.faults[row]
+        faults.count_episode(1)
+        self._count_fault(row, reason)
+        self.rewards[row] = min(0, faults.lowest - self.returns[row]) if faults.of_task else 0
+        self.terminated[row], self.truncated[row] = (LOST, 0) if faults.of_task else (0, LOST)
+
+    def _lose_all(self, at: int, reason: str) -> int:
+        """Returns how many episodes were cut. None is penalised, because an exception does not say which row's action caused it."""
+        used = self._batches[at].used
+        rows = slice(at, at + used)
+        self.rewards[rows] = self.returns[rows] = 0
+        self.truncated[rows], self.over[rows] = LOST, self.present[rows]
+        self._replace(at, reason)
+        self._begin(at, self.faults[at].seed, None)
+        self._show(at)
+        return used
+
+    def _replace(self, at: int, reason: str) -> None:
+        """Raises Refusal for a vector that does nothing but fail."""
+        while True:
+            self._count_fault(at, reason)
+            with contextlib.suppress(Exception):
+                instances.close(self._batches[at].driver)
+            try:
+                self._batches[at] = self._batch_of(at, self.made(at))
+                return
+            except Refusal as refusal:
+                if refusal.json["code"] != "make":
+                    raise
+                reason = refusal.json["reason"]
+
+    def _batch_of(self, at: int, world: Any) -> Batch:
+        return Batch(world.env, self.form, min(self._size, self.count - at), self.limit)
+
+    def _drawn(self, row: int) -> Any:
+        own = row % self._size
+        return types.SimpleNamespace(env=types.SimpleNamespace(render=lambda: self._batches[row - own].driver.picture(own)))
+
+    def _count_fault(self, row: int, reason: str) -> None:
+        self.faults[row].add(self.steps, reason)
+        self.notices.append({"row": row, "reason": reason})
+
+    def _report(self, row: int, info: Mapping[str, float]) -> None:
+        if info:
+            self.notices.append({"row": row, "info": info})

@@ -1,0 +1,164 @@
+"""Vector environments: the bridge's frames beside those of single environments, what is refused, and `grapevine.train`."""
+
+import functools
+import importlib.util
+import runpy
+import tempfile
+import unittest
+from pathlib import Path
+
+import grapevine
+import gymnasium as gym
+import numpy as np
+from grapevine._training.environment import environment_of
+from grapevine._training.values import bridge
+from test_train import InHome, train
+from vectors import Tour, make
+
+HAS_SB3 = importlib.util.find_spec("stable_baselines3") is not None
+MODES = ["NextStep", "SameStep", "Disabled"]
+KINDS = [*MODES, *(f"wrapped {mode}" for mode in MODES), *(["sb3"] if HAS_SB3 else [])]
+FAULTS = {"barrenFaults": 5, "brokenEpisodes": 20, "recoveredSteps": 100, "memoryEpisodes": 100, "shareOfTask": 0.5}
+LOST = 2
+VectorTask, description = bridge("vectors.task").VectorTask, bridge("vectors.description")
+SINGLE = bridge("tasks").Task(lambda arguments, limit: bridge("tasks").limited(gym, Tour(**arguments), limit))
+
+
+def described(task, **arguments):
+    return description.describe(task, arguments, description.Stopwatch())[0]
+
+
+def opened(task, count=3, limit=None, **arguments):
+    request = {"arguments": arguments, "count": count, "indexed": [{}] * count, "first": 0, "maxEpisodeSteps": limit, "autoreset": True}
+    mask = described(task, **arguments)["mask"] if task.is_vector else arguments.get("masks")
+    rows = bridge("vectors.rows" if task.is_vector else "rows").Rows(task, {**request, "mask": mask, "faults": FAULTS}, 0)
+    rows.reset(b"\1" * count, list(range(count)), None)
+    return rows
+
+
+def transitions(rows, steps=30):
+    """The first `steps` of each row. An action depends only on the mask and on the number of its transition."""
+    found = [[] for _ in range(rows.count)]
+    while min(map(len, found)) < steps:
+        seen, masks, present = rows.observations.tolist(), rows.masks.tolist(), rows.present.tolist()
+        actions = [np.resize(np.flatnonzero(mask) if mask else range(rows.form.choices), len(own) + 1)[-1] for mask, own in zip(masks, found)]
+        finals = iter(rows.finals[: rows.step(np.array(actions, "<i4").tobytes())].tolist())
+        for row, own in enumerate(found):
+            flags = int(rows.terminated[row]), int(rows.truncated[row])
+            final = (next(finals), rows.form.mask == "method" or rows.final_masks[row].tolist()) if any(flags) else None
+            notices = [notice for notice in rows.notices if notice["row"] == row]
+            if present[row]:
+                own.append((seen[row], masks[row], float(rows.rewards[row]), flags, None if LOST in flags else final, notices))
+        rows.notices.clear()
+    return [own[:steps] for own in found]
+
+
+def copied(env):
+    """The task that a worker makes of an instance."""
+    with tempfile.TemporaryDirectory() as folder:
+        create = runpy.run_path(environment_of(env, None).env_flag(Path(folder)))["make"]
+    return VectorTask(create, create.vector_size)
+
+
+class Frames(unittest.TestCase):
+    def tearDown(self):
+        instances = bridge("life.instances").instances
+        for env in instances.all():
+            instances.close(env)
+        bridge("life.chance").copied.clear()
+
+    def test_a_vector_and_single_environments_yield_the_same_transitions(self):
+        for arguments in [{}, *({"nested": True, "masks": masks} for masks in ("info", "observation", "method"))]:
+            expected = transitions(opened(SINGLE, **arguments))
+            self.assertEqual({step[3] for step in expected[0]}, {(0, 0), (1, 0), (0, 1)})
+            for kind in KINDS:
+                with self.subTest(kind, **arguments):
+                    self.assertTrue(transitions(opened(VectorTask(make), kind=kind, **arguments)) == expected)
+
+    def test_an_instance_is_copied_for_any_number_of_rows(self):
+        expected = transitions(opened(SINGLE, 5, masks="info"))
+        for kind in KINDS:
+            with self.subTest(kind):
+                env = make(3, kind, masks="info")
+                digest = environment_of(env, None).source.digest
+                env.reset()
+                self.assertEqual(environment_of(env, None).source.digest, digest)
+                self.assertNotEqual(environment_of(make(3, kind, masks="info", ending=0.5), None).source.digest, digest)
+                self.assertTrue(transitions(opened(copied(env), 5)) == expected)
+
+    def test_a_bad_value_costs_the_episode_of_its_row(self):
+        healthy = transitions(opened(SINGLE))
+        for fault, reason in [("reward", "returned the reward nan"), ("observation", "returned an observation whose element 1 is inf")]:
+            for kind in KINDS:
+                with self.subTest(kind, fault=fault):
+                    first, hit, last = transitions(opened(VectorTask(make), kind=kind, fault=fault))
+                    self.assertTrue([first, last] == healthy[::2])
+                    self.assertEqual(hit[1][2:], (0, (0, LOST), None, [{"row": 1, "reason": reason}]))
+                    self.assertEqual([step[0][0] for step in hit[:5]], [1, 2, 1, 2, 3])
+
+    def test_an_exception_costs_the_episodes_of_the_vector(self):
+        found = transitions(opened(VectorTask(make), fault="raises"), 4)
+        self.assertEqual([[step[3][1] for step in own] for own in found], [[0, LOST, 0, 0]] * 3)
+        self.assertRegex(found[0][1][-1][0]["reason"], "raised ValueError: no way")
+
+    def test_a_time_limit_truncates(self):
+        for kind in KINDS:
+            steps = [step for own in transitions(opened(VectorTask(make), limit=4, kind=kind, masks="info")) for step in own]
+            self.assertEqual({(step[0][0], step[3][1]) for step in steps}, {(1, 0), (2, 0), (3, 0), (4, 1)})
+
+    def test_a_row_is_rendered(self):
+        self.assertEqual(opened(VectorTask(lambda n: make(n)), render_mode="rgb_array").render(2), (2, 2, b"\2" * 12))
+
+    def test_what_cannot_be_used_is_refused_by_name(self):
+        def changed(n, at=None, change=None, mode="NextStep"):
+            class Odd(gym.vector.VectorWrapper):
+                metadata = {"autoreset_mode": mode}  # noqa: RUF012
+
+                def step(self, actions):
+                    return [change(one) if i == at else one for i, one in enumerate(self.env.step(actions))]
+
+            return Odd(make(n))
+
+        odd = functools.partial(functools.partial, changed)
+        cases = {
+            "Odd with 4 environments returned observations of shape [2, 4] where [4, 2] is needed": odd(at=0, change=np.transpose),
+            "returned rewards of shape [4, 1] where [4] is needed": odd(at=1, change=np.vstack),
+            "returned terminations of shape [] where [4] is needed": odd(at=2, change=any),
+            "Odd has the unknown autoreset mode 'later'": odd(mode="later"),
+            "Odd declares no autoreset mode": odd(mode=None),
+            'Odd ended an episode without info["final_obs"]': odd(mode="SameStep"),
+            "SyncVectorEnv has 2 environments where 4 were asked for": lambda n: make(2),
+            "Tour has no num_envs": lambda n: Tour(),
+            "statistics of NormalizeObservation": lambda n: gym.wrappers.vector.NormalizeObservation(make(n)),
+            "statistics of NormalizeReward": lambda n: gym.vector.VectorWrapper(gym.wrappers.vector.NormalizeReward(make(n))),
+        }
+        if HAS_SB3:
+            from stable_baselines3.common.vec_env import VecNormalize
+
+            cases["statistics of VecNormalize"] = lambda n: VecNormalize(make(n, "sb3"))
+        for reason, create in cases.items():
+            with self.assertRaises(bridge("refusal").Refusal) as raised:
+                described(VectorTask(create))
+            self.assertIn(reason, raised.exception.json["reason"])
+
+
+class Training(InHome):
+    def test_a_function_is_trained_changed_evaluated_and_saved(self):
+        def until_learned(now):
+            now.set_attr("bonus", 7)
+            return now.info.get("bonus") != 7 or now.steps < 4_000
+
+        policy = train(make, vector=True, env_kwargs={"kind": "wrapped NextStep"}, callback=until_learned, seed=1, n_steps=32, learning_rate=3e-3)
+        result = policy.evaluate(40)
+        self.assertEqual(result.returns, [2 * length for length in result.lengths])
+        self.assertEqual(result.info["bonus"], 0)
+        self.assertAlmostEqual(result.info["steps"], np.mean(result.lengths))
+        policy.save(self.folder / "policy.safetensors")
+        loaded = grapevine.load_policy(self.folder / "policy.safetensors")
+        self.assertEqual(loaded.predict(make(3).reset()[0], deterministic=True)[0].tolist(), [2, 2, 2])
+
+    def test_wrong_calls(self):
+        with self.assertRaisesRegex(ValueError, "n_envs=3 does not fit one vector of 2"):
+            train(make(2), 100, n_envs=3)
+        with self.assertRaisesRegex(TypeError, "give a function of the number of environments"):
+            train(lambda: make(2), 100, vector=True)
