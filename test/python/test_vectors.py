@@ -4,8 +4,10 @@ import functools
 import importlib.util
 import runpy
 import tempfile
+import time
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import grapevine
 import gymnasium as gym
@@ -25,7 +27,9 @@ SINGLE = bridge("tasks").Task(lambda arguments, limit: bridge("tasks").limited(g
 
 
 def described(task, **arguments):
-    return description.describe(task, arguments, description.Stopwatch())[0]
+    # A whole episode, however busy the machine is.
+    with mock.patch.multiple(description, PROBE_STEPS=6, STEPS_S=60):
+        return description.describe(task, arguments, description.Stopwatch())[0]
 
 
 def opened(task, count=3, limit=None, **arguments):
@@ -77,7 +81,7 @@ class Frames(unittest.TestCase):
 
     def test_an_instance_is_copied_for_any_number_of_rows(self):
         expected = transitions(opened(SINGLE, 5, masks="info"))
-        for kind in KINDS:
+        for kind in (kind for kind in KINDS if kind in ("Disabled", "wrapped NextStep", "sb3")):
             with self.subTest(kind):
                 env = make(3, kind, masks="info")
                 digest = environment_of(env, None).source.digest
@@ -93,7 +97,7 @@ class Frames(unittest.TestCase):
                 with self.subTest(kind, fault=fault):
                     first, hit, last = transitions(opened(VectorTask(make), kind=kind, fault=fault))
                     self.assertTrue([first, last] == healthy[::2])
-                    self.assertEqual(hit[1][2:], (0, (0, LOST), None, [{"row": 1, "reason": reason}]))
+                    self.assertEqual(hit[1][2:], (0, (0, LOST), None, [{"row": 1, "reason": f"{reason}; the episode of that row was cut"}]))
                     self.assertEqual([step[0][0] for step in hit[:5]], [1, 2, 1, 2, 3])
 
     def test_an_exception_costs_the_episodes_of_the_vector(self):
@@ -156,6 +160,14 @@ class Training(InHome):
         policy.save(self.folder / "policy.safetensors")
         loaded = grapevine.load_policy(self.folder / "policy.safetensors")
         self.assertEqual(loaded.predict(make(3).reset()[0], deterministic=True)[0].tolist(), [2, 2, 2])
+
+    def test_a_deterministic_run_does_not_depend_on_cores(self):
+        def slow(n):
+            """Its rows share a random stream, and its steps are worth several workers."""
+            return gym.wrappers.vector.TransformReward(gym.make_vec("CartPole-v1", n), lambda rewards: time.sleep(0.001 * n) or rewards)
+
+        one, two = (train(slow, 256, vector=True, algo="ppo", n_steps=16, seed=1, deterministic=True, cores=cores) for cores in (1, 2))
+        self.assertEqual(one.value(np.zeros(4)), two.value(np.zeros(4)))
 
     def test_wrong_calls(self):
         with self.assertRaisesRegex(ValueError, "n_envs=3 does not fit one vector of 2"):

@@ -196,6 +196,7 @@ export class Bridge implements Transport {
     const row = this.#plan.lanes[lane]!.first + notice.row
     if ('info' in notice) this.infos[row] = readInfo(notice.info)
     else if ('goalInfos' in notice) this.goalInfos.splice(row, notice.goalInfos.length, ...notice.goalInfos)
+    else if (this.#plan.description.vector) this.#report(`The vector environment ${this.#plan.id} ${notice.reason}.`)
     else this.#report(`Environment ${row} of ${this.#plan.id} ${notice.reason}; it was recreated and its episode was cut.`)
   }
 

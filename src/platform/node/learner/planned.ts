@@ -35,8 +35,11 @@ export async function startPlanned(settings: LearnerSettings, start: (planned: L
     return start(settings.chosen?.includes('threads') ? settings : { ...settings, threads: 1 })
   const workload = await workloadOf(settings, cores)
   const narrow = planMachine({ ...workload, widenings: [1] })
-  if (staysWhole(settings) && settings.environment.options.processes === undefined)
-    return start(withPlan(settings, { ...narrow, workers: 1, reason: 'one_vector' }))
+  if (staysWhole(settings)) {
+    const { halves: _, ...whole } = narrow
+    const { processes = 1 } = settings.environment.options
+    return start(withPlan(settings, processes === 1 ? { ...whole, workers: 1, reason: 'one_vector' } : whole))
+  }
   const wide = planMachine(workload)
   // Instances of a module share state only within a thread. If they do share state, results would depend on the number of threads, so a
   // deterministic run uses one.

@@ -65,7 +65,7 @@ class Batch:
     def step(self, actions: Array) -> bool:
         """`actions`: [used, width], as in a frame. Returns False if all episodes simply go on."""
         driver = self.driver
-        if self._has_idle or self.used < driver.size:
+        if (self._has_idle and self._form.mask) or self.used < driver.size:
             actions = self._completed(actions)
         observations, rewards, self.terminated, self.truncated, self.infos = driver.step(self._form.actions, actions)
         done = over = self.terminated | self.truncated
@@ -85,10 +85,12 @@ class Batch:
 
     def _end_episodes(self, ended: Array, begun: Array, unseen: Reasons) -> None:
         """`begun`: the rows whose observation is the first of an episode. `unseen`: those whose observation or mask is bad."""
-        self.finals[ended], self.final_masks[ended] = self.observations[ended], self.masks[ended]
+        rows = ended.nonzero()[0]
+        self.finals[rows], self.final_masks[rows] = self.observations[rows], self.masks[rows]
         self.final_infos = {}
-        for row in numpy.flatnonzero(ended[: self.used]).tolist():
-            self.final_infos[row] = numbers_of(self._read_final(row) if begun[row] else self.driver.info_of(self.infos, row))
+        for row in rows[rows < self.used].tolist():
+            info = self._read_final(row) if begun[row] else self.infos and self.driver.info_of(self.infos, row)
+            self.final_infos[row] = numbers_of(info) if info else {}
         for row, reason in unseen.items():
             (self.false_starts if begun[row] else self.lost)[row] = reason
         self.lost = {row: reason for row, reason in self.lost.items() if not self.idle[row]}

@@ -21,8 +21,9 @@ class GivenVector:
     def __init__(self, env: Any) -> None:
         self.env = env
 
-    def __call__(self, _count: int) -> Any:
-        return self.env
+    def __call__(self, count: int) -> Any:
+        """Only a fork calls this, and a fork has lost the threads and pipes of the original."""
+        return self.env if recipe_of(layers_of(self.env)[-1]) is None else _Copy(*self.__reduce__()[1])(count)
 
     def __reduce__(self) -> tuple[Any, ...]:
         *outer, inner = layers_of(self.env)

@@ -102,7 +102,7 @@ class Driver:
         final = None if finals is None else finals[row] if isinstance(finals, list) else taken(finals, row)
         if final is None:
             raise refusal(f'{self.name} ended an episode without info["final_obs"], which the autoreset mode SAME_STEP requires')
-        last = infos.get("final_info", infos)
+        last = infos.get("final_info", {})
         return final, self.info_of(last, row) if isinstance(last, Mapping) else last[row] or {}
 
     def masks_in(self, infos: Any) -> Any:

@@ -29,7 +29,6 @@ class Rows(single.Rows):
 
     def __init__(self, task: Any, request: Mapping[str, Any], header: int) -> None:
         self._size: int = task.vector_size or request["count"]
-        self._first: int = request.get("first", 0)
         self._world: Any = None
         super().__init__(task, request, header)  # type: ignore[no-untyped-call]
         self._batches = {at: self._batch_of(at, self.worlds[at]) for at in range(0, self.count, self._size)}
@@ -40,7 +39,7 @@ class Rows(single.Rows):
 
     def made(self, at: int) -> Any:
         if at % self._size == 0:
-            instances.turn(self._first + at)
+            instances.turn(self.first + at)
             self._world = vector_world(self.task, {**self.arguments, **self.indexed[at]}, self._size)
         return self._world
 
@@ -71,7 +70,7 @@ class Rows(single.Rows):
         finals = 0
         for at, batch in self._batches.items():
             rows = slice(at, at + batch.used)
-            instances.turn(self._first + at)
+            instances.turn(self.first + at)
             try:
                 self.attributes.give(at, batch.driver, batch.driver.set_attr)
                 is_eventful = batch.step(actions[rows])
@@ -131,7 +130,7 @@ class Rows(single.Rows):
             self.faults[at].seed = seed
         while True:
             batch = self._batches[at]
-            instances.turn(self._first + at)
+            instances.turn(self.first + at)
             if seed is not None:
                 seed_globals(seed)
             try:
@@ -166,7 +165,7 @@ class Rows(single.Rows):
     def _replace(self, at: int, reason: str) -> None:
         """Raises Refusal for a vector that does nothing but fail."""
         while True:
-            self._count_fault(at, reason)
+            self._count_fault(at, reason, "it was recreated and all its episodes were cut")
             with contextlib.suppress(Exception):
                 instances.close(self._batches[at].driver)
             try:
@@ -184,9 +183,9 @@ class Rows(single.Rows):
         own = row % self._size
         return types.SimpleNamespace(env=types.SimpleNamespace(render=lambda: self._batches[row - own].driver.picture(own)))
 
-    def _count_fault(self, row: int, reason: str) -> None:
+    def _count_fault(self, row: int, reason: str, outcome: str = "the episode of that row was cut") -> None:
         self.faults[row].add(self.steps, reason)
-        self.notices.append({"row": row, "reason": reason})
+        self.notices.append({"row": row, "reason": f"{reason}; {outcome}"})
 
     def _report(self, row: int, info: Mapping[str, float]) -> None:
         if info:
