@@ -45,7 +45,7 @@ class PlainSteps:
                     observation, reward, terminated, truncated, info = answer
                     is_usual = isinstance(reward, (float, int)) and -NUMBER_MAX <= reward <= NUMBER_MAX and type(info) is dict and MASK not in info
                     if is_usual and not (terminated or truncated):
-                        rewards[at] = reward  # type: ignore[call-overload]
+                        rewards[at] = reward
                         infos[at] = info
                         if views is not None:
                             try:
