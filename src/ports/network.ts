@@ -66,6 +66,8 @@ export interface ChannelOptions {
   readonly maxBytes: number
   /** Whether to accept a message from `peer`. It is called before each message is read. */
   readonly admits: (peer: PeerId) => boolean
+  /** Whether the channel depends on its connection to `peer`, which is then never closed to make room for others. */
+  readonly needs?: (peer: PeerId) => boolean
   /** Must not throw, nor change `bytes`. */
   readonly onMessage: (peer: PeerId, bytes: Uint8Array) => void
 }

@@ -178,6 +178,7 @@ class Swarm implements Network {
       this.#room.spoke(peer, this.#options.clock.now())
       options.onMessage(peer, bytes)
     }
+    if (options.needs) this.#room.protect(options.needs)
     return openChannel(this.#context(), protocol, { ...options, onMessage })
   }
 

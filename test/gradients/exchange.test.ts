@@ -7,6 +7,7 @@ import { Mailbox, type MailboxOptions } from '../../src/peer/gradients/mailbox.t
 import { nextPlan } from '../../src/peer/gradients/plan.ts'
 import type { Part } from '../../src/ports/group.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
+import { KEPT_CONNECTIONS } from '../../src/sim/limits.ts'
 import { memoryNetwork } from '../../src/sim/network/network.ts'
 import { type Card, decodeMessage, encodeMessage } from '../../src/wire/gradients/messages.ts'
 
@@ -29,7 +30,7 @@ async function three(length: number, untrusted = '') {
   const mailboxes = networks.map((network) => {
     const known = { run: { id: 'run', parameterCount: length, normaliserSizes: [] }, trusted: { may: (id: string) => id !== untrusted } }
     const mailbox = new Mailbox({ ...known, network, clock, signal, refuse() {} } as unknown as MailboxOptions)
-    mailbox.open()
+    mailbox.open((id) => IDS.includes(id))
     return mailbox
   })
   const exchanges = mailboxes.map(
@@ -42,7 +43,7 @@ async function three(length: number, untrusted = '') {
     values: Float32Array.from({ length }, (_, at) => (i + 1) * pattern(at)),
   }))
   const totals = (count = 3) => clock.during(Promise.all(exchanges.slice(0, count).map((each, i) => each.total(parts[i]!))), 60_000)
-  return { clock, networks, mailboxes, exchanges, parts, totals }
+  return { hub, signal, clock, networks, mailboxes, exchanges, parts, totals }
 }
 
 const pattern = (at: number) => 1e-7 * (1 + (at % 7))
@@ -108,6 +109,17 @@ test('a member that stalls after its part reached only one other costs one deadl
     [8, 4],
     [4, 4],
   ])
+})
+
+test('a crowded member closes other connections, although those to its group have been idle longest', async () => {
+  const { hub, signal, clock, networks, totals } = await three(100)
+  for (let i = 0; i < KEPT_CONNECTIONS; i++) {
+    const other = hub.join(`other ${i}`)
+    await other.start(signal)
+    await clock.during(other.dial('/memory/0', signal), 100)
+  }
+  assert.equal(networks[0]!.peers().length, KEPT_CONNECTIONS)
+  assertAll(await totals(), ALL, 1e-6)
 })
 
 test('a header may have unknown fields, but no impossible ones', () => {

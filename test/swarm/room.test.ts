@@ -147,3 +147,19 @@ test('a peer that is told of another connects to it, and says how many it has be
   // The side that was dialled finishes its handshake a moment later.
   await until(() => other.peers().some(({ id }) => id === newcomer.id), 'being met')
 })
+
+test('members of a group are kept beside a full mesh, also one that joins while it is being introduced', async () => {
+  const [clock, room, stopping] = [new VirtualClock(), new Room(), new AbortController()]
+  const links = new Map(Array.from({ length: 26 }, (_, i) => [`${i}`, i >= 18]))
+  let members = 14
+  room.protect((peer) => Number(peer) < members)
+  const introduce = async () => {
+    members = 15
+    return ENOUGH_CONNECTIONS
+  }
+  const hangUp = async (peer: string) => void links.delete(peer)
+  void room.run({ clock, log: quiet, neighbours: () => links, introduce, hangUp }, stopping.signal)
+  await clock.run(2 * SETTLING_MS)
+  stopping.abort()
+  assert.deepEqual([links.size, ['15', '16', '17'].filter((peer) => links.has(peer))], [23, []])
+})

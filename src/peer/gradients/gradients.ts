@@ -72,7 +72,7 @@ export class GradientAveraging implements Way, TurnTaker {
   }
 
   start(): void {
-    this.#mailbox.open()
+    this.#mailbox.open((peer) => this.mates().includes(peer))
     this.#presence.listen()
   }
 

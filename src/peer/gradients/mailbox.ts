@@ -44,11 +44,13 @@ export class Mailbox {
     this.#options = options
   }
 
-  open(): void {
+  /** The connections to peers for which `isMember` is true, and to peers that ask to join, are never pruned. */
+  open(isMember: (peer: PeerId) => boolean): void {
     const { network, run, trusted, signal } = this.#options
     this.#channel = network.channel!(gradientProtocol(run.id), {
       maxBytes: MAX_HEADER_BYTES + SUMS_BYTES + normaliserBytes(run.normaliserSizes) + 12 * run.parameterCount,
       admits: (peer) => trusted.may(peer, 'give', 'gradient'),
+      needs: (peer) => isMember(peer) || this.knocks.has(peer),
       onMessage: (peer, bytes) => this.#receive(peer, bytes),
     })
     const release = network.onPeer(({ id, state }) => state === 'disconnected' && this.#broke(id))

@@ -2,7 +2,7 @@
  * One peer of the in-memory network. The hub's simulated links (`Wires`) decide whether and when a message arrives; nothing else takes
  * time. Gossip travels hop by hop between connected subscribers, to all of them or as FLOOD_NEIGHBOURS describes. Each hop validates a
  * message before forwarding it, and ignores a neighbour after a few invalid messages. Beyond KEPT_CONNECTIONS, each new connection closes
- * an old one.
+ * the longest-idle one that no channel needs.
  * The byte counters cover messages, requests and responses, without framing.
  */
 
@@ -359,8 +359,9 @@ export class MemoryPeer implements Network {
     this.#links.set(peer.id, { peer, rejections: new Rejections(), usedAtMs: this.#hub.clock.now() })
     this.#announce({ id: peer.id, state: 'connected' })
     if (this.#links.size <= KEPT_CONNECTIONS) return
-    const { peer: silent } = [...this.#links.values()].reduce((a, b) => (a.usedAtMs <= b.usedAtMs ? a : b))
-    void this.hangUp(silent.id)
+    const channels = [...this.#channels.values()]
+    const spare = [...this.#links.values()].filter((link) => !channels.some(({ needs }) => needs?.(link.peer.id)))
+    if (spare.length > 0) void this.hangUp(spare.reduce((a, b) => (a.usedAtMs <= b.usedAtMs ? a : b)).peer.id)
   }
 
   #disconnect(peer: MemoryPeer): void {

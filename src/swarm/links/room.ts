@@ -1,7 +1,7 @@
 /**
  * Keeps room for new connections by closing those beyond about KEPT_CONNECTIONS. It keeps the connections to gossip mesh neighbours, recent
- * partners, relays and their clients, newcomers, and peers with few other connections. A peer is given other peers' addresses before it is
- * disconnected (introductions.ts).
+ * partners, members of this peer's group, relays and their clients, newcomers, and peers with few other connections. A peer is given other
+ * peers' addresses before it is disconnected (introductions.ts).
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { Log } from '../../ports/log.ts'
@@ -21,7 +21,7 @@ import {
 
 export interface Neighbour {
   readonly id: PeerId
-  /** True if the neighbour is in the mesh of a topic, is our relay, or uses us as its relay. */
+  /** True if the neighbour is in the mesh of a topic, is a member of our group, is our relay, or uses us as its relay. */
   readonly isNeeded: boolean
   /** When the neighbour was first seen connected. */
   readonly sinceMs: number
@@ -58,7 +58,17 @@ export class Room {
   readonly #spokeAtMs = new Map<PeerId, number>()
   /** When we disconnected each peer of an older version. One that reconnects soon is assumed to need us, and is kept. */
   readonly #hungUpAtMs = new Map<PeerId, number>()
+  readonly #protections: ((peer: PeerId) => boolean)[] = []
   #wake = () => {}
+
+  /** Keeps the connection to a peer for as long as `needs` is true of that peer. */
+  protect(needs: (peer: PeerId) => boolean): void {
+    this.#protections.push(needs)
+  }
+
+  #isProtected(peer: PeerId): boolean {
+    return this.#protections.some((needs) => needs(peer))
+  }
 
   /** Records that a request passed between `peer` and us. */
   spoke(peer: PeerId, nowMs: number): void {
@@ -98,12 +108,14 @@ export class Room {
     return [...there].map(([id, isNeeded]) => {
       const sinceMs = this.#sinceMs.get(id) ?? nowMs
       this.#sinceMs.set(id, sinceMs)
-      return { id, isNeeded: isNeeded || this.#hungUpAtMs.has(id), sinceMs, spokeAtMs: this.#spokeAtMs.get(id) ?? null }
+      return { id, isNeeded: isNeeded || this.#isProtected(id) || this.#hungUpAtMs.has(id), sinceMs, spokeAtMs: this.#spokeAtMs.get(id) ?? null }
     })
   }
 
   async #release({ clock, log, introduce, hangUp }: RoomContext, peer: PeerId, connections: number): Promise<void> {
     const others = await introduce(peer)
+    // The peer may have joined our group during the introduction.
+    if (this.#isProtected(peer)) return
     const isFull = connections >= MAX_CONNECTIONS
     if (others === null) {
       if (connections < CROWDED_CONNECTIONS) return
