@@ -5,7 +5,7 @@
 import type { PeerStatus } from '../observe/events.ts'
 import type { MachineReason } from '../ports/machine.ts'
 import type { PeerSettings } from '../settings/settings.ts'
-import { MAX_ROUND_PEERS } from '../wire/rounds/limits.ts'
+import { MAX_GROUP_PEERS } from '../wire/group/messages.ts'
 
 /** The reasons for a machine plan that mean that the environments need no more cores. */
 const UPDATES_LIMIT: readonly MachineReason[] = ['unmeasured', 'fast_steps', 'updates']
@@ -18,7 +18,7 @@ export function idleCoresText({ machine, rounds }: Pick<PeerStatus, 'machine' | 
   const isDecided = 'join' in settings.run || settings.hosts !== undefined || DECIDING_FLAGS.some((flag) => settings.typed?.[flag])
   if (isDecided || rounds === undefined || machine === undefined || !UPDATES_LIMIT.includes(machine.reason)) return undefined
   const { cores, threads } = machine
-  const peers = Math.min(cores, MAX_ROUND_PEERS)
+  const peers = Math.min(cores, MAX_GROUP_PEERS)
   if (peers < 2 * threads) return undefined
   return `updates use ${threads} of ${cores} cores; to learn sooner with ${peers} peers here, add --hosts localhost:${peers - 1}`
 }

@@ -7,8 +7,8 @@
 import { BROADCAST_PEERS } from '../average/limits.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
+import { MAX_GROUP_PEERS } from '../wire/group/messages.ts'
 import { MAX_EXPERIENCE_BYTES } from '../wire/limits.ts'
-import { MAX_ROUND_PEERS } from '../wire/rounds/limits.ts'
 import { exchangeMs, type GroupFacts, groupMs } from './group-time.ts'
 import {
   AGREEING_SHARE,
@@ -96,7 +96,7 @@ function settingsAgainstRounds(
   const mayBeLong = environment === undefined && algorithm !== null && algorithmNamed(algorithm).averagesGradients
   if (roundWork < LEAST_ROUND_WORK && !mayBeLong) return roundWork === 0 ? 'rising_rate' : 'short_iterations'
   if (changed.length > 0) return 'custom_averaging'
-  return expectedPeers > MAX_ROUND_PEERS ? 'many_peers' : null
+  return expectedPeers > MAX_GROUP_PEERS ? 'many_peers' : null
 }
 
 /** For each way, the reason why this peer cannot use it right now, or null if it can. */
@@ -115,7 +115,7 @@ const AGAINST_NOW: Readonly<Partial<Record<WayName, (facts: Facts) => Reason | n
     if (observing) return 'observing'
     if (round !== undefined) return againstRound(round)
     if (inRounds) return null
-    if (trustedPeers >= MAX_ROUND_PEERS) return 'many_peers'
+    if (trustedPeers >= MAX_GROUP_PEERS) return 'many_peers'
     if (backoff !== null) return backoff
     if (iterates === false) return 'no_iterations'
     return trustedPeers === 0 || inRounds === false ? 'none_ready' : null

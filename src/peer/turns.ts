@@ -4,18 +4,12 @@
  */
 import type { PeerId } from '../ports/network.ts'
 import type { Beside } from './averaging/beside.ts'
-import type { PeerContext } from './membership/context.ts'
 
 export interface TurnTaker {
-  /** Runs one iteration or round with other peers. Returns false if there is none to take part in. */
-  once(): Promise<boolean>
   /** The other peers that train in step with this one, and so have the same parameters. */
   mates(): readonly PeerId[]
-  /**
-   * Keeps a delta from parameter averaging, so that all members can add it together. If this method is absent, the delta is added
-   * immediately.
-   */
-  absorb?(delta: Float32Array): void
+  /** Keeps a delta from parameter averaging until the next iteration begins. */
+  absorb(delta: Float32Array): void
   /** Lets the learner train without waiting. */
   leave(): Promise<void>
 }
@@ -27,19 +21,19 @@ export class Turns implements Beside {
   #ownSquares = 0
 
   /**
-   * Gives `taker` control of the learner and runs `work`. If another holder has control, it is displaced, or with `yields` this returns
-   * false. `taker` keeps control if `work` resolves with true.
+   * If `isWanted` still holds when its turn comes, gives `taker` control of the learner, which displaces another holder, and runs `work`.
+   * `taker` keeps control if `work` resolves with true.
    */
-  take(taker: TurnTaker, work: () => Promise<boolean>, yields = false): Promise<boolean> {
+  take(taker: TurnTaker, isWanted: () => boolean, work: () => Promise<boolean>): Promise<boolean> {
     return this.#inTurn(async () => {
-      if (this.holder !== null && this.holder !== taker) {
-        if (yields) return false
-        await this.holder.leave()
+      if (this.holder !== taker) {
+        if (!isWanted()) return false
+        await this.holder?.leave()
       }
       this.holder = taker
       let keeps = false
       try {
-        keeps = await work()
+        keeps = isWanted() && (await work())
         return keeps
       } finally {
         if (!keeps) this.holder = null
@@ -53,7 +47,7 @@ export class Turns implements Beside {
   }
 
   mix(delta: Float32Array, add: () => Promise<void>): Promise<void> {
-    return this.#inTurn(async () => (this.holder?.absorb === undefined ? add() : this.holder.absorb(delta)))
+    return this.#inTurn(async () => (this.holder === null ? add() : this.holder.absorb(delta)))
   }
 
   /** Adds to the squared distance that this peer's own updates have covered. */
@@ -72,15 +66,4 @@ export class Turns implements Beside {
     this.#last = done.catch(() => undefined)
     return done
   }
-}
-
-/**
- * Calls `taker.once` repeatedly, with a `rest` whenever it returns false. Resolves as soon as the peer stops, without waiting for the
- * current iteration, which may take minutes.
- */
-export async function takeTurns({ signal, onFailure }: PeerContext, taker: TurnTaker, rest: () => Promise<void>): Promise<void> {
-  const loop = async () => {
-    while (!signal.aborted) if (!(await taker.once().catch(onFailure))) await rest()
-  }
-  await Promise.race([loop(), new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))])
 }

@@ -28,6 +28,8 @@ export interface LearnerDescription {
   readonly experience?: ExperienceFormat
   /** Absent if this learner cannot average gradients. */
   readonly group?: GroupDescription
+  /** False while `iterate` would decline, because a user's training loop does not mark its iterations. */
+  readonly iterates?: boolean
 }
 
 /**

@@ -60,24 +60,18 @@ export function parameterTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/params`
 }
 
-/**
- * Gossip topic of a run's rounds with a common start (rounds/contribution.ts). Only peers that are ready for such a round subscribe.
- * Version 0.2.0 computes a different step, and uses this topic without the `/2`. Its peers and newer ones therefore only average parameters
- * with each other.
- */
-export function roundTopic(run: string): string {
-  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/2/rounds`
+/** What a group reduces: every gradient, or one parameter change in each round. */
+export type GroupWay = 'gradients' | 'rounds'
+
+/** Versions 0.2.0 and 0.3.0 have other topics and messages for both ways, so their peers only average parameters with newer ones. */
+const GROUP_VERSION = 3
+
+/** Gossip topic on which a run's peers announce that they can be in a group: see group/messages.ts. */
+export function groupTopic(run: string, way: GroupWay): string {
+  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/${GROUP_VERSION}/${way}`
 }
 
-/** Gossip topic on which a run's peers announce that they can average gradients: see gradients/messages.ts. */
-export function gradientTopic(run: string): string {
-  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/gradients`
+/** The protocol for all messages of a group that are not gossiped. */
+export function groupProtocol(run: string, way: GroupWay): string {
+  return `/grapevine/${way}/${GROUP_VERSION}/${run.slice(0, 16)}`
 }
-
-/** The protocol for all messages of gradient averaging that are not gossiped. */
-export function gradientProtocol(run: string): string {
-  return `/grapevine/gradients/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
-}
-
-/** Fetches a round's contributions that are too large for gossip. */
-export const ROUND_PROTOCOL = `/grapevine/round/${PROTOCOL_VERSION[0]}`

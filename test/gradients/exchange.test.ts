@@ -1,18 +1,18 @@
 /** Sums over a network in memory, with members that send bad parts or none; and the plan of an iteration. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Exchange } from '../../src/peer/gradients/exchange.ts'
-import { KEPT_MESSAGES } from '../../src/peer/gradients/limits.ts'
-import { Mailbox, type MailboxOptions } from '../../src/peer/gradients/mailbox.ts'
-import { nextPlan } from '../../src/peer/gradients/plan.ts'
+import { Exchange } from '../../src/peer/group/exchange.ts'
+import { DEADLINE, KEPT_MESSAGES } from '../../src/peer/group/limits.ts'
+import { Mailbox, type MailboxOptions } from '../../src/peer/group/mailbox.ts'
+import { nextPlan } from '../../src/peer/group/plan.ts'
 import type { Part } from '../../src/ports/group.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { KEPT_CONNECTIONS } from '../../src/sim/limits.ts'
 import { memoryNetwork } from '../../src/sim/network/network.ts'
-import { type Card, decodeMessage, encodeMessage } from '../../src/wire/gradients/messages.ts'
+import { type Card, decodeMessage, encodeMessage } from '../../src/wire/group/messages.ts'
 
 const IDS = ['a', 'b', 'c']
-const DEADLINE_MS = 1_000
+const DEADLINE_MS = DEADLINE.leastMs
 const card = (id: string, more: Partial<Card> = {}): Card => ({
   ...{ id, serial: id.charCodeAt(0), digest: 1, steps: 100, scheduleAt: 100, iterationMs: 100, share: 1 / 3, mixes: false },
   ...{ reaches: [...IDS, 'd'], ...more },
@@ -29,13 +29,11 @@ async function three(length: number, untrusted = '') {
   await clock.during(Promise.all(networks.map((network, i) => network.dial(`/memory/${(i + 1) % 3}`, signal))), 100)
   const mailboxes = networks.map((network) => {
     const known = { run: { id: 'run', parameterCount: length, normaliserSizes: [] }, trusted: { may: (id: string) => id !== untrusted } }
-    const mailbox = new Mailbox({ ...known, network, clock, signal, refuse() {} } as unknown as MailboxOptions)
+    const mailbox = new Mailbox({ ...known, network, clock, signal, refuse() {} } as unknown as MailboxOptions, 'gradients')
     mailbox.open((id) => IDS.includes(id))
     return mailbox
   })
-  const exchanges = mailboxes.map(
-    (mailbox, i) => new Exchange({ self: IDS[i]!, clock, mailbox, plan, before: null, deadlineMs: DEADLINE_MS }),
-  )
+  const exchanges = mailboxes.map((mailbox, i) => new Exchange({ self: IDS[i]!, clock, mailbox, plan, before: null }))
   // Weights 1, 3 and 4 of 1, 2 and 3 times a pattern.
   const parts: Part[] = [1, 3, 4].map((weight, i) => ({
     weight,

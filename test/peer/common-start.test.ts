@@ -9,8 +9,9 @@ import { mostBeside } from '../../src/peer/averaging/beside.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import { withTimes } from '../../src/peer/joining/timed.ts'
 import { RoundsBackoff } from '../../src/peer/rounds/backoff.ts'
-import { POOR_ROUNDS } from '../../src/peer/rounds/limits.ts'
-import { type Contributed, nextRound } from '../../src/peer/rounds/start.ts'
+import { type Contributed, packed, unpacked } from '../../src/peer/rounds/contribution.ts'
+import { MAX_COUNT, POOR_ROUNDS } from '../../src/peer/rounds/limits.ts'
+import { nextRound } from '../../src/peer/rounds/start.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { digestOf } from '../../src/util/digest.ts'
 import { seededRandom } from '../../src/util/random.ts'
@@ -20,11 +21,20 @@ const GROUPS = parameterGroups([{ name: 'logits/kernel', shape: [2], offset: 0, 
 function contributed(start: readonly number[], change: readonly number[], more: Partial<Contributed> = {}, mean = 0): Contributed {
   const normalisers = [{ count: 10, mean: Float64Array.of(mean), m2: Float64Array.of(10) }]
   const body = { start: Float32Array.from(start), change: Float32Array.from(change), normalisers }
-  const counts = { incarnation: 1, round: 1, steps: 10, scheduleSteps: 100, iterationMs: 1, waitMs: 0 }
+  const counts = { steps: 10, scheduleSteps: 100, iterationMs: 1, waitMs: 0 }
   return { ...counts, author: 'a', digest: digestOf(body.start), body, ...more }
 }
 
 const next = (all: readonly Contributed[], own = all[0]!) => nextRound(GROUPS, all, own.body.start!, own.digest)
+
+test('a contribution comes back as it went, and what no peer of the run can have sent is refused', () => {
+  const own = contributed([3, 4], [1, -2], {}, -5)
+  for (const one of [own, { ...own, body: { ...own.body, start: null } }]) assert.deepEqual(unpacked('a', packed(one), one), one)
+  const moments = (more: object) => ({ body: { ...own.body, normalisers: [{ ...own.body.normalisers[0]!, ...more }] } })
+  const counts = [{ scheduleSteps: MAX_COUNT + 1 }, { steps: 0.5 }, { waitMs: -1 }]
+  for (const bad of [...counts, moments({ count: -1 }), moments({ m2: Float64Array.of(-1) })])
+    assert.equal(unpacked('a', packed({ ...own, ...bad }), own), null)
+})
 
 test('starts that differ are averaged, and their difference is not multiplied by the step factor', () => {
   const same = next([contributed([0, 0], [1, 0]), contributed([0, 0], [0, 1])])!

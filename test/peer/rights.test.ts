@@ -75,11 +75,9 @@ const TABLE: Record<Exclude<MessageKind, `${string}replica`> | 'open', readonly 
     ['gives', 'pooled', counted('experienceIn')],
     ['gets', 'pooled', counted('experienceOut')],
   ],
-  contribution: [
+  group: [
     ['gives', 'rounds', counted('commonRounds')],
     ['gets', 'rounds', (owner, other) => counted('commonRounds')(other, owner)],
-  ],
-  gradient: [
     ['gives', 'gradients', counted('groupIterations')],
     ['gets', 'gradients', (owner, other) => counted('groupIterations')(other, owner)],
   ],

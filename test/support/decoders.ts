@@ -22,7 +22,6 @@ import { SKETCH_BUCKETS } from '../../src/wire/limits.ts'
 import { decodeManifest, encodeManifest } from '../../src/wire/manifest.ts'
 import { decodeMissing, encodeMissing } from '../../src/wire/missing.ts'
 import { decodeReplica } from '../../src/wire/replica.ts'
-import { decodeRoundMessage, decodeRoundRequest, encodeRoundMessage, encodeRoundRequest } from '../../src/wire/rounds/contribution.ts'
 import { decodeClaim, decodeMember, encodeClaim, encodeMember } from '../../src/wire/search/messages.ts'
 import { bodyDigest, decodeStateRequest, decodeStateResponse, encodeStateRequest, encodeStateResponse } from '../../src/wire/state.ts'
 import { BYTE_TRANSITIONS, CONTINUOUS_ROLLOUT, exampleOffer, ROLLOUT, TRANSITIONS } from './experience.ts'
@@ -85,22 +84,6 @@ export const DECODERS: readonly Decoder[] = [
     name: 'word of a missing peer',
     decode: decodeMissing,
     valid: [encodeMissing({ id: examplePeerId(1), incarnation: 2 })],
-    lengthsAt: [],
-    allowanceBytes: ALLOWANCE_BYTES,
-  },
-  {
-    name: 'contribution to a round',
-    decode: (bytes) => decodeRoundMessage(bytes, { parameterCount: PARAMETERS, normaliserSizes: [2] }),
-    valid: [null, { change: parameters, normalisers, start: parameters }].map((body) =>
-      encodeRoundMessage({ incarnation: 1, round: 2, steps: 3, scheduleSteps: 4, digest: 5, iterationMs: 6, waitMs: 7, body }),
-    ),
-    lengthsAt: [50, 51, 76, 85],
-    allowanceBytes: ALLOWANCE_BYTES,
-  },
-  {
-    name: 'request for a contribution',
-    decode: decodeRoundRequest,
-    valid: [encodeRoundRequest(3)],
     lengthsAt: [],
     allowanceBytes: ALLOWANCE_BYTES,
   },

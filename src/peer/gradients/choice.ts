@@ -7,9 +7,9 @@ import type { GroupFacts, Link } from '../../cooperation/group-time.ts'
 import { BACKOFF_MS } from '../../cooperation/limits.ts'
 import type { Reason } from '../../cooperation/types.ts'
 import type { PeerId } from '../../ports/network.ts'
+import { POOR } from '../group/limits.ts'
+import type { Presence } from '../group/presence.ts'
 import type { WayContext } from '../way.ts'
-import { KNOCK_AGAIN_MS, POOR } from './limits.ts'
-import { outranks, type Presence } from './presence.ts'
 import type { Times } from './times.ts'
 
 export class GroupChoice {
@@ -19,8 +19,6 @@ export class GroupChoice {
   #poor: { readonly sinceMs: number; iterations: number } | null = null
   #stopped: { readonly reason: Reason; readonly untilMs: number } | null = null
   #backoffMs: number = BACKOFF_MS.first
-  #knockAtMs = Number.NEGATIVE_INFINITY
-  #knockAgainMs = KNOCK_AGAIN_MS.first
 
   constructor(options: WayContext, presence: Presence, times: Times) {
     this.#options = options
@@ -46,26 +44,11 @@ export class GroupChoice {
     return this.#options.driven ? null : (chooseCooperation(this.#options.run.cooperation, { group }).rejected?.gradients ?? null)
   }
 
-  /**
-   * The group that this peer should move to, or null if there is none. `own` lists its current group's members, which may be just itself.
-   */
-  target(own: readonly PeerId[]): readonly PeerId[] | null {
-    const other = this.#presence.otherGroup(own)
-    if (other === null || !outranks(other, own) || this.#options.clock.now() < this.#knockAtMs) return null
-    return this.against(this.factsWith(other)) === null ? other : null
-  }
-
   /** Measures the link to `others` in the background. */
   measure(others: readonly PeerId[]): void {
     this.#presence
       .probe(others, (link) => this.against(this.factsWith(others, link)) !== 'slow_exchange' && Number.isFinite(link.latencyMs))
       .catch(this.#options.onFailure)
-  }
-
-  /** Call when a join request went unanswered or the group was lost. It delays the next request, with exponential backoff. */
-  failed(): void {
-    this.#knockAtMs = this.#options.clock.now() + this.#knockAgainMs - KNOCK_AGAIN_MS.first
-    this.#knockAgainMs = Math.min(KNOCK_AGAIN_MS.last, 2 * this.#knockAgainMs)
   }
 
   /**
@@ -76,7 +59,6 @@ export class GroupChoice {
     const nowMs = this.#options.clock.now()
     const facts = this.factsWith(mates)
     const reason = facts && this.against({ ...facts, measuredMs: this.#times.groupMs, beforeMs: this.#times.aloneMs })
-    this.#knockAgainMs = Math.max(KNOCK_AGAIN_MS.first, this.#knockAgainMs / 2)
     this.#poor = reason === null ? null : (this.#poor ?? { sinceMs: nowMs, iterations: 0 })
     if (this.#poor === null || ++this.#poor.iterations < POOR.iterations || nowMs - this.#poor.sinceMs < POOR.ms) return
     this.#poor = null

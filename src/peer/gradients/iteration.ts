@@ -3,10 +3,10 @@
  * an all-reduce between each two.
  */
 import type { GroupOrder, Standing } from '../../ports/group.ts'
+import type { Exchange } from '../group/exchange.ts'
+import type { Mailbox } from '../group/mailbox.ts'
+import { decodePayload, encodePayload } from '../group/payload.ts'
 import type { PeerContext } from '../membership/context.ts'
-import type { Exchange } from './exchange.ts'
-import type { Mailbox } from './mailbox.ts'
-import { decodePayload, encodePayload } from './payload.ts'
 
 type Context = Pick<PeerContext, 'learner' | 'network' | 'clock' | 'signal' | 'run'>
 

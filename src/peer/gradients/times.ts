@@ -4,7 +4,7 @@
  */
 import type { GroupDescription } from '../../ports/group.ts'
 import type { Progress } from '../../ports/learner.ts'
-import { TIME_WEIGHT, TIMED_MS } from './limits.ts'
+import { TIME_WEIGHT, TIMED_MS } from '../group/limits.ts'
 
 export type Spent = Record<'collecting' | 'updating' | 'waiting', number>
 

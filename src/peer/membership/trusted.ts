@@ -44,10 +44,8 @@ export const RIGHTS = {
   'requested replica': { give: 'trusted if any' },
   /** Shared rollouts and transitions. */
   experience: { give: 'mutual', get: 'trusted' },
-  /** A contribution to a round with a common start. */
-  contribution: { give: 'mutual', get: 'mutual' },
-  /** Any message of gradient averaging. */
-  gradient: { give: 'mutual', get: 'mutual' },
+  /** Any message of a group: gradients, parameter changes, states and statuses. */
+  group: { give: 'mutual', get: 'mutual' },
   /** A peer's best policy. */
   policy: { give: 'mutual', get: 'trusted' },
   /** The messages of a search: a candidate's reported scores and its state, and a joiner's position. */

@@ -3,37 +3,22 @@
  * counted in iterations of the size that scaling.ts gives. A round lasts for one iteration of the fastest peer, or longer if too much of it
  * would be spent waiting. The caller measures the times.
  */
-import type { RoundNote } from '../../wire/rounds/contribution.ts'
-import {
-  DEADLINE_SHARE,
-  LEAST_WORK,
-  MOST_TIME_RISE,
-  MOST_WORK,
-  TIME_WEIGHT,
-  WAITS_PER_ROUND,
-  WHOLE_TOLERANCE,
-  WORK_TOLERANCE,
-} from './limits.ts'
+import type { Contributed } from './contribution.ts'
+import { LEAST_WORK, MOST_TIME_RISE, MOST_WORK, TIME_WEIGHT, WAITS_PER_ROUND, WHOLE_TOLERANCE, WORK_TOLERANCE } from './limits.ts'
 
-type Times = Pick<RoundNote, 'iterationMs' | 'waitMs'>
+type Times = Pick<Contributed, 'iterationMs' | 'waitMs'>
 
 export class RoundPace {
   /** Iterations in the current round. */
   work = 1
   /** The times that this peer published for the current round. */
   times: Times = { iterationMs: 0, waitMs: 0 }
-  /** The iterations in a round that this peer begins on time. */
-  #usualWork = 1
   #iterationMs: number | null = null
   #waitMs = 0
   #roundMs: number | null = null
 
   get roundMs(): number {
     return this.#roundMs ?? this.#iterationMs ?? 0
-  }
-
-  get deadlineMs(): number {
-    return DEADLINE_SHARE * this.roundMs
   }
 
   /** The fraction of its time that this peer has recently spent waiting. */
@@ -43,7 +28,7 @@ export class RoundPace {
 
   /** True if this peer's work per round is already at the minimum. */
   get isAtLeast(): boolean {
-    return this.#usualWork === LEAST_WORK
+    return this.work === LEAST_WORK
   }
 
   worked(ms: number): void {
@@ -66,18 +51,14 @@ export class RoundPace {
     this.#roundMs = Math.min(MOST_WORK * fastestMs, Math.max(fastestMs, WAITS_PER_ROUND * waitMs))
   }
 
-  /**
-   * Sets this peer's work for the next round, which it begins `lateMs` after the others (negative if before them). `resized` is the factor
-   * by which an iteration has become longer.
-   */
-  plan(lateMs: number, resized: number): void {
+  /** Sets this peer's work for the next round. `resized` is the factor by which an iteration has become longer. */
+  plan(resized: number): void {
     const { roundMs } = this
     this.#iterationMs! *= resized
     if (roundMs === 0 || this.#iterationMs === 0) return
     const wanted = roundMs / this.#iterationMs!
-    if (isNear(wanted, 1, WHOLE_TOLERANCE)) this.#usualWork = 1
-    else if (!isNear(wanted, this.#usualWork, WORK_TOLERANCE)) this.#usualWork = atLeast(wanted)
-    this.work = atLeast(this.#usualWork * (1 - lateMs / roundMs))
+    if (isNear(wanted, 1, WHOLE_TOLERANCE)) this.work = 1
+    else if (!isNear(wanted, this.work, WORK_TOLERANCE)) this.work = Math.max(LEAST_WORK, wanted)
   }
 }
 
@@ -87,8 +68,4 @@ function followed(mean: number, value: number): number {
 
 function isNear(wanted: number, work: number, tolerance: number): boolean {
   return Math.abs(wanted - work) <= tolerance * work
-}
-
-function atLeast(work: number): number {
-  return Math.max(LEAST_WORK, work)
 }

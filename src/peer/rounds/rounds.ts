@@ -1,14 +1,9 @@
 /**
- * Rounds with a common start: synchronous rounds in which trusted peers all begin from the same parameters. In each round, a peer:
+ * Rounds with a common start: a group that reduces one parameter change in each iteration, where it cannot reduce every gradient. Each
+ * member trains alone for as long as the others do (pace.ts), and all compute the next start from all changes (start.ts).
  *
- * 1. trains for as long as the others do (pace.ts);
- * 2. publishes its parameter change (transport.ts), or skips the round and drops the change if the others have already finished;
- * 3. waits for the others' changes, up to a deadline (inbox.ts);
- * 4. sets its replica to the result, which all peers compute alike (start.ts).
- *
- * There is no leader: a peer follows the highest round number that it receives. While the starting parameters may differ, contributions
- * include them, so that replicas agree again and late peers catch up. If no other peer is ready, or rounds do not help (backoff.ts), the
- * learner trains without waiting.
+ * While the starting parameters may differ, contributions include them, so that replicas agree again and newcomers catch up. If no other
+ * peer is ready, or rounds do not help (backoff.ts), the learner trains without waiting.
  */
 
 import { squaredDistance, sumOfSquares } from '../../average/distance.ts'
@@ -20,185 +15,169 @@ import type { PeerStatus } from '../../observe/events.ts'
 import type { RoundWork } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { digestOf } from '../../util/digest.ts'
-import { tellMixed } from '../averaging/mixing.ts'
-import { type TurnTaker, takeTurns } from '../turns.ts'
+import type { Exchange } from '../group/exchange.ts'
+import { Group, type StateSummary } from '../group/group.ts'
+import { DEADLINE } from '../group/limits.ts'
 import type { Way, WayContext } from '../way.ts'
 import { RoundsBackoff } from './backoff.ts'
-import { type Arrived, Inbox } from './inbox.ts'
-import { LOOK_PERIOD_MS } from './limits.ts'
+import { type Contributed, packed, unpacked } from './contribution.ts'
+import { LEAST_DEADLINE_MS, MOST_OVERRUN } from './limits.ts'
 import { RoundPace } from './pace.ts'
-import { type Contributed, type NextRound, nextRound } from './start.ts'
-import { RoundTransport } from './transport.ts'
+import { type NextRound, nextRound } from './start.ts'
 
-/** The `strategy` reported in `mix` events. */
-const STRATEGY = 'rounds'
+type TimedWork = RoundWork & { readonly beganAtMs: number; readonly endedAtMs: number }
+
+/** The digest that a member announces if it does not know that of its next start. */
+const UNKNOWN = 0
 
 export function roundsOf(context: WayContext): Way | null {
   if (context.run.cooperation.way !== 'rounds') return null
-  return context.observing ? { status: () => ({ rounds: null }) } : new CommonRounds(context)
+  const isAble = !context.observing && context.network.channel !== undefined
+  return isAble ? new CommonRounds(context) : { status: () => ({ rounds: null }), facts: () => ({ inRounds: false }) }
 }
 
-export class CommonRounds implements Way, TurnTaker {
-  readonly #options: WayContext
+export class CommonRounds extends Group {
   readonly #groups: readonly ParameterGroup[]
-  readonly #inbox: Inbox
-  readonly #transport: RoundTransport
   /** Updates in a round, for algorithms that make one update per fixed-size rollout; else null. */
   readonly #period: number | null
   readonly #backoff = new RoundsBackoff()
-  readonly #counts = { commonRounds: 0, commonLate: 0, commonMissed: 0, commonWaitMs: 0 }
+  readonly #counts = { commonRounds: 0, commonLate: 0, commonWaitMs: 0 }
   /** Null while the learner trains without waiting. */
   #pace: RoundPace | null = null
-  /** The learner declined the last request to begin a round. */
-  #declines = false
-  #round = 0
-  /** Iterations in the next round; null before the first. */
-  #iterations: number | null = null
-  /** The digest of the starting parameters that all peers in the round are known to share, or null if theirs may differ. */
-  #agreed: number | null = null
+  /** Iterations in the next round. */
+  #iterations = 1
+  #work: Promise<TimedWork | null> | null = null
+  /** The digest of the parameters with which this peer begins the next round. */
+  #digest = UNKNOWN
   #step: CommonStep | null = null
-  /** How long after the others this peer began the current round; below 0: before them. */
-  #lateMs = 0
-  #reportedAtMs = Number.NEGATIVE_INFINITY
 
   constructor(options: WayContext) {
-    this.#options = options
+    super(options, 'rounds')
     this.#groups = parameterGroups(options.learner.describe().slices)
     const { manifest } = options.run
     this.#period = manifest.program || algorithmNamed(manifest.algorithm.id).shrinks ? null : manifest.averaging.period
-    this.#inbox = new Inbox(options.clock)
-    this.#transport = new RoundTransport({ ...options, onMessage: (author, message, bytes) => this.#inbox.take(author, message, bytes) })
   }
 
-  start(): void {
-    this.#transport.serve()
-    if (this.#options.driven) this.#transport.listen(this.#isWilling())
-  }
-
-  async run(): Promise<void> {
-    const { clock, signal } = this.#options
-    await takeTurns(this.#options, this, () => clock.sleep(LOOK_PERIOD_MS, signal))
-    this.#inbox.keep([])
-  }
-
-  /** Runs one round, unless gradient averaging, which has priority, controls the learner. */
-  once(): Promise<boolean> {
-    const { turns, learner } = this.#options
-    const round = async () => {
-      const isReady = !learner.progress().holding && this.#isWilling()
-      this.#transport.listen(isReady)
-      return isReady && this.#transport.ready().length > 0 && this.#make()
-    }
-    if ((turns.holder ?? this) !== this) this.#transport.listen(false)
-    return turns.take(this, round, true)
-  }
-
-  mates(): readonly PeerId[] {
-    return this.#pace === null ? [] : this.#inbox.mates()
+  override async leave(): Promise<void> {
+    const wasPaced = this.#pace !== null
+    this.#pace = this.#step = this.#work = null
+    this.#digest = UNKNOWN
+    if (wasPaced) await this.options.scaler.left()
+    await super.leave()
   }
 
   facts(): Facts {
-    const iterates = !(this.#declines && this.#options.run.manifest.program)
-    return { ...this.#preconditions(), inRounds: this.#step !== null && this.#pace !== null, iterates }
+    return { ...this.#preconditions(), inRounds: this.status().rounds !== null }
   }
 
   status(): Pick<PeerStatus, 'rounds'> {
-    const [step, pace] = [this.#step, this.#pace]
-    if (step === null || pace === null) return { rounds: null }
-    const peers = 1 + this.#inbox.notes().length
+    const [step, pace, peers] = [this.#step, this.#pace, 1 + this.mates().length]
+    if (step === null || pace === null || peers === 1) return { rounds: null }
     // r is a mean over past rounds, which may have had more peers.
     return { rounds: { peers, r: Math.min(this.#backoff.r ?? step.r, peers), factor: step.factor, waiting: pace.waiting } }
   }
 
   counters(): Readonly<Record<string, number>> {
-    return { ...this.#counts, commonWaitMs: Math.round(this.#counts.commonWaitMs) }
+    const commonWaitMs = Math.round(this.#counts.commonWaitMs)
+    return { ...this.#counts, commonWaitMs, commonMissed: this.missed, commonRefused: this.mailbox.refused }
   }
 
   #preconditions(): Facts {
-    return { trustedPeers: this.#transport.trusted().length, backoff: this.#backoff.against(this.#options.clock.now()) }
+    const { view, network, trusted, clock, learner } = this.options
+    const trustedPeers = view().filter((id) => id !== network.id && trusted.may(id, 'give', 'group')).length
+    const iterates = trustedPeers === 0 || learner.describe().iterates !== false
+    return { trustedPeers, iterates, backoff: this.#backoff.against(clock.now()) }
   }
 
-  #isWilling(): boolean {
-    return chooseCooperation(this.#options.run.cooperation, this.#preconditions()).way === 'rounds'
+  protected get iterationMs(): number {
+    return this.#pace?.roundMs || 1
   }
 
-  /** Runs one round. Returns false if the learner is paused, or does not work in iterations. */
-  async #make(): Promise<boolean> {
-    const { learner, clock, driven, signal } = this.#options
-    // Before the first round, let the learner finish its current iteration, which belongs to no round.
-    this.#declines = this.#pace === null && (await learner.iterate(0)) === null
-    if (this.#declines) return false
-    this.#pace ??= new RoundPace()
-    const pace = this.#pace
+  /** A group in its first round has not timed one yet. */
+  protected iterationMsOf(members: readonly PeerId[]): number {
+    return Math.max(DEADLINE.leastMs, ...this.presence.iterationMs(members))
+  }
+
+  /** Gradient averaging has priority, so this peer takes no rounds while that controls the learner. */
+  protected isWilling(): boolean {
+    const { turns, learner, run } = this.options
+    return (
+      (turns.holder ?? this) === this &&
+      chooseCooperation(run.cooperation, this.#preconditions()).way === 'rounds' &&
+      !learner.progress().holding
+    )
+  }
+
+  /** A member's work does not depend on the plan, so it begins while the statuses travel. */
+  protected async prepare(): Promise<StateSummary> {
+    const outside = this.takeOutside()
+    if (outside !== null) await this.options.learner.mix(outside)
+    if (this.#pace !== null) this.#work = this.#train()
+    // The work is abandoned if no plan follows, and a failed learner reports its own failure.
+    this.#work?.catch(() => undefined)
+    return { digest: outside === null ? this.#digest : UNKNOWN, steps: 0, scheduleAt: 0 }
+  }
+
+  async #train(): Promise<TimedWork | null> {
+    const { learner, clock } = this.options
     const beganAtMs = clock.now()
-    const work = await learner.iterate(this.#iterations ?? this.#period ?? 1)
+    const work = await learner.iterate(this.#iterations)
+    return work && { ...work, beganAtMs, endedAtMs: clock.now() }
+  }
+
+  /** The work of this peer's first round. The learner first finishes its current iteration, which belongs to no round. */
+  async #trainFirst(peers: number): Promise<TimedWork | null> {
+    const { learner, scaler } = this.options
+    if ((await learner.iterate(0)) === null) return null
+    this.#pace = new RoundPace()
+    this.#iterations = this.#period ?? 1
+    await scaler.stepped(peers, 1)
+    return this.#train()
+  }
+
+  protected async iterate(exchange: Exchange): Promise<boolean> {
+    const { clock, signal, turns, scaler } = this.options
+    const { cards, isNew } = exchange.plan
+    const work = await (this.#work ?? this.#trainFirst(cards.length))
     if (work === null || signal.aborted) return false
-    const endedAtMs = clock.now()
-    pace.worked(endedAtMs - beganAtMs)
-    this.#options.turns.moved(squaredDistance(work.start, work.end))
+    const [pace, workedMs] = [this.#pace!, work.endedAtMs - work.beganAtMs]
+    pace.worked(workedMs)
+    turns.moved(squaredDistance(work.start, work.end))
 
-    const { own, isLate } = await this.#contribute(work, pace)
-    // In lock step, peers finish at the same virtual time but run one after another. Yield, so that the others can publish.
-    if (driven) await clock.sleep(0)
-    // An early peer also waits for the planned end of the round, or it would leave the others behind.
-    const earlyMs = Math.max(0, beganAtMs - this.#lateMs + pace.roundMs - endedAtMs)
-    const missed = await this.#inbox.gather(own.round, Math.min(earlyMs, pace.deadlineMs / 2) + pace.deadlineMs)
-    const waitedMs = clock.now() - endedAtMs
-    pace.waited(waitedMs)
+    // A newcomer has an undivided iteration to finish before its first round.
+    const roundsMs = DEADLINE.iterations * Math.max(pace.roundMs, ...cards.map(({ iterationMs }) => iterationMs))
+    exchange.deadlineMs = isNew ? scaler.now().split * roundsMs + DEADLINE.firstMs : roundsMs + LEAST_DEADLINE_MS
+    this.#counts.commonLate += Number(exchange.dropParted())
+    const { own, all } = await this.#contribute(exchange, work, pace)
+    const waitedMs = clock.now() - work.endedAtMs
     this.#counts.commonWaitMs += waitedMs
-    this.#counts.commonMissed += missed
-    this.#counts.commonLate += Number(isLate)
+    if (exchange.isSteady) pace.waited(waitedMs)
 
-    const theirs = this.#inbox.contributions(own.round)
-    const all = [...theirs, ...(isLate ? [] : [own])].sort((a, b) => (a.author < b.author ? -1 : 1))
-    const next = all.length === 0 || this.mates().length === 0 ? null : nextRound(this.#groups, all, work.start, own.digest)
-    pace.agree(this.#inbox.notes())
-    this.#lateMs = this.#behindMs(own.round, isLate, pace)
-    const isTogether = next !== null && next.counted.length > 1 && next.counted.includes(own)
-    const isPerfect = isTogether && theirs.length === this.#inbox.notes().length && theirs.every(({ digest }) => digest === own.digest)
-    await this.#prepareNext(next, isTogether ? next.step : null, pace)
-    this.#agreed = isPerfect ? digestOf(next.start.parameters) : null
-    if (next !== null) this.#report(theirs, own, work)
-    this.#inbox.ended(own.round)
+    const theirs = all.filter(({ author }) => author !== own.author)
+    const next = theirs.length === 0 ? null : nextRound(this.#groups, all, work.start, own.digest)
+    const step = next !== null && next.counted.length > 1 && next.counted.some(({ author }) => author === own.author) ? next.step : null
+    const { waiting, isAtLeast, roundMs } = pace
+    const isTooSlow = isAtLeast && workedMs > MOST_OVERRUN * roundMs
+    this.#backoff.judge({ step: isTooSlow ? null : step, heard: theirs.length, waiting, isAtLeast }, clock.now())
+    pace.agree(theirs)
+    await this.#prepareNext(next, step, pace)
+    this.report(exchange, (peer) => {
+      const [other, squares] = [theirs.find(({ author }) => author === peer), sumOfSquares(work.end)]
+      return other === undefined || squares === 0 ? null : Math.sqrt(squaredDistance(other.body.change, own.body.change) / squares)
+    })
     return true
   }
 
-  /** How long ago most other peers ended `round`, if this peer is out of step with them; negative: they have not ended it yet. */
-  #behindMs(round: number, isLate: boolean, pace: RoundPace): number {
-    const nowMs = this.#options.clock.now()
-    const theirsAtMs = this.#inbox.halfInAtMs(round)
-    // The others continued either immediately, or after waiting for this peer until their deadline.
-    if (theirsAtMs !== null) return isLate ? Math.max(0, nowMs - theirsAtMs - pace.deadlineMs / 2) : 0
-    // Changes of the previous round are still in the inbox if they arrived after this peer had ended it.
-    const beganAtMs = this.#inbox.halfInAtMs(round - 1)
-    return beganAtMs === null ? 0 : Math.min(0, nowMs - beganAtMs - pace.roundMs - pace.times.waitMs)
-  }
-
-  /**
-   * Whether the others have finished `round` without this peer. A higher round number alone does not show that, because a peer that was cut
-   * off counts rounds faster.
-   */
-  #isLeftBehind(round: number, scheduleSteps: number, pace: RoundPace): boolean {
-    const nowMs = this.#options.clock.now()
-    const furthest = Math.max(...this.#inbox.notes().map((note) => (note.round === round && note.steps > 0 ? note.scheduleSteps : -1)))
-    if (round > this.#round + 1) return furthest > scheduleSteps
-    return furthest >= scheduleSteps && nowMs - (this.#inbox.halfInAtMs(round) ?? nowMs) > pace.deadlineMs
-  }
-
-  /** Publishes this peer's parameter change from `work`, or a notice that it skips the round. */
-  async #contribute(work: RoundWork, pace: RoundPace): Promise<{ readonly own: Contributed; readonly isLate: boolean }> {
-    const { network, incarnation } = this.#options
-    this.#inbox.keep(this.#transport.ready())
-    const round = Math.max(this.#round + 1, this.#inbox.newestRound())
-    const { start, end, steps, scheduleSteps, normalisers } = work
-    const isLate = steps === 0 || this.#isLeftBehind(round, scheduleSteps, pace)
-    const digest = digestOf(start)
-    const isAgreed = digest === this.#agreed && this.#inbox.notes().every((note) => note.round < round || note.digest === digest)
+  /** Sends this peer's change, and returns it with all valid contributions in rank order. */
+  async #contribute(exchange: Exchange, { start, end, steps, scheduleSteps, normalisers }: RoundWork, { times }: RoundPace) {
+    const { cards, tag } = exchange.plan
+    const isAgreed = tag.digest !== UNKNOWN && cards.every(({ digest }) => digest === tag.digest)
     const body = { change: end.map((value, i) => value - start[i]!), normalisers, start: isAgreed ? null : start }
-    const note = { round, steps, scheduleSteps, digest, ...pace.times }
-    this.#round = round
-    await this.#transport.publish(isLate ? { ...note, steps: 0, body: null } : { ...note, body })
-    return { own: { ...note, body, author: network.id, incarnation }, isLate }
+    const own: Contributed = { author: this.options.network.id, steps, scheduleSteps, digest: digestOf(start), ...times, body }
+    const parts = await exchange.allGather(packed(own))
+    const all = [...parts].flatMap(([author, part]) => unpacked(author, part, own) ?? [])
+    this.mailbox.refused += parts.size - all.length
+    return { own, all }
   }
 
   /**
@@ -206,46 +185,20 @@ export class CommonRounds implements Way, TurnTaker {
    * common step.
    */
   async #prepareNext(next: NextRound | null, step: CommonStep | null, pace: RoundPace): Promise<void> {
-    const { learner, scaler, clock, onFailure } = this.#options
+    const { learner, scaler, onFailure } = this.options
     if (step !== null) {
       this.#step = step
       this.#counts.commonRounds++
     }
-    this.#backoff.judge({ step, heard: this.mates().length, waiting: pace.waiting, isAtLeast: pace.isAtLeast }, clock.now())
+    this.#digest = next === null ? UNKNOWN : digestOf(next.start.parameters)
     // Not awaited: the learner handles calls in order, and would be idle during the round trip.
     if (next !== null) learner.takeStart(next.start).catch(onFailure)
     // First the number of peers sets the size of an iteration, then the pace says how many of those fit.
     const resize = (peers: number | null) => scaler.stepped(peers, this.#period === null ? pace.work : 1)
     const { split } = scaler.now()
     await resize(step && 1 + this.mates().length)
-    pace.plan(this.#lateMs, split / scaler.now().split)
+    pace.plan(split / scaler.now().split)
     const iterations = await resize(null)
     this.#iterations = this.#period === null ? iterations : Math.max(1, Math.round(pace.work * this.#period))
-  }
-
-  async leave(): Promise<void> {
-    const { learner, scaler } = this.#options
-    if (this.#pace === null) return
-    this.#pace = null
-    this.#step = null
-    this.#agreed = null
-    this.#iterations = null
-    this.#lateMs = 0
-    this.#inbox.keep([])
-    await scaler.left()
-    await learner.release()
-  }
-
-  /** One `mix` event per contributing peer, at most as often as averaging emits them. */
-  #report(theirs: readonly Arrived[], own: Contributed, { end }: RoundWork): void {
-    const { clock, authors, minPeriodMs } = this.#options
-    if (clock.now() - this.#reportedAtMs < minPeriodMs) return
-    this.#reportedAtMs = clock.now()
-    const norm = Math.sqrt(sumOfSquares(end))
-    for (const { author: id, body, bytes, atMs } of theirs) {
-      const author = authors.hear(id, atMs)
-      const distance = norm === 0 ? null : Math.sqrt(squaredDistance(body.change, own.body.change)) / norm
-      tellMixed({ author, version: author.beacon?.version ?? 0, distance, bytes, receivedAtMs: atMs }, STRATEGY, this.#options)
-    }
   }
 }

@@ -11,15 +11,9 @@ import { meanOf } from '../../average/distance.ts'
 import { type CommonStep, commonStep, type ParameterGroup } from '../../average/rounds/step.ts'
 import { RunningMoments } from '../../envs/wrappers/moments.ts'
 import type { RoundStart } from '../../ports/learner.ts'
-import type { PeerId } from '../../ports/network.ts'
 import type { Normaliser } from '../../ports/replica.ts'
-import type { RoundBody, RoundNote } from '../../wire/rounds/contribution.ts'
+import type { Contributed } from './contribution.ts'
 import { LAG_ROUNDS } from './limits.ts'
-
-export interface Contributed extends RoundNote {
-  readonly author: PeerId
-  readonly body: RoundBody
-}
 
 export interface NextRound {
   readonly start: RoundStart

@@ -78,13 +78,18 @@ export class FaultyWires implements Wires {
     return [first, first + this.#latency(from, to)]
   }
 
-  stream(from: number, to: number, bytes: number): StreamFate {
+  stream(from: number, to: number, bytes: number, retransmits = false): StreamFate {
     const afterMs = this.#travel(from, to, bytes)
     if (this.#isCut(from, to)) {
       this.counts.stalled++
       return 'stall'
     }
     if (!this.#happens(this.#worst(from, to).loss)) return afterMs
+    if (retransmits && this.#worst(from, to).loss < 1) {
+      const roundTripMs = 2 * this.#latency(from, to)
+      this.#arrivals[from * this.peers.length + to]! += roundTripMs
+      return afterMs + roundTripMs
+    }
     if (this.#happens(0.5)) {
       this.counts.reset++
       return 'reset'

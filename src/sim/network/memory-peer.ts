@@ -193,6 +193,7 @@ export class MemoryPeer implements Network {
         bytes.length,
         () => link.peer.#hear(this.id, protocol, bytes),
         () => undefined,
+        true,
       )
     }
     return { send }
@@ -286,8 +287,8 @@ export class MemoryPeer implements Network {
   }
 
   /** Sends one direction of a stream. Either `arrive` runs at `to`, `broken` runs here, or the stream stalls and neither does. */
-  #send(to: MemoryPeer, bytes: number, arrive: () => void, broken: () => void): void {
-    const fate: StreamFate = this.#hub.wires.stream(this.slot, to.slot, bytes)
+  #send(to: MemoryPeer, bytes: number, arrive: () => void, broken: () => void, retransmits = false): void {
+    const fate: StreamFate = this.#hub.wires.stream(this.slot, to.slot, bytes, retransmits)
     if (typeof fate === 'number') this.#hub.clock.after(fate, () => to.#admit(arrive))
     else if (fate === 'reset') this.#hub.clock.after(0, () => this.#admit(broken))
   }

@@ -13,8 +13,11 @@ export type StreamFate = number | 'reset' | 'stall'
 export interface Wires {
   /** For one gossip message to a neighbour, the milliseconds until each copy arrives. The list is empty if the message is lost. */
   gossip(from: number, to: number, bytes: number): readonly number[]
-  /** The outcome of one direction of a request, a response, a dial or a close notification. */
-  stream(from: number, to: number, bytes: number): StreamFate
+  /**
+   * The outcome of one direction of a request, a response, a dial or a close notification. With `retransmits`, for a message on a stream
+   * that stays open, a loss only delays the message, as with TCP.
+   */
+  stream(from: number, to: number, bytes: number, retransmits?: boolean): StreamFate
   /** Whether the link is cut in a way that both peers notice. A connection over such a link is closed after KEEP_ALIVE_MS. */
   severed(from: number, to: number): boolean
 }

@@ -108,7 +108,12 @@ export class Room {
     return [...there].map(([id, isNeeded]) => {
       const sinceMs = this.#sinceMs.get(id) ?? nowMs
       this.#sinceMs.set(id, sinceMs)
-      return { id, isNeeded: isNeeded || this.#isProtected(id) || this.#hungUpAtMs.has(id), sinceMs, spokeAtMs: this.#spokeAtMs.get(id) ?? null }
+      return {
+        id,
+        isNeeded: isNeeded || this.#isProtected(id) || this.#hungUpAtMs.has(id),
+        sinceMs,
+        spokeAtMs: this.#spokeAtMs.get(id) ?? null,
+      }
     })
   }
 

@@ -5,7 +5,6 @@ import { test } from 'node:test'
 import { serialize } from 'node:v8'
 import { squaredDistance, sumOfSquares } from '../../../src/average/distance.ts'
 import { CLIP_FACTOR } from '../../../src/average/limits.ts'
-import { MAX_GOSSIP_CONTRIBUTION_BYTES } from '../../../src/peer/rounds/limits.ts'
 import { CommonRounds } from '../../../src/peer/rounds/rounds.ts'
 import { peerStatus } from '../../../src/peer/status.ts'
 import type { RoundStart, RoundWork } from '../../../src/ports/learner.ts'
@@ -14,9 +13,6 @@ import type { SimulatedNode } from '../../../src/sim/node.ts'
 import { resolveSimulation } from '../../../src/sim/options.ts'
 import { runSimulation } from '../../../src/sim/simulate.ts'
 import { sha256Hex } from '../../../src/util/sha256.ts'
-import { ROUND_PROTOCOL } from '../../../src/wire/protocol.ts'
-import { encodeRoundRequest } from '../../../src/wire/rounds/contribution.ts'
-import { examplePeerId } from '../../support/peer-ids.ts'
 import { type VirtualPeer, type VirtualPeerOptions, VirtualSwarm } from '../../support/virtual-swarm.ts'
 
 const ITERATION_MS = 100
@@ -75,10 +71,14 @@ async function agreed(swarm: VirtualSwarm, members: readonly Member[], limitMs =
   await swarm.until(() => isSame() && seen.add(lastStart(members[0]!)).size >= before + 5, limitMs, 'all begin with the same bits')
 }
 
-/** Wires of 5 ms on which gossip is lost while `drops` says so. */
+/** Wires of 5 ms on which everything is lost while `drops` says so. */
 function dropping(drops: (from: number, to: number) => boolean): Wires {
   const wires = perfectWires(5)
-  return { ...wires, gossip: (from, to, bytes) => (drops(from, to) ? [] : wires.gossip(from, to, bytes)) }
+  return {
+    ...wires,
+    gossip: (from, to, bytes) => (drops(from, to) ? [] : wires.gossip(from, to, bytes)),
+    stream: (from, to) => (drops(from, to) ? 'stall' : 5),
+  }
 }
 
 test('with perfect rounds all peers hold the same parameters, normalisers and schedules after each, and again on a second run', async () => {
@@ -206,12 +206,14 @@ test('a peer that is cut off in silence costs one deadline, and catches up witho
 
 test('a change that only some peers received leaves a difference, which heals', async () => {
   let isLost = false
-  const swarm = new VirtualSwarm(() => dropping((_, to) => isLost && to === 1))
+  const swarm = new VirtualSwarm(() => dropping((from, to) => isLost && from === 2 && to === 1))
   const members = await group(swarm, [{}, {}])
   const starts = () => members[1]!.calls.filter((call) => 'start' in call).length
+  // The statuses for this round have arrived by then.
+  await swarm.clock.run(10)
   const before = starts()
   isLost = true
-  await swarm.until(() => starts() > before, 1_000, 'a round ends without the changes of the others')
+  await swarm.until(() => starts() > before, 1_000, 'a round ends without the change of the third')
   assert.notDeepEqual(lastStart(members[1]!)!.parameters, lastStart(members[0]!)!.parameters)
   isLost = false
   await agreed(swarm, members, 15 * ITERATION_MS)
@@ -251,18 +253,11 @@ test('an untrusted peer is averaged with, is never waited for, and moves a repli
   assert.ok(mixes > 3)
 })
 
-test('changes that are too large for gossip are pulled, by trusted peers only', async () => {
+test('the changes of a large model arrive too', async () => {
   const swarm = new VirtualSwarm()
   const large = { ...RUN, set: [...SMALL, 'layers=64,64,64,64,64,64,64,64,64', 'rolloutLength=2', 'batchSize=4'] }
   const [first] = await group(swarm, [INVITED], { ...INVITED, flags: large })
-  assert.ok(4 * first!.peer.run.parameterCount > MAX_GOSSIP_CONTRIBUTION_BYTES)
-  const asker = swarm.hub.join(examplePeerId(9))
-  await asker.start(new AbortController().signal)
-  await swarm.during(asker.dial(first!.network.addresses()[0]!, new AbortController().signal))
-  const ask = (round: number) =>
-    asker.request(first!.network.id, ROUND_PROTOCOL, encodeRoundRequest(round), { maxResponseBytes: 1e7, timeoutMs: 1_000 })
-  const answers = await swarm.during(Promise.allSettled(Array.from({ length: 100 }, (_, round) => ask(round))))
-  assert.ok(answers.every(({ status }) => status === 'rejected'))
+  assert.ok(4 * first!.peer.run.parameterCount > 2 ** 18)
 })
 
 test('on a link that is too slow for their iterations peers soon average, at full speed, and say why', async () => {

@@ -38,7 +38,9 @@ for (const [name, fault, meanwhile] of [
   for (const seed of [1, 2]) {
     test(`a member ${name}: the others go on, all agree again, and they learn (seed ${seed})`, async () => {
       const scenario = [{ ...fault, at: `${10_000 + seededRandom(name, seed).below(1_000)}ms`, for: '10s' }]
-      const { sizes, counts, seconds, end, warnings } = await simulated({ ...LAN, rounds: 160, seed, scenario })
+      // With rollouts this short and the default lambda, the episode length swings between 200 and 500 long after the fault.
+      const set = [...SET, 'lambda=0.98']
+      const { sizes, counts, seconds, end, warnings } = await simulated({ ...LAN, rounds: 160, seed, scenario, set })
       assert.deepEqual([sizes(9), sizes(19), sizes(-1)], [[4, 4, 4, 4], meanwhile, [4, 4, 4, 4]])
       assert.ok(counts('groupWaitMs', 19)[0]! - counts('groupWaitMs', 10)[0]! < 3_000)
       // A digest that differed would be followed by a copy.

@@ -70,6 +70,8 @@ export class ProgramLearner implements Learner {
   /** Whether the replica was adopted or restored, so the program must replace its parameters with it at the start. */
   #isTaken = false
   #isRestored = false
+  /** Whether the program's last boundary ended an iteration. */
+  #iterates = false
   #begun = false
   #holding = true
 
@@ -99,7 +101,7 @@ export class ProgramLearner implements Learner {
   }
 
   describe(): LearnerDescription {
-    return { slices: this.#slices, parameterCount: this.#replica.length, engine: this.#offer.engine }
+    return { slices: this.#slices, parameterCount: this.#replica.length, engine: this.#offer.engine, iterates: this.#iterates }
   }
 
   async run(): Promise<void> {
@@ -204,7 +206,7 @@ export class ProgramLearner implements Learner {
   }
 
   async iterate(iterations: number): Promise<RoundWork | null> {
-    return this.#holding ? null : this.#rounds.iterate(iterations)
+    return this.#holding || !this.#iterates ? null : this.#rounds.iterate(iterations)
   }
 
   async search(): Promise<null> {
@@ -321,6 +323,7 @@ export class ProgramLearner implements Learner {
     this.#updates += updates
     this.#episodes.steps += steps
     for (const [i, each] of returns.entries()) this.#episodes.recordFinished(each, 0, readInfo(infos.at(i - returns.length)))
+    this.#iterates = iteration
     this.#rounds.boundary(iteration)
     this.#settle(this.#updates)
     this.#tell()

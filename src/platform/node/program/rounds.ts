@@ -15,7 +15,6 @@ type Answer = (waits: boolean, waited: boolean) => void
 export class ProgramRounds {
   readonly #leash: Leash
   readonly #answer: Answer
-  #marksIterations = false
   #isOwed = false
   #waits = false
 
@@ -25,7 +24,6 @@ export class ProgramRounds {
   }
 
   async iterate(iterations: number): Promise<RoundWork | null> {
-    if (!this.#marksIterations) return null
     const work = new Promise<RoundWork | null>((settle) => this.#leash.order(iterations, settle))
     this.#answerOwed()
     return work
@@ -33,7 +31,6 @@ export class ProgramRounds {
 
   /** Handles a boundary. It is answered at once, unless it ends a round; then the answer waits for the next round. */
   boundary(endsIteration: boolean): void {
-    this.#marksIterations = endsIteration
     if (endsIteration) this.#leash.iterated()
     else this.#leash.release()
     if (this.#leash.stands) this.#isOwed = true

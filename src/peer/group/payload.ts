@@ -4,7 +4,7 @@ import { FORMATS } from '../../average/formats.ts'
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
 import type { GroupState } from '../../ports/group.ts'
 import { MAX_HALF } from '../../wire/floats.ts'
-import { encodeMessage, type Header, type Message } from '../../wire/gradients/messages.ts'
+import { encodeMessage, type Header, type Message } from '../../wire/group/messages.ts'
 
 type Head<Of> = Omit<Extract<Header, { kind: Of }>, 'sums' | 'scale'>
 

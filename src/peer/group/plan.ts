@@ -3,7 +3,7 @@
  * members that received the same statuses compute the same plan.
  */
 import { digestOf } from '../../util/digest.ts'
-import { type Card, MAX_GROUP_PEERS, type Plan } from '../../wire/gradients/messages.ts'
+import { type Card, MAX_GROUP_PEERS, type Plan } from '../../wire/group/messages.ts'
 import { SHARE } from './limits.ts'
 
 /** What a member reports between iterations: its own status, and the statuses of the peers that asked it to join. */

@@ -1,5 +1,5 @@
 /**
- * Sends and buffers the messages of a gradient-averaging group, over long-lived streams. It accepts messages only from mutually trusted
+ * Sends and buffers the messages of a group, over long-lived streams. It accepts messages only from mutually trusted
  * peers, and every wait has a deadline.
  */
 import type { Channel, PeerId } from '../../ports/network.ts'
@@ -12,9 +12,9 @@ import {
   MAX_GROUP_PEERS,
   MAX_HEADER_BYTES,
   type Message,
-} from '../../wire/gradients/messages.ts'
+} from '../../wire/group/messages.ts'
 import { normaliserBytes } from '../../wire/normaliser.ts'
-import { gradientProtocol } from '../../wire/protocol.ts'
+import { type GroupWay, groupProtocol } from '../../wire/protocol.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { KEPT_MESSAGES, SUMS_BYTES } from './limits.ts'
 
@@ -35,21 +35,23 @@ export class Mailbox {
   /** The number of messages and contributions that were rejected. */
   refused = 0
   readonly #options: MailboxOptions
+  readonly #way: GroupWay
   readonly #boxes = new Map<PeerId, Box>()
   readonly #echoes = new Map<PeerId, number>()
   readonly #waiters = new Set<() => void>()
   #channel: Channel | null = null
 
-  constructor(options: MailboxOptions) {
+  constructor(options: MailboxOptions, way: GroupWay) {
+    this.#way = way
     this.#options = options
   }
 
   /** The connections to peers for which `isMember` is true, and to peers that ask to join, are never pruned. */
   open(isMember: (peer: PeerId) => boolean): void {
     const { network, run, trusted, signal } = this.#options
-    this.#channel = network.channel!(gradientProtocol(run.id), {
+    this.#channel = network.channel!(groupProtocol(run.id, this.#way), {
       maxBytes: MAX_HEADER_BYTES + SUMS_BYTES + normaliserBytes(run.normaliserSizes) + 12 * run.parameterCount,
-      admits: (peer) => trusted.may(peer, 'give', 'gradient'),
+      admits: (peer) => trusted.may(peer, 'give', 'group'),
       needs: (peer) => isMember(peer) || this.knocks.has(peer),
       onMessage: (peer, bytes) => this.#receive(peer, bytes),
     })
@@ -59,7 +61,7 @@ export class Mailbox {
 
   send(peers: readonly PeerId[], message: Header | Uint8Array): void {
     const bytes = message instanceof Uint8Array ? message : encodeMessage(message).bytes
-    for (const peer of peers) if (this.#options.trusted.may(peer, 'get', 'gradient')) this.#channel!.send(peer, bytes)
+    for (const peer of peers) if (this.#options.trusted.may(peer, 'get', 'group')) this.#channel!.send(peer, bytes)
   }
 
   of(peer: PeerId): Box {

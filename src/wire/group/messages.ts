@@ -1,5 +1,5 @@
 /**
- * Messages of gradient averaging. Layout: the header's length (4 bytes); the header as JSON, padded with spaces so that the body starts at
+ * Messages within a group. Layout: the header's length (4 bytes); the header as JSON, padded with spaces so that the body starts at
  * a multiple of 8; then the body. A body has `sums` float64 numbers, followed by the values as float32, or as float16 to be multiplied by
  * the header's `scale`. Unknown header fields are skipped.
  */
@@ -41,7 +41,7 @@ const plan = z.object({ tag, cards: few(card), source: peer, isNew: z.boolean() 
 const payload = { sums: count, scale: z.optional(amount) }
 
 const header = z.discriminatedUnion('kind', [
-  // Gossiped by a peer that can average gradients. `iterationMs` is its iteration time when training alone. Peers with the same `engine`
+  // Gossiped by a peer that can be in a group. `iterationMs` is its iteration time when training alone. Peers with the same `engine`
   // compute bit-identical optimiser steps.
   z.object({ kind: z.literal('presence'), members: few(peer), iterationMs: milliseconds, engine: peer }),
   // A request to join the group. A null `card` withdraws the request.

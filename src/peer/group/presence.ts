@@ -1,11 +1,11 @@
 /**
- * Tracks, from gossip, which trusted peers can average gradients, how fast they are, and which groups they form. It also measures the links
+ * Tracks, from gossip, which trusted peers can be in a group, how fast they are, and which groups they form. It also measures the links
  * to them.
  */
 import type { Link } from '../../cooperation/group-time.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'
-import { decodeMessage, encodeMessage, MAX_GROUP_PEERS, type Message } from '../../wire/gradients/messages.ts'
-import { gradientTopic } from '../../wire/protocol.ts'
+import { decodeMessage, encodeMessage, MAX_GROUP_PEERS, type Message } from '../../wire/group/messages.ts'
+import { type GroupWay, groupTopic } from '../../wire/protocol.ts'
 import { reachPeer } from '../membership/reach-peer.ts'
 import type { WayContext } from '../way.ts'
 import { MAX_PRESENCE_BYTES, PRESENCE_MS, PROBE } from './limits.ts'
@@ -17,6 +17,7 @@ export class Presence {
   readonly #options: WayContext
   readonly #mailbox: Mailbox
   readonly #engine: string
+  readonly #topic: string
   readonly #heard = new Map<PeerId, Message<'presence'> & { readonly atMs: number }>()
   #said = { members: '', atMs: Number.NEGATIVE_INFINITY }
   #probed: Link | null = null
@@ -26,16 +27,16 @@ export class Presence {
   #probeAtMs = Number.NEGATIVE_INFINITY
   #probeAgainMs = PROBE.againMs.first
 
-  constructor(options: WayContext, mailbox: Mailbox) {
+  constructor(options: WayContext, mailbox: Mailbox, way: GroupWay, engine: string) {
     this.#options = options
     this.#mailbox = mailbox
-    this.#engine = options.learner.describe().engine.split(' ')[0]!
+    this.#engine = engine
+    this.#topic = groupTopic(options.run.id, way)
     if (options.driven) this.link = { latencyMs: 0, msPerByte: 0 }
   }
 
   listen(): void {
-    const { network, run } = this.#options
-    network.subscribe(gradientTopic(run.id), MAX_PRESENCE_BYTES, (author, bytes) => this.#receive(author, bytes))
+    this.#options.network.subscribe(this.#topic, MAX_PRESENCE_BYTES, (author, bytes) => this.#receive(author, bytes))
   }
 
   /**
@@ -43,15 +44,15 @@ export class Presence {
    * that it does not take part.
    */
   say(members: PeerId[], iterationMs: number): void {
-    const { network, clock, run, driven } = this.#options
+    const { network, clock, driven } = this.#options
     const isDue = members.length > 0 && (driven || clock.now() - this.#said.atMs >= PRESENCE_MS.every)
     if (members.join() === this.#said.members && !isDue) return
     this.#said = { members: members.join(), atMs: clock.now() }
     const { bytes } = encodeMessage({ kind: 'presence', members, iterationMs, engine: this.#engine })
-    network.publish(gradientTopic(run.id), bytes).catch(() => undefined)
+    network.publish(this.#topic, bytes).catch(() => undefined)
   }
 
-  /** The sorted ids of the other peers that are available for gradient averaging. */
+  /** The sorted ids of the other peers that are available for a group. */
   peers(): PeerId[] {
     const { clock, view } = this.#options
     for (const [id, { atMs, iterationMs }] of this.#heard) if (clock.now() - atMs > PRESENCE_MS.kept + iterationMs) this.#heard.delete(id)
@@ -129,7 +130,7 @@ export class Presence {
 
   #receive(author: PeerId, bytes: Uint8Array): Verdict {
     const { network, trusted, clock } = this.#options
-    if (author === network.id || !trusted.may(author, 'give', 'gradient')) return 'ignore'
+    if (author === network.id || !trusted.may(author, 'give', 'group')) return 'ignore'
     const message = decodeMessage(bytes)
     if (message?.kind !== 'presence') return 'reject'
     if (message.members.length === 0 || message.engine !== this.#engine) this.#heard.delete(author)

@@ -12,7 +12,8 @@ import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { GroupState, Part } from '../../ports/group.ts'
 import type { PeerId } from '../../ports/network.ts'
-import { decodeMessage, type Message, type Plan, sameTag, type Tag } from '../../wire/gradients/messages.ts'
+import { decodeMessage, type Message, type Plan, sameTag, type Tag } from '../../wire/group/messages.ts'
+import { DEADLINE } from './limits.ts'
 import type { Mailbox } from './mailbox.ts'
 import { decodePayload, encodePayload } from './payload.ts'
 
@@ -23,7 +24,6 @@ interface ExchangeOptions {
   readonly plan: Plan
   /** The tag of this peer's previous iteration in the same group, or null if there was none. */
   readonly before: Tag | null
-  readonly deadlineMs: number
 }
 
 const NO_SUMS = new Float64Array(0)
@@ -34,6 +34,8 @@ export class Exchange {
   mates: readonly PeerId[]
   /** The bytes that each other member has sent in this iteration. */
   readonly bytes = new Map<PeerId, number>()
+  /** How long this peer waits for a member's next message. */
+  deadlineMs = DEADLINE.leastMs
   readonly #options: ExchangeOptions
   readonly #members: readonly PeerId[]
   #number = 0
@@ -46,16 +48,35 @@ export class Exchange {
     for (const id of this.mates) options.mailbox.of(id)
   }
 
+  /** The members that have been dropped. */
+  get lost(): PeerId[] {
+    return this.#members.filter((id) => id !== this.#options.self && !this.mates.includes(id))
+  }
+
+  /** Whether the members are still those of the previous iteration. */
+  get isSteady(): boolean {
+    return !this.plan.isNew && this.lost.length === 0
+  }
+
+  /** Drops the members that have already continued without this peer, and returns whether there were any. */
+  dropParted(): boolean {
+    const isParting = (message: Message) => message.kind === 'parted' && sameTag(message.tag, this.plan.tag)
+    const parted = this.mates.filter((id) => this.#options.mailbox.of(id).messages.some(isParting))
+    this.drop(parted)
+    return parted.length > 0
+  }
+
+  /** The valid contributions of all members that arrive in time, in rank order, for a caller that reduces them by its own rule. */
+  async allGather(own: Part, inHalves = false): Promise<Map<PeerId, Part>> {
+    const same = () => own
+    return (await this.#swap(same, same, inHalves)).parts
+  }
+
   /** The all-reduce: combines `own` with the contributions of all members that arrive in time. */
   async total(own: Part): Promise<Part> {
     const inHalves = own.values.length >= HALVES_FROM_VALUES
     if (isScattered(this.#members.length, own.values.length)) return this.#scattered(own, inHalves)
-    const { parts } = await this.#swap(
-      () => own,
-      () => own,
-      inHalves,
-    )
-    return sumOf([...parts.values()], own)
+    return sumOf([...(await this.allGather(own, inHalves)).values()], own)
   }
 
   async #scattered(own: Part, inHalves: boolean): Promise<Part> {
@@ -128,7 +149,7 @@ export class Exchange {
     peers = this.mates,
     is = (_: Message<Of>) => true,
   ): Promise<Map<PeerId, Message<Of>>> {
-    const { mailbox, clock, deadlineMs } = this.#options
+    const { mailbox, clock } = this.#options
     const beganAtMs = clock.now()
     const found = new Map<PeerId, Message<Of>>()
     const isWanted = (message: Message): message is Message<Of> =>
@@ -144,7 +165,7 @@ export class Exchange {
     }
     // Send `waiting` every half deadline, so that members waiting for us do not drop us for a third peer's delay. A peer that sent
     // `waiting` gets a second deadline.
-    for (let halves = 1; halves <= 4 && !(await mailbox.until(isDone, deadlineMs / 2)); halves++) {
+    for (let halves = 1; halves <= 4 && !(await mailbox.until(isDone, this.deadlineMs / 2)); halves++) {
       mailbox.send(this.mates, { kind: 'waiting' })
       if (halves === 2) missing = missing.filter((id) => mailbox.of(id).waitingAtMs > beganAtMs)
     }

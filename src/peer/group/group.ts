@@ -1,0 +1,248 @@
+/**
+ * A group of trusted peers that train in step. This class keeps its members together; a subclass says what they reduce in an iteration:
+ * every gradient (peer/gradients), or one parameter change (peer/rounds). Before each iteration:
+ *
+ * 1. A peer that is in no group, or hears of a larger one (presence.ts), sends a join request ("knock") to that group's members and waits.
+ * 2. The members exchange their statuses (the "roll call"): state digests, speeds, and the join requests that they have received.
+ * 3. From these, each member computes the same plan (plan.ts) and welcomes the newcomers.
+ *
+ * There is no leader. If members disagree about who is present, they split into separate groups, which merge again by step 1. A peer that
+ * is left alone trains without waiting.
+ */
+import type { PeerId } from '../../ports/network.ts'
+import type { Random } from '../../ports/random.ts'
+import { seededRandom } from '../../util/random.ts'
+import { type Card, MAX_GROUP_PEERS, type Message, type Plan } from '../../wire/group/messages.ts'
+import type { GroupWay } from '../../wire/protocol.ts'
+import { tellMixed } from '../averaging/mixing.ts'
+import type { TurnTaker } from '../turns.ts'
+import type { Way, WayContext } from '../way.ts'
+import { Exchange } from './exchange.ts'
+import { DEADLINE, KNOCK_AGAIN_MS, LOOK_PERIOD_MS } from './limits.ts'
+import { Mailbox } from './mailbox.ts'
+import { nextPlan } from './plan.ts'
+import { outranks, Presence } from './presence.ts'
+
+export type StateSummary = Pick<Card, 'digest' | 'steps' | 'scheduleAt'>
+
+export abstract class Group implements Way, TurnTaker {
+  protected readonly options: WayContext
+  protected readonly mailbox: Mailbox
+  protected readonly presence: Presence
+  /** The number of times that another member was lost. */
+  protected missed = 0
+  readonly #way: GroupWay
+  readonly #self: PeerId
+  readonly #random: Random
+  /** The all-reduces of the current or last iteration. Null if this peer is in no group. */
+  #exchange: Exchange | null = null
+  #state: StateSummary | null = null
+  /** The sum of the deltas from averaging with peers outside the group, since the last iteration began. */
+  #outside: Float32Array | null = null
+  #knockAtMs = Number.NEGATIVE_INFINITY
+  #knockAgainMs = KNOCK_AGAIN_MS.first
+  #reportedAtMs = Number.NEGATIVE_INFINITY
+
+  /** Only peers with the same `way` and `engine` form a group. */
+  constructor(options: WayContext, way: GroupWay, engine = '') {
+    this.options = options
+    this.#way = way
+    this.#self = options.network.id
+    this.#random = seededRandom(this.#self, options.incarnation)
+    this.mailbox = new Mailbox(options, way)
+    this.presence = new Presence(options, this.mailbox, way, engine)
+  }
+
+  /** The iteration time that this peer announces. */
+  protected abstract get iterationMs(): number
+  /** The expected iteration time of a group of other peers. */
+  protected abstract iterationMsOf(members: readonly PeerId[]): number
+  /** Whether this peer currently takes part at all, or with `others`, whether joining them is worthwhile. */
+  protected abstract isWilling(others?: readonly PeerId[]): boolean
+  /** Readies the learner for an iteration. Returns null if the learner is paused. */
+  protected abstract prepare(): Promise<StateSummary | null>
+  /** Runs the planned iteration. Returns false if this peer could not finish it. */
+  protected abstract iterate(exchange: Exchange): Promise<boolean>
+
+  start(): void {
+    this.mailbox.open((peer) => this.mates().includes(peer))
+    this.presence.listen()
+  }
+
+  /** Resolves as soon as the peer stops, without waiting for the current iteration, which may take minutes. */
+  async run(): Promise<void> {
+    const { clock, signal, onFailure } = this.options
+    const loop = async () => {
+      while (!signal.aborted) {
+        if (await this.once().catch(onFailure)) continue
+        await clock.sleep(0)
+        await this.mailbox.until(() => this.#isCalled(), LOOK_PERIOD_MS)
+      }
+    }
+    await Promise.race([loop(), new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))])
+  }
+
+  /** Runs one iteration with other peers. Returns false if there is none to take part in. */
+  async once(): Promise<boolean> {
+    const { turns, clock, driven } = this.options
+    this.presence.say(this.isWilling() ? this.#members : [], this.iterationMs)
+    // In lock step, peers announce themselves and then send join requests within one instant of virtual time. Yield twice to let both
+    // arrive.
+    for (let turn = 0; driven && turn < 2 && !this.#isCalled(); turn++) await clock.sleep(0)
+    if (!this.#isCalled() && turns.holder !== this) return false
+    if (this.#exchange === null) await this.presence.connect(this.presence.peers().slice(0, 2 * MAX_GROUP_PEERS))
+    return turns.take(
+      this,
+      () => this.#isCalled(),
+      () => this.#make(),
+    )
+  }
+
+  async leave(): Promise<void> {
+    const { learner } = this.options
+    const outside = this.takeOutside()
+    this.#part()
+    await learner.release()
+    if (outside !== null) await learner.mix(outside)
+  }
+
+  mates(): readonly PeerId[] {
+    return this.#exchange?.mates ?? []
+  }
+
+  absorb(delta: Float32Array): void {
+    this.#outside = this.#outside?.map((value, i) => value + delta[i]!) ?? delta.slice()
+  }
+
+  protected takeOutside(): Float32Array | null {
+    const outside = this.#outside
+    this.#outside = null
+    return outside
+  }
+
+  protected get share(): number {
+    return this.#exchange?.plan.cards.find(({ id }) => id === this.#self)?.share ?? 1
+  }
+
+  /** Emits one `mix` event per other member, no more often than parameter averaging would. */
+  protected report({ mates, bytes }: Exchange, distanceTo: (peer: PeerId) => number | null): void {
+    const { clock, authors, minPeriodMs } = this.options
+    const receivedAtMs = clock.now()
+    if (receivedAtMs - this.#reportedAtMs < minPeriodMs) return
+    this.#reportedAtMs = receivedAtMs
+    for (const id of mates) {
+      const author = authors.hear(id, receivedAtMs)
+      const mixed = { author, version: author.beacon?.version ?? 0, distance: distanceTo(id), bytes: bytes.get(id) ?? 0, receivedAtMs }
+      tellMixed(mixed, this.#way, this.options)
+    }
+  }
+
+  get #members(): PeerId[] {
+    return [this.#self, ...this.mates()].sort()
+  }
+
+  #isCalled(): boolean {
+    return this.isWilling() && (this.mates().length > 0 || this.mailbox.knocks.size > 0 || this.#target() !== null)
+  }
+
+  /** The group that this peer should move to, or null if there is none. */
+  #target(): readonly PeerId[] | null {
+    const other = this.presence.otherGroup(this.#members)
+    const isBetter = other !== null && outranks(other, this.#members)
+    return isBetter && this.options.clock.now() >= this.#knockAtMs && this.isWilling(other) ? other : null
+  }
+
+  /** Delays the next join request, with exponential backoff, after one went unanswered or the group was lost. */
+  #failed(): void {
+    this.#knockAtMs = this.options.clock.now() + this.#knockAgainMs - KNOCK_AGAIN_MS.first
+    this.#knockAgainMs = Math.min(KNOCK_AGAIN_MS.last, 2 * this.#knockAgainMs)
+  }
+
+  /** Runs one iteration. Returns false if this peer turns out not to be in a group. */
+  async #make(): Promise<boolean> {
+    this.#state = await this.prepare()
+    if (this.#state === null) return false
+    const [target, asked] = [this.#target(), this.mates()]
+    const plan = target === null ? await this.#callRoll() : await this.#knock(target)
+    if (target === null) this.missed += asked.length - this.mates().length
+    if (plan === null) return false
+
+    const before = this.#exchange?.plan.tag ?? null
+    const exchange = new Exchange({ self: this.#self, clock: this.options.clock, mailbox: this.mailbox, plan, before })
+    this.#exchange = exchange
+    this.presence.say(this.#members, this.iterationMs)
+    const isMade = await this.iterate(exchange)
+    this.presence.forget(exchange.lost)
+    this.missed += exchange.lost.length
+    if (!isMade || exchange.mates.length === 0) this.#failed()
+    else if (exchange.isSteady) this.#knockAgainMs = Math.max(KNOCK_AGAIN_MS.first, this.#knockAgainMs / 2)
+    return isMade
+  }
+
+  #card(reaches: PeerId[]): Card {
+    const { digest, steps, scheduleAt } = this.#state!
+    const own = { id: this.#self, serial: this.#random.uint32(), iterationMs: this.iterationMs, share: this.share }
+    return { ...own, digest, steps, scheduleAt, reaches: reaches.slice(0, 2 * MAX_GROUP_PEERS), mixes: this.#outside !== null }
+  }
+
+  async #callRoll(): Promise<Plan | null> {
+    const [last, mailbox] = [this.#exchange, this.mailbox]
+    // Drop join requests that are already fulfilled. A newcomer may have been admitted through another member.
+    for (const { id, serial } of last?.plan.cards ?? []) if (mailbox.knocks.get(id)?.serial === serial) mailbox.knocks.delete(id)
+    mailbox.keep(this.mates())
+    const knocking = [...mailbox.knocks.keys()]
+      .filter((id) => !this.mates().includes(id))
+      .sort()
+      .slice(0, MAX_GROUP_PEERS - this.#members.length)
+    const own = { card: this.#card([...this.mates(), ...knocking]), newcomers: knocking.map((id) => mailbox.knocks.get(id)!) }
+    if (last !== null) mailbox.send(last.mates, { kind: 'roll', tag: last.plan.tag, ...own })
+    const plan = nextPlan([own, ...((await last?.gather('roll'))?.values() ?? [])], last?.plan ?? null)
+    const has = (peer: PeerId) => plan.cards.some(({ id }) => id === peer)
+    last?.drop(last.mates.filter((id) => !has(id)))
+    for (const id of knocking) if (has(id) || last === null) mailbox.knocks.delete(id)
+    if (!has(this.#self) || plan.cards.length < 2) return null
+    mailbox.send(knocking.filter(has), { kind: 'welcome', plan })
+    return plan
+  }
+
+  /**
+   * Asks to join `group`, and returns the plan from its welcome. Returns null if no welcome arrives in time, or the group changes
+   * meanwhile.
+   */
+  async #knock(group: readonly PeerId[]): Promise<Plan | null> {
+    const mailbox = this.mailbox
+    this.#part()
+    // A peer whose presence has not arrived yet may be admitted first, so the request names every connected peer that it has room for.
+    const card = this.#card(this.presence.reached([...new Set([...group, ...this.presence.peers(), ...this.options.view()])]))
+    const isWelcome = (message: Message): message is Message<'welcome'> =>
+      message.kind === 'welcome' && message.plan.cards.some(({ id, serial }) => id === card.id && serial === card.serial)
+    const asked = new Set<PeerId>()
+    let plan = null as Plan | null
+    const isOver = () => {
+      for (const id of asked) plan ??= mailbox.take(id, isWelcome)?.plan ?? null
+      const now = plan === null ? this.presence.otherGroup([this.#self]) : null
+      if (!now?.some((id) => group.includes(id))) return true
+      // Every member must get the join request, including any that joined while we were waiting.
+      mailbox.send(
+        now.filter((id) => !asked.has(id)),
+        { kind: 'knock', card },
+      )
+      for (const id of now) asked.add(id)
+      return false
+    }
+    const isInTime = await mailbox.until(isOver, DEADLINE.leastMs + DEADLINE.iterations * this.iterationMsOf(group))
+    const members = plan?.cards.map(({ id }) => id) ?? []
+    mailbox.send(
+      [...asked].filter((id) => !members.includes(id)),
+      { kind: 'knock', card: null },
+    )
+    if (!isInTime) this.#failed()
+    return plan
+  }
+
+  #part(): void {
+    this.#exchange?.drop()
+    this.#exchange = null
+    this.mailbox.keep([])
+  }
+}
