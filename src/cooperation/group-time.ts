@@ -2,16 +2,13 @@
 import type { GroupDescription } from '../ports/group.ts'
 
 /**
- * A gradient with at least this many values is sent as float16. From this size on, transferring the bytes takes longer than the fixed cost
- * of a message.
+ * A gradient with at least this many values is sent as float16 on any link. From this size on, encrypting and copying the bytes takes
+ * longer than the fixed cost of a message.
  */
-export const HALVES_FROM_VALUES = 65_536
+const HALVES_FROM_VALUES = 65_536
 
-/**
- * From this many gradient values on, reduce-scatter followed by all-gather is faster at 1 Gbit/s: the bytes saved outweigh the second round
- * of messages.
- */
-const SCATTERED_FROM_VALUES = 32_768
+/** A smaller gradient is sent as float16 if that saves this many milliseconds on the link, which is well above the noise of a link probe. */
+const HALVES_FROM_MS = 2
 
 /**
  * The CPU time of an all-reduce per member, and per value that a member sends. It covers copying, encryption and summing, as measured
@@ -42,20 +39,34 @@ export interface GroupFacts extends GroupDescription {
   readonly beforeMs?: number
 }
 
-/**
- * Whether the all-reduce uses reduce-scatter, in which each member sums one range of the gradient for all. With two members that would save
- * no bytes.
- */
-export function isScattered(members: number, values: number): boolean {
-  return members > 2 && values >= SCATTERED_FROM_VALUES
+/** How an all-reduce is sent, and its predicted time: `cpuMs` of each member, and `linkMs` in which a member only waits. */
+interface AllReduce {
+  readonly inHalves: boolean
+  /** Whether each member sums one range of the values for all (reduce-scatter, then all-gather): fewer bytes, in twice the messages. */
+  readonly isScattered: boolean
+  readonly cpuMs: number
+  readonly linkMs: number
+}
+
+/** The fastest way to reduce `values` numbers. Members that pass the same link get the same answer. */
+export function allReduceOf(members: number, values: number, { latencyMs, msPerByte }: Link): AllReduce {
+  const inHalves = values >= HALVES_FROM_VALUES || 2 * values * (members - 1) * msPerByte >= HALVES_FROM_MS
+  const timed = (trips: number, copies: number) => ({
+    inHalves,
+    isScattered: trips > 1,
+    cpuMs: trips * members * MEMBER_MS + copies * values * VALUE_MS,
+    linkMs: trips * latencyMs + copies * values * (inHalves ? 2 : 4) * msPerByte,
+  })
+  const [direct, scattered] = [timed(1, members - 1), timed(2, (2 * (members - 1)) / members)]
+  return scattered.cpuMs + scattered.linkMs < direct.cpuMs + direct.linkMs ? scattered : direct
 }
 
 /** The predicted communication time of one iteration: its all-reduces, plus the exchange of the members' statuses. */
 export function exchangeMs(members: number, { values, updates, exchanges, link }: GroupFacts): number {
   if (members < 2) return 0
-  const [copies, more] = isScattered(members, values) ? [(2 * (members - 1)) / members, updates] : [members - 1, 0]
-  const valueMs = VALUE_MS + (values >= HALVES_FROM_VALUES ? 2 : 4) * link.msPerByte
-  return (1 + exchanges + more) * (link.latencyMs + members * MEMBER_MS) + updates * copies * values * valueMs
+  const [gradient, small] = [allReduceOf(members, values, link), allReduceOf(members, 0, link)]
+  const all = (kind: 'cpuMs' | 'linkMs') => updates * gradient[kind] + (1 + exchanges - updates) * small[kind]
+  return all('cpuMs') + all('linkMs')
 }
 
 function workMs(aloneMs: readonly number[]): number {

@@ -1,6 +1,7 @@
 /** Sums over a network in memory, with members that send bad parts or none; and the plan of an iteration. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { allReduceOf } from '../../src/cooperation/group-time.ts'
 import { Exchange } from '../../src/peer/group/exchange.ts'
 import { DEADLINE, KEPT_MESSAGES } from '../../src/peer/group/limits.ts'
 import { Mailbox, type MailboxOptions } from '../../src/peer/group/mailbox.ts'
@@ -13,9 +14,10 @@ import { type Card, decodeMessage, encodeMessage } from '../../src/wire/group/me
 
 const IDS = ['a', 'b', 'c']
 const DEADLINE_MS = DEADLINE.leastMs
+const LAN = { latencyMs: 0.1, msPerByte: 8e-6 }
 const card = (id: string, more: Partial<Card> = {}): Card => ({
   ...{ id, serial: id.charCodeAt(0), digest: 1, steps: 100, scheduleAt: 100, iterationMs: 100, share: 1 / 3, mixes: false },
-  ...{ reaches: [...IDS, 'd'], ...more },
+  ...{ reaches: [...IDS, 'd'], link: LAN, ...more },
 })
 const rolls = (cards: Card[], newcomers: Card[] = []) => cards.map((each) => ({ card: each, newcomers }))
 const plan = nextPlan(rolls(IDS.map((id) => card(id))), null)
@@ -118,6 +120,27 @@ test('a crowded member closes other connections, although those to its group hav
   }
   assert.equal(networks[0]!.peers().length, KEPT_CONNECTIONS)
   assertAll(await totals(), ALL, 1e-6)
+})
+
+test('the link decides on float16 and reduce-scatter', () => {
+  const chosen = (members: number, link: typeof LAN) => {
+    const { inHalves, isScattered } = allReduceOf(members, 10_000, link)
+    return [inHalves, isScattered]
+  }
+  // At 20 Mbit/s a copy in float16 takes 8 ms. Scattering saves 1.5 copies of four members and 13 of sixteen, for 40 ms more.
+  const internet = { latencyMs: 40, msPerByte: 4e-4 }
+  assert.deepEqual(chosen(4, LAN), [false, false])
+  assert.deepEqual(chosen(4, internet), [true, false])
+  assert.deepEqual(chosen(16, internet), [true, true])
+})
+
+test("a contribution's header comes back as it went, unless it is cut short or impossible", () => {
+  const head = { kind: 'part', tag: plan.tag, exchange: 3, weight: 64, refused: 5, sums: 1, scale: 0.5 } as const
+  const { bytes, body } = encodeMessage(head, 8)
+  assert.deepEqual(decodeMessage(bytes), { ...head, body })
+  for (let length = 0; length < body.byteOffset; length++) assert.equal(decodeMessage(bytes.subarray(0, length)), null)
+  for (const bad of [{ weight: -1 }, { weight: Number.NaN }, { scale: Number.POSITIVE_INFINITY }])
+    assert.equal(decodeMessage(encodeMessage({ ...head, ...bad }).bytes), null)
 })
 
 test('a header may have unknown fields, but no impossible ones', () => {

@@ -17,6 +17,7 @@ import {
 } from '../../src/wire/experience.ts'
 import { checkDigest, decodeFrame, encodeFrame, RUN_PREFIX_BYTES } from '../../src/wire/frame.ts'
 import { freezeReplica } from '../../src/wire/frozen.ts'
+import { decodeMessage, encodeMessage } from '../../src/wire/group/messages.ts'
 import { decodeInvitation, encodeInvitation } from '../../src/wire/invitation.ts'
 import { SKETCH_BUCKETS } from '../../src/wire/limits.ts'
 import { decodeManifest, encodeManifest } from '../../src/wire/manifest.ts'
@@ -85,6 +86,15 @@ export const DECODERS: readonly Decoder[] = [
     decode: decodeMissing,
     valid: [encodeMissing({ id: examplePeerId(1), incarnation: 2 })],
     lengthsAt: [],
+    allowanceBytes: ALLOWANCE_BYTES,
+  },
+  {
+    name: 'contribution to an all-reduce',
+    decode: decodeMessage,
+    valid: [
+      encodeMessage({ kind: 'part', tag: { iteration: 1, members: 2, digest: 3 }, exchange: 4, weight: 5, refused: 0, sums: 1 }, 16).bytes,
+    ],
+    lengthsAt: [0, 12],
     allowanceBytes: ALLOWANCE_BYTES,
   },
   {

@@ -7,7 +7,7 @@
  * non-finite contribution is left out, even if it is this peer's own.
  */
 
-import { HALVES_FROM_VALUES, isScattered } from '../../cooperation/group-time.ts'
+import { allReduceOf, type Link } from '../../cooperation/group-time.ts'
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { GroupState, Part } from '../../ports/group.ts'
@@ -15,7 +15,7 @@ import type { PeerId } from '../../ports/network.ts'
 import { decodeMessage, type Message, type Plan, sameTag, type Tag } from '../../wire/group/messages.ts'
 import { DEADLINE } from './limits.ts'
 import type { Mailbox } from './mailbox.ts'
-import { decodePayload, encodePayload } from './payload.ts'
+import { decodePayload, encodePayload, ifFinite } from './payload.ts'
 
 interface ExchangeOptions {
   readonly self: PeerId
@@ -38,6 +38,8 @@ export class Exchange {
   deadlineMs = DEADLINE.leastMs
   readonly #options: ExchangeOptions
   readonly #members: readonly PeerId[]
+  /** The worst latency and bandwidth that any member has measured. */
+  readonly #link: Link
   #number = 0
 
   constructor(options: ExchangeOptions) {
@@ -45,6 +47,8 @@ export class Exchange {
     this.plan = options.plan
     this.#members = options.plan.cards.map(({ id }) => id)
     this.mates = this.#members.filter((id) => id !== options.self)
+    const worst = (of: keyof Link) => Math.max(...options.plan.cards.map(({ link }) => link?.[of] ?? 0))
+    this.#link = { latencyMs: worst('latencyMs'), msPerByte: worst('msPerByte') }
     for (const id of this.mates) options.mailbox.of(id)
   }
 
@@ -74,8 +78,8 @@ export class Exchange {
 
   /** The all-reduce: combines `own` with the contributions of all members that arrive in time. */
   async total(own: Part): Promise<Part> {
-    const inHalves = own.values.length >= HALVES_FROM_VALUES
-    if (isScattered(this.#members.length, own.values.length)) return this.#scattered(own, inHalves)
+    const { inHalves, isScattered } = allReduceOf(this.#members.length, own.values.length, this.#link)
+    if (isScattered) return this.#scattered(own, inHalves)
     return sumOf([...(await this.allGather(own, inHalves)).values()], own)
   }
 
@@ -104,8 +108,9 @@ export class Exchange {
     let gathered = await gather()
     // Only the member that sums a range sees a fault in it, but the whole contribution must be left out. So sum and gather again without
     // it.
-    if (gathered.named.length > 0) {
-      for (const id of gathered.named) if (parts.delete(id)) this.#options.mailbox.refused++
+    if (gathered.named !== 0) {
+      for (const [rank, id] of this.#members.entries())
+        if (gathered.named & (1 << rank) && parts.delete(id)) this.#options.mailbox.refused++
       gathered = await gather()
     }
     // For the range of a dropped member, this peer's own gradient is used.
@@ -116,9 +121,9 @@ export class Exchange {
 
   /**
    * Sends each member its contribution, and returns all contributions in rank order. `like` gives the expected size of each. The result's
-   * `refused` lists the members whose contributions were invalid, and `named` lists those that any member reported as refused.
+   * `refused` has a bit for each rank whose contribution was invalid, and `named` for each that any member reported as refused.
    */
-  async #swap(partFor: (id: PeerId) => Part, like: (id: PeerId) => GroupState, inHalves: boolean, refusedBefore: PeerId[] = []) {
+  async #swap(partFor: (id: PeerId) => Part, like: (id: PeerId) => GroupState, inHalves: boolean, refusedBefore = 0) {
     const { self, mailbox } = this.#options
     const head = { kind: 'part', tag: this.plan.tag, exchange: this.#number++, refused: refusedBefore } as const
     const encoded = new Map<Part, Uint8Array>()
@@ -128,19 +133,23 @@ export class Exchange {
     }
     for (const id of this.mates) mailbox.send([id], encode(partFor(id)))
     const messages = await this.gather('part', this.mates, ({ exchange }) => exchange === head.exchange)
-    // Encode and decode our own contribution too, so that it is rounded exactly as the other members receive it.
-    messages.set(self, decodeMessage(encode(partFor(self))) as Message<'part'>)
+    const own = partFor(self)
+    // In float16, our own contribution must be rounded exactly as the other members receive it.
+    if (inHalves) messages.set(self, decodeMessage(encode(own)) as Message<'part'>)
     const parts = new Map<PeerId, Part>()
-    const refused: PeerId[] = []
-    for (const id of this.#members.filter((id) => messages.has(id))) {
-      const message = messages.get(id)!
-      const numbers = decodePayload(message, like(id).sums.length, like(id).values.length)
-      if (numbers === null) refused.push(id)
-      else parts.set(id, { ...numbers, weight: message.weight })
-      this.bytes.set(id, (this.bytes.get(id) ?? 0) + message.body.length)
+    let [refused, named] = [0, refusedBefore]
+    for (const [rank, id] of this.#members.entries()) {
+      const message = messages.get(id)
+      if (message === undefined && id !== self) continue
+      const numbers = message ? decodePayload(message, like(id).sums.length, like(id).values.length) : ifFinite(own)
+      if (numbers === null) {
+        refused |= 1 << rank
+        mailbox.refused++
+      } else parts.set(id, { ...numbers, weight: (message ?? own).weight })
+      named |= message?.refused ?? 0
+      this.bytes.set(id, (this.bytes.get(id) ?? 0) + (message?.body.length ?? 0))
     }
-    mailbox.refused += refused.length
-    return { parts, refused, named: [...messages.values()].flatMap((message) => message.refused) }
+    return { parts, refused, named }
   }
 
   /** Waits for this iteration's next message of this kind from each of `peers`. A peer that sends none in time is dropped. */

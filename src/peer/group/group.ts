@@ -182,7 +182,9 @@ export abstract class Group implements Way, TurnTaker {
   #card(reaches: PeerId[]): Card {
     const { digest, steps, scheduleAt } = this.#state!
     const own = { id: this.#self, serial: this.#random.uint32(), iterationMs: this.iterationMs, share: this.share }
-    return { ...own, digest, steps, scheduleAt, reaches: reaches.slice(0, 2 * MAX_GROUP_PEERS), mixes: this.#outside !== null }
+    const { link: probed } = this.presence
+    const link = probed !== null && Number.isFinite(probed.latencyMs + probed.msPerByte) ? probed : undefined
+    return { ...own, link, digest, steps, scheduleAt, reaches: reaches.slice(0, 2 * MAX_GROUP_PEERS), mixes: this.#outside !== null }
   }
 
   async #callRoll(): Promise<Plan | null> {

@@ -32,11 +32,16 @@ export function decodePayload(
   const format = scale === undefined ? FORMATS.f32 : FORMATS.f16
   if (length !== sumCount || body.length !== 8 * sumCount + format.bytesFor(valueCount, 1)) return null
   const view = new DataView(body.buffer, body.byteOffset)
-  const sums = Float64Array.from({ length }, (_, i) => view.getFloat64(8 * i, true))
+  const sums = new Float64Array(length)
+  for (let i = 0; i < length; i++) sums[i] = view.getFloat64(8 * i, true)
   const values = new Float32Array(valueCount)
   format.decode(body.subarray(sums.byteLength), [], values)
   if (scale !== undefined) scaled(values, scale)
-  return sums.every(Number.isFinite) && arrayMaths().allFinite(values) ? { sums, values } : null
+  return ifFinite({ sums, values })
+}
+
+export function ifFinite(numbers: GroupState): GroupState | null {
+  return numbers.sums.every(Number.isFinite) && arrayMaths().allFinite(numbers.values) ? numbers : null
 }
 
 function scaled(values: Float32Array, factor: number): Float32Array {

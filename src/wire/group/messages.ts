@@ -2,6 +2,8 @@
  * Messages within a group. Layout: the header's length (4 bytes); the header as JSON, padded with spaces so that the body starts at
  * a multiple of 8; then the body. A body has `sums` float64 numbers, followed by the values as float32, or as float16 to be multiplied by
  * the header's `scale`. Unknown header fields are skipped.
+ *
+ * A contribution (`part`) is sent for every minibatch, so its header is binary: a length of 0, then the fields in the order of `encodePart`.
  */
 import { fromString } from 'uint8arrays/from-string'
 import * as z from 'zod/mini'
@@ -16,21 +18,23 @@ export const MAX_HEADER_BYTES = 32_768
 
 const amount = z.number().check(z.nonnegative())
 const count = z.int().check(z.nonnegative())
+const digest = count.check(z.maximum(0xffff_ffff))
 const peer = z.string().check(z.maxLength(64))
 const few = <T extends z.ZodMiniType>(item: T) => z.array(item).check(z.maxLength(MAX_GROUP_PEERS))
 const milliseconds = z.number().check(z.positive(), z.maximum(1e8))
 
 /**
  * A member's status at the start of an iteration. `reaches` lists the peers that it is willing to form a group with. `mixes` is true if it
- * has a pending parameter difference from averaging with a peer outside the group.
+ * has a pending parameter difference from averaging with a peer outside the group. `link` is its measured link to the others.
  */
 const card = z.object({
-  ...{ id: peer, serial: count, digest: count, steps: amount, scheduleAt: amount, iterationMs: milliseconds },
+  ...{ id: peer, serial: count, digest, steps: amount, scheduleAt: amount, iterationMs: milliseconds },
   ...{ share: amount.check(z.maximum(1)), reaches: z.array(peer).check(z.maxLength(2 * MAX_GROUP_PEERS)), mixes: z.boolean() },
+  link: z.optional(z.object({ latencyMs: amount, msPerByte: amount })),
 })
 
 /** Identifies an iteration by its number, a digest of its members' statuses, and a digest of the state that it starts from. */
-const tag = z.object({ iteration: count, members: count, digest: count })
+const tag = z.object({ iteration: count, members: digest, digest })
 
 /**
  * The plan of one iteration. `cards` are the members' statuses, sorted by id, each with that member's share of the iteration. `isNew` is
@@ -50,7 +54,6 @@ const header = z.discriminatedUnion('kind', [
   // A member's status for the next iteration. `tag` identifies the iteration that has just ended.
   z.object({ kind: z.literal('roll'), tag, card, newcomers: few(card) }),
   z.object({ kind: z.literal('state'), tag, ...payload }),
-  z.object({ kind: z.literal('part'), tag, exchange: count, weight: amount, refused: few(peer), ...payload }),
   // The sender is alive, but is waiting for a third peer.
   z.object({ kind: z.literal('waiting') }),
   // The sender continues without the receiver.
@@ -62,7 +65,21 @@ const header = z.discriminatedUnion('kind', [
 export type Card = z.infer<typeof card>
 export type Tag = z.infer<typeof tag>
 export type Plan = z.infer<typeof plan>
-export type Header = z.infer<typeof header>
+
+interface PartHeader {
+  readonly kind: 'part'
+  readonly tag: Tag
+  readonly exchange: number
+  readonly weight: number
+  /** One bit for each rank whose contribution the sender has refused. */
+  readonly refused: number
+  readonly sums: number
+  readonly scale?: number | undefined
+}
+
+const PART_HEADER_BYTES = 48
+
+export type Header = z.infer<typeof header> | PartHeader
 export type Kind = Header['kind']
 export type Message<Of extends Kind = Kind> = Extract<Header, { kind: Of }> & { readonly body: Uint8Array }
 
@@ -72,12 +89,30 @@ export function sameTag(a: Tag, b: Tag): boolean {
 
 /** Encodes the header. The caller fills in `body`, which is a view of the last `bodyBytes` of `bytes`. */
 export function encodeMessage(head: Header, bodyBytes = 0): { readonly bytes: Uint8Array; readonly body: Uint8Array } {
+  if (head.kind === 'part') return encodePart(head, bodyBytes)
   const text = fromString(JSON.stringify(head))
   const length = 8 * Math.ceil((4 + text.length) / 8) - 4
   const writer = new Writer(4 + length + bodyBytes)
   writer.u32(length)
   writer.reserve(length).fill(0x20).set(text)
   return { bytes: writer.bytes, body: writer.reserve(bodyBytes) }
+}
+
+function encodePart({ tag, exchange, refused, sums, weight, scale = 0 }: PartHeader, bodyBytes: number) {
+  const writer = new Writer(PART_HEADER_BYTES + bodyBytes)
+  for (const value of [0, exchange, refused, sums, tag.members, tag.digest]) writer.u32(value)
+  writer.u53(tag.iteration)
+  writer.f64(weight)
+  writer.f64(scale)
+  return { bytes: writer.bytes, body: writer.reserve(bodyBytes) }
+}
+
+function decodePart(reader: Reader): Message<'part'> | null {
+  const [exchange, refused, sums] = [reader.u32(), reader.u32(), reader.u32()]
+  const tag = { members: reader.u32(), digest: reader.u32(), iteration: reader.u53() }
+  const [weight, scale] = [reader.f64(), reader.f64()]
+  if (!(weight >= 0 && scale >= 0 && Number.isFinite(weight + scale))) return null
+  return { kind: 'part', tag, exchange, refused, sums, weight, scale: scale || undefined, body: reader.bytes(reader.remaining) }
 }
 
 const decoder = new TextDecoder()
@@ -87,6 +122,7 @@ export function decodeMessage(bytes: Uint8Array): Message | null {
   try {
     const reader = new Reader(bytes, (problem) => new GrapevineError('malformed', 'peer', problem))
     const length = reader.u32()
+    if (length === 0) return decodePart(reader)
     if (length > MAX_HEADER_BYTES) return null
     return { ...header.parse(JSON.parse(decoder.decode(reader.bytes(length)))), body: reader.bytes(reader.remaining) }
   } catch {
