@@ -39,10 +39,7 @@ function againstGroup(group: GroupFacts): Reason | null {
   const all = [ownMs, ...othersMs]
   const { mostExchanging, leastGain } = measuredMs === undefined ? GROUP.joining : GROUP.staying
   const togetherMs = groupMs(all, group)
-  if (
-    !(exchangeMs(all.length, group) / togetherMs <= mostExchanging) ||
-    (measuredMs ?? togetherMs) > Math.min(ownMs, TIMING_NOISE * beforeMs)
-  )
+  if (!(exchangeMs(all, group) / togetherMs <= mostExchanging) || (measuredMs ?? togetherMs) > Math.min(ownMs, TIMING_NOISE * beforeMs))
     return 'slow_exchange'
   return groupMs(othersMs, group) < leastGain * togetherMs ? 'slows_group' : null
 }

@@ -30,6 +30,8 @@ export interface GroupFacts extends GroupDescription {
   /** The time that this peer would need for a whole iteration alone. `othersMs` has the same for each other member. */
   readonly ownMs: number
   readonly othersMs: readonly number[]
+  /** The fraction of a member's work that can be done while its all-reduces travel. */
+  readonly overlap: number
   /** The group's measured iteration time, if this peer is a member. */
   readonly measuredMs?: number | undefined
   /**
@@ -61,12 +63,16 @@ export function allReduceOf(members: number, values: number, { latencyMs, msPerB
   return scattered.cpuMs + scattered.linkMs < direct.cpuMs + direct.linkMs ? scattered : direct
 }
 
-/** The predicted communication time of one iteration: its all-reduces, plus the exchange of the members' statuses. */
-export function exchangeMs(members: number, { values, updates, exchanges, link }: GroupFacts): number {
+/**
+ * The predicted time that communication adds to one iteration: its all-reduces and the exchange of the members' statuses, less what passes
+ * while the members collect. They would each need `aloneMs` for an iteration alone.
+ */
+export function exchangeMs(aloneMs: readonly number[], { values, updates, exchanges, link, overlap }: GroupFacts): number {
+  const members = aloneMs.length
   if (members < 2) return 0
   const [gradient, small] = [allReduceOf(members, values, link), allReduceOf(members, 0, link)]
   const all = (kind: 'cpuMs' | 'linkMs') => updates * gradient[kind] + (1 + exchanges - updates) * small[kind]
-  return all('cpuMs') + all('linkMs')
+  return all('cpuMs') + Math.max(0, all('linkMs') - overlap * workMs(aloneMs))
 }
 
 function workMs(aloneMs: readonly number[]): number {
@@ -75,12 +81,12 @@ function workMs(aloneMs: readonly number[]): number {
 
 /** The predicted iteration time of a group whose members would each need `aloneMs` for an iteration alone. */
 export function groupMs(aloneMs: readonly number[], facts: GroupFacts): number {
-  return workMs(aloneMs) + exchangeMs(aloneMs.length, facts)
+  return workMs(aloneMs) + exchangeMs(aloneMs, facts)
 }
 
 /** The group's speed-up from one more peer like this one. This peer currently waits for `waitingMs` in each iteration. */
 export function soonerWithOneMore(facts: GroupFacts, waitingMs: number): number {
   const all = [facts.ownMs, ...facts.othersMs]
-  const moreMs = exchangeMs(all.length + 1, facts) - exchangeMs(all.length, facts)
+  const moreMs = exchangeMs([...all, facts.ownMs], facts) - exchangeMs(all, facts)
   return (workMs(all) + waitingMs) / (workMs([...all, facts.ownMs]) + waitingMs + moreMs)
 }

@@ -44,6 +44,11 @@ export class GroupMember {
     return { standing: this.#standing(this.#read()) }
   }
 
+  /** Collects one more piece of the next rollout. Returns false if there is nothing further to collect ahead. */
+  collectAhead(): boolean {
+    return this.#algorithm.actor?.advance(true) ?? false
+  }
+
   finishAlone(): void {
     const open = this.#open
     this.#open = null

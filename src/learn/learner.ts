@@ -120,7 +120,9 @@ export class LearnerCore {
       ...(settings.machine && { machine: settings.machine }),
       ...(moments.length === 0 ? {} : { moments }),
       ...(experience === undefined ? {} : { experience }),
-      ...(algorithm.group && { group: throttled(algorithm.group.description, settings) }),
+      ...(algorithm.group && {
+        group: throttled({ ...algorithm.group.description, ...(algorithm.actor && { collectsAhead: true }) }, settings),
+      }),
     }
     this.member = algorithm.group ? new GroupMember(algorithm, algorithm.group, normalisers, this) : null
     const scheme = settings.algorithm.hyperparameters.orthogonalInit === false ? 'uniform' : 'orthogonal'

@@ -195,3 +195,6 @@ export const AHEAD_STEPS = 64
 
 /** The most bytes of the later rollouts that fast workers fill while a slow one finishes. This bounds them if observations are images. */
 export const AHEAD_BYTES = 64 * 1_048_576
+
+/** The fraction of an iteration that is taken to be collecting where that is not measured: before a peer joins a group, and in a simulation. */
+export const USUAL_COLLECTING = 0.5

@@ -48,6 +48,15 @@ export interface Standing {
    */
   readonly ownSteps: number
   readonly movedSquares: number
+  /** How long the learner worked since the iteration before. The platform that runs the learner adds this. */
+  readonly worked?: Worked
+}
+
+/** Milliseconds of a learner's work. `ahead` is the part of `collecting` that was done while the learner waited for its group. */
+export interface Worked {
+  collecting: number
+  updating: number
+  ahead: number
 }
 
 /**
@@ -63,4 +72,6 @@ export interface GroupDescription {
   readonly exchanges: number
   /** The time that an iteration's steps take at this learner's `maxStepsPerSecond`. Absent if it has no such limit. */
   readonly throttledMs?: number
+  /** True with a policy lag, which lets the learner collect its next rollout while it waits for an all-reduce. */
+  readonly collectsAhead?: boolean
 }

@@ -70,7 +70,7 @@ export const METRICS = {
   grapevine_network_sent_bytes_total: spec('counter', 'Bytes sent to all peers, protocol overhead included.'),
   grapevine_averaging_events_total: spec(
     'counter',
-    'Counters of the averaging, by name, as `grapevine status --json` shows them: rounds, published, undelivered, roundsFailed, framesDropped, messagesLate, snapshotsServed and more by strategy. Of gradient averaging: groupIterations, groupMissed (members lost), groupCopies (times that this peer needed a copy of the state), groupWaitMs, groupRefused (messages).',
+    'Counters of the averaging, by name, as `grapevine status --json` shows them: rounds, published, undelivered, roundsFailed, framesDropped, messagesLate, snapshotsServed and more by strategy. Of gradient averaging: groupIterations, groupMissed (members lost), groupCopies (times that this peer needed a copy of the state), groupWaitMs (idle), groupAheadMs (collecting during all-reduces), groupAllReduces, groupFirstMs (in the first all-reduce of each iteration, which waits for the slowest rollout), groupLaterMs (in the others), groupRefused (messages).',
     ['name'],
   ),
   grapevine_search_score: spec('gauge', "In a search, the latest mean return on fresh episodes of each of this peer's members.", [

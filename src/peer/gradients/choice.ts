@@ -35,7 +35,9 @@ export class GroupChoice {
   factsWith(others: readonly PeerId[], link: Link | null = this.#presence.link): GroupFacts | null {
     const { group, parameterCount: values } = this.#options.learner.describe()
     const [ownMs, othersMs] = [this.#times.iterationMs, this.#presence.iterationMs(others)]
-    return ownMs === null || link === null || othersMs.length === 0 ? null : { ...group!, values, link, ownMs, othersMs }
+    return ownMs === null || link === null || othersMs.length === 0
+      ? null
+      : { ...group!, values, link, ownMs, othersMs, overlap: this.#times.overlap }
   }
 
   /** The reason not to be in this group, or null if the group is worthwhile. In lock step messages take no time, so any group is. */

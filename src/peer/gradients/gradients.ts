@@ -27,7 +27,15 @@ export function gradientsOf(context: WayContext): Way | null {
 export class GradientAveraging extends Group {
   readonly #times: Times
   readonly #choice: GroupChoice
-  readonly #counts = { groupIterations: 0, groupCopies: 0, groupWaitMs: 0 }
+  readonly #counts = {
+    groupIterations: 0,
+    groupCopies: 0,
+    groupWaitMs: 0,
+    groupAheadMs: 0,
+    groupAllReduces: 0,
+    groupFirstMs: 0,
+    groupLaterMs: 0,
+  }
   /** The learner's state summary between iterations. Null while the learner trains on its own. */
   #standing: Standing | null = null
   #beganAtMs = 0
@@ -82,8 +90,8 @@ export class GradientAveraging extends Group {
   }
 
   counters(): Readonly<Record<string, number>> {
-    const groupWaitMs = Math.round(this.#counts.groupWaitMs)
-    return { ...this.#counts, groupWaitMs, groupMissed: this.missed, groupRefused: this.mailbox.refused }
+    const counts = Object.fromEntries(Object.entries(this.#counts).map(([name, count]) => [name, Math.round(count)]))
+    return { ...counts, groupMissed: this.missed, groupRefused: this.mailbox.refused }
   }
 
   /** The other members of this peer's group, or else those of the group that it could join. */
@@ -133,11 +141,15 @@ export class GradientAveraging extends Group {
     const made = await learnTogether(this.options, exchange)
     if (made === null) return false
 
-    const { standing, collecting, updating } = made
-    const waiting = clock.now() - this.#beganAtMs - collecting - updating
+    const { standing, allReduceMs } = made
+    const { collecting, updating, ahead } = standing.worked!
+    const waiting = Math.max(0, clock.now() - this.#beganAtMs - collecting - updating)
     this.#standing = standing
     this.#counts.groupIterations++
     this.#counts.groupWaitMs += waiting
+    this.#counts.groupAheadMs += ahead
+    this.#counts.groupAllReduces += allReduceMs.length
+    for (const [i, ms] of allReduceMs.entries()) this.#counts[i === 0 ? 'groupFirstMs' : 'groupLaterMs'] += ms
     turns.moved(standing.movedSquares * this.share)
     if (exchange.isSteady && !driven) {
       this.#times.together({ collecting, updating, waiting }, standing.ownSteps)

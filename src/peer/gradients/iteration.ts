@@ -40,16 +40,16 @@ export async function mixOutsiders({ learner, run }: Context, exchange: Exchange
 }
 
 /**
- * Runs the learner's stages, and returns its state summary with the milliseconds spent collecting and updating. Returns null if the learner
+ * Runs the learner's stages, and returns its state summary with the milliseconds that each all-reduce took. Returns null if the learner
  * was paused or the peer is stopping.
  */
 export async function learnTogether(
   { learner, network, clock, signal }: Context,
   exchange: Exchange,
-): Promise<{ readonly standing: Standing; readonly collecting: number; readonly updating: number } | null> {
+): Promise<{ readonly standing: Standing; readonly allReduceMs: readonly number[] } | null> {
   const { cards } = exchange.plan
   const rank = cards.findIndex(({ id }) => id === network.id)
-  const spent = { collecting: 0, updating: 0 }
+  const allReduceMs: number[] = []
   let order: GroupOrder = {
     kind: 'begin',
     rank,
@@ -57,12 +57,12 @@ export async function learnTogether(
     scheduleAt: Math.max(...cards.map(({ scheduleAt }) => scheduleAt)),
   }
   while (!signal.aborted) {
-    const beganAtMs = clock.now()
     const answer = await learner.inGroup!(order)
-    spent[order.kind === 'begin' ? 'collecting' : 'updating'] += clock.now() - beganAtMs
     if (answer === null || 'state' in answer) break
-    if ('standing' in answer) return { ...answer, ...spent }
+    if ('standing' in answer) return { ...answer, allReduceMs }
+    const beganAtMs = clock.now()
     order = { kind: 'continue', total: await exchange.total(answer.part) }
+    allReduceMs.push(clock.now() - beganAtMs)
   }
   return null
 }

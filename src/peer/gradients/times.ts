@@ -2,6 +2,8 @@
  * Measures this peer's iteration time: from the learner's progress when it trains alone, and from the duration of each stage when it is in
  * a group.
  */
+import { TIMING_NOISE } from '../../cooperation/limits.ts'
+import { USUAL_COLLECTING } from '../../learn/limits.ts'
 import type { GroupDescription } from '../../ports/group.ts'
 import type { Progress } from '../../ports/learner.ts'
 import { TIME_WEIGHT, TIMED_MS } from '../group/limits.ts'
@@ -24,15 +26,26 @@ export class Times {
    * appear fast.
    */
   readonly #leastMs: number
+  readonly #collectsAhead: boolean
+  /** The time that the updates of a whole iteration would take this peer. Null until it has been in a group. */
+  #updatingMs: number | null = null
   #mark: { readonly atMs: number; readonly steps: number } | null = null
 
-  constructor({ steps, throttledMs = LEAST_MS }: GroupDescription) {
+  constructor({ steps, throttledMs = LEAST_MS, collectsAhead = false }: GroupDescription) {
+    this.#collectsAhead = collectsAhead
     this.#leastMs = throttledMs
     this.#steps = steps
   }
 
   get groupMs(): number | undefined {
     return this.spent === null ? undefined : this.spent.collecting + this.spent.updating + this.spent.waiting
+  }
+
+  /** The fraction of this peer's iteration that can pass during all-reduces: collecting ahead, or waiting for its step rate limit. */
+  get overlap(): number {
+    const { iterationMs } = this
+    if (iterationMs === null || !(this.#collectsAhead || iterationMs < TIMING_NOISE * this.#leastMs)) return 0
+    return this.#updatingMs === null ? USUAL_COLLECTING : Math.max(0, 1 - this.#updatingMs / iterationMs)
   }
 
   alone({ steps, holding }: Progress, nowMs: number): void {
@@ -55,6 +68,8 @@ export class Times {
     const towards = (mean: number, value: number) => mean + TIME_WEIGHT * (Math.min(value, 4 * mean + 1) - mean)
     const ms = ((spent.collecting + spent.updating) * this.#steps) / ownSteps
     this.iterationMs = Math.max(this.#leastMs, towards(this.iterationMs ?? ms, ms))
+    const updatingMs = (spent.updating * this.#steps) / ownSteps
+    this.#updatingMs = towards(this.#updatingMs ?? updatingMs, updatingMs)
     this.spent ??= spent
     for (const name of ['collecting', 'updating', 'waiting'] as const) this.spent[name] = towards(this.spent[name], spent[name])
   }

@@ -2,7 +2,8 @@
  * The Learner port in the caller's own thread, paced by an injected clock. Every update takes `updateMs` on that clock, however long it
  * really takes. The simulator runs peers this way on virtual time, so a slow peer is one with a larger `updateMs`. In rounds with a common
  * start, a shortened rollout takes proportionally less time. In gradient averaging, the first stage of an iteration takes the member's
- * share of `updateMs`, and the other stages take none.
+ * share of `updateMs`, and the other stages take none. With a policy lag, the time that the member has waited since its last rollout is
+ * deducted, up to the USUAL_COLLECTING part of that share.
  */
 
 import {
@@ -16,8 +17,9 @@ import {
   type PacedCore,
 } from '../../learn/calls.ts'
 import { Leash } from '../../learn/leash.ts'
-import { PROGRESS_INTERVAL_MS } from '../../learn/limits.ts'
+import { PROGRESS_INTERVAL_MS, USUAL_COLLECTING } from '../../learn/limits.ts'
 import type { StepPace } from '../../learn/step-pace.ts'
+import { WorkTime } from '../../learn/work-time.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { GroupAnswer, GroupOrder } from '../../ports/group.ts'
 import type { Learner, LearnerDescription, Progress, RoundWork } from '../../ports/learner.ts'
@@ -45,6 +47,9 @@ export class InlineLearner extends CalledByName implements Learner {
   readonly #fail: (error: unknown) => void
   readonly #listeners = new Set<(progress: Progress) => void>()
   readonly #waiters = new Set<{ readonly updates: number; readonly settle: () => void }>()
+  readonly #work = new WorkTime()
+  /** When the last rollout in a group was complete, and how much of the next one counts as collected since then. */
+  #ahead = { sinceMs: 0, ms: 0 }
   #running = false
   #stopped = false
   #cancel: () => void = () => undefined
@@ -107,7 +112,16 @@ export class InlineLearner extends CalledByName implements Learner {
     this.#requireAlive()
     if (!this.#running) return null
     this.#cancel()
-    const answer = new Promise<GroupAnswer | null>((settle) => this.#leash.orderStage(order, settle))
+    const orderedAtMs = this.#clock.now()
+    const overlaps = order.kind === 'begin' && this.#leash.isOn && this.#core.description.group?.collectsAhead
+    this.#ahead.ms = overlaps ? Math.min(orderedAtMs - this.#ahead.sinceMs, USUAL_COLLECTING * order.share * this.#pace.updateMs) : 0
+    this.#work.collected(this.#ahead.ms, true)
+    const answer = new Promise<GroupAnswer | null>((settle) =>
+      this.#leash.orderStage(order, (answered) => {
+        if (order.kind !== 'continue') this.#ahead.sinceMs = this.#clock.now()
+        settle(this.#work.staged(order, this.#clock.now() - orderedAtMs, answered))
+      }),
+    )
     this.#next()
     return answer
   }
@@ -162,7 +176,7 @@ export class InlineLearner extends CalledByName implements Learner {
     if (this.#leash.stands) return
     const { isOn, stage } = this.#leash
     const share = stage?.kind === 'begin' ? stage.share : 0
-    const updateMs = stage === null ? this.#pace.updateMs / (isOn ? this.#shrink : 1) : share * this.#pace.updateMs
+    const updateMs = stage === null ? this.#pace.updateMs / (isOn ? this.#shrink : 1) : share * this.#pace.updateMs - this.#ahead.ms
     let updates = isOn ? 1 : this.#pace.sliceUpdates
     const due = updateMs === 0 ? 0 : Math.floor((this.#clock.now() - startMs) / updateMs)
     for (const waiter of this.#waiters) updates = Math.min(updates, Math.max(1, due, waiter.updates - this.#core.updates))

@@ -62,6 +62,14 @@ test('a member that is three times slower makes a third of the steps, and nobody
   assert.match(end[0]!.forecast!, /^a fifth machine: about 1\.[23] times sooner$/)
 })
 
+test('with a policy lag, all-reduces that fit into the time of collecting cost nothing', async () => {
+  const iterations = async (lag: number) => {
+    const { counts } = await simulated({ nodes: 2, latency: '30ms', rounds: 30, set: [...SET, `policyLag=${lag}`] })
+    return counts('groupIterations', 29)[0]! - counts('groupIterations', 9)[0]!
+  }
+  assert.deepEqual([(await iterations(0)) < 34, await iterations(1)], [true, 40])
+})
+
 test('throttled members keep steady shares', async () => {
   const { seconds } = await simulated({
     ...LAN,

@@ -1,7 +1,7 @@
 /**
  * Entry point of the learner thread, which owns the replica, collects rollouts and makes updates. It handles the main thread's calls
- * between updates. It sleeps on the mailbox while it is paused, and while it waits for the next order in rounds with a common start or in
- * gradient averaging. Otherwise it never waits for the main thread. After updates it reports progress at most every PROGRESS_INTERVAL_MS,
+ * between updates. It sleeps on the mailbox while it is paused, and while it waits for its group with nothing left to collect ahead.
+ * Otherwise it never waits for the main thread. After updates it reports progress at most every PROGRESS_INTERVAL_MS,
  * and at once when `solved` is first set or a pause begins.
  *
  * An update may take minutes, so the thread publishes its state in shared memory between updates. It does so before it answers a call, so
@@ -20,6 +20,7 @@ import { Leash } from '../../../learn/leash.ts'
 import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
 import { isCollectedTogether } from '../../../learn/sharing/sharing.ts'
 import { StepPace } from '../../../learn/step-pace.ts'
+import { WorkTime } from '../../../learn/work-time.ts'
 import type { GroupAnswer } from '../../../ports/group.ts'
 import type { Progress, RoundWork } from '../../../ports/learner.ts'
 import type { LearnerState } from '../../../ports/replica.ts'
@@ -65,6 +66,7 @@ class LearnerThread {
   readonly #watch: RolloutWatch
   readonly #agents: LearningSide | null
   readonly #times = new CollectingTime()
+  readonly #work = new WorkTime()
   readonly #left = new SharedStateWriter((shared) => post({ kind: 'shared', shared }))
   readonly #together: boolean
   #handled = 0
@@ -106,7 +108,8 @@ class LearnerThread {
     standBehind(LEARNER_NICENESS)
     while (!this.#stopping) {
       if (Atomics.load(mailbox, MESSAGES) !== this.#handled) this.#drain()
-      else if (this.#holding || this.#leash.stands) this.#rest()
+      else if (this.#holding) this.#rest()
+      else if (this.#leash.stands) this.#awaitGroup()
       else if (!this.#leash.collectsNext || !this.#early()) {
         this.#agents?.tell()
         if (this.#leash.stage !== null) this.#leash.makeStage()
@@ -132,6 +135,13 @@ class LearnerThread {
     const collectingMs = learned ? this.#watch.steppingMs - steppedMs : ms
     this.#times.collected(collectingMs)
     if (learned) this.#times.learned(ms - collectingMs)
+  }
+
+  /** Collects ahead for one vector step, so that the environments are not idle during an all-reduce, or else sleeps. */
+  #awaitGroup(): void {
+    const beganAtMs = performance.now()
+    if (this.#core.member?.collectAhead()) this.#work.collected(performance.now() - beganAtMs, true)
+    else this.#rest()
   }
 
   #rest(): void {
@@ -183,8 +193,11 @@ class LearnerThread {
       return
     }
     if (name === 'inGroup') {
-      const settle = (value: GroupAnswer | null) =>
+      const orderedAtMs = performance.now()
+      const settle = (answered: GroupAnswer | null) => {
+        const value = this.#work.staged(args[0], performance.now() - orderedAtMs, answered)
         post({ kind: 'answer', id, value, progress: this.#core.member?.isIterating ? null : this.#progress() })
+      }
       if (this.#holding) settle(null)
       else this.#leash.orderStage(args[0], settle)
       return
