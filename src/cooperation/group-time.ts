@@ -1,5 +1,5 @@
 /** Predicts the iteration time of a group that averages gradients, from its members' speeds and the link between them. */
-import type { GroupDescription } from '../ports/group.ts'
+import type { GroupDescription, Speedup } from '../ports/group.ts'
 
 /**
  * A gradient with at least this many values is sent as float16 on any link. From this size on, encrypting and copying the bytes takes
@@ -89,4 +89,24 @@ export function soonerWithOneMore(facts: GroupFacts, waitingMs: number): number 
   const all = [facts.ownMs, ...facts.othersMs]
   const moreMs = exchangeMs([...all, facts.ownMs], facts) - exchangeMs(all, facts)
   return (workMs(all) + waitingMs) / (workMs([...all, facts.ownMs]) + waitingMs + moreMs)
+}
+
+/** A cause that costs less than a tenth of a group's speed is not named as its limit. */
+const NOTABLE_EFFICIENCY = 0.9
+
+/**
+ * The group's measured speed over that of its fastest member alone, and the largest cause of the gap to the number of members. A whole
+ * iteration takes a member `iterationMs` at its speed in the group, and took it `aloneMs` before it joined.
+ */
+export function speedupOf(members: readonly { iterationMs: number; aloneMs?: number | undefined }[], measuredMs: number): Speedup {
+  // The first iterations of a process are slow, which would flatter the group.
+  const aloneMs = members.map(({ iterationMs, aloneMs = iterationMs }) => Math.min(iterationMs, aloneMs))
+  const [fastestMs, busyMs] = [Math.min(...aloneMs), workMs(members.map(({ iterationMs }) => iterationMs))]
+  const efficiencies: [Speedup['limit'], number][] = [
+    ['members', NOTABLE_EFFICIENCY],
+    ['slower_members', fastestMs / members.length / workMs(aloneMs)],
+    ['slower_together', workMs(aloneMs) / busyMs],
+    ['waiting', busyMs / measuredMs],
+  ]
+  return { factor: fastestMs / measuredMs, limit: efficiencies.reduce((least, each) => (each[1] < least[1] ? each : least))[0] }
 }

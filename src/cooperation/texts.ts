@@ -90,12 +90,22 @@ export function cooperationText(run: Cooperation, status: Pick<PeerStatus, 'algo
   }
 }
 
-function groupText({ peers, share, times }: NonNullable<PeerStatus['group']>): string {
+const SPEEDUP_LIMITS = {
+  members: 'their number',
+  slower_members: 'the slower members',
+  slower_together: 'each working slower than alone (shared cores, or smaller batches)',
+  waiting: 'waiting for the link and for each other',
+}
+
+function groupText({ peers, share, times, speedup }: NonNullable<PeerStatus['group']>): string {
   const percent = (part: number) => `${Math.round(100 * part)} %`
   const spent =
     times &&
     `, and spends ${percent(times.collecting)} of its time collecting, ${percent(times.updating)} updating and ${percent(times.waiting)} waiting`
-  return `${peers} trusted peers average every gradient; this peer makes ${percent(share)} of the steps${spent ?? ''}`
+  const gain =
+    speedup &&
+    `; together they make ${speedup.factor.toFixed(1)} times the steps per second of the fastest alone, limited by ${SPEEDUP_LIMITS[speedup.limit]}`
+  return `${peers} trusted peers average every gradient; this peer makes ${percent(share)} of the steps${spent ?? ''}${gain ?? ''}`
 }
 
 export function staysOutWarning(reason: Reason): PeerEvent {

@@ -1,4 +1,5 @@
 /** A daemon's events and status. They are a public contract: `--json` prints one event per line. Unknown numbers are null. */
+import type { Speedup } from '../ports/group.ts'
 import type { HostRow } from '../ports/hosts.ts'
 import type { InfoMetrics } from '../ports/info.ts'
 import type { MachineUse } from '../ports/machine.ts'
@@ -186,6 +187,7 @@ export interface PeerStatus extends InfoMetrics {
     readonly peers: number
     readonly share: number
     readonly times?: Readonly<Record<'collecting' | 'updating' | 'waiting' | 'soonerWithOneMore', number>>
+    readonly speedup?: Speedup
   } | null
   /** The peers of `--hosts`, including those that failed. Absent if the run has none. */
   readonly launched?: readonly HostRow[]

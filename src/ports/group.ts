@@ -75,3 +75,9 @@ export interface GroupDescription {
   /** True with a policy lag, which lets the learner collect its next rollout while it waits for an all-reduce. */
   readonly collectsAhead?: boolean
 }
+
+/** A group's steps per second over those of its fastest member alone, and what limits that `factor` most. */
+export interface Speedup {
+  readonly factor: number
+  readonly limit: 'members' | 'slower_members' | 'slower_together' | 'waiting'
+}

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { speedupOf } from '../../src/cooperation/group-time.ts'
 import { MixMeans } from '../../src/observe/dashboard/history.ts'
 import { serveDashboard } from '../../src/observe/dashboard/server.ts'
 import { statusText } from '../../src/observe/terminal/status-text.ts'
@@ -20,7 +21,19 @@ test('members have a consensus distance of 0, although their heartbeats differ i
       statusText(peerStatus(peer, ports, 0)).join('\n'),
       /^averaging +gradients in its group, broadcast with others, consensus distance 0$/m,
     )
+  assert.match(
+    peerStatus(first.peer, first.ports, 0).cooperation!,
+    /make (1\.9|2\.0) times the steps per second of the fastest alone, limited by their number$/,
+  )
   for (const one of [first, second]) await swarm.during(one.leave())
+})
+
+test('the speed-up is over the fastest member alone, and names its largest loss', () => {
+  const [fast, slow, crowded] = [{ iterationMs: 100 }, { iterationMs: 400 }, { iterationMs: 160, aloneMs: 100 }]
+  assert.deepEqual(speedupOf([fast, { ...fast, aloneMs: 900 }], 50), { factor: 2, limit: 'members' })
+  assert.deepEqual(speedupOf([fast, fast], 80), { factor: 1.25, limit: 'waiting' })
+  assert.deepEqual(speedupOf([fast, slow], 80), { factor: 1.25, limit: 'slower_members' })
+  assert.deepEqual(speedupOf([crowded, crowded], 80), { factor: 1.25, limit: 'slower_together' })
 })
 
 test("/metrics has the group's times, and its mixes do not hide the distance and staleness of a guest", async (context) => {

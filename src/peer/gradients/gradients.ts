@@ -2,7 +2,7 @@
  * Gradient averaging among trusted peers. A group makes the same updates as one learner with all the members' samples. A peer joins
  * only if that is worthwhile (choice.ts). Members whose state differs first copy the group's, and then all run the iteration (iteration.ts).
  */
-import { groupMs, soonerWithOneMore } from '../../cooperation/group-time.ts'
+import { groupMs, soonerWithOneMore, speedupOf } from '../../cooperation/group-time.ts'
 import { staysOutWarning } from '../../cooperation/texts.ts'
 import type { Facts, Reason } from '../../cooperation/types.ts'
 import type { PeerStatus } from '../../observe/events.ts'
@@ -10,7 +10,7 @@ import type { Standing } from '../../ports/group.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { MAX_GROUP_PEERS } from '../../wire/group/messages.ts'
 import type { Exchange } from '../group/exchange.ts'
-import { Group } from '../group/group.ts'
+import { Group, type StateSummary } from '../group/group.ts'
 import { DEADLINE, MAX_PARAMETERS } from '../group/limits.ts'
 import type { Way, WayContext } from '../way.ts'
 import { GroupChoice } from './choice.ts'
@@ -86,7 +86,9 @@ export class GradientAveraging extends Group {
         ...{ collecting: spent.collecting / measuredMs, updating: spent.updating / measuredMs, waiting: spent.waiting / measuredMs },
         soonerWithOneMore: mates.length + 1 < MAX_GROUP_PEERS ? soonerWithOneMore(facts, spent.waiting) : 1,
       }
-    return { group: { peers: 1 + mates.length, share: this.share, ...(times ? { times } : {}) } }
+    return {
+      group: { peers: 1 + mates.length, share: this.share, ...(times ? { times, speedup: speedupOf(this.cards, measuredMs) } : {}) },
+    }
   }
 
   counters(): Readonly<Record<string, number>> {
@@ -119,14 +121,14 @@ export class GradientAveraging extends Group {
     return isFew && this.#times.iterationMs !== null && this.#choice.stopped === null && !learner.progress().holding
   }
 
-  protected async prepare(): Promise<Standing | null> {
+  protected async prepare(): Promise<StateSummary | null> {
     const { learner, clock, driven } = this.options
     this.#beganAtMs = clock.now()
     if (this.#standing === null || driven) {
       const answer = await learner.inGroup!({ kind: 'stand' })
       this.#standing = answer !== null && 'standing' in answer ? answer.standing : null
     }
-    return this.#standing
+    return this.#standing && { ...this.#standing, aloneMs: Math.min(this.#times.aloneMs, this.iterationMs) }
   }
 
   protected async iterate(exchange: Exchange): Promise<boolean> {

@@ -23,7 +23,7 @@ import { Mailbox } from './mailbox.ts'
 import { nextPlan } from './plan.ts'
 import { outranks, Presence } from './presence.ts'
 
-export type StateSummary = Pick<Card, 'digest' | 'steps' | 'scheduleAt'>
+export type StateSummary = Pick<Card, 'digest' | 'steps' | 'scheduleAt' | 'aloneMs'>
 
 export abstract class Group implements Way, TurnTaker {
   protected readonly options: WayContext
@@ -120,8 +120,13 @@ export abstract class Group implements Way, TurnTaker {
     return outside
   }
 
+  /** The members' statuses in the current iteration. */
+  protected get cards(): readonly Card[] {
+    return this.#exchange?.plan.cards ?? []
+  }
+
   protected get share(): number {
-    return this.#exchange?.plan.cards.find(({ id }) => id === this.#self)?.share ?? 1
+    return this.cards.find(({ id }) => id === this.#self)?.share ?? 1
   }
 
   /** Emits one `mix` event per other member, no more often than parameter averaging would. */
@@ -180,11 +185,20 @@ export abstract class Group implements Way, TurnTaker {
   }
 
   #card(reaches: PeerId[]): Card {
-    const { digest, steps, scheduleAt } = this.#state!
+    const { digest, steps, scheduleAt, aloneMs } = this.#state!
     const own = { id: this.#self, serial: this.#random.uint32(), iterationMs: this.iterationMs, share: this.share }
     const { link: probed } = this.presence
     const link = probed !== null && Number.isFinite(probed.latencyMs + probed.msPerByte) ? probed : undefined
-    return { ...own, link, digest, steps, scheduleAt, reaches: reaches.slice(0, 2 * MAX_GROUP_PEERS), mixes: this.#outside !== null }
+    return {
+      ...own,
+      link,
+      aloneMs,
+      digest,
+      steps,
+      scheduleAt,
+      reaches: reaches.slice(0, 2 * MAX_GROUP_PEERS),
+      mixes: this.#outside !== null,
+    }
   }
 
   async #callRoll(): Promise<Plan | null> {
