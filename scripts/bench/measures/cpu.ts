@@ -29,6 +29,12 @@ export class CpuWatch {
   }
 }
 
+/** CPU seconds of a process's main thread. Linux only; NaN elsewhere. */
+export function mainThreadSeconds(pid: number): number {
+  const stat = statOf(`${pid}/task/${pid}`)
+  return (stat[USER_TICKS]! + stat[SYSTEM_TICKS]!) / TICKS_PER_SECOND
+}
+
 /** The processes below this one, such as environment workers. Linux only; none elsewhere. */
 export function descendants(of = process.pid): number[] {
   const all = existsSync('/proc/self/stat') ? readdirSync('/proc').map(Number).filter(Number.isInteger) : []
@@ -38,7 +44,7 @@ export function descendants(of = process.pid): number[] {
 }
 
 /** Empty for a process that has exited. */
-function statOf(pid: number): readonly number[] {
+function statOf(pid: number | string): readonly number[] {
   try {
     return readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ').map(Number)
   } catch {

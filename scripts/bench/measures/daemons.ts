@@ -11,7 +11,7 @@ import { askDaemon } from '../../../src/platform/node/control.ts'
 import { residentBytes } from '../../../test/support/process-tree.ts'
 import type { Run } from '../runner/study.ts'
 import { LAUNCHER, wordsOf } from './command.ts'
-import { descendants } from './cpu.ts'
+import { descendants, mainThreadSeconds } from './cpu.ts'
 
 /** A daemon whose benchmark was killed ends by itself after this time. */
 const ORPHAN_MINUTES = 15
@@ -81,6 +81,10 @@ class Daemon {
 
   signal(name: NodeJS.Signals): void {
     for (const pid of [this.#child.pid!, ...descendants(this.#child.pid)]) process.kill(pid, name)
+  }
+
+  mainThreadSeconds(): number {
+    return mainThreadSeconds(this.#child.pid!)
   }
 
   residentBytes(): number {

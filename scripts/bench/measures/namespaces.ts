@@ -1,5 +1,9 @@
-/** Two network namespaces at the ends of one veth pair. Needs root. */
-import { execFileSync } from 'node:child_process'
+/** Network namespaces: two at the ends of one veth pair, or several behind slow links. Needs root. */
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+
+const ip = (words: string) => execFileSync('ip', words.split(' '))
 
 /** For a run's creator in one of them. */
 export const LISTEN = { listen: '/ip4/0.0.0.0/tcp/0' }
@@ -11,7 +15,6 @@ export interface Namespaces {
 }
 
 export async function withNamespaces<T>(use: (namespaces: Namespaces) => Promise<T>): Promise<T> {
-  const ip = (words: string) => execFileSync('ip', words.split(' '))
   const names = [0, 1].map((i) => `grapevine-${process.pid}-${i}`)
   for (const name of names) ip(`netns add ${name}`)
   try {
@@ -23,6 +26,37 @@ export async function withNamespaces<T>(use: (namespaces: Namespaces) => Promise
       setLink: (state) => ip(`-n ${names[1]} link set wire ${state}`),
     })
   } finally {
+    for (const name of names) ip(`netns delete ${name}`)
+  }
+}
+
+export interface SlowLink {
+  /** One way. */
+  readonly delayMs: number
+  /** What each namespace can send in a second. */
+  readonly megabits: number
+}
+
+/** `use` gets what a command begins with to run in each of `count` namespaces. Needs python3. */
+export async function withSlowLinks<T>(
+  count: number,
+  { delayMs, megabits }: SlowLink,
+  use: (prefixes: string[][]) => Promise<T>,
+): Promise<T> {
+  const names = Array.from({ length: count }, (_, i) => `grapevine-${process.pid}-${i}`)
+  for (const name of names) ip(`netns add ${name}`)
+  const words = ['netns', 'exec', names[0], 'python3', join(import.meta.dirname, 'slow_links.py'), count, delayMs, megabits]
+  const router = spawn('ip', words.map(String), { stdio: ['pipe', 'pipe', 'inherit'] })
+  try {
+    await once(router.stdout, 'readable')
+    for (const [i, name] of names.entries()) {
+      ip(`-n ${names[0]} link set wire${i} netns ${name}`)
+      for (const command of [`address add 10.77.0.${i + 1}/24 dev wire${i}`, `link set wire${i} up`, 'link set lo up'])
+        ip(`-n ${name} ${command}`)
+    }
+    return await use(names.map((name) => ['ip', 'netns', 'exec', name]))
+  } finally {
+    router.kill()
     for (const name of names) ip(`netns delete ${name}`)
   }
 }

@@ -26,15 +26,16 @@ export async function wallTime(run: WallTimeRun): Promise<Result> {
   const { replicas, beganMs, ...figures } = await withDaemons({ ...run, flags, launcher }, async (all) => {
     const [creator] = all
     while ((await creator.status()).steps === 0) await sleep(FIRST_LOOK_MS)
-    const beganMs = Date.now()
+    const [beganMs, mainSeconds] = [Date.now(), creator.mainThreadSeconds()]
     let steps = 0
     while (steps < run.steps) {
       await sleep(LOOK_MS)
       steps = mean(await Promise.all(all.map(async (daemon) => (await daemon.status()).steps)))
     }
     const tookMs = Date.now() - beganMs
-    const { returnMean, counters } = await creator.status()
+    const { returnMean, counters, group, rounds } = await creator.status()
     const { groupIterations = 0, groupWaitMs = 0, commonRounds = 0, commonWaitMs = 0 } = counters
+    const { groupAllReduces = 0, groupFirstMs = 0, groupLaterMs = 0, groupAheadMs = 0 } = counters
     const figures = {
       ...{
         stepsPerSecond: (1_000 * steps) / tookMs,
@@ -42,6 +43,12 @@ export async function wallTime(run: WallTimeRun): Promise<Result> {
         trainingReturn: returnMean ?? Number.NaN,
       },
       ...{ groupIterations, commonRounds, waiting: (groupWaitMs + commonWaitMs) / tookMs },
+      members: (group ?? rounds)?.peers ?? 1,
+      collectingAhead: groupAheadMs / tookMs,
+      // The first all-reduce of an iteration also waits for the slowest rollout.
+      firstAllReduceMs: groupFirstMs / groupIterations,
+      laterAllReduceMs: groupLaterMs / (groupAllReduces - groupIterations),
+      mainThread: (1_000 * (creator.mainThreadSeconds() - mainSeconds)) / tookMs,
     }
     // The newest may be half written.
     const length = readdirSync(creator.dataDir).filter((name) => name.startsWith('replica-')).length - 1
@@ -50,5 +57,6 @@ export async function wallTime(run: WallTimeRun): Promise<Result> {
   const evaluate = await evaluatorFor(plan, cellOf(run))
   const returns = new Sustained(plan.threshold)
   const reachedMs = replicas.find((replica, index) => returns.add(index, evaluate(replica, index)))?.atMs ?? Infinity
-  return { figures: { seconds: (reachedMs - beganMs) / 1_000, ...figures } }
+  const finalReturn = replicas.length === 0 ? Number.NaN : evaluate(replicas.at(-1)!, replicas.length - 1)
+  return { figures: { seconds: (reachedMs - beganMs) / 1_000, finalReturn, ...figures } }
 }

@@ -1,0 +1,36 @@
+/**
+ * Real processes with the general defaults that share one total, each held to `pace` steps a second so that all fit on two cores. `timesSooner` is over
+ * the time that the total takes at that pace. The side `one` runs at full speed, and gives the return to compare with. It needs MuJoCo; `internet4`, in
+ * network namespaces at 40 ms one way and 20 Mbit/s, also needs root.
+ */
+import { LISTEN, type SlowLink, withSlowLinks } from './measures/namespaces.ts'
+import { type WallTimeRun, wallTime } from './measures/wall-time.ts'
+import type { Study } from './runner/study.ts'
+
+export const study: Study<WallTimeRun & { readonly pace?: number; readonly link?: SlowLink }> = {
+  setup: {
+    algo: 'ppo',
+    env: 'gym:HalfCheetah-v5',
+    steps: 100_000,
+    evalEvery: 4_000,
+    episodes: 2,
+    threshold: 2_000,
+    flags: { preset: 'modern' },
+  },
+  sides: {
+    one: { peers: 1 },
+    four: { peers: 4, pace: 400 },
+    eight: { peers: 8, pace: 120 },
+    internet4: { peers: 4, pace: 150, link: { delayMs: 40, megabits: 20 }, flags: LISTEN },
+  },
+  seeds: { first: 1, count: 1 },
+  figure: { name: 'finalReturn', better: 'higher' },
+  async measure({ pace, link, ...run }) {
+    const { steps, peers } = run
+    const flags = { 'set.horizonSteps': String(steps), 'set.horizonCounts': 'total', ...run.flags }
+    const suffixes = Array.from({ length: peers }, () => ['--set=env.processes=1', ...(pace ? [`--set=maxStepsPerSecond=${pace}`] : [])])
+    const each = { ...run, flags, suffixes, steps: steps / peers, evalEvery: run.evalEvery / peers }
+    const { figures } = await (link ? withSlowLinks(peers, link, (prefixes) => wallTime({ ...each, prefixes })) : wallTime(each))
+    return { figures: { timesSooner: steps / (pace ?? Number.NaN) / figures.allSeconds!, ...figures } }
+  },
+}
