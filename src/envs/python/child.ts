@@ -173,6 +173,11 @@ export class PythonChild {
     await this.#warden.sweep()
   }
 
+  /** Ends the process at once, without letting it close its environments. */
+  kill(): void {
+    this.#process.kill('SIGKILL')
+  }
+
   #closeRequests(): void {
     this.#process.stdin?.end()
     if (this.#requests !== null) closeSync(this.#requests)

@@ -119,6 +119,13 @@ export class Supervisor {
   /** Fails the child because a direct step was not answered in time. */
   late(): void {
     this.#child?.late(this.#plan.options.stepTimeoutMs)
+    // Actions that exceed the pipe's buffer block the caller until the child has ended.
+    if (this.#isWritten) this.#child?.kill()
+  }
+
+  /** Whether the caller is writing to the child's pipe. */
+  get #isWritten(): boolean {
+    return this.lanes.some(({ words }) => Atomics.load(words, WRITING) === 1)
   }
 
   /** Steps the lane, or truncates its episodes if the child has failed. `invalid` is the reason for which a direct answer was refused. */
@@ -260,8 +267,7 @@ export class Supervisor {
     const { first, layout } = lanes.at(-1)!
     const pid = this.#child?.pid
     this.#endDirectSteps()
-    // The caller may still be writing to the child's pipe.
-    while (lanes.some(({ words }) => Atomics.load(words, WRITING) === 1)) await new Promise((resolve) => setTimeout(resolve, 1))
+    while (this.#isWritten) await new Promise((resolve) => setTimeout(resolve, 1))
     await this.#child?.stop(true)
     this.#child = null
     if (this.#closed) throw new ChildFailure(reason)

@@ -136,8 +136,8 @@ export class Collector {
 
   /**
    * Lets `advance` make up to `length` steps of the next rollout, which `collect` must then complete with the same `into`. Returns false,
-   * and does nothing, unless workers step the environments. So it does if a checkpoint holds the environments' state, or a game's rival
-   * may change, since either would then depend on timing.
+   * and does nothing, unless workers step the environments. It also returns false if a checkpoint holds the environments' state, or a
+   * game's rival may change, since either would then depend on timing.
    */
   open(parameters: Arena, version: number, into: Experience, length = into.shape.steps): boolean {
     const { environment, random } = this.#options

@@ -115,6 +115,17 @@ for (const [fault, reason] of [
     })
 }
 
+test('a hung child is replaced even if the actions do not fit into its pipe', (context) => {
+  const [stand, rows] = [fake(), 20_000]
+  const env = makeVectorEnv(ID, rows, { ...stand.options, stepTimeoutMs: HANG_TIMEOUT_MS })
+  context.after(() => env.close())
+  const out = buffers(rows, 2)
+  env.reset(40, out.observations)
+  process.kill(stand.pids()[0]!, 'SIGSTOP')
+  env.step(new Int32Array(rows), out)
+  assert.deepEqual([out.truncated.includes(0), stand.pids().length], [false, 2])
+})
+
 test('a child killed between two steps is noticed at the next', (context) => {
   const { out, pids, step } = begin(context, {})
   step()
