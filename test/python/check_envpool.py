@@ -1,4 +1,4 @@
-"""EnvPool, which is too large for CI. With it installed: PYTHONPATH=src/python python3 -m unittest discover -s test/python -p test_envpool.py"""
+"""EnvPool, which is too large for CI. With it installed: PYTHONPATH=src/python python3 -m unittest discover -s test/python -p check_envpool.py"""
 
 import envpool
 import gymnasium as gym
