@@ -24,7 +24,8 @@ export const study: Study<PinnedRun & Run<'episodes' | 'flags'>> = {
   tasks: {
     Reacher: { ...logged('reacher'), steps: 40_000, episodes: 96 },
     HalfCheetah: { ...logged('cheetah'), steps: 60_000, episodes: 4 },
-    Asterix: { ...logged('asterix'), steps: 100_000, episodes: 64 },
+    // After 100,000 steps, its return is still that of random actions.
+    Asterix: { ...logged('asterix'), steps: 500_000, episodes: 64 },
   },
   sides: { before: { before: '' }, 'no-lag': { flags: { 'set.policyLag': '0' } }, now: {} },
   seeds: { first: 1, count: 10 },

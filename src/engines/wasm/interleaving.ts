@@ -15,6 +15,7 @@ export class Interleaving {
     const kernels = this.#kernels
     kernels.run(steps, once, this.work === null ? count : 0, chunk, parameters, observations, gradient, begin, end)
     if (this.work === null) return
+    this.work()
     for (let row = begin; row < end; row += chunk) {
       for (let i = once; i < once + count; i++) {
         kernels.runStep(

@@ -329,7 +329,12 @@ export class PPO implements Algorithm {
     }
     this.#sums.addKl(terms.surrogate.approximateKl)
     if (terms.surrogate.approximateKl > this.#mostKl) return false
-    const step = () => this.update.apply(this.#gradient)
+    const step = () => {
+      this.actor?.keepUp()
+      const isTaken = this.update.apply(this.#gradient)
+      this.actor?.keepUp()
+      return isTaken
+    }
     const adapted = this.#settings.adaptiveKl === null ? null : this.#adaptation.policyRate
     if (this.#policyRate?.scaled(adapted, this.#warmth, step) ?? step()) this.#sums.addUpdate(terms, this.update.gradientNorm)
     return true
