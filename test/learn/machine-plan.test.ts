@@ -84,3 +84,10 @@ test('work is handed over only where a core is free for it', () => {
   assert.deepEqual(handed({ parameters: 130_000 }), ['overlaps'])
   assert.deepEqual(handed({ collectsAhead: false }), ['halves'])
 })
+
+test('fast Python steps get a second worker only if it steps beside the learner and has enough to do', () => {
+  const workers = (stepMs: number, workload: Partial<Workload> = {}) =>
+    planMachine({ ...usual, step: { ...computing, stepMs, cpuMs: stepMs }, inPython: true, collectsAhead: true, ...workload }).workers
+  assert.deepEqual([workers(0.06), workers(0.04), workers(0.06, { cores: 64 })], [2, 1, 2])
+  assert.deepEqual([workers(0.06, { cores: 1 }), workers(0.06, { collectsAhead: false }), workers(0.06, { inPython: false })], [1, 1, 1])
+})

@@ -82,7 +82,12 @@ function planWorkers(workload: Workload): Workers {
     const widening = widenings.findLast((times) => times * environments <= wanted) ?? 1
     return { workers: Math.min(wanted, widening * environments), widening, reason: 'given' }
   }
-  if (!paysForWorkers(step)) return { workers: 1, widening: 1, reason: step === null ? 'unmeasured' : 'fast_steps' }
+  if (step === null) return { workers: 1, widening: 1, reason: 'unmeasured' }
+  if (step.stepMs < WORKER_STEP_MS) {
+    // Python pays for a round trip anyway. If it steps beside the learner, a second worker pays once each has WORKER_SHARE_MS of work.
+    const shared = workload.inPython && workload.collectsAhead ? spread(workload, step, 1) : null
+    return shared !== null && shared.workers > 1 ? shared : { workers: 1, widening: 1, reason: 'fast_steps' }
+  }
   const options = widenings.map((widening) => spread(workload, step, widening))
   const isBetter = (next: Spread, best: Spread) => best.collectMs + updateMs >= WIDENING_GAIN * (next.collectMs + updateMs)
   const best = options.reduce((chosen, next) => (isBetter(next, chosen) ? next : chosen))
