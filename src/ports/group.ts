@@ -1,6 +1,6 @@
 /**
- * The learner's interface for gradient averaging in a group. The peer orders each stage of an iteration, and carries out the all-reduces
- * between stages.
+ * The learner's interface for gradient averaging in a group. The peer starts an iteration, and the learner calls the peer's all-reduce
+ * between the iteration's stages.
  */
 
 /**
@@ -26,14 +26,22 @@ export interface Share {
   readonly share: number
   /** This member's index in the group, in the order of peer ids. */
   readonly rank: number
+  /** Whether the other members are waiting for this member's rollout. Absent where the learner cannot learn that while it collects. */
+  readonly isLate?: () => boolean
 }
 
-export type GroupOrder =
+/** Combines this member's contribution with those of the others. `own` is valid until the result arrives. */
+export type AllReduce = (own: Part) => Promise<Part>
+
+/** What a peer asks of its learner. `begin` runs a whole iteration. */
+export type GroupCall =
   | { readonly kind: 'stand' }
   | { readonly kind: 'save' }
   | { readonly kind: 'load'; readonly state: GroupState }
   | ({ readonly kind: 'begin'; readonly scheduleAt: number } & Share)
-  | { readonly kind: 'continue'; readonly total: Part }
+
+/** One stage of the learner's work. After an all-reduce, the learner continues by itself. */
+export type GroupOrder = GroupCall | { readonly kind: 'continue'; readonly total: Part }
 
 /** A summary of the learner's state between two iterations. */
 export interface Standing {
@@ -63,7 +71,9 @@ export interface Worked {
  * The learner's reply to an order. `save` returns `state`. `begin` and `continue` return a `part` until the iteration is over, and then
  * `standing`.
  */
-export type GroupAnswer = { readonly part: Part } | { readonly standing: Standing } | { readonly state: GroupState }
+export type GroupAnswer = { readonly part: Part } | GroupResult
+
+export type GroupResult = { readonly standing: Standing } | { readonly state: GroupState }
 
 export interface GroupDescription {
   /** The size of one iteration of the whole group: environment steps, gradient `updates`, and all-reduces of any kind (`exchanges`). */

@@ -6,7 +6,7 @@
 
 import type { ExperienceFormat, SharedExperience } from './experience.ts'
 import type { GoalWarning } from './goals.ts'
-import type { GroupAnswer, GroupDescription, GroupOrder } from './group.ts'
+import type { AllReduce, GroupCall, GroupDescription, GroupResult } from './group.ts'
 import type { TrainingInfo } from './info.ts'
 import type { MachineUse } from './machine.ts'
 import type { Slice } from './model.ts'
@@ -185,10 +185,12 @@ export interface Learner extends LearnerCalls {
    */
   iterate(iterations: number): Promise<RoundWork | null>
   /**
-   * Like `iterate`, but runs one stage of a group's iteration. A learner that is released in the middle of an iteration finishes it alone.
-   * Requires `group` in the learner's description.
+   * Like `iterate`, but for a group. An iteration (`begin`) calls `allReduce` for each of its sums and gradients. A learner that is released
+   * in the middle of an iteration finishes it alone. Requires `group` in the learner's description.
    */
-  inGroup?(order: GroupOrder): Promise<GroupAnswer | null>
+  inGroup?(call: GroupCall, allReduce?: AllReduce): Promise<GroupResult | null>
+  /** Asks the learner to end the rollout of its group's current iteration with the steps that it has. */
+  hurry?(): void
   progress(): Progress
   /**
    * Calls `listener` at most every 100 ms, and immediately when `solved` is first set, the learner pauses, or it fails. The returned

@@ -176,3 +176,13 @@ test('shares follow the speeds, but not their noise', () => {
   assert.deepEqual(shares(300), ['0.429', '0.429', '0.143'])
   assert.deepEqual(shares(104), ['0.333', '0.333', '0.333'])
 })
+
+test('a member is late once most of the others have waited for it', async () => {
+  const isLate = async (early: number, ownAfterMs: number) => {
+    const { clock, exchanges, parts, signal } = await three(4)
+    const awaited = exchanges[0]!.isAwaited(50)
+    const totals = exchanges.map((each, i) => clock.sleep(i > 0 && i <= early ? 0 : ownAfterMs, signal).then(() => each.total(parts[i]!)))
+    return (await clock.during(Promise.all([awaited, ...totals]), 60_000))[0]
+  }
+  assert.deepEqual([await isLate(2, 200), await isLate(2, 30), await isLate(1, 200)], [true, false, false])
+})

@@ -185,3 +185,21 @@ test('the lag is the default where workers step the environments, and is refused
   for (const task of without) assert.equal(defaultLag(task, false), 0)
   for (const task of refused) assert.throws(() => requireLagFits(task, 1), { code: 'usage', message: /leave --set policyLag=1 out/ })
 })
+
+for (const id of ['ppo', 'a2c']) {
+  test(`a member that is late gives what it has, but at least a quarter: ${id}`, async () => {
+    const worker = inWorker(0)
+    const learner = await learnerOf(id, worker.id)
+    const stepsOf = (isLate: (made: number) => boolean) => {
+      const [before, madeBefore] = [learner.steps, worker.steps]
+      const begin = { kind: 'begin', rank: 0, share: 1, scheduleAt: 0, isLate: () => isLate(worker.steps - madeBefore) } as const
+      let answer = learner.member!.answer(begin)!
+      while ('part' in answer) answer = learner.member!.answer({ kind: 'continue', total: answer.part })!
+      return learner.steps - before
+    }
+    learner.update()
+    // The step that is under way when the member becomes late is finished.
+    assert.deepEqual([stepsOf(() => false), stepsOf((made) => made >= 32), stepsOf(() => true), stepsOf(() => false)], [64, 36, 16, 64])
+    assert.equal(worker.steps, learner.steps)
+  })
+}

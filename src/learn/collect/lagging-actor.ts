@@ -91,6 +91,12 @@ export class LaggingActor {
     return this.#isAhead
   }
 
+  /** Collects ahead as far as it can. Returns true if it stopped early, because `isLate` held once it had `leastLength` steps. */
+  collectUnless(isLate: () => boolean, leastLength: number): boolean {
+    while (this.advance(true)) if (isLate() && this.begunLength >= leastLength) return true
+    return false
+  }
+
   /** Acts with `parameters` from now on, because they have replaced the learner's own. */
   follow(parameters: Arena): void {
     if (this.#hasWeights) this.#copy(parameters)

@@ -3,6 +3,7 @@
  * very short rollouts. Changing their number recreates the environments and restarts their episodes, so the number changes only by halving
  * or doubling, and rises only after a delay.
  */
+import type { Share } from '../../ports/group.ts'
 import { MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import type { EpisodeRecord } from './collector.ts'
 import type { Episodes } from './episodes.ts'
@@ -17,6 +18,9 @@ const LONG_STRETCH = 128
  * `patience` rollouts, environments are added.
  */
 const STRETCH = { least: 0.625, most: 1.6, patience: 20 }
+
+/** The least part of its share that a late member collects, as in DD-PPO (arXiv 1911.00357). Shorter rollouts have biased advantages. */
+const LEAST_GIVEN = 0.25
 
 export interface Remaking {
   /** The fewest environments that keep this machine's workers busy. */
@@ -44,8 +48,12 @@ export class SizedRollouts {
     this.#rollout = this.#build(whole.length, null)
   }
 
-  /** A rollout `times` times smaller than configured. The same object is returned while the size stays the same. */
-  next(times: number, inGroup = false): Rollout {
+  /**
+   * A rollout `times` times smaller than configured. The same object is returned while the size stays the same. `member` is null outside a
+   * group. A member that collects ahead and is late gets a rollout of the steps that it has.
+   */
+  next(times: number, member: Pick<Share, 'isLate'> | null = null): Rollout {
+    const inGroup = member !== null
     const { length: usual, network, actor } = this.#whole
     const isRecurrent = network.spec.memory !== undefined
     const stretch = (count: number) => (usual * this.#all) / count / times
@@ -57,7 +65,8 @@ export class SizedRollouts {
     const remakes = wanted < this.#count || this.#longRollouts > STRETCH.patience
     if (remakes) this.#remake(wanted)
     const asked = Math.max(1, Math.min(this.#mostLength, Math.round(stretch(this.#count))))
-    const length = remakes ? asked : Math.max(asked, actor?.begunLength ?? 0)
+    const isCut = !remakes && member?.isLate !== undefined && actor?.collectUnless(member.isLate, LEAST_GIVEN * asked)
+    const length = remakes ? asked : Math.max(isCut ? 1 : asked, actor?.begunLength ?? 0)
     if (actor) actor.length = asked
     if (remakes || length !== this.#rollout.trajectory.steps) this.#rollout = this.#build(length, remakes ? null : this.#rollout)
     return this.#rollout

@@ -11,7 +11,7 @@ import type { PeerId } from '../../ports/network.ts'
 import { MAX_GROUP_PEERS } from '../../wire/group/messages.ts'
 import type { Exchange } from '../group/exchange.ts'
 import { Group, type StateSummary } from '../group/group.ts'
-import { DEADLINE, MAX_PARAMETERS } from '../group/limits.ts'
+import { DEADLINE, MAX_PARAMETERS, PATIENCE } from '../group/limits.ts'
 import type { Way, WayContext } from '../way.ts'
 import { GroupChoice } from './choice.ts'
 import { agreeOnState, learnTogether, mixOutsiders } from './iteration.ts'
@@ -140,7 +140,7 @@ export class GradientAveraging extends Group {
     if (this.#standing!.digest !== tag.digest) this.#counts.groupCopies++
     if (!(await agreeOnState(this.options, exchange, this.mailbox))) return false
     await mixOutsiders(this.options, exchange, this.takeOutside())
-    const made = await learnTogether(this.options, exchange)
+    const made = await learnTogether(this.options, exchange, PATIENCE.iterations * longestMs + PATIENCE.leastMs)
     if (made === null) return false
 
     const { standing, allReduceMs } = made

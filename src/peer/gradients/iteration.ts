@@ -1,8 +1,8 @@
 /**
- * One member's side of a group's iteration. It first synchronises its state with the other members, and then runs the learner's stages with
- * an all-reduce between each two.
+ * One member's side of a group's iteration. It first synchronises its state with the other members, and then runs the learner's iteration,
+ * which calls the all-reduces.
  */
-import type { GroupOrder, Standing } from '../../ports/group.ts'
+import type { Standing } from '../../ports/group.ts'
 import type { Exchange } from '../group/exchange.ts'
 import type { Mailbox } from '../group/mailbox.ts'
 import { decodePayload, encodePayload } from '../group/payload.ts'
@@ -40,29 +40,25 @@ export async function mixOutsiders({ learner, run }: Context, exchange: Exchange
 }
 
 /**
- * Runs the learner's stages, and returns its state summary with the milliseconds that each all-reduce took. Returns null if the learner
- * was paused or the peer is stopping.
+ * Runs the learner's iteration, and returns its state summary with the milliseconds that each all-reduce took. Returns null if the learner
+ * was paused or the peer is stopping. If most members have waited `patienceMs` for this member's rollout, it gives what it has.
  */
 export async function learnTogether(
   { learner, network, clock, signal }: Context,
   exchange: Exchange,
+  patienceMs: number,
 ): Promise<{ readonly standing: Standing; readonly allReduceMs: readonly number[] } | null> {
   const { cards } = exchange.plan
   const rank = cards.findIndex(({ id }) => id === network.id)
+  const scheduleAt = Math.max(...cards.map((card) => card.scheduleAt))
   const allReduceMs: number[] = []
-  let order: GroupOrder = {
-    kind: 'begin',
-    rank,
-    share: cards[rank]!.share,
-    scheduleAt: Math.max(...cards.map(({ scheduleAt }) => scheduleAt)),
-  }
-  while (!signal.aborted) {
-    const answer = await learner.inGroup!(order)
-    if (answer === null || 'state' in answer) break
-    if ('standing' in answer) return { ...answer, allReduceMs }
+  if (signal.aborted) return null
+  if (learner.hurry) void exchange.isAwaited(patienceMs).then((isLate) => isLate && learner.hurry!())
+  const answer = await learner.inGroup!({ kind: 'begin', rank, share: cards[rank]!.share, scheduleAt }, async (own) => {
     const beganAtMs = clock.now()
-    order = { kind: 'continue', total: await exchange.total(answer.part) }
+    const total = await exchange.total(own)
     allReduceMs.push(clock.now() - beganAtMs)
-  }
-  return null
+    return total
+  })
+  return answer !== null && 'standing' in answer && !signal.aborted ? { ...answer, allReduceMs } : null
 }

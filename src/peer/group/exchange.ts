@@ -70,6 +70,17 @@ export class Exchange {
     return parted.length > 0
   }
 
+  /** Resolves with true if most other members wait `ms` for this peer's next contribution, and with false if it is sent before that. */
+  async isAwaited(ms: number): Promise<boolean> {
+    const [{ mailbox }, number] = [this.#options, this.#number]
+    const isSent = () => this.#number !== number
+    const isNext = (message: Message) => message.kind === 'part' && message.exchange === number && sameTag(message.tag, this.plan.tag)
+    const mostWait = () => 2 * this.mates.filter((id) => mailbox.of(id).messages.some(isNext)).length > this.mates.length
+    if (!(await mailbox.until(() => isSent() || mostWait(), this.deadlineMs))) return false
+    await mailbox.until(isSent, ms)
+    return !isSent()
+  }
+
   /** The valid contributions of all members that arrive in time, in rank order, for a caller that reduces them by its own rule. */
   async allGather(own: Part, inHalves = false): Promise<Map<PeerId, Part>> {
     const same = () => own

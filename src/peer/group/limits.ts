@@ -25,6 +25,12 @@ export const KEPT_MESSAGES = 8
 export const DEADLINE = { iterations: 2, leastMs: 1_000, firstMs: 5_000 }
 
 /**
+ * How long most members wait for another member's rollout before that member gives what it has: the time of `iterations` iterations plus
+ * `leastMs`. They fill a shorter wait with collecting ahead, and every new rollout length allocates buffers.
+ */
+export const PATIENCE = { iterations: 0.25, leastMs: 20 }
+
+/**
  * The backoff after an unanswered join request, in milliseconds; it doubles from `first` to `last`. It is needed because a peer does not
  * train while it waits for a reply.
  */

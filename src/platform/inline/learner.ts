@@ -21,7 +21,7 @@ import { PROGRESS_INTERVAL_MS, USUAL_COLLECTING } from '../../learn/limits.ts'
 import type { StepPace } from '../../learn/step-pace.ts'
 import { WorkTime } from '../../learn/work-time.ts'
 import type { Clock } from '../../ports/clock.ts'
-import type { GroupAnswer, GroupOrder } from '../../ports/group.ts'
+import type { AllReduce, GroupAnswer, GroupCall, GroupOrder, GroupResult } from '../../ports/group.ts'
 import type { Learner, LearnerDescription, Progress, RoundWork } from '../../ports/learner.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
@@ -108,7 +108,13 @@ export class InlineLearner extends CalledByName implements Learner {
     return work
   }
 
-  async inGroup(order: GroupOrder): Promise<GroupAnswer | null> {
+  async inGroup(call: GroupCall, allReduce?: AllReduce): Promise<GroupResult | null> {
+    let answer = await this.#stage(call)
+    while (answer !== null && 'part' in answer) answer = await this.#stage({ kind: 'continue', total: await allReduce!(answer.part) })
+    return answer
+  }
+
+  async #stage(order: GroupOrder): Promise<GroupAnswer | null> {
     this.#requireAlive()
     if (!this.#running) return null
     this.#cancel()

@@ -6,6 +6,7 @@
  */
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
+import type { Share } from '../../../ports/group.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { Episodes } from '../../collect/episodes.ts'
 import { LaggingActor } from '../../collect/lagging-actor.ts'
@@ -62,11 +63,11 @@ export class A2C implements Algorithm {
     this.#rollouts = this.sharing ? null : new SizedRollouts({ ...sized, policy, actor: this.actor }, own.environments, remaking)
     this.#worker = new ActorCriticWorker({ ...acting, settings: own, rollout: this.#rollouts?.next(1) ?? this.sharing })
     const description = { steps: rows, updates: 1, exchanges: own.normaliseAdvantages ? 2 : 1 }
-    this.group = this.#rollouts && { description, iterate: (steps, { share }) => this.#iterateTogether(steps, share) }
+    this.group = this.#rollouts && { description, iterate: (steps, share) => this.#iterateTogether(steps, share) }
   }
 
-  *#iterateTogether(steps: number, share: number): Together<Iteration> {
-    this.#worker.use(this.#rollouts!.next(1 / share, true))
+  *#iterateTogether(steps: number, share: Share): Together<Iteration> {
+    this.#worker.use(this.#rollouts!.next(1 / share.share, share))
     const iteration = this.update.begin(steps, 1)
     const { rollout, gradient, loss } = this.#worker
     rollout.collect(this.parameters, steps)

@@ -127,7 +127,7 @@ export class PPO implements Algorithm {
       const isSame = last.rank === (share?.rank ?? -1) && shrink.every((times, i) => times === last.shrink[i])
       if (!isSame) this.sharing?.shrink(shrink[0])
       last = { shrink, rank: share?.rank ?? -1 }
-      const rollout = source instanceof SizedRollouts ? source.next(share ? 1 / share.share : shrink[0], share !== null) : source
+      const rollout = source instanceof SizedRollouts ? source.next(share ? 1 / share.share : shrink[0], share) : source
       if (isSame && rollout === this.#at.rollout) return this.#at
       if (share !== null) return dealt(rollout, batchSize, { count: batches, rank: share.rank, normalise })
       return dealt(rollout, Math.min(Math.max(1, Math.round(batchSize / shrink[1])), rollout.rows))

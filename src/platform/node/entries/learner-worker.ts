@@ -21,21 +21,24 @@ import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
 import { isCollectedTogether } from '../../../learn/sharing/sharing.ts'
 import { StepPace } from '../../../learn/step-pace.ts'
 import { WorkTime } from '../../../learn/work-time.ts'
-import type { GroupAnswer } from '../../../ports/group.ts'
+import type { GroupAnswer, GroupOrder } from '../../../ports/group.ts'
 import type { Progress, RoundWork } from '../../../ports/learner.ts'
 import type { LearnerState } from '../../../ports/replica.ts'
 import { type LearningSide, learningSide } from '../agents/learning-side.ts'
 import { actorThreads } from '../learner/actor-threads.ts'
 import {
+  LATE,
   type LearnerMessage,
   type LearnerReply,
   type LearnerThreadData,
   MAY_COMPILE,
   MESSAGES,
+  REDUCED,
   type ThreadCall,
   type ThreadCallName,
 } from '../learner/learner-protocol.ts'
 import { RolloutWatch } from '../learner/rollout-watch.ts'
+import { readPart, writePart } from '../learner/shared-part.ts'
 import { SharedStateWriter } from '../learner/shared-state.ts'
 import { LEARNER_NICENESS, LEAVE_EVERY_MS, LEFT_BYTES_PER_MS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
@@ -69,6 +72,8 @@ class LearnerThread {
   readonly #work = new WorkTime()
   readonly #left = new SharedStateWriter((shared) => post({ kind: 'shared', shared }))
   readonly #together: boolean
+  /** The last call that asked for an all-reduce, and the memory that is used for that. */
+  #reducing: { readonly id: number; readonly buffer: SharedArrayBuffer } | null = null
   #handled = 0
   #holding = true
   #stopping = false
@@ -179,6 +184,9 @@ class LearnerThread {
 
   #drain(): void {
     this.#handled = Atomics.load(mailbox, MESSAGES)
+    // The total comes first, so that a `release` among the messages has the last word.
+    if (Atomics.exchange(mailbox, REDUCED, 0) === 1)
+      this.#orderStage(this.#reducing!.id, { kind: 'continue', total: readPart(this.#reducing!.buffer) })
     for (let packet = receiveMessageOnPort(port); packet !== undefined; packet = receiveMessageOnPort(port)) {
       const message = packet.message as Exclude<LearnerMessage, { kind: 'build' }>
       if (message.kind === 'call') this.#answer(message.id, message.call)
@@ -193,13 +201,7 @@ class LearnerThread {
       return
     }
     if (name === 'inGroup') {
-      const orderedAtMs = performance.now()
-      const settle = (answered: GroupAnswer | null) => {
-        const value = this.#work.staged(args[0], performance.now() - orderedAtMs, answered)
-        post({ kind: 'answer', id, value, progress: this.#core.member?.isIterating ? null : this.#progress() })
-      }
-      if (this.#holding) settle(null)
-      else this.#leash.orderStage(args[0], settle)
+      this.#orderStage(id, args[0].kind === 'begin' ? { ...args[0], isLate } : args[0])
       return
     }
     if (name === 'iterate') {
@@ -216,6 +218,22 @@ class LearnerThread {
     } catch (error) {
       post({ kind: 'refused', id, error: plainError(error) })
     }
+  }
+
+  /** Queues a stage of the call `id`. A stage that ends with a contribution asks for an all-reduce, and any other answers the call. */
+  #orderStage(id: number, order: GroupOrder): void {
+    const orderedAtMs = performance.now()
+    const settle = (answered: GroupAnswer | null) => {
+      const value = this.#work.staged(order, performance.now() - orderedAtMs, answered)
+      if (value !== null && 'part' in value) {
+        const before = this.#reducing?.buffer ?? null
+        const buffer = writePart(value.part, before)
+        this.#reducing = { id, buffer }
+        post({ kind: 'reduce', id, buffer: buffer === before ? null : buffer })
+      } else post({ kind: 'answer', id, value, progress: this.#core.member?.isIterating ? null : this.#progress() })
+    }
+    if (this.#holding) settle(null)
+    else this.#leash.orderStage(order, settle)
   }
 
   #iterate(id: number, iterations: number): void {
@@ -290,6 +308,10 @@ class LearnerThread {
     const { share } = this.#times
     return share === null ? progress : { ...progress, collecting: share }
   }
+}
+
+function isLate(): boolean {
+  return Atomics.load(mailbox, LATE) === 1
 }
 
 function post(reply: LearnerReply, handedOver: readonly ArrayBuffer[] = []): void {

@@ -7,6 +7,7 @@
 import type { MessagePort } from 'node:worker_threads'
 import type { KernelBuild } from '../../../engines/wasm/kernels/load.ts'
 import type { knownDescriptions } from '../../../envs/python/tasks/description.ts'
+import type { GroupCall, GroupResult } from '../../../ports/group.ts'
 import type { Learner, LearnerCalls, LearnerDescription, Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { PlainError } from '../threads/thread-errors.ts'
@@ -23,7 +24,11 @@ export const STEPPING = 1
  * all threads, and Node 26 aborts if Noise's WebAssembly is compiled with the flags of the wide kernels.
  */
 export const MAY_COMPILE = 2
-export const MAILBOX_WORDS = 3
+/** The mailbox entry that the main thread sets to 1 when the total of an all-reduce is in shared memory (shared-part.ts). */
+export const REDUCED = 3
+/** The mailbox entry that is 1 while the learner's group waits for its rollout. */
+export const LATE = 4
+export const MAILBOX_WORDS = 5
 
 export interface LearnerThreadData {
   readonly port: MessagePort
@@ -32,9 +37,10 @@ export interface LearnerThreadData {
 
 /**
  * The calls that the thread accepts: those answered between updates, and those that wait for an update count (`reach`), a round's
- * iterations (`iterate`) or a stage of gradient averaging (`inGroup`).
+ * iterations (`iterate`) or a group's iteration (`inGroup`).
  */
-export interface ThreadCalls extends LearnerCalls, Required<Pick<Learner, 'iterate' | 'inGroup'>> {
+export interface ThreadCalls extends LearnerCalls, Pick<Learner, 'iterate'> {
+  inGroup(call: GroupCall): Promise<GroupResult | null>
   reach(updates: number): Promise<Progress>
 }
 
@@ -70,6 +76,8 @@ export type LearnerReply =
     }
   /** The shared memory in which the learner publishes its state from now on. */
   | { readonly kind: 'shared'; readonly shared: SharedState }
+  /** The iteration of the call `id` needs an all-reduce. `buffer` holds the contribution, and is null if it is the same as before. */
+  | { readonly kind: 'reduce'; readonly id: number; readonly buffer: SharedArrayBuffer | null }
   | { readonly kind: 'answer'; readonly id: number; readonly value: unknown; readonly progress: Progress | null }
   | { readonly kind: 'refused'; readonly id: number; readonly error: PlainError }
   | { readonly kind: 'progress'; readonly progress: Progress }

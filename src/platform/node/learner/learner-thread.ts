@@ -13,6 +13,7 @@ import { isEnvironmentGivenUp } from '../../../envs/singles/patience.ts'
 import { stepPatienceMs } from '../../../envs/source.ts'
 import { type CallAnswer, type CallArguments, CalledByName, type CallName } from '../../../learn/calls.ts'
 import { begunAnew } from '../../../learn/state.ts'
+import type { AllReduce, GroupCall, GroupResult } from '../../../ports/group.ts'
 import type { Learner, LearnerDescription, Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import { checking } from '../../../util/advice.ts'
@@ -20,9 +21,10 @@ import { GrapevineError } from '../../../util/errors.ts'
 import { LEARNER_HANG_MS, LEARNER_STOP_MS } from '../limits.ts'
 import { shareKernelRanking } from '../threads/kernel-ranking.ts'
 import { restoredError } from '../threads/thread-errors.ts'
-import type { LearnerReply, ThreadCall } from './learner-protocol.ts'
+import { LATE, type LearnerReply, REDUCED, type ThreadCall } from './learner-protocol.ts'
 import { OpenCalls } from './open-calls.ts'
 import { PromptState } from './prompt-state.ts'
+import { readPart, writePart } from './shared-part.ts'
 import { type RaisedThread, raiseLearnerThread, type ThreadOwner, WatchedThread } from './watched-thread.ts'
 
 type Ready = Extract<LearnerReply, { kind: 'ready' }>
@@ -71,6 +73,9 @@ class ThreadLearner extends CalledByName implements Learner {
   #running = false
   #rateFactor: CallArguments<'setRateFactor'> | null = null
   #shrink: CallArguments<'setShrink'> | null = null
+  #allReduce: AllReduce | undefined
+  /** The last call that asked for an all-reduce, and the memory that the thread uses for that. */
+  #reducing: { readonly id: number; readonly buffer: SharedArrayBuffer } | null = null
   #restarts = 0
   #hangsInARow = 0
   /** The step count at the last hang. */
@@ -111,7 +116,22 @@ class ThreadLearner extends CalledByName implements Learner {
 
   readonly iterate: Learner['iterate'] = (iterations) => this.#calls.make('iterate', [iterations])
 
-  readonly inGroup: NonNullable<Learner['inGroup']> = (order) => this.#calls.make('inGroup', [order])
+  inGroup(call: GroupCall, allReduce?: AllReduce): Promise<GroupResult | null> {
+    this.#allReduce = allReduce
+    this.#thread.signal(LATE, 0)
+    return this.#calls.make('inGroup', [call])
+  }
+
+  hurry(): void {
+    this.#thread.signal(LATE, 1)
+  }
+
+  async #reduce(id: number, buffer: SharedArrayBuffer): Promise<void> {
+    const thread = this.#thread
+    this.#reducing = { id, buffer }
+    writePart(await this.#allReduce!(readPart(buffer)), buffer)
+    thread.signal(REDUCED, 1)
+  }
 
   progress(): Progress {
     return this.#progress
@@ -183,6 +203,8 @@ class ThreadLearner extends CalledByName implements Learner {
       return
     }
     this.#restarts++
+    // A new thread cannot take over an iteration that has already made an all-reduce.
+    if (this.#reducing !== null) this.#calls.answered(this.#reducing.id, null)
     this.#thread = this.#begin(
       raiseLearnerThread(),
       `${id} did not come back from a step for ${hangMs / 1000} s; its learner was started again from its last update.`,
@@ -208,6 +230,10 @@ class ThreadLearner extends CalledByName implements Learner {
   #receive(reply: Exclude<LearnerReply, { kind: 'ready' | 'failed' }>): void {
     if (reply.kind === 'refused') {
       this.#calls.refused(reply.id, restoredError(reply.error))
+      return
+    }
+    if (reply.kind === 'reduce') {
+      this.#reduce(reply.id, reply.buffer ?? this.#reducing!.buffer).catch((error: unknown) => this.#calls.refused(reply.id, error))
       return
     }
     if (reply.kind === 'shared') {

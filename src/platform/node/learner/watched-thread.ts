@@ -137,10 +137,19 @@ export class WatchedThread {
   }
 
   post(message: LearnerMessage): void {
-    const { port, mailbox } = this.#thread
-    port.postMessage(message)
-    Atomics.add(mailbox, MESSAGES, 1)
-    Atomics.notify(mailbox, MESSAGES)
+    this.#thread.port.postMessage(message)
+    this.#wake()
+  }
+
+  /** Sets an entry of the mailbox, and wakes the thread. */
+  signal(entry: number, value: number): void {
+    Atomics.store(this.#thread.mailbox, entry, value)
+    this.#wake()
+  }
+
+  #wake(): void {
+    Atomics.add(this.#thread.mailbox, MESSAGES, 1)
+    Atomics.notify(this.#thread.mailbox, MESSAGES)
   }
 
   /** Synchronously handles all messages that the thread has sent so far. */
