@@ -25,7 +25,7 @@ export const study: Study<PinnedRun & Run<'episodes' | 'flags'>> = {
     Reacher: { ...logged('reacher'), steps: 40_000, episodes: 96 },
     HalfCheetah: { ...logged('cheetah'), steps: 60_000, episodes: 4 },
     // After 100,000 steps, its return is still that of random actions.
-    Asterix: { ...logged('asterix'), steps: 500_000, episodes: 64 },
+    Asterix: { ...logged('asterix'), steps: 250_000, episodes: 64 },
   },
   sides: { before: { before: '' }, 'no-lag': { flags: { 'set.policyLag': '0' } }, now: {} },
   seeds: { first: 1, count: 10 },

@@ -1,6 +1,6 @@
 /**
- * Real processes with the general defaults, each on a core of its own, and equally many steps in all: wall time from the first step to the last, and
- * until a return is sustained. It needs taskset, MuJoCo, ale-py and idle cores; the side `namespaces` also root.
+ * Real processes with the defaults on custom Python environments, each on a core of its own, and equally many steps in all: wall time from the first
+ * step to the last, and until a return is sustained. It needs taskset, MuJoCo, minatar and idle cores; the side `namespaces` also root.
  *
  * `stepsPerSecond` is that of each peer. Its ceiling is the side `separate`: half of the steps, beside an unconnected run on the other core.
  */
@@ -10,15 +10,18 @@ import { LISTEN, type Namespaces, withNamespaces } from './measures/namespaces.t
 import { type WallTimeRun, wallTime } from './measures/wall-time.ts'
 import type { Study } from './runner/study.ts'
 
+const BEGINNING = { steps: 300_000, evalEvery: 100_000, episodes: 2, threshold: 0, flags: { 'set.horizonSteps': '10000000' } }
+
 export const study: Study<WallTimeRun & { readonly inNamespaces?: true; readonly isSeparate?: true }> = {
-  setup: { algo: 'ppo', episodes: 1, flags: { preset: 'modern' } },
+  setup: { algo: 'ppo', flags: {} },
   tasks: {
-    HalfCheetah: { env: 'gym:HalfCheetah-v5', steps: 2_400_000, evalEvery: 40_000, threshold: 5_000 },
-    Asterix: { env: 'MinAtar/Asterix-v0', steps: 4_000_000, evalEvery: 64_000, episodes: 8, threshold: 20 },
-    Breakout: { env: './scripts/bench/tasks/breakout.ts', steps: 600_000, evalEvery: 30_000, episodes: 8, threshold: 8 },
-    // The beginning of a run that is long enough to learn.
-    Pong: { env: 'gym:PongNoFrameskip-v4', steps: 80_000, evalEvery: 16_000, threshold: 18, flags: { 'set.horizonSteps': '1000000' } },
+    HalfCheetah: { env: './scripts/bench/tasks/cheetah.py', steps: 240_000, evalEvery: 8_000, episodes: 1, threshold: 2_500 },
+    Breakout: { env: './scripts/bench/tasks/minatar_breakout.py', steps: 240_000, evalEvery: 8_000, episodes: 8, threshold: 5 },
+    // The beginnings of runs of 10M steps, whose rollouts are longer.
+    'long-HalfCheetah': { env: './scripts/bench/tasks/cheetah.py', ...BEGINNING },
+    'long-Breakout': { env: './scripts/bench/tasks/minatar_breakout.py', ...BEGINNING },
   },
+  defaultTasks: ['HalfCheetah', 'Breakout'],
   sides: {
     one: { peers: 1 },
     separate: { peers: 2, isSeparate: true },
@@ -26,7 +29,7 @@ export const study: Study<WallTimeRun & { readonly inNamespaces?: true; readonly
     namespaces: { peers: 2, inNamespaces: true, flags: LISTEN },
   },
   defaultSides: ['one', 'separate', 'two'],
-  seeds: { first: 1, count: 3 },
+  seeds: { first: 1, count: 10 },
   figure: { name: 'allSeconds', better: 'lower' },
   measure(run) {
     const flags = { 'set.horizonSteps': String(run.steps), 'set.horizonCounts': 'total', ...run.flags }

@@ -1,6 +1,7 @@
 /** Wall time of real daemons from their first step until the threshold is sustained. The creator stores replicas, which are evaluated after the run. */
 
 import { readdirSync } from 'node:fs'
+import { cpus } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { planHere } from '../../../src/cli/compare/task.ts'
@@ -14,7 +15,10 @@ import { cellOf } from './simulated.ts'
 
 /** Milliseconds between two looks at the creator: until its first step, and afterwards, when looking would take its time. */
 const FIRST_LOOK_MS = 50
-const LOOK_MS = 1_000
+const LOOK_MS = 500
+
+/** The time for which the machine's cores have been idle, as the mean over them. */
+const idleMs = () => mean(cpus().map(({ times }) => times.idle))
 
 export type WallTimeRun = DaemonRun & Run<'algo' | 'steps' | 'evalEvery' | 'episodes' | 'threshold'>
 
@@ -26,7 +30,7 @@ export async function wallTime(run: WallTimeRun): Promise<Result> {
   const { replicas, beganMs, ...figures } = await withDaemons({ ...run, flags, launcher }, async (all) => {
     const [creator] = all
     while ((await creator.status()).steps === 0) await sleep(FIRST_LOOK_MS)
-    const [beganMs, mainSeconds] = [Date.now(), creator.mainThreadSeconds()]
+    const [beganMs, mainSeconds, idleBefore] = [Date.now(), creator.mainThreadSeconds(), idleMs()]
     let steps = 0
     while (steps < run.steps) {
       await sleep(LOOK_MS)
@@ -43,6 +47,7 @@ export async function wallTime(run: WallTimeRun): Promise<Result> {
         trainingReturn: returnMean ?? Number.NaN,
       },
       ...{ groupIterations, commonRounds, waiting: (groupWaitMs + commonWaitMs) / tookMs },
+      busy: 1 - (idleMs() - idleBefore) / tookMs,
       members: (group ?? rounds)?.peers ?? 1,
       collectingAhead: groupAheadMs / tookMs,
       // The first all-reduce of an iteration also waits for the slowest rollout.

@@ -14,13 +14,14 @@ from stable_baselines3 import PPO, SAC
 from stable_baselines3.common.callbacks import BaseCallback, CallbackList
 from stable_baselines3.common.env_util import make_vec_env
 
-sys.path.insert(0, str(Path(__file__).parents[3] / "src/python"))
+sys.path.append(str(Path(__file__).parents[3] / "src/python"))
 from grapevine import sb3  # noqa: E402
 
 # rl-baselines3-zoo's, and how many episodes tell how good it is. SAC differs from the zoo's, with which the study takes hours: it has layers of 64
 # units, and four environments, so an update every four steps.
 TASKS = {
     "lander": (PPO, "LunarLander-v3", 16, 3e-4, 100, {"n_steps": 1024, "batch_size": 64, "gae_lambda": 0.98, "gamma": 0.999, "n_epochs": 4, "ent_coef": 0.01}),
+    "cartpole": (PPO, "CartPole-v1", 8, 1e-3, 20, {"n_steps": 32, "batch_size": 256, "gae_lambda": 0.8, "gamma": 0.98, "n_epochs": 20}),
     "pendulum": (SAC, "Pendulum-v1", 4, 1e-3, 12, {"policy_kwargs": {"net_arch": [64, 64]}}),
 }
 
