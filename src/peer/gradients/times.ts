@@ -6,7 +6,7 @@ import { TIMING_NOISE } from '../../cooperation/limits.ts'
 import { USUAL_COLLECTING } from '../../learn/limits.ts'
 import type { GroupDescription } from '../../ports/group.ts'
 import type { Progress } from '../../ports/learner.ts'
-import { TIME_WEIGHT, TIMED_MS } from '../group/limits.ts'
+import { TIME_WEIGHT, TIMED_MS, WARMING_MS } from '../group/limits.ts'
 
 export type Spent = Record<'collecting' | 'updating' | 'waiting', number>
 
@@ -30,6 +30,9 @@ export class Times {
   /** The time that the updates of a whole iteration would take this peer. Null until it has been in a group. */
   #updatingMs: number | null = null
   #mark: { readonly atMs: number; readonly steps: number } | null = null
+  /** The last three iteration times that were measured outside a group, and the duration of all such measurements. */
+  #samples: readonly number[] = []
+  #timedMs = 0
 
   constructor({ steps, throttledMs = LEAST_MS, collectsAhead = false }: GroupDescription) {
     this.#collectsAhead = collectsAhead
@@ -48,12 +51,21 @@ export class Times {
     return this.#updatingMs === null ? USUAL_COLLECTING : Math.max(0, 1 - this.#updatingMs / iterationMs)
   }
 
+  /**
+   * A speed that is too low would make any group look worthwhile, and a member cannot measure its speed alone again. So the first result
+   * waits until the process has warmed up, and the median leaves out a single stall.
+   */
   alone({ steps, holding }: Progress, nowMs: number): void {
     const mark = this.#mark
     if (mark !== null && !holding) {
       if (nowMs - mark.atMs < TIMED_MS || steps === mark.steps) return
       const ms = ((nowMs - mark.atMs) * this.#steps) / (steps - mark.steps)
-      this.aloneMs = this.iterationMs = (ms + (this.iterationMs ?? ms)) / 2
+      const lastMs = this.#samples.at(-1) ?? Number.POSITIVE_INFINITY
+      this.#samples = [...this.#samples.slice(-2), ms]
+      this.#timedMs += nowMs - mark.atMs
+      const isSteady = Math.max(ms, lastMs) < TIMING_NOISE * Math.min(ms, lastMs)
+      if (this.iterationMs !== null || isSteady || this.#timedMs >= WARMING_MS)
+        this.aloneMs = this.iterationMs = this.#samples.toSorted((a, b) => a - b)[(this.#samples.length - 1) >> 1]!
     }
     this.#mark = holding ? null : { atMs: nowMs, steps }
   }

@@ -48,6 +48,9 @@ export const TIME_WEIGHT = 0.1
 /** The shortest interval, in milliseconds, over which a peer outside a group measures its speed. */
 export const TIMED_MS = 200
 
+/** Milliseconds in which a new process may be several times slower than later, because its code is still being compiled. */
+export const WARMING_MS = 2_000
+
 /** A member leaves its group only after the group has not been worthwhile for both this long and this many iterations. */
 export const POOR = { ms: 5_000, iterations: 20 }
 
