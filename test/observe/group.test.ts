@@ -21,9 +21,10 @@ test('members have a consensus distance of 0, although their heartbeats differ i
       statusText(peerStatus(peer, ports, 0)).join('\n'),
       /^averaging +gradients in its group, broadcast with others, consensus distance 0$/m,
     )
+  // 500 ms alone, against 255 ms for the larger share and 20 ms for messages.
   assert.match(
     peerStatus(first.peer, first.ports, 0).cooperation!,
-    /make (1\.9|2\.0) times the steps per second of the fastest alone, limited by their number$/,
+    /make 1\.8 times the steps per second of the fastest alone, limited by their number$/,
   )
   for (const one of [first, second]) await swarm.during(one.leave())
 })
