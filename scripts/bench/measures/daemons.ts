@@ -16,6 +16,9 @@ import { descendants, mainThreadSeconds } from './cpu.ts'
 /** A daemon whose benchmark was killed ends by itself after this time. */
 const ORPHAN_MINUTES = 15
 
+/** More processes that start at once on two cores miss the deadline for their first answer. */
+const JOINING_AT_ONCE = 3
+
 /** Settings of a machine, which joiners need too. */
 const LOCAL = /^--set=(maxStepsPerSecond|minPeriodMs|env\.python|env\.processes)=/
 
@@ -38,7 +41,10 @@ export async function withDaemons<T>(run: DaemonRun, use: (all: readonly [Daemon
   const all: [Daemon, ...Daemon[]] = [start(process.execPath, launcher, 'start', ...words)]
   try {
     const command = await all[0].joinCommand()
-    while (all.length < peers) all.push(start('sh', '-c', `exec ${command} "$@"`, 'sh', ...words.filter((word) => LOCAL.test(word))))
+    while (all.length < peers) {
+      await all.at(-JOINING_AT_ONCE)?.joinCommand()
+      all.push(start('sh', '-c', `exec ${command} "$@"`, 'sh', ...words.filter((word) => LOCAL.test(word))))
+    }
     await Promise.all(all.map((daemon) => daemon.joinCommand()))
     return await use(all)
   } finally {
