@@ -25,6 +25,7 @@ const RATIOS = [
   ['two-cores', 'one-core'],
   ['two-cores', 'two-runs'],
   ['one-core', ALLOWED],
+  ['one-core', 'unevaluated'],
   ['one-core', 'before-one-core'],
   ['two-cores', 'before-two-cores'],
 ] as const
@@ -48,6 +49,7 @@ export const study: Study<CoresRun> = {
     'one-core': {},
     'two-runs': { cores: ['0', '1'] },
     'two-cores': { cores: ['0,1'] },
+    unevaluated: { flags: { eval_every: '0' } },
     'before-one-core': { before: '' },
     'before-two-cores': { before: '', cores: ['0,1'] },
   },

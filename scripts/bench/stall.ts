@@ -169,6 +169,8 @@ function switchedLearner(learner: Learner, gossip: { readonly on: boolean }): Le
     mix: (delta) => learner.mix(delta),
     mergeNormalisers: (others) => learner.mergeNormalisers(others),
     setRunTime: (ms) => learner.setRunTime(ms),
+    shortenSchedules: (share) => learner.shortenSchedules(share),
+    restartEpisodeWindow: () => learner.restartEpisodeWindow(),
     setOthersSteps: (others) => learner.setOthersSteps(others),
     setRateFactor: (factor) => learner.setRateFactor(factor),
     setShrink: (times, batchTimes) => learner.setShrink(times, batchTimes),

@@ -87,7 +87,7 @@ async function resolveAndRun(
     command,
     addresses: flags.words,
     flags: own === null ? given : withEnvironment(creates, given, own.id),
-    typed: { ...flags.settings, config: flags.config ?? undefined, env, network },
+    typed: { ...flags.settings, config: flags.config ?? undefined, env, network, detach: flags.detach || undefined },
     file: own === null ? file : withoutEnvironment(file),
     // An environment that other peers can find by its id needs no module.
     modules: own === null || (creates && isKnownTask(own.module) && !needsTyping(options)) ? [] : [own.module],

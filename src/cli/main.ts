@@ -12,6 +12,7 @@ import { ownFile } from '../util/own-files.ts'
 import { type Context, examples } from './command.ts'
 import { addCompare } from './commands/compare.ts'
 import { addCompletion } from './commands/completion.ts'
+import { addDashboard } from './commands/dashboard.ts'
 import { addEnvs } from './commands/envs.ts'
 import { addEval } from './commands/eval.ts'
 import { addExport } from './commands/export.ts'
@@ -95,6 +96,7 @@ function buildProgram(context: Context, finish: (code: number) => void): Command
     addStart,
     addJoin,
     addStatus,
+    addDashboard,
     addLogs,
     addStop,
     addPause,

@@ -125,6 +125,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
   const showEnd = () => {
     endProgress()
     if (!io.out.isTerminal && !options.quiet && last !== null && last.steps > shownSteps) print(`${plainLine(last)}\n`)
+    last = null
   }
 
   return {
@@ -148,9 +149,10 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
           if (!options.quiet) greet()
           break
         default: {
-          if (event.event === 'stopped') showEnd()
+          if (event.event === 'summary' || event.event === 'stopped') showEnd()
           const line = eventLine(event, nameOf)
-          if (line !== null && !options.quiet && !isInTable(event)) print(`${line}\n`)
+          if (line !== null && !options.quiet && !isInTable(event))
+            print(`${event.event === 'summary' ? withProgram(line, options.program) : line}\n`)
         }
       }
     },

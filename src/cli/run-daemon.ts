@@ -203,6 +203,8 @@ function afterwards(until: Until): string {
       return 'continuing, Ctrl-C stops'
     case 'solved':
       return ''
+    case 'plateau':
+      return 'continuing until evaluations stop improving'
     case 'success':
       return `continuing until a success rate of ${until.rate}`
     case 'steps':

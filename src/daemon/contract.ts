@@ -26,6 +26,8 @@ export interface PeerDaemon {
   readonly dataDir: string | null
   /** The name of the file in the data folder that `set_attr` writes. Available once there is a run. */
   readonly attributesName?: string | undefined
+  /** The number of `set_attr` calls that the status's training returns take into account. */
+  readonly attributeCalls?: number | undefined
   /** The dashboard, or null if there is none. */
   readonly dashboard: Dashboard | null
   /** The link that lets a browser join, including a private swarm's key. Absent or null if browsers cannot join. */

@@ -11,13 +11,15 @@ import { join } from 'node:path'
 import { ENGINES } from '../engines/capabilities.ts'
 import type { KernelBuild } from '../engines/wasm/kernels/load.ts'
 import { nativeObstacle } from '../engines/wasm/kernels/native.ts'
+import { sourceOf } from '../envs/source.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
+import { contributionsOf, ofWholeRun } from '../observe/whole-run.ts'
 import { withOwnNetwork } from '../peer/joining/create.ts'
 import { obtainRun } from '../peer/joining/obtain.ts'
 import { storeOnceConfirmed } from '../peer/joining/secret.ts'
 import { Keeper } from '../peer/keeper.ts'
 import { Peer } from '../peer/peer.ts'
-import { attributesName, learnerSettings, type Run } from '../peer/run/run.ts'
+import { attributesName } from '../peer/run/run.ts'
 import { peerStatus } from '../peer/status.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { systemLog } from '../platform/node/log.ts'
@@ -28,9 +30,8 @@ import { timeTask } from '../platform/node/threads/task-times.ts'
 import { readInitialWeights } from '../policies/files/initial-weights.ts'
 import type { HostRow } from '../ports/hosts.ts'
 import type { Log } from '../ports/log.ts'
-import type { PeerId } from '../ports/network.ts'
 import type { Storage } from '../ports/storage.ts'
-import { resumeCommand } from '../settings/machines/commands.ts'
+import { resumeCommand, takingAdvice } from '../settings/machines/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadAddresses } from '../store/addresses.ts'
 import { launchedRows } from '../store/hosts.ts'
@@ -44,9 +45,11 @@ import { Bans } from './control/bans.ts'
 import { invitation } from './control/inviting.ts'
 import type { Doorkeeper } from './control/keeping-out.ts'
 import { keepPolicies } from './control/policies.ts'
+import { CurriculumWatch } from './curriculum.ts'
 import type { Dashboard } from './dashboard.ts'
 import { Demonstrations } from './demonstrations.ts'
 import { watchFolder } from './emptied-folder.ts'
+import { evaluationOf } from './evaluation-choice.ts'
 import { withInitialPolicy } from './initial-policy.ts'
 import { openControl, serveDashboard, writeMetrics } from './interfaces.ts'
 import { kernelsInUse } from './kernels.ts'
@@ -59,6 +62,7 @@ import { meetAtRendezvous } from './process/rendezvous.ts'
 import { RecordKeeper } from './record-keeper.ts'
 import type { Running } from './running.ts'
 import { keepSnapshots } from './snapshot-keeper.ts'
+import { Summariser } from './summary.ts'
 import { withSurvey } from './surveyed.ts'
 import { type Tabs, tabLink } from './tabs.ts'
 import { withSystemAdvice } from './unreached.ts'
@@ -85,6 +89,8 @@ class Daemon implements PeerDaemon {
   /** The launched peers that the data folder listed at the start. */
   #launched: readonly HostRow[] = []
   #ports: Opened['ports'] | null = null
+  #summariser: Summariser | null = null
+  #curriculum: CurriculumWatch | null = null
 
   readonly #emit = (event: PeerEvent) => {
     // Once the folder is lost, every write fails. The error has already reported that, so drop the warnings.
@@ -111,6 +117,10 @@ class Daemon implements PeerDaemon {
 
   get attributesName(): string | undefined {
     return this.#peer ? attributesName(this.#peer.run.manifest) : undefined
+  }
+
+  get attributeCalls(): number {
+    return this.#curriculum?.calls ?? 0
   }
 
   get dataDir(): string | null {
@@ -143,7 +153,11 @@ class Daemon implements PeerDaemon {
 
   stop(reason = 'stopped'): Promise<void> {
     // Emit a last `stats` event, so that even a short run records its figures.
-    if (this.#life.reason === null) this.#peer?.tellStats()
+    if (this.#life.reason === null && this.#peer !== null) {
+      this.#peer.tellStats()
+      const summary = this.#summariser?.of(this.status(), this.#life.failure === null ? reason : 'failed')
+      if (summary?.reason) this.#emit({ event: 'summary', ...summary })
+    }
     return this.#life.stop(reason, () => {
       this.#listeners.tellLast({ event: 'stopped', reason, steps: this.#peer?.run.learner.progress().steps ?? 0 })
     })
@@ -157,12 +171,15 @@ class Daemon implements PeerDaemon {
     const { stalledMs, lagMs } = this.#ports.clock
     const memoryBytes = process.memoryUsage.rss()
     const launched = this.#overrides.launched?.() ?? this.#launched
-    return {
+    const own = {
       ...status,
       ...this.#kernels,
       ...(launched.length === 0 ? {} : { launched }),
       counters: { ...status.counters, memoryBytes, eventLoopLagMs: lagMs(), stalledMs: stalledMs() },
     }
+    const whole = ofWholeRun(own, contributionsOf(own, this.#peer.swarmSteps.byPeer()))
+    const summary = this.#summariser?.of(whole, this.#life.reason)
+    return summary === undefined ? whole : { ...whole, summary }
   }
 
   async #start(signal: AbortSignal): Promise<void> {
@@ -211,6 +228,8 @@ class Daemon implements PeerDaemon {
     signal.throwIfAborted()
     const knownAddresses = [...new Set([...('join' in settings.run ? settings.run.join : []), ...stored])]
     const name = settings.peerName ?? hostname()
+    const chosen = evaluationOf(run, settings, network.id)
+    const [evaluation, unevaluated] = typeof chosen === 'string' ? [null, chosen] : [chosen, null]
     const awake = new Awake((message) => this.#emit({ event: 'awake', message }))
     this.#life.closers.push(() => awake.close())
     const peer = new Peer(run, ports, {
@@ -225,13 +244,14 @@ class Daemon implements PeerDaemon {
       credential: { secret, name },
       strictQuotas: settings.strictQuotas,
       observing: settings.observe,
-      evaluation: evaluationOf(run, settings, network.id),
+      evaluation,
       adopted: joined,
       onUsurped: () => this.#fail(identityInUse(), 'identity in use'),
       onLearning: (isLearning) => awake.keep(isLearning),
       emit: this.#emit,
     })
     this.#peer = peer
+    this.#summariser = new Summariser(peer, unevaluated, takingAdvice(settings, settings.dataDir ?? folder, run.environment?.id ?? ''))
     const { machine, kernels } = run.learner.describe()
     if (kernels !== undefined) this.#kernels = { kernels: kernelsInUse(kernels as KernelBuild, nativeObstacle(), settings.deterministic) }
     this.#life.closers.push(storeOnceConfirmed(settings.run, run.id, peer.trusted, storage, this.#warn))
@@ -240,12 +260,18 @@ class Daemon implements PeerDaemon {
       ports,
       settings,
       incarnation,
+      evaluates: evaluation !== null,
       addresses: () => peer.addressBook(),
       othersSteps: () => peer.swarmSteps.byPeer(),
       runClock: peer.runClock,
       pathOf: (name) => join(folder, name),
       emit: this.#emit,
     })
+    if (run.environment !== null && sourceOf(run.environment.id).inPython) {
+      const changed = () => Promise.all([run.learner.restartEpisodeWindow(), keeper.forgetTrainingBest()])
+      this.#curriculum = new CurriculumWatch(join(folder, attributesName(run.manifest)), changed)
+      this.#life.closers.push(() => this.#curriculum!.close())
+    }
     if (link !== null) link.save = () => keeper.checkpoint()
     const policies = await keepPolicies({ peer, ports, secret, keeper }, name, settings.swarmKey)
     this.#life.closers.push(() => keeper.giveUp())
@@ -303,7 +329,8 @@ class Daemon implements PeerDaemon {
   }
 
   /** Starts recording the run for `grapevine report`. */
-  async #beginRecord({ run }: Peer, storage: Storage, incarnation: number): Promise<void> {
+  async #beginRecord(own: Peer, storage: Storage, incarnation: number): Promise<void> {
+    const { run } = own
     const { peer, version } = this.status()
     await this.#record.begin({
       storage,
@@ -312,7 +339,7 @@ class Daemon implements PeerDaemon {
       steps: run.learner.progress().steps,
       status: () => this.status(),
       onProgress: (listener) => run.learner.onProgress(({ steps, returnMean }) => listener(steps, returnMean)),
-      statistics: () => run.learner.progress().statistics,
+      statistics: () => own.statistics(),
     })
     this.#life.closers.push(() => this.#record.end(this.#life.reason))
   }
@@ -323,11 +350,4 @@ class Daemon implements PeerDaemon {
     this.#life.fail(error)
     void this.stop(reason)
   }
-}
-
-function evaluationOf(run: Run, settings: PeerSettings, self: PeerId) {
-  const { evalEvery: everySteps } = settings
-  return everySteps === null || settings.observe
-    ? null
-    : { everySteps, settings: learnerSettings(run.manifest, settings, self, run.joined) }
 }

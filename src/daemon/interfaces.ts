@@ -40,7 +40,7 @@ export function writeMetrics({ peer, ports, settings, closers, on, warn }: Runni
     kinds: settings.metrics,
     storage: ports.storage,
     unixSeconds: () => systemClock.unixSeconds(),
-    statistics: () => peer.run.learner.progress().statistics,
+    statistics: () => peer.statistics(),
     failed: (message) => warn('metrics_not_written', message),
   })
   closers.push(() => files.written())

@@ -43,8 +43,6 @@ export const ENDLESS_STEPS = 10_000
 
 /** The thresholds for the warning that a run is not learning, and the values that the warning suggests. */
 export const NOT_LEARNING = {
-  /** A run with fewer steps is only a smoke test, and is not judged. */
-  leastSteps: 2_000,
   /** With fewer episodes, equal returns may be chance. */
   leastEpisodes: 8,
   /** A run is judged once it has used this share of its step budget, or `mostSteps` steps if that comes first. */

@@ -1,8 +1,9 @@
-/** Warns once that a run does not learn, with the likely cause and a command to try. The pure function `diagnose` makes the decision. */
+/** Warns once that a run does no better than its baselines, with the likely cause and a command to try. The pure function `diagnose` makes the decision. */
 
 import { resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { mean } from '../observe/format.ts'
-import type { Run } from '../peer/run/run.ts'
+import { LEAST_JUDGED_STEPS } from '../peer/evaluating/limits.ts'
+import type { Peer } from '../peer/peer.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Progress } from '../ports/learner.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
@@ -14,17 +15,16 @@ import type { Running } from './running.ts'
 export interface Situation {
   readonly until: Until
   readonly elapsedMs: number
-  /**
-   * True if the run trains one policy from scratch, and not in a game. Only then are its returns judged, because a trained policy has good
-   * reason for flat returns and low entropy.
-   */
+  /** The returns of the policy and of the baselines as text, if the policy does not beat the baselines. Otherwise null. */
+  readonly unlearned: string | null
+  /** True if the run trains one policy from scratch, and not in a game. Otherwise equal returns may be those of a good policy. */
   readonly fromScratch: boolean
   readonly hasTimeLimit: boolean
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
 }
 
 interface LearningWarning {
-  readonly code: 'no_episodes' | 'no_reward' | 'actions_at_bounds' | 'entropy_collapsed'
+  readonly code: 'no_episodes' | 'no_reward' | 'actions_at_bounds' | 'entropy_collapsed' | 'not_learning'
   /** The message. If `set` is present, the command that applies it is appended. */
   readonly text: string
   readonly set?: Readonly<Record<string, number>>
@@ -32,21 +32,20 @@ interface LearningWarning {
 
 /** Returns null if the run is healthy, or if it is too early to say. */
 export function diagnose(progress: Progress, situation: Situation): LearningWarning | null {
-  const { steps, episodes, signs, statistics, returnMean } = progress
-  if (steps < NOT_LEARNING.leastSteps || progress.solved !== null) return null
+  const { steps, episodes, signs, statistics } = progress
+  if (steps < LEAST_JUDGED_STEPS || progress.solved !== null) return null
   const spent = budgetSpent(progress, situation)
   if (episodes === 0) return withoutEpisodes(steps, spent, situation)
-  // After a resume, `signs` does not cover the earlier episodes, so the run is not judged.
-  if (!situation.fromScratch || signs?.episodes !== episodes || episodes < NOT_LEARNING.leastEpisodes) return null
-  if (progress.updates === 0 || (spent < NOT_LEARNING.budgetShare && steps < NOT_LEARNING.mostSteps)) return null
-  const { hyperparameters } = situation
-  if (signs.onlyReturn !== null) {
+  if (signs === undefined || progress.updates === 0 || (spent < NOT_LEARNING.budgetShare && steps < NOT_LEARNING.mostSteps)) return null
+  const { hyperparameters, unlearned } = situation
+  // After a resume, `signs` does not cover the earlier episodes.
+  if (signs.onlyReturn !== null && situation.fromScratch && signs.episodes === episodes && episodes >= NOT_LEARNING.leastEpisodes) {
     const what = signs.onlyReturn === 0 ? 'No reward has been seen' : 'The reward never varies'
     const text = `${what}: all ${counted(episodes)} episodes in ${counted(steps)} steps had a return of ${mean(signs.onlyReturn)}, so there is nothing to learn from. Check that the reward depends on the actions. If the goal is hard to reach, reward progress towards it, or explore more`
     return { code: 'no_reward', text, set: moreExploration(hyperparameters) }
   }
-  if (!signs.isFlat || returnMean === null) return null
-  const flat = `After ${counted(steps)} steps the mean return (${mean(returnMean)}) is no better than at the start`
+  if (unlearned === null) return null
+  const flat = `After ${counted(steps)} steps the policy is no better than random or constant actions (${unlearned})`
   const learningRate = Number(Math.min(Number(hyperparameters.learningRate) / 3, NOT_LEARNING.safeLearningRate).toPrecision(1))
   if (signs.atBounds > NOT_LEARNING.atBounds) {
     const text = `${flat}, and ${Math.round(100 * signs.atBounds)}% of the actions are at their bounds. Scale the action space to [-1, 1] and observations to about that range. If they are, the learning rate is probably too high`
@@ -55,7 +54,10 @@ export function diagnose(progress: Progress, situation: Situation): LearningWarn
   const { 'train/std': std, 'train/entropy_loss': loss = Number.NEGATIVE_INFINITY } = statistics
   const isCertain = std === undefined ? -loss < NOT_LEARNING.entropy : std < NOT_LEARNING.std
   // Algorithms without an entropy coefficient keep their exploration at a set level, so this advice does not apply.
-  if (!isCertain || !('entropyCoefficient' in hyperparameters)) return null
+  if (!isCertain || !('entropyCoefficient' in hyperparameters)) {
+    const text = `${flat}. Check that the reward depends on the actions, and that the observation shows what the policy needs. A hard task may just need more steps.`
+    return { code: 'not_learning', text }
+  }
   const text = `${flat}, and the policy's entropy is gone, so it no longer explores. The learning rate is probably too high, or the entropy bonus too low`
   return { code: 'entropy_collapsed', text, set: { learningRate, ...moreExploration(hyperparameters) } }
 }
@@ -86,8 +88,8 @@ function counted(count: number): string {
 
 /** The returned function ends the watch. */
 export function watchLearning(
-  { learner, manifest, environment, joined }: Run,
-  { settings, dataDir, warn, clock }: Pick<Running, 'settings' | 'dataDir' | 'warn'> & { readonly clock: Pick<Clock, 'now'> },
+  { run: { learner, manifest, environment, joined }, evaluations }: Peer,
+  { settings, dataDir, warn, on, clock }: Pick<Running, 'settings' | 'dataDir' | 'warn' | 'on'> & { readonly clock: Pick<Clock, 'now'> },
 ): () => void {
   if (environment === null || manifest.program) return () => undefined
   const { maxEpisodeSteps = environment.maxEpisodeSteps } = manifest.environment.options
@@ -102,12 +104,22 @@ export function watchLearning(
     hasTimeLimit: maxEpisodeSteps !== null,
     hyperparameters: resolveHyperparameters(manifest.algorithm.id, manifest.algorithm.hyperparameters),
   }
-  const stop = learner.onProgress((progress) => {
-    const found = diagnose(progress, { ...situation, elapsedMs: clock.now() - startMs })
+  const unlearned = () => {
+    if (evaluations?.learned !== false) return null
+    const { random, constant } = evaluations.comparison!
+    return `it returns ${mean(evaluations.history.at(-1)!.mean)}, and they return ${mean(random.mean)} and ${mean(constant.mean)}`
+  }
+  const look = (progress: Progress) => {
+    const found = diagnose(progress, { ...situation, unlearned: unlearned(), elapsedMs: clock.now() - startMs })
     if (found === null) return
     stop()
     const { code, text, set } = found
     warn(code, set === undefined ? text : `${text}: ${startOverWith(settings, manifest, dataDir, set)}`)
-  })
+  }
+  // The final comparison with the baselines comes after the last progress, and before the last `stats` event.
+  const releases = [learner.onProgress(look), on(({ event }) => event === 'stats' && look(learner.progress()))]
+  const stop = () => {
+    for (const release of releases) release()
+  }
   return stop
 }

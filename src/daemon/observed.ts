@@ -36,7 +36,7 @@ export function observedPeer(door: Doorkeeper, ports: PeerPorts, settings: PeerS
   const { learner, manifest } = peer.run
   return {
     status: () => around.status(),
-    statistics: () => learner.progress().statistics,
+    statistics: () => peer.statistics(),
     learnerCpuMs: () => learner.progress().cpuMs,
     facts: {
       ...{ manifest, settings: shownSettings(settings) },

@@ -51,8 +51,10 @@ export interface Playing {
 /** `own` is the folder's policy; in a search, the folder's candidates play instead. Passes on errors from playing. */
 export function playSwarm(own: SavedPolicy, kept: SwarmPolicies, fetched: Fetched, { environment, engine, how }: Playing): SwarmBest {
   const ofOwn = { peer: own.checkpoint!.peer, name: kept.name, source: 'own' as const, ageSeconds: null, problem: null }
+  // A launcher that only observed may still hold the untrained network.
+  const isUntrained = own.facts.version === 0 && kept.peers.some(({ policies }) => policies.length > 0)
   const entries = [
-    ...(kept.members.length > 0 ? kept.members : [own]).map((policy) => ({ policy, ...ofOwn })),
+    ...(kept.members.length > 0 ? kept.members : isUntrained ? [] : [own]).map((policy) => ({ policy, ...ofOwn })),
     ...kept.peers.flatMap(({ id, name, policies, problem, fetchedAtUnixSeconds }) => {
       const source = policies.length === 0 ? null : fetched[id] === null ? ('fetched' as const) : ('kept' as const)
       const ageSeconds = source === 'kept' ? Math.max(0, systemClock.unixSeconds() - fetchedAtUnixSeconds!) : null

@@ -25,7 +25,7 @@ export function watchSwarm(running: Running, known: number): void {
   closers.push(watchLine(ports.network, systemClock, emit))
   closers.push(watchCompany(watched))
   closers.push(watchSize(watched))
-  closers.push(watchLearning(peer.run, watched))
+  closers.push(watchLearning(peer, watched))
   closers.push(watchAbsurdValues(peer.run.learner, running))
   closers.push(watchReturns(peer.run, watched))
 }

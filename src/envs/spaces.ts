@@ -100,7 +100,7 @@ export function whyOutside(space: BoxSpace, observation: Float32Array): string |
  * A uniformly random action among those that `mask` allows. An infinite bound is replaced so that the range is at least 2 wide; an
  * unbounded dimension is sampled from [-1, 1].
  */
-export function sampleAction(space: Space, random: Random, mask?: Uint8Array): number | Float32Array {
+export function sampleAction(space: Space, random: Pick<Random, 'uniform'>, mask?: Uint8Array): number | Float32Array {
   if (space.kind === 'discrete') return sampleChoice(space.n, random, mask)
   const numbers = space.low.map((bound, i) => {
     const low = Number.isFinite(bound) ? bound : Math.min(space.high[i]!, 1) - 2
@@ -116,7 +116,7 @@ export function sampleAction(space: Space, random: Random, mask?: Uint8Array): n
   return Float32Array.of(...choices, ...numbers)
 }
 
-function sampleChoice(n: number, random: Random, mask?: Uint8Array): number {
+function sampleChoice(n: number, random: Pick<Random, 'uniform'>, mask?: Uint8Array): number {
   if (mask === undefined) return Math.floor(random.uniform() * n)
   const allowed = [...mask.keys()].filter((choice) => mask[choice] === 1)
   return allowed[Math.floor(random.uniform() * allowed.length)]!

@@ -9,7 +9,7 @@ import { POSIX_PYTHON } from '../envs/python/command.ts'
 import type { HostEvent } from '../observe/events.ts'
 import { compact, plural } from '../observe/format.ts'
 import { systemClock } from '../platform/node/clock.ts'
-import type { HostRow } from '../ports/hosts.ts'
+import { type HostRow, hasEnded } from '../ports/hosts.ts'
 import { MAX_NAME_LENGTH } from '../settings/limits.ts'
 import { coresOfEach, type Host, isLocal } from '../settings/machines/hosts.ts'
 import { isLoopback, peerOf } from '../util/addresses/address.ts'
@@ -19,7 +19,7 @@ import { messageOf } from '../util/errors.ts'
 import type { HostsWatch } from './asking/watch.ts'
 import { followAttributes } from './attributes.ts'
 import type { HostAgent, HostNews, Started } from './host/host.ts'
-import type { Admission } from './host/process.ts'
+import { type Admission, WAS_KILLED } from './host/process.ts'
 import { CHUNK_BYTES, HOST_STOP_MS, MEET_ATTEMPTS } from './limits.ts'
 import { localLink } from './local-link.ts'
 import type { Setup } from './login.ts'
@@ -33,7 +33,7 @@ import type { Task } from './task.ts'
 import type { SourceFile } from './tree.ts'
 import { Tunnel } from './tunnel.ts'
 
-const AGAIN = byCaller({ shell: 'the same command with --continue', python: "the same call with this run's data_dir=" })
+export const AGAIN = byCaller({ shell: 'the same command with --continue', python: "the same call with this run's data_dir=" })
 
 /** What all hosts of one data folder share. */
 export interface HostContext {
@@ -45,6 +45,8 @@ export interface HostContext {
   readonly watch?: HostsWatch
   /** True if the launcher itself does not train. */
   readonly observes?: boolean
+  /** Called if a peer was killed or the connection was lost. Returns whether the launcher will restart the host's peers. */
+  readonly restart?: (host: LaunchedHost) => boolean
 }
 
 /** The run that peers are to join. */
@@ -66,6 +68,8 @@ export class LaunchedHost {
   readonly introductions: Promise<boolean>[] = []
   /** The warnings from `prepare`. */
   warnings: readonly HostWarning[] = []
+  /** Whether `stop` found a peer that was running. */
+  wasRunning = false
   readonly #context: HostContext
   /** Aborts the preparation or start that is in progress. */
   readonly #leaving = new AbortController()
@@ -220,6 +224,7 @@ export class LaunchedHost {
       // The connection may be dead without having closed yet, so reconnect if it does not answer.
       const count = (this.#link === null ? null : await stopping(this.#link)) ?? (await stopping(await this.#connect()))
       if (count === null) throw new Error(`it did not answer within ${HOST_STOP_MS / 1_000} s`)
+      this.wasRunning = count > 0
       await record.remove(this.host)
       for (const peer of this.#peers) if (peer.state !== 'failed') peer.state = 'stopped'
       this.#tell('stopped', count === 0 ? 'no peer was running' : `stopped ${plural(count, 'peer')}`)
@@ -356,7 +361,8 @@ export class LaunchedHost {
     if (this.#leaving.signal.aborted) return
     const peer = this.#peers[number]!
     peer.state = cause === null ? 'stopped' : 'failed'
-    const what = cause === null ? 'has stopped' : `failed: ${cause.replace(/\.?$/m, `; ${AGAIN} restarts it`)}`
+    const who = cause !== null && WAS_KILLED.test(cause) && this.#context.restart?.(this) ? 'this launcher' : AGAIN
+    const what = cause === null ? 'has stopped' : `failed: ${cause.replace(/\.?$/m, `; ${who} restarts it`)}`
     this.#tell(peer.state, `peer ${peer.name} ${what}`)
     this.#forgetIfIdle().catch(() => undefined)
   }
@@ -370,7 +376,8 @@ export class LaunchedHost {
     if (this.#link !== link || this.#leaving.signal.aborted) return
     this.#link = null
     this.#tunnel.close()
-    this.#tell('disconnected', `${cause}; its peers continue if it is up, and ${AGAIN} restarts them if not`)
+    const who = !this.#peers.every(hasEnded) && this.#context.restart?.(this) ? 'this launcher' : AGAIN
+    this.#tell('disconnected', `${cause}; its peers continue if it is up, and ${who} restarts them if not`)
   }
 
   #setAll(state: HostRow['state']): void {

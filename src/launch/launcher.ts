@@ -5,6 +5,7 @@
  *    `no_hosts`.
  * 2. Once the first host is ready, it stops any earlier launcher of the data folder, and its daemon creates or resumes the run.
  * 3. Each host that is ready stops this folder's peers of other runs, and starts the peers that are missing.
+ * 4. It restarts the peers of a host that died or rebooted (restarts.ts).
  *
  * The method `stop`, the command `stop --all` and reaching the goal also stop the launched peers. They keep running after `detach`, a plain
  * `stop` command or a failure. A launcher that only observes ends when all launched peers have ended.
@@ -23,10 +24,12 @@ import { lockHolder } from '../platform/node/lock.ts'
 import { systemLog } from '../platform/node/log.ts'
 import { ProgramLink } from '../platform/node/program/link.ts'
 import { folderStorage } from '../platform/node/storage.ts'
-import { type HostRow, hasEnded } from '../ports/hosts.ts'
+import { type HostPeer, type HostRow, hasEnded } from '../ports/hosts.ts'
 import type { ProgramOffer } from '../ports/program.ts'
+import { restartAdvice } from '../settings/machines/commands.ts'
 import type { Host } from '../settings/machines/hosts.ts'
 import type { PeerSettings } from '../settings/settings.ts'
+import { saveRestartAdvice } from '../store/hosts.ts'
 import { loadRunSecret } from '../store/run-secret.ts'
 import { loadSteps } from '../store/steps.ts'
 import { flag } from '../util/advice.ts'
@@ -37,6 +40,7 @@ import { claimFolder, fetchSources } from './claim.ts'
 import { swarmKeyText, withSwarmKey } from './folder.ts'
 import { type HostContext, type Joining, LaunchedHost } from './launched-host.ts'
 import { HostRecord } from './record.ts'
+import { Restarts } from './restarts.ts'
 import { scriptTask } from './script/task.ts'
 import { Ssh, type SshOptions } from './ssh.ts'
 import { type Task, taskOf } from './task.ts'
@@ -57,7 +61,8 @@ export class Launcher implements PeerDaemon {
   #settings: PeerSettings
   #held: DataFolder | undefined
   #context: HostContext | null = null
-  #hosts: readonly LaunchedHost[] = []
+  #hosts: LaunchedHost[] = []
+  #restarts: Restarts | null = null
   /** The hosts of an earlier launcher that are not in this launcher's settings. */
   #former: readonly LaunchedHost[] = []
   #daemon: PeerDaemon | null = null
@@ -90,11 +95,20 @@ export class Launcher implements PeerDaemon {
   }
 
   get rows(): readonly HostRow[] {
-    return this.#hosts.flatMap(({ rows }) => rows)
+    return this.#hosts.flatMap(({ host, rows }) =>
+      rows.map((row) => {
+        const known = this.#watch.of(host)?.known.peers.find(({ name }) => name === row.name)
+        return known === undefined ? row : { ...row, steps: known.steps, returnMean: known.returnMean, summary: known.summary }
+      }),
+    )
   }
 
   get attributesName(): string | undefined {
     return this.#daemon?.attributesName
+  }
+
+  get attributeCalls(): number | undefined {
+    return this.#daemon?.attributeCalls
   }
 
   get dataDir(): string | null {
@@ -176,7 +190,10 @@ export class Launcher implements PeerDaemon {
     if (program !== null) await this.#follow(program)
     if (held === null) await requireStartable(this.#settings, folder)
     signal.throwIfAborted()
-    const context = { folder, record: before, ssh: this.#ssh, emit: this.#emit, watch: this.#watch, observes: this.#settings.observe }
+    const context: HostContext = {
+      ...{ folder, record: before, ssh: this.#ssh, emit: this.#emit, watch: this.#watch, observes: this.#settings.observe },
+      restart: (host) => this.#restarts?.ask(host) ?? false,
+    }
     const named: readonly Host[] = this.#settings.hosts ?? []
     this.#context = context
     this.#hosts = named.map((host) => new LaunchedHost(withPython(host, task), context))
@@ -184,7 +201,8 @@ export class Launcher implements PeerDaemon {
       .filter(({ name }) => !named.some((host) => host.name === name))
       .map((host) => new LaunchedHost(host, context))
     let files: Promise<readonly SourceFile[]> | undefined
-    const prepared = this.#hosts.map((host) => host.prepare(task, () => (files ??= sourceFiles(task.paths))))
+    const prepare = (host: LaunchedHost) => host.prepare(task, () => (files ??= sourceFiles(task.paths)))
+    const prepared = this.#hosts.map(prepare)
     const warnings = await fetchSources(this.#settings, folder, this.#ssh, signal)
     const isAnyUsable = await Promise.any(prepared.map(async (usable) => (await usable) || Promise.reject())).catch(() => false)
     // A script waits for all hosts, so wait here too, or the first host could finish its steps before the script begins.
@@ -203,6 +221,16 @@ export class Launcher implements PeerDaemon {
       before,
       this.#hosts.map(({ host }) => host),
     )
+    await saveRestartAdvice(folderStorage(folder), joining.admission.run, restartAdvice(this.#settings, folder, process.cwd()))
+    // A script would begin again from its first line, so it is not restarted.
+    if (task.script === undefined) {
+      // A restarted peer has the launcher's limit of steps, and not `more` steps from wherever it was.
+      const again = { ...joining, admission: { ...joining.admission, steps: { ...joining.admission.steps, more: null } } }
+      this.#restarts = new Restarts(this.#hosts, { ...context, ssh: this.#silentSsh }, signal, {
+        prepare,
+        start: (host) => host.start(task, again),
+      })
+    }
     const isNewRun = 'newRun' in this.#settings.run && !this.#settings.continues
     const start = async (host: LaunchedHost, i: number) => {
       const isUsable = await prepared[i]
@@ -226,7 +254,10 @@ export class Launcher implements PeerDaemon {
   async #endWithPeers(folder: string): Promise<void> {
     const { signal } = this.#leaving
     const run = await RunHosts.open(folder, '', this.#silentSsh, signal)
-    const reason = reasonOfAll(await untilEnded(this.#hosts, this.#watch, run, signal))
+    let peers: HostPeer[]
+    do peers = await untilEnded(this.#hosts, this.#watch, run, signal)
+    while (await this.#restarts?.settled())
+    const reason = reasonOfAll(peers)
     this.#stopping ??= reason === null ? this.#abandon(this.#noHosts()) : this.#stop(reason)
   }
 

@@ -81,3 +81,9 @@ export const BUILD_KEPT_MS = 3_600_000
  * this many instances.
  */
 export const INDEX_STRIDE = 200
+
+/**
+ * A launcher restarts a host at `most` this often, because a peer that is killed again and again has a cause, such as too little memory.
+ * For each restart it makes `attempts` logins, after waits that double from `firstMs` to `lastMs`. They cover a reboot of 15 minutes.
+ */
+export const RESTARTS = { most: 3, attempts: 20, firstMs: 2_000, lastMs: 60_000 }

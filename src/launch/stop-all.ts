@@ -1,6 +1,6 @@
 /**
  * `stop --all` stops the daemon of a data folder and the peers that it launched, whether or not that daemon still runs. It also fetches the
- * results of those peers.
+ * results of those peers. `stop --host` does the same for one host.
  */
 
 import type { HostEvent } from '../observe/events.ts'
@@ -10,6 +10,7 @@ import { lockHolder } from '../platform/node/lock.ts'
 import type { HostStanding } from '../ports/hosts.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { listed } from '../util/listed.ts'
 import { RunHosts } from './asking/run-hosts.ts'
 import { LaunchedHost } from './launched-host.ts'
 import { HOSTS_STOP_MS } from './limits.ts'
@@ -22,6 +23,8 @@ export interface StoppedAll {
   readonly daemon: boolean
   /** The names of the hosts whose peers are now stopped. */
   readonly hosts: readonly string[]
+  /** Those of them on which a peer was still running. */
+  readonly running: readonly string[]
   readonly results: readonly HostStanding[]
 }
 
@@ -38,13 +41,40 @@ export async function stopAll(named: string | null, ssh: SshOptions, emit: (even
   await asking.catch(() => undefined)
   const context = { folder, record: await HostRecord.load(folder), ssh: new Ssh(ssh), emit }
   const run = await RunHosts.open(folder, '', context.ssh)
-  await Promise.all(context.record.hosts.map((host) => new LaunchedHost(host, context).stop()))
+  const left = context.record.hosts.map((host) => new LaunchedHost(host, context))
+  await Promise.all(left.map((host) => host.stop()))
   const stopped = run.hosts.filter(({ known }) => !context.record.hosts.some(({ name }) => name === known.host.name))
   const results = await run.fetch(null, stopped)
   await asking
   const message = context.record.stillRunning(named ?? folder)
   if (message !== null) throw new GrapevineError('hosts_running', 'local', message)
-  return { folder, daemon, results, hosts: before.hosts.map(({ name }) => name).sort() }
+  const hosts = before.hosts.map(({ name }) => name).sort()
+  const running = hosts.filter((name) => left.find(({ host }) => host.name === name)?.wasRunning ?? true)
+  return { folder, daemon, results, hosts, running }
+}
+
+/**
+ * Stops the peers on one host and fetches their results. The other hosts and a launcher keep running. Throws `usage` for an unknown name,
+ * and `hosts_running` if the peers could not be stopped.
+ */
+export async function stopHost(folder: string, name: string, ssh: SshOptions): Promise<Omit<StoppedAll, 'daemon'>> {
+  let failure: string | null = null
+  const emit = ({ state, message }: HostEvent) => {
+    if (state === 'failed') failure = message
+  }
+  const context = { folder, record: await HostRecord.load(folder), ssh: new Ssh(ssh), emit }
+  const run = await RunHosts.open(folder, '', context.ssh)
+  const asked = run.hosts.find(({ known }) => known.host.name === name || (known.peers.length === 1 && known.peers[0]!.name === name))
+  if (asked === undefined) {
+    const names = run.hosts.map(({ known }) => known.host.name)
+    const known = names.length === 0 ? 'it has no hosts' : `its hosts are ${listed(names)}`
+    throw new GrapevineError('usage', 'local', `The run in ${folder} has no host ${name}; ${known}.`)
+  }
+  const host = new LaunchedHost(asked.known.host, context)
+  await host.stop()
+  if (failure !== null) throw new GrapevineError('hosts_running', 'local', `Host ${name}: ${failure}`)
+  const results = (await run.fetch(null, [asked])).filter((standing) => standing.host === host.host.name)
+  return { folder, results, hosts: [host.host.name], running: host.wasRunning ? [host.host.name] : [] }
 }
 
 async function defaultFolder(): Promise<string> {

@@ -63,7 +63,9 @@ export function reasonOfAll(peers: readonly HostPeer[]): string | null {
   const reasons = peers.flatMap(({ state, cause }) => (state === 'stopped' ? (cause ?? '') : []))
   if (reasons.length === 0) return null
   return (
-    reasons.find((one) => /^(solved|success)/.test(one)) ?? reasons.find((one) => one.startsWith('reached ')) ?? 'its peers have stopped'
+    reasons.find((one) => /^(solved|success|plateau)/.test(one)) ??
+    reasons.find((one) => one.startsWith('reached ')) ??
+    'its peers have stopped'
   )
 }
 

@@ -42,6 +42,8 @@ export abstract class CalledByName implements LearnerCalls {
   readonly setRateFactor = this.#named('setRateFactor')
   readonly setOthersSteps = this.#named('setOthersSteps')
   readonly setRunTime = this.#named('setRunTime')
+  readonly shortenSchedules = this.#named('shortenSchedules')
+  readonly restartEpisodeWindow = this.#named('restartEpisodeWindow')
   readonly setShrink = this.#named('setShrink')
   readonly offerExperience = this.#named('offerExperience')
   readonly takeExperience = this.#named('takeExperience')
@@ -98,6 +100,8 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
     setRateFactor: (factor) => core.setRateFactor(factor),
     setOthersSteps: (others) => core.setOthersSteps(others),
     setRunTime: (ms) => core.setRunTime(ms),
+    shortenSchedules: (share) => core.shortenSchedules(share),
+    restartEpisodeWindow: () => core.restartEpisodeWindow(),
     setShrink: (times, batchTimes) => core.setShrink(times, batchTimes),
     offerExperience: (most) => core.offerExperience(most),
     takeExperience: (author, experience) => core.takeExperience(author, experience),

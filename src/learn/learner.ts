@@ -61,6 +61,7 @@ export class LearnerCore {
   readonly #horizon: Horizon
   readonly #deterministic: boolean
   readonly #mostShrink: number
+  readonly #rolloutLength: number
   readonly #faults: NonNullable<Progress['actors']>
   #updates = 0
   #badUpdates = 0
@@ -80,6 +81,8 @@ export class LearnerCore {
   #totalAtUpdate: number | null = null
   /** The run's elapsed time, as the peer last reported it. */
   #runMs = 0
+  /** The share of the schedules' remainder that is skipped. */
+  #shortened = 0
   #rateFactor = 1
   /** The statistics from the last `progress` call that fell between two updates. */
   #statistics: Record<string, number> = {}
@@ -105,8 +108,9 @@ export class LearnerCore {
     this.#horizon = settings.algorithm
     this.#deterministic = settings.deterministic
     // In a search, each candidate has its own position in the schedules.
-    if (settings.search === undefined) algorithm.update.countedSteps = () => this.#schedulePosition
+    if (settings.search === undefined) algorithm.update.countedSteps = () => this.#shortenedPosition
     this.#mostShrink = mostShrink(settings)
+    this.#rolloutLength = Number(settings.algorithm.hyperparameters.rolloutLength ?? 1)
     this.hasTarget = target !== null
     this.#resetMoments = settings.moments === 'reset'
     const experience = algorithm.sharing?.format
@@ -170,6 +174,20 @@ export class LearnerCore {
 
   setRunTime(ms: number): void {
     if (!this.#deterministic) this.#runMs = Math.max(this.#runMs, ms)
+  }
+
+  shortenSchedules(share: number): void {
+    this.#shortened = share
+  }
+
+  restartEpisodeWindow(): void {
+    // A rollout may have been collected ahead, before the change.
+    this.#algorithm.episodes.restart(this.#rolloutLength)
+  }
+
+  get #shortenedPosition(): number {
+    const position = this.#schedulePosition
+    return position + this.#shortened * Math.max(0, this.#horizon.horizonSteps - position)
   }
 
   get #schedulePosition(): number {
@@ -256,7 +274,7 @@ export class LearnerCore {
       returnMean,
       lengthMean,
       ...infos,
-      signs: episodes.signs.read(),
+      signs: { ...episodes.signs.read(), window: episodes.window },
       solved: this.solved,
       holding,
       ...(Number.isFinite(this.#untilTotal) ? { totalSteps: this.#settledTotal } : {}),

@@ -23,6 +23,8 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     meaning: 'share of successes among the last 100 training episodes, of those whose last info has is_success',
     unit: 'fraction',
   },
+  'eval/mean_reward': { meaning: 'mean raw return of the latest evaluation, with greedy actions', unit: 'reward' },
+  'eval/success_rate': { meaning: 'share of successes in the latest evaluation, by is_success', unit: 'fraction' },
   'rollout/exploration_rate': {
     meaning: 'mean epsilon over the environments: the share of random actions',
     unit: 'fraction',

@@ -113,11 +113,11 @@ export interface PeerFlags {
   readonly checkpointReplay?: boolean
   /** Exit if this peer uses more memory: 512MiB, 2GiB. */
   readonly maxMemory?: string
-  /** Stop at: solved, success=R, steps=N, total=N, minutes=M. */
-  readonly until?: 'solved' | (string & {})
+  /** Stop at: solved, plateau, success=R, steps=N, total=N, minutes=M. */
+  readonly until?: 'solved' | 'plateau' | (string & {})
   /** Mean return that counts as solved. */
   readonly threshold?: number
-  /** Evaluate during training, every so many steps. */
+  /** Steps between evaluations; 0: none (by time). */
   readonly evalEvery?: number
 }
 

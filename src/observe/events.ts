@@ -4,6 +4,7 @@ import type { HostRow } from '../ports/hosts.ts'
 import type { InfoMetrics } from '../ports/info.ts'
 import type { MachineUse } from '../ports/machine.ts'
 import type { SearchEvent, SearchStatus } from '../ports/search.ts'
+import type { Contribution, RunSummary } from '../ports/summary.ts'
 
 export type PeerState = 'connecting' | 'alive' | 'silent' | 'left' | 'banned'
 
@@ -91,6 +92,8 @@ export type PeerEvent =
       readonly deterministic: number | null
       readonly stochastic: number | null
       readonly episodes: number
+      /** Set if the peer scheduled the evaluation itself, without `--eval-every`. It then plays only greedy episodes. */
+      readonly automatic?: true
     } & InfoMetrics)
   | HostEvent
   | SearchEvent
@@ -113,6 +116,8 @@ export type PeerEvent =
   | { readonly event: 'warning'; readonly code: string; readonly message: string; readonly traceback?: string }
   | { readonly event: 'checkpoint'; readonly path: string }
   | { readonly event: 'solved'; readonly steps: number; readonly seconds: number; readonly returnMean: number }
+  /** Sent before `stopped` by a peer that has trained, and by a launcher whose hosts have finished. */
+  | ({ readonly event: 'summary' } & RunSummary)
   | { readonly event: 'stopped'; readonly reason: string; readonly steps: number }
   | { readonly event: 'error'; readonly code: string; readonly message: string }
 
@@ -191,6 +196,12 @@ export interface PeerStatus extends InfoMetrics {
   } | null
   /** The peers of `--hosts`, including those that failed. Absent if the run has none. */
   readonly launched?: readonly HostRow[]
+  /** Set by `grapevine dashboard` if no daemon runs in the data folder, so that this status is its last recorded one. */
+  readonly stopped?: true
+  /** What the run has achieved so far. Absent before any training, and in the status of older daemons. */
+  readonly summary?: RunSummary
+  /** All trusted peers that have trained or were launched, this one included. Absent if this is the only one. */
+  readonly contributions?: readonly Contribution[]
   /** Absent if the run is not a search. */
   readonly search?: SearchStatus
   /** With shared rollouts, the share of the peer's time that is spent in environments. Absent if it is unknown. */

@@ -1,12 +1,18 @@
 /**
- * Evaluates the policy at intervals of this peer's environment steps, in parallel with training. Evaluations run one at a time on a copy of
- * the replica, each with new episodes, so they cost the learner only a snapshot. If they take longer than the interval, some are skipped.
+ * Evaluates the policy in parallel with training: at intervals of this peer's environment steps, or by default as often as a share of the
+ * run's time allows. Evaluations run one at a time on a copy of the replica, each with new episodes, so they cost the learner only a
+ * snapshot. If they take longer than the interval, some are skipped.
  */
 import { infoMetrics } from '../envs/infos/metrics.ts'
-import type { EvaluationReturns, ReplicaEvaluator } from '../ports/evaluator.ts'
+import type { Baseline, EvaluationPlan, EvaluationReturns, ReplicaEvaluator } from '../ports/evaluator.ts'
 import type { Progress } from '../ports/learner.ts'
+import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
 import { seededRandom } from '../util/random.ts'
+import { type Comparison, compareWithBaselines, constantsOf } from './evaluating/baselines.ts'
+import type { EvaluationBudget } from './evaluating/budget.ts'
+import { FINAL_PATIENCE, LEAST_JUDGED_STEPS, MOST_FAILURES } from './evaluating/limits.ts'
+import { beats, type Measured, sampleOf } from './evaluating/verdict.ts'
 import type { PeerContext } from './membership/context.ts'
 import type { TakenSnapshot } from './run/snapshots.ts'
 
@@ -27,25 +33,47 @@ export type EvaluationListener = (evaluated: EvaluatedReplica) => void | Promise
 
 interface EvaluationsOptions extends PeerContext {
   readonly evaluator: ReplicaEvaluator
-  readonly everySteps: number
+  /** Null: `budget` decides when to evaluate. */
+  readonly everySteps: number | null
   /** A seed specific to the run and this peer, from which each evaluation's seed is derived. */
   readonly seed: number
+  readonly budget?: EvaluationBudget
+  /** Whether random and constant actions may be played. */
+  readonly playsBaselines?: boolean | undefined
 }
 
 export class Evaluations {
+  /** The greedy returns of all evaluations since this peer started. */
+  readonly history: Measured[] = []
+  /** The latest comparison with the baselines, or null before the first. */
+  comparison: Comparison | null = null
+  /** The latest evaluation under the names of Stable-Baselines3's `EvalCallback`. */
+  statistics: Readonly<Record<string, number>> = {}
   readonly #options: EvaluationsOptions
   readonly #listeners = new Set<EvaluationListener>()
   /** The codes of warnings already emitted, which every evaluation would otherwise repeat. */
   readonly #warned = new Set<string>()
   #nextSteps: number
+  #choices: number | undefined
   #made = 0
+  #failures = 0
+  #comparedAtMs = 0
   #best = Number.NEGATIVE_INFINITY
   #running: Promise<void> | null = null
+  #concluding = false
   #stopped = false
 
   constructor(options: EvaluationsOptions) {
     this.#options = options
-    this.#nextSteps = options.everySteps
+    this.#nextSteps = options.everySteps ?? 1
+  }
+
+  /** Whether the latest evaluation beats both baselines beyond noise. Null if they were not measured. */
+  get learned(): boolean | null {
+    const [{ comparison }, last] = [this, this.history.at(-1)]
+    if (comparison === null || last === undefined) return null
+    // The comparison may be of an earlier replica.
+    return [comparison.random, comparison.constant].every((other) => (comparison.isWon ? !beats(other, last) : beats(last, other)))
   }
 
   /** The returned function unsubscribes. */
@@ -69,38 +97,109 @@ export class Evaluations {
     while (this.#running !== null) await this.#running
   }
 
-  #consider({ steps }: Progress): void {
-    if (this.#stopped || this.#running !== null || steps < this.#nextSteps) return
-    this.#running = this.#evaluate()
+  /** Evaluates the final policy and compares it with the baselines, as far as the time allows. The learner must be paused. */
+  async conclude(): Promise<void> {
+    const { budget, everySteps, learner, clock } = this.#options
+    // Evaluations that the user asked for are part of the run, however long they take.
+    if (everySteps !== null) await this.settled()
+    this.#concluding = true
+    if (budget === undefined || learner.progress().steps < LEAST_JUDGED_STEPS) return
+    const { finalMs } = budget
+    const mostMs = FINAL_PATIENCE.times * finalMs
+    const final = async () => {
+      await this.settled()
+      const plan = everySteps === null && this.#failures < MOST_FAILURES ? budget.plan(finalMs / 4, mostMs / 2) : null
+      if (plan !== null) this.#start(() => this.#evaluate(plan))
+      await this.settled()
+      if (this.#failures === 0 && this.history.length > 0) this.#start(() => this.#compare(finalMs / 2, mostMs))
+      await this.settled()
+    }
+    await within(clock, mostMs + FINAL_PATIENCE.moreMs, final())
+    if (this.#running !== null)
+      this.#failed(new Error('The final evaluation took too long and was given up; grapevine eval has no time limit.'))
+  }
+
+  #consider({ steps, holding }: Progress): void {
+    const { budget, everySteps } = this.#options
+    if (this.#stopped || this.#concluding || this.#running !== null || steps < this.#nextSteps) return
+    if (everySteps === null && (holding || this.#failures >= MOST_FAILURES)) return
+    if (this.#isComparisonDue()) this.#start(() => this.#compare(budget!.leftMs / 2, Number.POSITIVE_INFINITY))
+    else {
+      const plan = everySteps === null ? budget!.due() : undefined
+      if (plan !== null) this.#start(() => this.#evaluate(plan))
+    }
+  }
+
+  /**
+   * Until the policy has won, it is compared again whenever the run's time has doubled. A comparison may overdraw the budget, which then
+   * delays the next evaluations, since those would otherwise leave it no time.
+   */
+  #isComparisonDue(): boolean {
+    const { budget, playsBaselines } = this.#options
+    if (!budget || !playsBaselines || this.history.length < 2 || this.learned === true || this.#failures > 0) return false
+    return budget.elapsedMs > 2 * this.#comparedAtMs && budget.leftMs > 0
+  }
+
+  #start(work: () => Promise<void>): void {
+    const { budget, everySteps, learner } = this.#options
+    this.#running = (everySteps === null ? budget!.spend(work) : work())
+      .then(() => {
+        this.#failures = 0
+      })
       .catch((error: unknown) => this.#failed(error))
       .finally(() => {
         this.#running = null
-        this.#consider(this.#options.learner.progress())
+        this.#consider(learner.progress())
       })
   }
 
-  async #evaluate(): Promise<void> {
+  async #evaluate(plan?: EvaluationPlan): Promise<void> {
     const { learner, snapshots, evaluator, everySteps, seed, emit } = this.#options
     const replica = await snapshots.take()
     const { steps } = learner.progress()
-    this.#nextSteps = (Math.floor(steps / everySteps) + 1) * everySteps
+    this.#nextSteps = everySteps === null ? steps + 1 : (Math.floor(steps / everySteps) + 1) * everySteps
     const turn = this.#made++
-    const returns = await evaluator.evaluate(replica, seededRandom(seed, 'evaluation', turn).uint32())
-    emit({ event: 'evaluation', steps, ...finite(returns), ...infoMetrics(returns) })
+    const play = (stream: string) => evaluator.evaluate(replica, seededRandom(seed, stream, turn).uint32(), plan)
+    const returns = await play('evaluation')
+    this.#choices = returns.choices
+    emit({ event: 'evaluation', steps, ...finite(returns), ...infoMetrics(returns), ...(plan && { automatic: true }) })
     for (const warning of returns.warnings ?? []) {
       if (!this.#warned.has(warning.code)) emit({ event: 'warning', ...warning })
       this.#warned.add(warning.code)
     }
-    const again =
-      returns.deterministic >= this.#best ? await evaluator.evaluate(replica, seededRandom(seed, 'once more', turn).uint32()) : null
+    const again = returns.deterministic >= this.#best ? await play('once more') : null
     const best = again !== null && again.deterministic >= this.#best ? again : null
     if (best !== null) this.#best = best.deterministic
+    const sample = sampleOf([returns, again].flatMap((each) => each?.returns ?? []))
+    if (Number.isFinite(sample.mean)) {
+      const { successRate } = returns
+      this.history.push({ ...sample, steps })
+      this.statistics = { 'eval/mean_reward': sample.mean, ...(successRate !== undefined && { 'eval/success_rate': successRate }) }
+    }
     for (const listener of [...this.#listeners]) await listener({ ...returns, replica, steps, best })
+  }
+
+  async #compare(wantedMs: number, mostMs: number): Promise<void> {
+    const { budget, playsBaselines, snapshots, evaluator, seed, clock } = this.#options
+    if (!budget || !playsBaselines) return
+    const constants = constantsOf(this.#choices)
+    this.#comparedAtMs = budget.elapsedMs
+    const players = 2 + constants.length
+    const plan = budget.plan(wantedMs / players / 2, mostMs / players)
+    if (plan === null) return
+    const [replica, endMs] = [await snapshots.take(), clock.now() + 2 * wantedMs]
+    const play = async (round: number, baseline?: Baseline) => {
+      const ofRound = seededRandom(seed, 'baselines', round).uint32()
+      return (await evaluator.evaluate(replica, ofRound, baseline === undefined ? plan : { ...plan, baseline })).returns ?? []
+    }
+    const comparison = await compareWithBaselines(play, constants, () => clock.now() < endMs)
+    if (Number.isFinite(comparison.random.mean + comparison.constant.mean)) this.comparison = comparison
   }
 
   #failed(error: unknown): void {
     if (this.#stopped) return
-    const message = messageOf(error)
+    const isLast = ++this.#failures === MOST_FAILURES && this.#options.everySteps === null
+    const message = `${messageOf(error)}${isLast ? ` After ${MOST_FAILURES} failures in a row, this peer trains on without evaluations.` : ''}`
     this.#options.emit({ event: 'warning', code: 'evaluation_failed', message })
   }
 }

@@ -31,6 +31,8 @@ export interface KeeperOptions {
   readonly ports: Pick<PeerPorts, 'clock' | 'storage' | 'workers' | 'network'>
   readonly settings: Pick<PeerSettings, 'checkpointMs' | 'checkpointReplay'>
   readonly incarnation: number
+  /** True if evaluations choose the best policy. */
+  readonly evaluates?: boolean
   readonly addresses: () => readonly string[]
   readonly othersSteps?: () => StepsByPeer
   /** Absent or null: the run keeps no time. */
@@ -56,7 +58,7 @@ export class Keeper {
 
   constructor(options: KeeperOptions) {
     this.#options = options
-    this.#writer = new CheckpointWriter(options.ports.storage, options.run.id)
+    this.#writer = new CheckpointWriter(options.ports.storage, options.run.id, options.evaluates)
     options.run.learner.failed.catch(() => {
       this.#learnerFailed = true
     })
@@ -93,6 +95,11 @@ export class Keeper {
     } catch (error) {
       this.#warn('checkpoint_failed', `The best replica could not be kept: ${messageOf(error)}`)
     }
+  }
+
+  /** See `CheckpointWriter.forgetTrainingBest`. */
+  forgetTrainingBest(): Promise<void> {
+    return this.#writer.forgetTrainingBest()
   }
 
   /** A checkpoint that holds a copy of `replica` and nothing else, with the learner's present progress. */

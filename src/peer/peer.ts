@@ -20,6 +20,8 @@ import type { LedgerEntry } from './averaging/exchange/ledger.ts'
 import { TOLD_REFUSALS } from './averaging/gate/limits.ts'
 import type { Mass } from './averaging/strategies/push-sum-mass.ts'
 import type { RoundOptions } from './averaging/strategies/strategy.ts'
+import { EvaluationBudget } from './evaluating/budget.ts'
+import { untilPlateau } from './evaluating/plateau.ts'
 import { type EvaluationListener, Evaluations } from './evaluations.ts'
 import { GradientAveraging, gradientsOf } from './gradients/gradients.ts'
 import type { Adopted } from './joining/adopt.ts'
@@ -47,6 +49,17 @@ import type { Way, WayContext } from './way.ts'
 /** The ways of cooperating besides parameter averaging. Each factory returns null in a run that does not use its way. */
 const WAYS: readonly ((context: WayContext) => Way | null)[] = [sharingOf, gradientsOf, roundsOf, searchOf]
 
+export interface EvaluationChoice {
+  /** The environment steps of this peer between two evaluations. If null, they run as often as `timeShare` allows. */
+  readonly everySteps: number | null
+  /** The learner's settings. */
+  readonly settings: LearnerSettings
+  /** The share of the run's time for evaluations and baselines that the peer schedules. If absent, it schedules none. */
+  readonly timeShare?: number
+  /** Whether random and constant actions may be played. */
+  readonly playsBaselines?: boolean
+}
+
 export interface PeerOptions {
   readonly incarnation: number
   readonly minPeriodMs: number
@@ -70,11 +83,8 @@ export interface PeerOptions {
   readonly credential?: OwnCredential
   /** Applies the quota of senders per IP address to private and loopback addresses too. */
   readonly strictQuotas?: boolean
-  /**
-   * Evaluates the policy every `everySteps` environment steps of this peer. `settings` are the learner's. If absent, there is no
-   * evaluation.
-   */
-  readonly evaluation?: { readonly everySteps: number; readonly settings: LearnerSettings } | null
+  /** If absent, there is no evaluation. */
+  readonly evaluation?: EvaluationChoice | null
   /**
    * With `own` (the default), the peer schedules its rounds itself. With `driven`, a round happens only when `round` is called, for lock
    * step.
@@ -105,13 +115,13 @@ export class Peer {
   readonly swarmSteps: SwarmSteps
   /** null: the run's schedules do not follow the clock. */
   readonly runClock: RunClock | null
+  readonly evaluations: Evaluations | null
   readonly #context: PeerContext
   readonly #options: PeerOptions
   readonly #membership: Membership
   readonly #averaging: Averaging
   readonly #observer: Observer | null
   readonly #stateServer: StateServer
-  readonly #evaluations: Evaluations | null
   readonly #training: Training
   readonly #stats: Stats
   readonly #stopping = new AbortController()
@@ -196,7 +206,7 @@ export class Peer {
     this.#training = new Training({ ...context, isReady: () => this.alive >= options.waitForPeers, onLearning: options.onLearning })
     this.#observer = observing ? new Observer(context) : null
     this.#stateServer = new StateServer({ ...context, order: () => ({ epoch: this.#averaging.epoch, sequence: this.#averaging.sequence }) })
-    this.#evaluations =
+    this.evaluations =
       evaluation == null
         ? null
         : new Evaluations({
@@ -204,6 +214,8 @@ export class Peer {
             evaluator: ports.workers.evaluator(evaluation.settings),
             everySteps: evaluation.everySteps,
             seed: evaluation.settings.actorSeed,
+            playsBaselines: evaluation.playsBaselines,
+            ...(evaluation.timeShare && { budget: new EvaluationBudget(ports.clock, learner, evaluation.timeShare) }),
           })
     this.#stats = new Stats({ ...context, peers: () => this.alive, consensusDistance: () => this.consensusDistance() })
   }
@@ -213,7 +225,7 @@ export class Peer {
     for (const way of this.ways) way.start?.()
     this.#stateServer.serve()
     this.#releases = [this.#membership.watch(), this.#training.watch()]
-    if (this.#evaluations !== null) this.#releases.push(this.#evaluations.watch())
+    if (this.evaluations !== null) this.#releases.push(this.evaluations.watch())
     this.#loops = [...this.#membership.run(), this.#stats.run()]
     if (!driven) this.#loops.push(...this.ways.flatMap((way) => way.run?.() ?? []))
     if (!driven && this.#observer !== null) this.#loops.push(this.#observer.run())
@@ -262,12 +274,22 @@ export class Peer {
 
   /** Subscribes to evaluations and the replicas that they used; the returned function unsubscribes. */
   onEvaluated(listener: EvaluationListener): () => void {
-    return this.#evaluations?.onEvaluated(listener) ?? (() => undefined)
+    return this.evaluations?.onEvaluated(listener) ?? (() => undefined)
   }
 
   /** Resolves once no evaluation is under way or due. */
   async evaluated(): Promise<void> {
-    await this.#evaluations?.settled()
+    await this.evaluations?.settled()
+  }
+
+  /** Resolves once the run has reached a plateau and annealed its schedules. Rejects if the peer stops first. */
+  plateau(): Promise<void> {
+    return untilPlateau(this.#context, this.evaluations)
+  }
+
+  /** The named statistics of the last update and of the latest evaluation. */
+  statistics(): Readonly<Record<string, number>> {
+    return { ...this.run.learner.progress().statistics, ...this.evaluations?.statistics }
   }
 
   /**

@@ -19,15 +19,34 @@ export interface EvaluationReturns extends InfoMetrics {
   readonly stochastic: number | null
   /** The number of episodes in each of the two means. */
   readonly episodes: number
+  /** The return of each greedy episode. Equal seeds and numbers of episodes give the same episodes in the same order. */
+  readonly returns?: readonly number[]
+  /** The number of actions, if the action space is discrete. */
+  readonly choices?: number
   /** Absent if there are no warnings. */
   readonly warnings?: readonly EvaluationWarning[]
+}
+
+/**
+ * Actions that ignore the observation: random ones, or a constant one. A number from 0 to below 1 is the constant action's position among
+ * the allowed discrete actions, or between the bounds of continuous ones.
+ */
+export type Baseline = 'random' | number
+
+/** An evaluation with greedy actions only. */
+export interface EvaluationPlan {
+  readonly episodes: number
+  /** The steps after which an episode without a time limit is cut. */
+  readonly mostLength: number
+  /** If set, these actions are played in place of the policy's. */
+  readonly baseline?: Baseline
 }
 
 export interface ReplicaEvaluator {
   /**
    * Runs one evaluation, with environments seeded from `seed`. Calls must not overlap. Rejects if the environment or the thread fails; the
-   * next call then starts afresh.
+   * next call then starts afresh. Without `plan`, it plays EVALUATION_EPISODES greedy episodes and as many sampled ones.
    */
-  evaluate(replica: Pick<Replica, 'parameters' | 'normalisers'>, seed: number): Promise<EvaluationReturns>
+  evaluate(replica: Pick<Replica, 'parameters' | 'normalisers'>, seed: number, plan?: EvaluationPlan): Promise<EvaluationReturns>
   stop(): Promise<void>
 }

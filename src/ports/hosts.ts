@@ -1,4 +1,5 @@
 /** The status of the peers that `--hosts` launched. All values are plain JSON. */
+import type { RunSummary } from './summary.ts'
 
 /** One kind of exception that a peer's environment raised. */
 export interface Raised {
@@ -22,6 +23,8 @@ export interface HostPeer {
   readonly cause: string | null
   /** The exceptions since the peer was last started. */
   readonly exceptions: readonly Raised[]
+  /** The peer's own summary, so far or at its end. */
+  readonly summary?: RunSummary | undefined
 }
 
 /** The status of one host of a run, as printed by `--json`. */
@@ -37,7 +40,7 @@ export interface HostStanding {
 }
 
 /** A launched peer in its launcher's table. */
-export interface HostRow {
+export interface HostRow extends Partial<Pick<HostPeer, 'steps' | 'returnMean' | 'summary'>> {
   readonly name: string
   /** The peer id, or null if the peer has not joined the run. */
   readonly id: string | null

@@ -74,8 +74,8 @@ export interface LearningSigns {
   readonly episodes: number
   /** If all episodes had the same return, so that there is nothing to learn from, that return. Otherwise null. */
   readonly onlyReturn: number | null
-  /** True if returns vary, but the later ones are no better than the early ones. */
-  readonly isFlat: boolean
+  /** The number of returns in `Progress.returnMean`, and their standard deviation. */
+  readonly window: { readonly count: number; readonly std: number }
   /** The fraction of recent continuous actions that are at the bounds of the action space. */
   readonly atBounds: number
 }
@@ -135,6 +135,10 @@ export interface LearnerCalls {
   setOthersSteps(others: OthersSteps): Promise<void>
   /** For schedules that follow the run's clock, in milliseconds. An earlier time than the last one is ignored. */
   setRunTime(ms: number): Promise<void>
+  /** Moves the schedules ahead by `share` of what is left of them. It starts at 0, and is not saved in checkpoints. */
+  shortenSchedules(share: number): Promise<void>
+  /** Empties the window of recent episodes, because the environment has changed. Episodes that began before the change do not enter it. */
+  restartEpisodeWindow(): Promise<void>
   /**
    * From the next rollout on, divides the run's rollout size by `times` and its batch size by `batchTimes` (by default also `times`). A
    * value of 1 restores the run's own size.

@@ -182,12 +182,18 @@ export const LOCAL_FLAGS = {
   until: {
     value: '<goal>',
     type: 'until',
-    help: 'stop at: solved, success=R, steps=N, total=N, minutes=M',
+    help: 'stop at: solved, plateau, success=R, steps=N, total=N, minutes=M',
     inherited: true,
     combined: true,
   },
   threshold: { value: '<return>', type: 'number', help: 'mean return that counts as solved', inherited: true },
-  'eval-every': { value: '<steps>', type: 'count', help: 'evaluate during training, every so many steps', inherited: true },
+  'eval-every': {
+    value: '<steps>',
+    type: { min: 0, max: Number.MAX_SAFE_INTEGER },
+    help: 'steps between evaluations; 0: none',
+    otherwise: 'by time',
+    inherited: true,
+  },
   'wait-for-peers': { value: '<n>', type: { min: 0, max: MAX_WAIT_FOR_PEERS }, help: 'peers to wait for', default: 0, hidden: true },
   program: { value: '<folder>', type: 'file', help: "where the user's training loop describes itself", hidden: true, combined: true },
 } as const satisfies Flags

@@ -116,7 +116,7 @@ export function wordsOf({ type }: Flag): readonly string[] {
     robust: ROBUST_RULES,
     search: [...new Set(algorithmsWith(({ search }) => search).flatMap(searchable))],
     metrics: METRIC_FILES,
-    until: ['solved', 'success=', 'steps=', 'total=', 'minutes='],
+    until: ['solved', 'plateau', 'success=', 'steps=', 'total=', 'minutes='],
   }
   return words[type] ?? []
 }

@@ -172,12 +172,16 @@ function presetOf({ algorithm, environment }: Map, name = DEFAULT_PRESET): Prese
 
 /** The inverse of a flag type's reader. Null or undefined means that the flag was not given. */
 function asTyped(type: Flag['type'], value: unknown): unknown {
-  const { host, port, kind, rate, steps, total, minutes } = mapOf(value)
+  const { host, port, kind, rate, steps, total, minutes, plateau } = mapOf(value)
   if (type === 'size') return typeof value === 'number' ? `${value / 1_048_576}MiB` : null
   if (type === 'http') return host === undefined ? null : `${/:/.test(String(host)) ? `[${host}]` : host}:${port}`
   if (type === 'until') {
     const limits = Object.entries(without(undefined, { success: rate, steps, total, minutes }))
-    return [...(kind === 'solved' ? [kind] : []), ...limits.map(([name, most]) => `${name}=${most}`)].join(',') || null
+    return (
+      [...(kind === 'solved' ? [kind] : []), ...(plateau ? ['plateau'] : []), ...limits.map(([name, most]) => `${name}=${most}`)].join(
+        ',',
+      ) || null
+    )
   }
   return Array.isArray(value) && value.length === 0 ? null : value
 }

@@ -135,7 +135,10 @@ export function readHttp(value: unknown): Read<{ readonly host: string; readonly
 }
 
 /** With `solved` or `success`, a limit on steps or minutes ends a run that has not reached its goal. */
-export type UntilGiven =
+export type UntilGiven = Goal & { readonly plateau?: true }
+
+type Goal =
+  | { readonly kind: 'plateau'; readonly minutes?: never }
   | { readonly kind: 'solved'; readonly steps?: number; readonly total?: number; readonly minutes?: number }
   | { readonly kind: 'success'; readonly rate: number; readonly steps?: number; readonly total?: number; readonly minutes?: number }
   | { readonly kind: 'steps'; readonly steps: number; readonly minutes?: number }
@@ -148,7 +151,14 @@ export type UntilGiven =
  * repeated, the last limit wins.
  */
 export function readUntil(value: unknown): Read<UntilGiven> {
-  const values: readonly unknown[] = Array.isArray(value) ? value : [value]
+  const parts = [value].flat().map((one): unknown[] => (typeof one === 'string' ? one.split(',').map((part) => part.trim()) : [one]))
+  if (!parts.flat().includes('plateau')) return readGoals([value].flat())
+  const others = parts.map((list) => list.filter((part) => part !== 'plateau').join(',')).filter((text) => text !== '')
+  const read = others.length === 0 ? { value: { kind: 'plateau' } as const } : readGoals(others)
+  return 'fault' in read ? read : { value: { ...read.value, plateau: true } }
+}
+
+function readGoals(values: readonly unknown[]): Read<UntilGiven> {
   const given = values.flatMap((one) => (typeof one === 'string' ? one.split(',') : [one]))
   const goals: UntilGiven[] = []
   for (const each of given) {
@@ -169,7 +179,7 @@ export function readUntil(value: unknown): Read<UntilGiven> {
 function readGoal(value: unknown): Read<UntilGiven> {
   if (value === 'solved') return { value: { kind: 'solved' } }
   const [, kind, amount] = typeof value === 'string' ? (/^(success|steps|total|minutes)=(.+)$/.exec(value) ?? []) : []
-  if (kind === undefined) return { fault: `must be solved, success=R, steps=N, total=N or minutes=M, not ${shown(value)}` }
+  if (kind === undefined) return { fault: `must be solved, plateau, success=R, steps=N, total=N or minutes=M, not ${shown(value)}` }
   const number = asNumber(amount)
   if (kind === 'success') {
     if (number > 0 && number <= 1) return { value: { kind, rate: number } }

@@ -208,7 +208,8 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     )
   if (isAgents && typeof actors === 'number' && actors > 0)
     faults.add('usage', `${flag('actors')} makes no sense with agents, which act by themselves; leave it out.`)
-  if (isAgents && given['eval-every'] !== undefined)
+  if (given.until?.plateau) refuseWithPlateau(given, isAgents, faults)
+  if (isAgents && given['eval-every'])
     faults.add(
       'usage',
       `${flag('eval-every')} needs an environment that can be played at any time, and agents step theirs themselves; leave it out.`,
@@ -274,6 +275,16 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   )
 }
 
+function refuseWithPlateau(given: GivenSettings, isAgents: boolean, faults: Faults): void {
+  const obstacles = [
+    [given['eval-every'] === 0, `needs evaluations, which ${flag('eval-every', 0)} turns off`],
+    [isAgents, 'needs an environment that can be played at any time, and agents step theirs themselves'],
+    [given.search, `judges one policy, and ${flag('search')} trains several`],
+    [given.deterministic, `depends on measured times, which ${flag('deterministic', true)} rules out`],
+  ] as const
+  for (const [holds, why] of obstacles) if (holds) faults.add('usage', `${flag('until', 'plateau')} ${why}; choose another end.`)
+}
+
 /** An observer does not learn, so flags about learning are refused. */
 function refuseLearning(command: 'start' | 'join', given: GivenSettings, faults: Faults): void {
   if (command === 'start' && (given.resume === undefined || given.resume === false))
@@ -282,7 +293,7 @@ function refuseLearning(command: 'start' | 'join', given: GivenSettings, faults:
       `${flag('observe', true)} follows a run of others, and start creates a new one with nobody to follow; use grapevine join ADDRESS --observe.`,
     )
   const needs = [
-    ['eval-every', given['eval-every'] !== undefined, 'evaluate its checkpoints with grapevine eval'],
+    ['eval-every', Boolean(given['eval-every']), 'evaluate its checkpoints with grapevine eval'],
     ['until', given.until !== undefined && given.until.kind !== 'minutes', `choose ${flag('until', 'minutes=M')}`],
     ['actors', typeof given.actors === 'number' && given.actors > 0, 'leave it out'],
   ] as const

@@ -68,6 +68,8 @@ export class StillCore implements PacedCore {
   setOthersSteps(): void {}
 
   setRunTime(): void {}
+  shortenSchedules(): void {}
+  restartEpisodeWindow(): void {}
   setShrink(): void {}
 
   offerExperience(): null {

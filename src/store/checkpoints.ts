@@ -79,11 +79,16 @@ export async function loadBest(storage: Storage, digits = ''): Promise<(Checkpoi
 export class CheckpointWriter {
   readonly #storage: Storage
   readonly #run: string
-  /** The highest score so far, or null until the stored best checkpoint has been read. */
-  #best: number | null = null
+  readonly #evaluates: boolean
+  /** The highest score so far and whether an evaluation gave it, or null until the stored best checkpoint has been read. */
+  #best: { readonly score: number; readonly isEvaluated: boolean } | null = null
 
-  /** `run`: id in hex. */
-  constructor(storage: Storage, run: string) {
+  /**
+   * `run`: id in hex. If the peer `evaluates`, an evaluated checkpoint beats every other, because training returns may be of an environment
+   * that `set_attr` has made easier.
+   */
+  constructor(storage: Storage, run: string, evaluates = false) {
+    this.#evaluates = evaluates
     this.#storage = storage
     this.#run = digitsOf(run)
   }
@@ -116,26 +121,40 @@ export class CheckpointWriter {
   async keepBest(bytes: Uint8Array, facts: CheckpointFacts, slack = 0): Promise<void> {
     const score = scoreOf(facts)
     if (score === null) return
-    this.#best ??= await this.#storedScore()
+    const [best, isEvaluated] = [this.#best ?? (await this.#storedBest()), facts.evaluation !== null]
+    this.#best = best
+    const isOtherKind = this.#evaluates && isEvaluated !== best.isEvaluated
     // On a tie the later checkpoint wins, because it has trained for longer.
-    if (score + slack < this.#best) return
+    if (isOtherKind ? !isEvaluated : score + slack < best.score) return
+    this.#best = { score: isOtherKind ? score : Math.max(best.score, score), isEvaluated }
     await this.#storage.write(bestName(this.#run), bytes)
-    this.#best = Math.max(this.#best, score)
   }
 
-  async #storedScore(): Promise<number> {
+  /** Lets the next scored checkpoint replace a best one that was chosen by training returns, because the environment has changed. */
+  async forgetTrainingBest(): Promise<void> {
+    if (!(this.#best ?? (await this.#storedBest())).isEvaluated) this.#best = { score: Number.NEGATIVE_INFINITY, isEvaluated: false }
+  }
+
+  async #storedBest(): Promise<{ readonly score: number; readonly isEvaluated: boolean }> {
     const { checkpoint } = await readCheckpoint(this.#storage, bestName(this.#run), this.#run)
-    return (checkpoint === null ? null : scoreOf(checkpoint.facts)) ?? Number.NEGATIVE_INFINITY
+    return {
+      score: (checkpoint && scoreOf(checkpoint.facts)) ?? Number.NEGATIVE_INFINITY,
+      isEvaluated: checkpoint?.facts.evaluation != null,
+    }
   }
 }
 
-/**
- * A checkpoint's score: its evaluation's mean return or, without one, the mean over at least SCORED_EPISODES training episodes. Comparing
- * the two is safe, because exploration keeps training returns from overstating what an evaluation would find.
- */
+/** A checkpoint's score: its evaluation's mean return or, without one, the mean over at least SCORED_EPISODES training episodes. */
 export function scoreOf({ evaluation, returnMean, episodes }: CheckpointFacts): number | null {
   if (evaluation !== null) return evaluation.mean
   return episodes < SCORED_EPISODES ? null : returnMean
+}
+
+/** Whether `a` is the better policy: an evaluated one before any other, then the higher score, then the one with more updates. */
+export function isBetter(a: CheckpointFacts, b: CheckpointFacts): boolean {
+  if ((a.evaluation === null) !== (b.evaluation === null)) return b.evaluation === null
+  const [ofA, ofB] = [scoreOf(a) ?? Number.NEGATIVE_INFINITY, scoreOf(b) ?? Number.NEGATIVE_INFINITY]
+  return ofA === ofB ? a.version > b.version : ofA > ofB
 }
 
 /** The file name of a run's best checkpoint. `run` is the first digits of the run's id. */

@@ -15,7 +15,16 @@ import { digitsOf } from './numbered-files.ts'
  */
 const ENDINGS = { policy: 'safetensors', newest: 'newest.safetensors', record: 'jsonl' } as const
 
+const RESTART_FILE = 'restart.txt'
+
 const [text, number] = [z.nullable(z.string()), z.nullable(z.number())]
+
+const flag = z.nullable(z.boolean())
+
+const summarySchema = z.object({
+  ...{ source: z.enum(['evaluation', 'training']), mean: number, std: number, episodes: z.number(), steps: z.number(), reason: text },
+  ...{ randomMean: number, constantMean: number, learned: flag, improving: flag, lines: z.array(z.string()) },
+})
 
 export const hostPeersSchema = z.array(
   z.object({
@@ -27,6 +36,7 @@ export const hostPeersSchema = z.array(
     returnMean: number,
     cause: text,
     exceptions: z.array(z.object({ message: z.string(), traceback: text })),
+    summary: z.optional(summarySchema),
   }),
 )
 
@@ -81,6 +91,17 @@ export function saveHost(storage: Storage, run: string, owner: string, known: Kn
   return storage.write(`${folderOf(run)}/${owner}.json`, new TextEncoder().encode(`${JSON.stringify(known, null, 2)}\n`))
 }
 
+/** Stores how the run's hosts are restarted, for commands that run without the launcher. */
+export function saveRestartAdvice(storage: Storage, run: string, advice: string): Promise<void> {
+  return storage.write(`${folderOf(run)}/${RESTART_FILE}`, new TextEncoder().encode(`${advice}\n`))
+}
+
+/** Null if the launcher was of a version that stored none. */
+export async function loadRestartAdvice(storage: Storage, run: string): Promise<string | null> {
+  const bytes = await storage.read(`${folderOf(run)}/${RESTART_FILE}`)
+  return bytes && new TextDecoder().decode(bytes).trim()
+}
+
 export function fetchedName(run: string, peer: string, kind: keyof typeof ENDINGS): string {
   return `${folderOf(run)}/${peer}.${ENDINGS[kind]}`
 }
@@ -93,7 +114,7 @@ export async function launchedPeers(storage: Storage, run: string): Promise<(Hos
 export async function launchedRows(storage: Storage, run: string): Promise<HostRow[]> {
   return (await loadHosts(storage, run)).flatMap(({ host, peers, failure }): HostRow[] => [
     ...(failure === null ? [] : [{ name: host.name, id: null, state: 'failed' as const, cause: failure }]),
-    ...peers.map(({ name, id, state, cause }) => ({ name, id, state, cause: cause ?? undefined })),
+    ...peers.map(({ folder: _, exceptions: __, cause, ...row }) => ({ ...row, cause: cause ?? undefined })),
   ])
 }
 

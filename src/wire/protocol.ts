@@ -25,6 +25,11 @@ export function runTimeProtocol(run: string): string {
   return `/grapevine/time/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
+/** The request is the milliseconds until a run that has reached a plateau ends, as a u53. The response is empty. */
+export function plateauProtocol(run: string): string {
+  return `/grapevine/plateau/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
+}
+
 /** Exchanges of parameters: see exchange.ts. */
 export const EXCHANGE_PROTOCOL = `/grapevine/exchange/${PROTOCOL_VERSION[0]}`
 

@@ -12,6 +12,7 @@ import { seededRandom } from '../../src/util/random.ts'
 const SITUATION: Situation = {
   until: { kind: 'steps', steps: 8_000 },
   elapsedMs: 60_000,
+  unlearned: null,
   fromScratch: true,
   hasTimeLimit: false,
   hyperparameters: { learningRate: 0.1, entropyCoefficient: 0 },
@@ -31,7 +32,7 @@ function after(returnOf: (episode: number) => number, action = 0, lengthOf = (_:
     holding: false,
     actors: null,
     cpuMs: null,
-    signs: signs.read(),
+    signs: { ...signs.read(), window: { count: 100, std: 1 } },
     statistics: { 'train/entropy_loss': -0.001 },
   }
 }
@@ -40,6 +41,7 @@ const flat = (episode: number) => 9 + (episode % 2)
 const learned = (episode: number) => (episode < 6 ? flat(episode) : 500)
 const ZERO = after(() => 0)
 const ENDLESS = { ...ZERO, episodes: 0 }
+const UNLEARNED = { unlearned: 'it returns 9, and they return 22 and 9' }
 const FOREVER = { until: { kind: 'forever' } } as const
 
 const CASES: readonly (readonly [name: string, code: string | null, Progress, Partial<Situation>?])[] = [
@@ -60,11 +62,12 @@ const CASES: readonly (readonly [name: string, code: string | null, Progress, Pa
   ['late without a budget', 'no_reward', { ...ZERO, steps: 200_000 }, FOREVER],
   ['resumed', null, { ...ZERO, episodes: 900 }],
   ['a joiner or a game', null, ZERO, { fromScratch: false }],
-  ['flat and certain', 'entropy_collapsed', after(flat)],
-  ['flat and exploring', null, { ...after(flat), statistics: { 'train/entropy_loss': -0.6 } }],
-  ['flat with a tuned entropy', null, after(flat), { hyperparameters: { learningRate: 0.1 } }],
+  ['flat and certain', 'entropy_collapsed', after(flat), UNLEARNED],
+  ['flat and certain, but above the baselines', null, after(flat)],
+  ['flat and exploring', 'not_learning', { ...after(flat), statistics: { 'train/entropy_loss': -0.6 } }, UNLEARNED],
+  ['flat with a tuned entropy', 'not_learning', after(flat), { ...UNLEARNED, hyperparameters: { learningRate: 0.1 } }],
   ['learned at once, flat ever since', null, after(learned)],
-  ['flat at the bounds', 'actions_at_bounds', after(flat, 3)],
+  ['flat at the bounds', 'actions_at_bounds', after(flat, 3), UNLEARNED],
   ['learned bang-bang control', null, after(learned, 3)],
   ['no episode yet', null, ENDLESS],
   ['no episode in a whole short run', 'no_episodes', { ...ENDLESS, steps: 8_000 }],
@@ -80,7 +83,12 @@ test('the command replaces a value that was typed under another name, and keeps 
   const settings = resolveSettings({ command: 'start', addresses: [], flags, typed: flags, file: null, randomSeed: 1 })
   assert.ok('newRun' in settings.run)
   assert.equal(
-    startOverWith(settings, planRun(settings.run.newRun, seededRandom(1), 'this peer'), 'run', diagnose(after(flat), SITUATION)!.set!),
+    startOverWith(
+      settings,
+      planRun(settings.run.newRun, seededRandom(1), 'this peer'),
+      'run',
+      diagnose(after(flat), { ...SITUATION, ...UNLEARNED })!.set!,
+    ),
     '`grapevine start --env CartPole-v1 --algo a2c --set gamma=0.9 --set learningRate=0.0003 --set entropyCoefficient=0.02 --data-dir run-2`',
   )
 })

@@ -15,6 +15,8 @@ test('steps over several calls and peers', { skip }, () => runPython('test_steps
 
 test('a callback sets attributes', { skip }, () => runPython('test_curriculum'))
 
+test('the summary, the best policy and the plateau', { skip }, () => runPython('test_summary'))
+
 test('agents with different spaces, and games in turns', { skip }, () => runPython('test_agents'))
 
 test('vector environments', { skip }, () => runPython('test_vectors'))

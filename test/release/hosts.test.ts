@@ -233,3 +233,40 @@ test('a search on hosts ends with the best of the members of all, and leaves no 
   assert.ok(existsSync(policy))
   await eventually('no process is left', 10_000, () => processesIn(join(hosts.root, 'homes')).length === 0)
 })
+
+test('a night on three hosts: one is killed and restarted, one is given back, and the morning shows the whole run', { skip }, async (context) => {
+  const [network, hosts] = [new NatNetwork(), new FakeHosts(context)]
+  context.after(() => network.remove())
+  const cwd = join(hosts.root, 'project')
+  const env = { ...process.env, SSH_CONNECTION: undefined, GRAPEVINE_SSH: await startServers(context, network, hosts) }
+  const [program, ...words] = [...network.open().before, process.execPath, PROGRAM]
+  mkdirSync(cwd)
+  writeFileSync(join(cwd, 'signs.py'), SIGNS.replace('from prizes import PRIZE', 'PRIZE = 1'))
+  const grapevine = async (line: string) => (await promisify(execFile)(program!, [...words, ...line.split(' ')], { cwd, env })).stdout
+
+  await grapevine('start --env ./signs.py --set env.processes=1 --seed 1 --until plateau,total=20M --hosts a,b,c --detach --data-dir night')
+  process.kill(peersIn(hosts.home('b'))[0]!.pid, 'SIGKILL')
+  const [, again] = /^To restart the failed peers, in .*, run: .*?(start --.*)$/m.exec(await grapevine('status --data-dir night')) ?? []
+  assert.match(await grapevine(again!), /host b: started 1 peer.*detached: 3 peers training\n$/s)
+  await assert.rejects(grapevine('stop --host d --data-dir night'), /has no host d; its hosts are a, b and c/)
+  assert.equal(await grapevine('stop --host c --data-dir night'), 'stopped the peers on c; its results are here\n')
+  writeFileSync(hosts.home('morning'), '')
+  await eventually('no process is left', DEADLINE_MS, () => processesIn(join(hosts.root, 'homes')).length === 0)
+
+  const stored = () => execFileSync('find', ['night', '-type', 'f', '-printf', '%p %s %T@\\n'], { cwd, encoding: 'utf8' })
+  const before = stored()
+  const dashboard = spawn(program!, [...words, 'dashboard', 'night', '--json'], { cwd, env })
+  context.after(() => void dashboard.kill())
+  const { url } = JSON.parse(String(await once(dashboard.stdout, 'data')))
+  const reading = [...words.slice(0, -1), '-e', `fetch('${url}api/status').then((answer) => answer.text()).then(console.log)`]
+  const { contributions, summary, swarm }: PeerStatus = JSON.parse(execFileSync(program!, reading, { encoding: 'utf8' }))
+  assert.deepEqual(
+    contributions!.map(({ name, state, steps }) => [name, state, steps > 0]).sort(),
+    NAMES.map((name) => [name, 'finished', true]),
+  )
+  assert.deepEqual([summary!.reason, summary!.learned, summary!.steps, stored()], ['plateau', true, swarm!.steps, before])
+  assert.match(await grapevine('status --data-dir night'), /^summary +The policy has learned.*^a +stopped \(plateau\).*^b +stopped \(plateau\)/ms)
+  assert.match(await grapevine('stop --all --data-dir night'), /^nothing that .* launched is running\n$/)
+  await grapevine('export night --env ./signs.py --out policy.safetensors')
+  assert.equal(JSON.parse(await grapevine('eval policy.safetensors --env ./signs.py --deterministic --json')).mean, 10)
+})

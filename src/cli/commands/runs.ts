@@ -6,7 +6,7 @@ export const addRuns: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('runs')
     .description('List runs: id, name, environment, date, steps, best return.')
-    .argument('[folder...]', 'data folders, or folders of such (those in ~/.grapevine)')
+    .argument('[folder...]', 'data folders, or folders of such (those here and in ~/.grapevine)')
     .option('--data-dir <folder>', 'the same as naming the folder')
     .option('--json', 'print one JSON object')
     .addHelpText('after', examples('grapevine runs', 'grapevine runs ./experiments --json', 'grapevine eval --run 3f9a'))
@@ -21,7 +21,8 @@ export const addRuns: AddCommand = (program, { io }, finish) => {
     tellProblems(hosts, io)
     if (json === true) io.out.write(`${JSON.stringify({ runs, problems, ...lack.json })}\n`)
     else if (runs.length > 0) io.out.write(`${runTable(runs).join('\n')}\n${lack.text}`)
-    else if (problems.length === 0) io.out.write('The default folders hold no run; name a data folder, or train with grapevine start.\n')
+    else if (problems.length === 0)
+      io.out.write('The default folders hold no run, and neither does this one; name a data folder, or train with grapevine start.\n')
     for (const problem of problems) io.err.write(`grapevine: ${problemLine(problem)}\n`)
     finish(runs.length === 0 && problems.length > 0 ? FAILURE : DONE)
   })

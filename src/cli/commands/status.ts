@@ -1,18 +1,21 @@
 /** `grapevine status`: shows the status of a data folder's daemon. With --watch, it refreshes every second until Ctrl-C. */
 
 import type { PeerStatus } from '../../observe/events.ts'
+import { harmless } from '../../observe/format.ts'
 import { statusText } from '../../observe/terminal/status-text.ts'
 import { liveStatus, plainLine } from '../../observe/terminal/terminal.ts'
 import { Watch } from '../../observe/terminal/watch-text.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { lockHolder } from '../../platform/node/lock.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 import type { Io } from '../io.ts'
 import { WATCH_PERIOD_MS } from '../limits.ts'
+import { programOf, withProgram } from '../program-words.ts'
 
 export const addStatus: AddCommand = (program, { io }, finish) => {
   const command = program
@@ -31,15 +34,23 @@ export const addStatus: AddCommand = (program, { io }, finish) => {
     const live = hosts && (await liveStatusOf(at))
     if (hosts !== null && (live === null ? (await lockHolder(folder)) === null : again !== true)) {
       const { showWithDaemon, showWithoutDaemon } = await import('../hosts/status.ts')
-      await (live === null ? showWithoutDaemon(hosts, folder, flags, io) : showWithDaemon(hosts, live, flags, io))
+      await (live === null ? showWithoutDaemon(hosts, folder, flags, io) : showWithDaemon(hosts, live, folder, flags, io))
       return finish(DONE)
     }
     const ask = async () => (await askDaemon(folder, 'status')) as PeerStatus
     const show = again === true ? watcher(io, json === true) : once(io, json === true)
+    if (json !== true && (await lockHolder(folder)) === null) await showLastSummary(folder, io)
     show(await ask())
     if (again === true) await keepAsking(ask, show, io, systemClock)
     finish(DONE)
   })
+}
+
+/** Shows how the folder's last run ended, if its record says so. */
+async function showLastSummary(folder: string, io: Io): Promise<void> {
+  const { recordedRun } = await import('../pages/recorded-run.ts')
+  const summary = (await recordedRun(folderStorage(folder)))?.record.standing?.status.summary
+  if (summary?.reason) io.out.write(`${withProgram(summary.lines.map(harmless).join('\n'), programOf(io))}\n`)
 }
 
 function once(io: Io, json: boolean): (status: PeerStatus) => void {

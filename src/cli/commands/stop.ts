@@ -1,7 +1,8 @@
 /**
  * `grapevine stop`: asks the daemon of a data folder to stop, and waits until it has exited. With --all, it also stops the peers that the
- * daemon launched.
+ * daemon launched. With --host, it stops only the peers on that host.
  */
+import { Option } from 'commander'
 import type { HostEvent } from '../../observe/events.ts'
 import { harmless } from '../../observe/format.ts'
 import { stopDaemon } from '../../platform/node/control.ts'
@@ -11,16 +12,24 @@ import { DONE } from '../exit.ts'
 import { type Io, sshOptions } from '../io.ts'
 import { programOf, withProgram } from '../program-words.ts'
 
+interface Flags {
+  readonly all?: boolean
+  readonly host?: string
+  readonly dataDir?: string | null
+  readonly json?: boolean
+}
+
 export const addStop: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('stop')
     .description('Stop a running daemon and wait until it has exited.')
     .option('--all', 'also stop the peers that it launched with --hosts')
+    .addOption(new Option('--host <name>', 'stop only the peers on this host, and fetch their results').conflicts('all'))
     .option('--data-dir <folder>', "the peer's data folder (the default folder in use)")
     .option('--json', 'print one JSON object')
     .addHelpText('after', examples('grapevine stop', 'grapevine stop --all --data-dir ./run'))
-  command.action(async ({ all, dataDir = null, json = false }: { all?: boolean; dataDir?: string | null; json?: boolean }) => {
-    await (all ? stopEverywhere : stopHere)(dataDir, json, io)
+  command.action(async ({ all, host, dataDir = null, json = false }: Flags) => {
+    await (host !== undefined ? giveBack(host, dataDir, json, io) : (all ? stopEverywhere : stopHere)(dataDir, json, io))
     finish(DONE)
   })
 }
@@ -43,11 +52,23 @@ async function stopEverywhere(dataDir: string | null, json: boolean, io: Io): Pr
   const tellFailure = ({ host, state, message }: HostEvent) => {
     if (state === 'failed') io.err.write(`host ${harmless(host)}: ${harmless(message)}\n`)
   }
-  const { folder, daemon, hosts, results } = await stopAll(dataDir, sshOptions(io), tellFailure)
-  const stopped = [...(daemon ? [`the daemon in ${folder}`] : []), ...(hosts.length > 0 ? [`the peers on ${hosts.join(', ')}`] : [])]
+  const { folder, daemon, hosts, running, results } = await stopAll(dataDir, sshOptions(io), tellFailure)
+  const stopped = [...(daemon ? [`the daemon in ${folder}`] : []), ...(running.length > 0 ? [`the peers on ${running.join(', ')}`] : [])]
   const text = stopped.length === 0 ? `nothing that ${folder} launched is running` : `stopped ${stopped.join(' and ')}`
   const { lackOf, tellProblems } = await import('../hosts/whole-run.ts')
   const lack = lackOf(results)
+  tellProblems(results, io)
+  io.out.write(json ? `${JSON.stringify({ stopped: folder, hosts, ...lack.json })}\n` : `${harmless(text)}\n${lack.text}`)
+}
+
+async function giveBack(name: string, dataDir: string | null, json: boolean, io: Io): Promise<void> {
+  const [{ stopHost }, { lackOf, runFolder, tellProblems }] = await Promise.all([
+    import('../../launch/stop-all.ts'),
+    import('../hosts/whole-run.ts'),
+  ])
+  const { folder, hosts, running, results } = await stopHost(await runFolder(dataDir, io), name, sshOptions(io))
+  const lack = lackOf(results)
+  const text = `${running.length > 0 ? `stopped the peers on ${name}` : `no peer was running on ${name}`}${lack.text === '' ? '; its results are here' : ''}`
   tellProblems(results, io)
   io.out.write(json ? `${JSON.stringify({ stopped: folder, hosts, ...lack.json })}\n` : `${harmless(text)}\n${lack.text}`)
 }

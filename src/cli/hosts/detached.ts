@@ -2,7 +2,7 @@
 import type { PeerStatus } from '../../observe/events.ts'
 import { harmless, plural } from '../../observe/format.ts'
 import type { HostRow } from '../../ports/hosts.ts'
-import { environmentFlags, ownAccessFlags } from '../../settings/machines/commands.ts'
+import { environmentFlags } from '../../settings/machines/commands.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { listed } from '../../util/listed.ts'
 import { commandLine } from '../../util/shell/command.ts'
@@ -16,12 +16,11 @@ export function detachedText(
   program: string,
 ): string {
   const named = { 'data-dir': folder }
-  const files = environmentFlags(settings, environment)
-  const { env, set, network } = files
+  const { env, set, network } = environmentFlags(settings, environment)
   const commands = {
     progress: commandLine(['status'], named),
     output: commandLine(['logs'], { follow: true, ...named }),
-    dashboard: commandLine(['start'], { resume: true, observe: true, ...named, ...files, ...ownAccessFlags(settings) }),
+    dashboard: commandLine(['dashboard', folder]),
     policy: commandLine(['export', folder], { of: 'swarm', env, set, network, out: 'policy.safetensors' }),
     stop: commandLine(['stop'], { all: true, ...named }),
   }

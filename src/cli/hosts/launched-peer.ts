@@ -7,6 +7,7 @@ import { eventLine, plainLine } from '../../observe/terminal/terminal.ts'
 import { MAX_EXCEPTIONS, NOTES_VARIABLE, notesIn, tracebackFor, writeOutcome } from '../../platform/node/notes.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Raised } from '../../ports/hosts.ts'
+import type { RunSummary } from '../../ports/summary.ts'
 import { kindOf } from '../../util/thrown.ts'
 import type { Io } from '../io.ts'
 
@@ -18,9 +19,10 @@ export function launchedLog(dataDir: string | null, io: Io, clock: Clock): (even
   if (dataDir === null || io.env[NOTES_VARIABLE] !== notesIn(dataDir)) return () => undefined
   const kinds = new Map<string, Raised>()
   let reason: string | null = null
+  let summary: RunSummary | undefined
   let dueMs = 0
   const say = (text: string | null) => io.out.write(`${date(clock.unixSeconds())}: ${text}\n`)
-  const save = () => writeOutcome(dataDir, { reason, exceptions: [...kinds.values()] })
+  const save = () => writeOutcome(dataDir, { reason, summary, exceptions: [...kinds.values()] })
   const raised = ({ event, code, message }: Extract<PeerEvent, { event: 'warning' | 'error' }>) => {
     if (event === 'warning' && kinds.size >= MAX_EXCEPTIONS) return
     const traceback = tracebackFor(notesIn(dataDir), message)
@@ -32,7 +34,8 @@ export function launchedLog(dataDir: string | null, io: Io, clock: Clock): (even
   }
   return (event) => {
     if (event.event === 'listening') say('started')
-    else if (event.event === 'evaluation') say(eventLine(event))
+    else if (event.event === 'evaluation' && !event.automatic) say(eventLine(event))
+    else if (event.event === 'summary') summary = event
     else if (event.event === 'warning' || event.event === 'error') raised(event)
     else if (event.event === 'stats' && clock.now() >= dueMs) {
       dueMs = clock.now() + PROGRESS_MS

@@ -2,15 +2,19 @@
  * `status` for a run with hosts. It shows the daemon's status with the hosts' information added, or only the hosts' answers if no daemon
  * runs.
  */
+import { sourceOf } from '../../envs/source.ts'
 import { LOGIN_PERIOD_MS } from '../../launch/asking/limits.ts'
 import type { RunHosts } from '../../launch/asking/run-hosts.ts'
 import { HostRecord } from '../../launch/record.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import { harmless, plural } from '../../observe/format.ts'
 import { missingOf, standingsText, troubleLines } from '../../observe/terminal/host-standings.ts'
-import { statusText } from '../../observe/terminal/status-text.ts'
+import { statusText, summaryRows } from '../../observe/terminal/status-text.ts'
+import { summaryOfHosts } from '../../observe/whole-run.ts'
 import { systemClock } from '../../platform/node/clock.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
 import { type HostStanding, hasEnded } from '../../ports/hosts.ts'
+import { loadRestartAdvice } from '../../store/hosts.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import type { Io } from '../io.ts'
@@ -26,11 +30,15 @@ interface Flags {
   readonly json?: boolean
 }
 
-export async function showWithDaemon(run: RunHosts, live: PeerStatus, { json }: Flags, io: Io): Promise<void> {
+export async function showWithDaemon(run: RunHosts, live: PeerStatus, folder: string, { json }: Flags, io: Io): Promise<void> {
   const hosts = await run.ask(live)
   const isHeard = (id: string | null) => live.peers.some((peer) => peer.id === id && peer.state === 'alive')
   const more = hosts.every(({ peers }) => peers.every(({ id }) => isHeard(id))) ? troubleLines(hosts) : standingsText(hosts)
-  show(hosts, json ? live : [...statusText(live), ...(more.length === 0 ? [] : ['', ...more])], io)
+  show(
+    hosts,
+    json ? live : [...statusText(live), ...(more.length === 0 ? [] : ['', ...more]), ...(await restartLines(hosts, folder, live.run, io))],
+    io,
+  )
 }
 
 /**
@@ -42,15 +50,20 @@ export async function showWithoutDaemon(run: RunHosts, folder: string, { dataDir
   const isOver = own?.steps !== 0 && (await HostRecord.load(folder)).hosts.length === 0
   for (let isWatching = !(isOver && json); isWatching; ) {
     const hosts = await run.ask()
-    const facts = factsOf(own, hosts)
+    const facts = factsOf(own, hosts, dataDir)
     const logs = withProgram(`on the hosts: ${commandLine(['logs'], { 'data-dir': dataDir })}`, programOf(io))
     const head = [
       ...(own === undefined ? [] : [`run          ${own.name} (${shortRun(own.run)}), ${own.environment} with ${own.algorithm}`]),
       `state        ${STATES[facts.state]}; no launcher runs here`,
       `swarm        ${plural(facts.swarm.steps, 'step')} of all peers together`,
+      ...summaryRows(facts.summary).map(([name, line]) => `${name.padEnd(12)} ${withProgram(line, programOf(io))}`),
       `logs         ${logs}`,
     ]
-    show(hosts, json ? facts : [...head.map(harmless), '', ...standingsText(hosts)], io)
+    show(
+      hosts,
+      json ? facts : [...head.map(harmless), '', ...standingsText(hosts), ...(await restartLines(hosts, folder, own?.run, io))],
+      io,
+    )
     isWatching = watch === true && (facts.state === 'running' || facts.state === 'unknown')
     if (isWatching) await systemClock.sleep(LOGIN_PERIOD_MS, new AbortController().signal)
   }
@@ -71,10 +84,25 @@ export function stateOf(hosts: readonly HostStanding[]): keyof typeof STATES {
   return peers.length > 0 && peers.every(({ state }) => state === 'failed') ? 'failed' : 'stopped'
 }
 
-function factsOf(own: ListedRun | undefined, hosts: readonly HostStanding[]) {
+function factsOf(own: ListedRun | undefined, hosts: readonly HostStanding[], folder: string) {
   const { run, name, environment, algorithm, steps = 0 } = own ?? {}
-  const swarm = { steps: hosts.flatMap(({ peers }) => peers).reduce((sum, peer) => sum + peer.steps, steps) }
-  return { run, name, environment, algorithm, launcher: false, state: stateOf(hosts), swarm }
+  const [peers, state] = [hosts.flatMap((host) => host.peers), stateOf(hosts)]
+  const swarm = { steps: peers.reduce((sum, peer) => sum + peer.steps, steps) }
+  const summary = summaryOfHosts(peers, swarm.steps, state === 'stopped', exportAdvice(folder, environment))
+  return { run, name, environment, algorithm, launcher: false, state, swarm, ...(summary && { summary }) }
+}
+
+/** How to get the best policy of a run whose settings are not known here. */
+export function exportAdvice(folder: string, environment = ''): string {
+  const own = sourceOf(environment).kind === 'builtin' ? '' : ", with the run's --env if that is a file"
+  return `export the best policy${own}: ${commandLine(['export', folder], { out: 'policy.safetensors' })}`
+}
+
+/** How to restart the peers that have failed. Empty if none has. */
+async function restartLines(hosts: readonly HostStanding[], folder: string, run: string | undefined, io: Io): Promise<string[]> {
+  if (run === undefined || !hosts.some(({ peers }) => peers.some(({ state }) => state === 'failed'))) return []
+  const advice = (await loadRestartAdvice(folderStorage(folder), run)) ?? 'repeat the command that started the run, with --continue'
+  return [withProgram(harmless(`To restart the failed peers, ${advice}`), programOf(io))]
 }
 
 /** `answer` is either lines of text, or the fields of a JSON object. */

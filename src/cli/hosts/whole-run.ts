@@ -11,16 +11,17 @@ import { missingLines, missingOf } from '../../observe/terminal/host-standings.t
 import { askDaemon } from '../../platform/node/control.ts'
 import { defaultFolders, findDaemon } from '../../platform/node/data-folder.ts'
 import type { HostStanding } from '../../ports/hosts.ts'
+import type { Storage } from '../../ports/storage.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type Io, sshOptions } from '../io.ts'
 import type { RunAt } from '../runs/choice.ts'
 
-/** The run's hosts, or null if it has none. */
-export async function hostsOf({ path, run }: RunAt, io: Io, signal?: AbortSignal): Promise<RunHosts | null> {
+/** The run's hosts, or null if it has none. `storage` replaces the data folder as the place for their answers. */
+export async function hostsOf({ path, run }: RunAt, io: Io, signal?: AbortSignal, storage?: Storage): Promise<RunHosts | null> {
   if (!hasLaunched(path)) return null
   const [{ RunHosts }, { Ssh }] = await Promise.all([import('../../launch/asking/run-hosts.ts'), import('../../launch/ssh.ts')])
-  const found = await RunHosts.open(path, run, new Ssh(sshOptions(io)), signal)
+  const found = await RunHosts.open(path, run, new Ssh(sshOptions(io)), signal, storage)
   return found.hosts.length === 0 ? null : found
 }
 

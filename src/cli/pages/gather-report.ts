@@ -5,7 +5,7 @@
 
 import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
-import { addCurves, loadHostRecords, type PeerRecord } from '../../daemon/host-records.ts'
+import { loadHostRecords } from '../../daemon/host-records.ts'
 import { STATISTICS } from '../../learn/statistics.ts'
 import { RunRecord } from '../../observe/reports/run-record.ts'
 import type { ReplicaFacts, ReportedCheckpoint, RunReport } from '../../observe/reports/run-report.ts'
@@ -25,6 +25,7 @@ import { listRecords } from '../../store/records.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest } from '../../wire/manifest.ts'
 import type { RunAt } from '../runs/choice.ts'
+import { statusOfRun, withHostCurves } from './recorded-run.ts'
 
 /** Fails with `path`, `no_run`, `bad_checkpoint` or `bad_policy`. */
 export async function gatherReport({ path, run }: RunAt, version: string): Promise<RunReport> {
@@ -53,6 +54,8 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
   }
   const { record: own, problem } = await readRecord(storage, records.find((one) => one.run === run)?.name)
   const { record, host } = withHostCurves(own, await loadHostRecords(storage, run))
+  if (host !== null) host.record.trouble.splice(0, Infinity, ...(own?.trouble ?? []), ...withoutHome(host.record.trouble))
+  const status = await statusOfRun(storage, run, own, withTilde(folder))
   const files = [...saved.filter((one) => one.run === run).map(({ name }) => name), bestName(run)]
   const read = await Promise.all(files.map(async (name) => ({ name, ...(await readCheckpoint(storage, name, run)) })))
   const there = read.filter(({ missing }) => !missing)
@@ -81,6 +84,7 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
   return {
     ...naming(manifest),
     running,
+    ...withoutHome({ summary: status?.summary, contributions: status?.contributions }),
     replica: replicaOf(run, ofHost ?? newest, record),
     record,
     checkpoints,
@@ -88,23 +92,6 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
     settings: withoutHome(own?.run?.settings ?? null),
     missing,
   }
-}
-
-/**
- * The record to show, with the return curves of all peers added. If the launcher made under half the steps of the furthest launched peer,
- * that peer's record is used, and the peer is returned as `host`.
- */
-function withHostCurves(own: RunRecord | null, hosts: readonly PeerRecord[]): { record: RunRecord | null; host: PeerRecord | null } {
-  const stepsOf = (record: RunRecord | null) => record?.curves.points.at(-1)?.steps ?? 0
-  const [host, ...others] = hosts.toSorted((a, b) => stepsOf(b.record) - stepsOf(a.record))
-  if (host === undefined || 2 * stepsOf(own) >= stepsOf(host.record)) {
-    if (own !== null) addCurves({ record: own, clockAheadSeconds: 0 }, hosts)
-    return { record: own, host: null }
-  }
-  const { trouble } = host.record
-  addCurves(host, others)
-  trouble.splice(0, trouble.length, ...(own?.trouble ?? []), ...withoutHome(trouble))
-  return { record: host.record, host }
 }
 
 async function readRecord(storage: Storage, name: string | undefined): Promise<{ record: RunRecord | null; problem: string | null }> {

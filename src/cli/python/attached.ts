@@ -194,6 +194,7 @@ class Reporter {
       info,
       swarm,
       totalLeft,
+      attributeCalls: this.#daemon.attributeCalls ?? 0,
       peers: liveStatus(status).peers,
     })
   }

@@ -118,7 +118,8 @@ export function callOf(request: TrainRequest, continued: Continued | null, confi
   const { deterministic, search, preset } = { ...config?.flags, ...settings }
   const isTimed = minutes !== null && !(deterministic || search || preset === CLASSIC_PRESET || 'n_timesteps' in set)
   const timed = isTimed && !('horizonSeconds' in set) ? [`horizonSeconds=${secondsOf(minutes)}`] : []
-  const implied = goals.length === 0 && !('horizonSteps' in set || set.horizonOpen === true) ? [...counted, ...timed] : []
+  const implied =
+    goals.every((goal) => goal === 'plateau') && !('horizonSteps' in set || set.horizonOpen === true) ? [...counted, ...timed] : []
   if (minutes !== null) limit.push(`minutes=${minutesOfRun(minutes, continued)}`)
   const horizon = continued === null ? implied : [`horizonSteps=${continued.manifest.algorithm.horizonSteps}`]
   const defaults = {

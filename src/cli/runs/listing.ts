@@ -57,11 +57,11 @@ export function defaultPlace(): string {
 }
 
 /**
- * `paths` are data folders, or folders that contain data folders. If there are none, the default place is listed, and finding nothing there
- * is not a problem.
+ * `paths` are data folders, or folders that contain data folders. If there are none, the default place and the working folder are listed, and
+ * finding nothing there is not a problem.
  */
 export async function listRuns(paths: readonly string[]): Promise<Listing> {
-  const places = paths.length === 0 ? [defaultPlace()] : paths.map((path) => resolve(path))
+  const places = paths.length === 0 ? [defaultPlace(), resolve()] : paths.map((path) => resolve(path))
   const runs: ListedRun[] = []
   const problems: Problem[] = []
   const seen = new Set<string>()
@@ -73,8 +73,9 @@ export async function listRuns(paths: readonly string[]): Promise<Listing> {
       seen.add(folder)
       const found = await runsIn(folder).catch((error: unknown) => [{ folder, run: null, problem: reasonOf(error) }])
       for (const one of found) {
-        if ('problem' in one) problems.push(one)
-        else runs.push(one)
+        if (!('problem' in one)) runs.push(one)
+        // The working folder may hold any folder that cannot be read.
+        else if (one.run !== null || paths.length > 0 || place === defaultPlace()) problems.push(one)
       }
     }
   }

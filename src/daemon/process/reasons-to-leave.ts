@@ -42,31 +42,38 @@ export function isFolderLost(error: unknown): boolean {
 }
 
 /**
- * Calls `stop` when the first condition of `until` is met: solved, a success rate, a number of minutes, or a number of steps of this peer
+ * Calls `stop` when the first condition of `until` is met: solved, a plateau, a success rate, a number of minutes, or a number of steps of this peer
  * or of all peers. The returned function stops the watch.
  */
-export function watchUntil(until: Until, clock: Clock, peer: Peer, keeper: Keeper, { stop, ...others }: Ends): () => void {
+export function watchUntil(until: Until, clock: Clock, peer: Peer, keeper: Keeper, { stop: leave, ...others }: Ends): () => void {
   const { learner } = peer.run
+  let isLeaving = false
+  const stop = async (reason: string, isAtLimit = false) => {
+    if (isLeaving) return
+    isLeaving = true
+    // The final evaluation is still part of the run. A learner that fails to pause reports that itself.
+    if (peer.evaluations !== null && !isAtLimit) await learner.hold().catch(() => undefined)
+    await peer.evaluations?.conclude()
+    if (isAtLimit) await keeper.saveReplay()
+    leave(reason)
+  }
   const { steps, total, minutes }: { readonly kind: string; readonly total?: number; readonly steps?: number; readonly minutes?: number } =
     until
   const ends: (() => void)[] = []
   if (until.kind === 'solved') ends.push(learner.onProgress((progress) => progress.solved !== null && stop('solved')))
   if (until.kind === 'success') ends.push(learner.onProgress(successWatch(until.rate, learner.progress(), { stop, ...others })))
+  // This rejects if the peer stops for another reason.
+  if ('plateau' in until)
+    peer.plateau().then(
+      () => stop('plateau'),
+      () => undefined,
+    )
   if (minutes !== undefined) ends.push(watchMinutes(minutes, clock, peer, { stop, ...others }))
   const watchLimit = (isReached: () => boolean, reason: string) => {
     // Wait until the learner has paused, because the last rollout reaches the step limit before its update is made.
     const reached = () => learner.progress().holding && isReached()
-    let isLeaving = false
-    const leave = async () => {
-      if (isLeaving) return
-      isLeaving = true
-      // Wait for the evaluation at the last step, which is still part of the run.
-      await peer.evaluated()
-      await keeper.saveReplay()
-      stop(reason)
-    }
-    ends.push(learner.onProgress(() => reached() && void leave()))
-    if (reached()) void leave()
+    ends.push(learner.onProgress(() => reached() && void stop(reason, true)))
+    if (reached()) void stop(reason, true)
   }
   if (steps !== undefined) watchLimit(() => learner.progress().steps >= steps, `reached ${steps} steps`)
   if (total !== undefined) watchLimit(() => (learner.progress().totalSteps ?? 0) >= total, `reached ${total} steps in total`)

@@ -9,7 +9,7 @@ import { hostPeersSchema, type KnownHost, saveHost } from '../../store/hosts.ts'
 import type { Link } from '../ssh.ts'
 import { inTime } from './in-time.ts'
 import { ANSWER_MS } from './limits.ts'
-import { fetchResults } from './results.ts'
+import { fetchRecord, fetchResults } from './results.ts'
 
 export class AskedHost {
   known: KnownHost
@@ -59,6 +59,11 @@ export class AskedHost {
     if (errors.length > 0) throw errors[0]
     this.isFetched = true
     this.known = { ...this.known, fetchedAtUnixSeconds: systemClock.unixSeconds(), isFinal: !this.isActive }
+  }
+
+  /** Fetches only the peers' records. Unlike `fetch`, this makes no peer write a checkpoint. */
+  async fetchRecords(link: Link): Promise<void> {
+    for (const { id, folder } of this.known.peers) if (id !== null) await fetchRecord(link, this.#storage, this.#run, { id, folder })
   }
 
   save(): Promise<void> {

@@ -34,6 +34,16 @@ export async function fetchResults(
   if (record.length > 0) await storage.write(fetchedName(run, id, 'record'), record)
 }
 
+export async function fetchRecord(
+  link: Link,
+  storage: Storage,
+  run: string,
+  { id, folder }: { id: string; folder: string },
+): Promise<void> {
+  const record = await download(link, folder, 'record')
+  if (record.length > 0) await storage.write(fetchedName(run, id, 'record'), record)
+}
+
 async function download(link: Link, folder: string, what: Packed): Promise<Uint8Array> {
   const size = await inTime(link.call('pack', folder, what), PACK_MS)
   if (size > MAX_CHECKPOINT_BYTES) throw new Error(`a file in ${folder} is too large`)

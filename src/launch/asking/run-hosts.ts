@@ -7,6 +7,7 @@ import { resolve } from 'node:path'
 import type { PeerStatus } from '../../observe/events.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { type HostStanding, hasEnded } from '../../ports/hosts.ts'
+import type { Storage } from '../../ports/storage.ts'
 import { isLocal, readHost } from '../../settings/machines/hosts.ts'
 import { listCheckpoints } from '../../store/checkpoints.ts'
 import { loadHosts, unaskedHost } from '../../store/hosts.ts'
@@ -36,9 +37,14 @@ export class RunHosts {
    * `digits` is a prefix of the run id; if empty, the most recently saved run is used. Aborting `signal` closes the connections. Throws as
    * `HostRecord.load` does.
    */
-  static async open(path: string, digits: string, ssh: Ssh, signal = new AbortController().signal): Promise<RunHosts> {
+  static async open(
+    path: string,
+    digits: string,
+    ssh: Ssh,
+    signal = new AbortController().signal,
+    storage: Storage = folderStorage(resolve(path)),
+  ): Promise<RunHosts> {
     const folder = resolve(path)
-    const storage = folderStorage(folder)
     const [record, saved] = [await HostRecord.load(folder), await listCheckpoints(storage)]
     const run = saved.find((file) => file.run.startsWith(digitsOf(digits)))?.run
     if (run === undefined) return new RunHosts(folder, [], ssh, signal)

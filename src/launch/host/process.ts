@@ -59,6 +59,9 @@ export const LOG_FILE = 'peer.log'
 /** The exit codes that are not failures: 0 (done) and 4 (ended without solving the environment). */
 const GOOD_EXIT_CODES = [0, 4]
 
+/** Matches the causes of `causeOfEnd` for a peer that was killed, as by a reboot, and did not fail by itself. */
+export const WAS_KILLED = /^its process (was killed by|ended without warning)/
+
 export interface PeerProcess {
   /** Whether the peer was already running when this agent started. */
   readonly adopted: boolean

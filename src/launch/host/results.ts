@@ -31,7 +31,7 @@ async function peerIn(folder: string): Promise<HostPeer> {
   const settings = await readFile(join(folder, 'settings.json'), 'utf8')
     .then(JSON.parse)
     .catch(() => ({}))
-  const { reason, exceptions } = readOutcome(folder)
+  const { reason, exceptions, summary = status?.summary } = readOutcome(folder)
   const state = isAlive ? (id === null ? 'starting' : 'running') : failure === null ? 'stopped' : 'failed'
   return {
     name: settings['peer-name'] ?? 'peer',
@@ -42,6 +42,7 @@ async function peerIn(folder: string): Promise<HostPeer> {
     returnMean,
     cause: isAlive ? null : (failure ?? reason),
     exceptions,
+    ...(summary && { summary }),
   }
 }
 

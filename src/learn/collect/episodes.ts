@@ -34,6 +34,8 @@ export class Episodes {
   /** The number of episodes that have entered the window so far. */
   #recorded = 0
   #lowest = Number.POSITIVE_INFINITY
+  /** Episodes that began before this count of `steps` do not enter the window. */
+  #freshFrom = Number.NEGATIVE_INFINITY
 
   /**
    * `environments` is the number of rows. With a null `threshold`, the task is never solved. `counted` [rows] has a 1 for each row whose
@@ -55,6 +57,13 @@ export class Episodes {
   /** The mean length, in steps, of the last 100 finished episodes. */
   get lengthMean(): number | null {
     return this.#mean(this.#lastLengths)
+  }
+
+  /** The number of returns in the window, and their sample standard deviation. */
+  get window(): { readonly count: number; readonly std: number } {
+    const [returns, mean] = [this.#lastReturns.subarray(0, this.#recorded), this.returnMean ?? 0]
+    const squares = returns.reduce((sum, each) => sum + (each - mean) * (each - mean), 0)
+    return { count: returns.length, std: Math.sqrt(squares / Math.max(1, returns.length - 1)) }
   }
 
   /** True if the window has episodes, and all of them have the same return. */
@@ -110,6 +119,12 @@ export class Episodes {
     this.#lastInfos = null
   }
 
+  /** Empties the window, and keeps out the episodes that begin before each environment has made `length` more steps. */
+  restart(length: number): void {
+    this.clear()
+    this.#freshFrom = this.steps + length * this.#running.returns.length
+  }
+
   /** Saves or restores the counters and the window. `runningState` covers the episodes in progress. */
   state(fields: StateFields): void {
     fields.array('returns', this.#lastReturns)
@@ -153,6 +168,7 @@ export class Episodes {
   /** Adds a finished episode to the window. Also used for episodes that were played elsewhere. */
   recordFinished(episodeReturn: number, length: number, info?: EpisodeInfo): void {
     this.#count(episodeReturn, length)
+    if (this.steps - length * this.#running.returns.length < this.#freshFrom) return
     const slot = this.#recorded++ % EPISODE_WINDOW
     this.#lastReturns[slot] = episodeReturn
     this.#lowest = Math.min(this.#lowest, episodeReturn)

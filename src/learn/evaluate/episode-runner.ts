@@ -17,6 +17,7 @@ import { actingPart } from '../../engines/layout/layout.ts'
 import { type EpisodeEnd, type FinalInfo, RunningEpisodes } from '../../envs/agents/running-episodes.ts'
 import { readInfo } from '../../envs/infos/read.ts'
 import { hashed } from '../../envs/module/repeats.ts'
+import { choicesOf, sampleAction } from '../../envs/spaces.ts'
 import type { VectorBuffers } from '../../envs/types.ts'
 import type { Moments } from '../../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
@@ -114,10 +115,28 @@ export class EpisodeRunner {
   /** Chooses actions from the last `observe`, and steps all rows. With a null `random`, the actions are greedy. */
   step(random: Random | null): void {
     const { environment, policy, actions } = this
-    const { rewards, terminated, truncated } = this.#out
     policy.act(random, actions)
     environment.match?.reply(actions, this.#snapshotActions(random))
-    environment.step(policy.executable(actions), this.#out)
+    this.#execute(policy.executable(actions))
+  }
+
+  /** Steps all rows with allowed actions that `random` draws, whatever the policy would do. */
+  stepBlindly(random: Pick<Random, 'uniform'>): void {
+    const { environment, actions } = this
+    const { actionSpace, actionMasks, count } = environment
+    const [width, choices] = [actions.length / count, choicesOf(actionSpace)]
+    for (let row = 0; row < count; row++) {
+      const action = sampleAction(actionSpace, random, actionMasks?.observations.subarray(row * choices, (row + 1) * choices))
+      actions.set(action instanceof Float32Array ? action : [action], row * width)
+    }
+    environment.match?.reply(actions, null)
+    this.#execute(actions)
+  }
+
+  #execute(actions: Actions): void {
+    const { environment } = this
+    const { rewards, terminated, truncated } = this.#out
+    environment.step(actions, this.#out)
     this.#remembered?.forget(terminated, truncated)
     const raw = environment.rawRewards ?? rewards
     this.running.add(environment.match?.settle(raw, this.#out) ?? raw, terminated, truncated, environment.team, this.#finalInfo)

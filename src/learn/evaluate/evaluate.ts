@@ -13,7 +13,8 @@ import type { Engine } from '../../engines/engine.ts'
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
 import { InfoTable } from '../../envs/infos/table.ts'
 import { Repeats } from '../../envs/module/repeats.ts'
-import type { EvaluationWarning } from '../../ports/evaluator.ts'
+import type { Space } from '../../envs/types.ts'
+import type { EvaluationPlan, EvaluationWarning } from '../../ports/evaluator.ts'
 import type { InfoMetrics } from '../../ports/info.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { seededRandom } from '../../util/random.ts'
@@ -29,7 +30,7 @@ export type EvaluationProgress = (
   what?: string,
 ) => void
 
-export interface EvaluationOptions {
+export interface EvaluationOptions extends Partial<Pick<EvaluationPlan, 'mostLength' | 'baseline'>> {
   /** The total number of episodes, over all environments. */
   readonly episodes: number
   /** Takes the most probable actions instead of sampling. Policies of the algorithms with a replay buffer act greedily either way. */
@@ -80,6 +81,10 @@ export class Evaluator {
     if (environment.match !== undefined) environment.match.idle = this.#played
   }
 
+  get actionSpace(): Space {
+    return this.#runner.environment.actionSpace
+  }
+
   /** Whether deterministic and stochastic evaluation differ. */
   get samples(): boolean {
     return this.#runner.policy.samples
@@ -87,7 +92,7 @@ export class Evaluator {
 
   /**
    * Plays the episodes. Throws the GrapevineError `shape` if the replica does not fit. An environment without a time limit is abandoned
-   * once an episode reaches EVALUATION_EPISODE_STEPS steps. That episode counts with its return so far, and the environment's remaining
+   * once an episode reaches `mostLength` steps. That episode counts with its return so far, and the environment's remaining
    * episodes are missing from the result.
    */
   evaluate(replica: ActingReplica, options: EvaluationOptions): Evaluation {
@@ -101,7 +106,17 @@ export class Evaluator {
   /** Like `evaluate`, but yields after each vector step, so that the caller can do other work. Only one evaluation may run at a time. */
   *play(
     replica: ActingReplica,
-    { episodes, deterministic, seed, snapshot, ended, probes, progress }: EvaluationOptions,
+    {
+      episodes,
+      deterministic,
+      seed,
+      snapshot,
+      ended,
+      probes,
+      progress,
+      baseline,
+      mostLength = EVALUATION_EPISODE_STEPS,
+    }: EvaluationOptions,
   ): Generator<undefined, Evaluation> {
     const runner = this.#runner
     const { environment, running } = runner
@@ -114,6 +129,7 @@ export class Evaluator {
     const end = Int32Array.from({ length: count }, (_, i) => Math.ceil(((i + 1) * episodes) / count))
     const next = Int32Array.of(0, ...end.subarray(0, count - 1))
     const random = deterministic ? null : seededRandom(seed, 'evaluation')
+    const blind = baseline === 'random' ? seededRandom(seed, 'baseline') : baseline === undefined ? null : { uniform: () => baseline }
     const idle = this.#played
     let infos = null as InfoTable | null
     let cut = 0
@@ -158,13 +174,15 @@ export class Evaluator {
     leaveFinished()
     while (idle.includes(0)) {
       for (let i = 0; i < count; i++) now.steps += 1 - idle[i * agents]!
-      runner.observe()
-      runner.step(random)
+      if (blind === null) {
+        runner.observe()
+        runner.step(random)
+      } else runner.stepBlindly(blind)
       for (let i = 0, row = 0; i < count; i++, row += agents) {
-        if (running.lengths[row] !== EVALUATION_EPISODE_STEPS || idle[row] === 1 || environment.hasTimeLimit?.()) continue
+        if (running.lengths[row] !== mostLength || idle[row] === 1 || environment.hasTimeLimit?.()) continue
         leave(i)
         if (next[i] === end[i]) continue
-        record(row, running.returnOf(row, agents), EVALUATION_EPISODE_STEPS)
+        record(row, running.returnOf(row, agents), mostLength)
         cut++
       }
       progress?.(now)
@@ -179,7 +197,7 @@ export class Evaluator {
       ...infos?.means(),
       ...(match && { games: gameResults(match.opponent.name, returns, lengths, distinct) }),
       warnings: [
-        ...(cut > 0 ? [cutWarning(cut, played.length, episodes)] : []),
+        ...(cut > 0 ? [cutWarning(cut, played.length, episodes, mostLength)] : []),
         ...(repeating > 0 ? [repeatsWarning(repeating, count)] : []),
       ],
     }

@@ -6,7 +6,7 @@
 import { createEngine } from '../../engines/create.ts'
 import { infoMetrics } from '../../envs/infos/metrics.ts'
 import type { Clock } from '../../ports/clock.ts'
-import type { EvaluationReturns, ReplicaEvaluator } from '../../ports/evaluator.ts'
+import type { EvaluationPlan, EvaluationReturns, ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { seededRandom } from '../../util/random.ts'
 import { EVALUATION_EPISODES, EVALUATION_SLICE_STEPS, MAX_ENVIRONMENT_SEED } from '../limits.ts'
@@ -20,20 +20,28 @@ export async function evaluatorFor(settings: LearnerSettings): Promise<Evaluator
   return new Evaluator(evaluationEnvironments(settings), network, await createEngine(engine, { backend, deterministic, threads: 1 }))
 }
 
-/** Runs the greedy and the sampled evaluation, yielding after each vector step. */
-export function* playBoth(evaluator: Evaluator, replica: ActingReplica, seed: number): Generator<undefined, EvaluationReturns> {
+/** Runs the greedy and the sampled evaluation, or the one of `plan`, yielding after each vector step. */
+export function* playBoth(
+  evaluator: Evaluator,
+  replica: ActingReplica,
+  seed: number,
+  plan?: EvaluationPlan,
+): Generator<undefined, EvaluationReturns> {
   const options = (deterministic: boolean) => ({
     episodes: EVALUATION_EPISODES,
+    ...plan,
     deterministic,
     seed: seededRandom(seed, deterministic ? 'deterministic' : 'stochastic').below(MAX_ENVIRONMENT_SEED),
   })
   const deterministic = yield* evaluator.play(replica, options(true))
-  const stochastic = evaluator.samples ? yield* evaluator.play(replica, options(false)) : null
+  const stochastic = evaluator.samples && plan === undefined ? yield* evaluator.play(replica, options(false)) : null
   const warnings = [...deterministic.warnings, ...(stochastic?.warnings ?? [])]
   return {
     deterministic: deterministic.mean,
     stochastic: stochastic?.mean ?? null,
     episodes: deterministic.returns.length,
+    returns: [...deterministic.returns],
+    ...(evaluator.actionSpace.kind === 'discrete' && { choices: evaluator.actionSpace.n }),
     ...infoMetrics(deterministic),
     ...(warnings.length === 0 ? {} : { warnings }),
   }
@@ -51,11 +59,11 @@ export class InlineEvaluator implements ReplicaEvaluator {
     this.#clock = clock
   }
 
-  async evaluate(replica: ActingReplica, seed: number): Promise<EvaluationReturns> {
+  async evaluate(replica: ActingReplica, seed: number, plan?: EvaluationPlan): Promise<EvaluationReturns> {
     const evaluator = this.#evaluator ?? (await evaluatorFor(this.#settings))
     this.#evaluator = null
     try {
-      const playing = playBoth(evaluator, replica, seed)
+      const playing = playBoth(evaluator, replica, seed, plan)
       for (let step = 1; ; step++) {
         const { done, value } = playing.next()
         if (done === true) {

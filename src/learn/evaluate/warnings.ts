@@ -1,12 +1,11 @@
 /** Warnings for the user about what makes an evaluation's result misleading. */
 import type { EvaluationWarning } from '../../ports/evaluator.ts'
 import { assignment, byCaller } from '../../util/advice.ts'
-import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
 
 /** `cut` of the `played` episodes did not end; `wanted` were asked for. */
-export function cutWarning(cut: number, played: number, wanted: number): EvaluationWarning {
+export function cutWarning(cut: number, played: number, wanted: number, mostLength: number): EvaluationWarning {
   const others = played < wanted ? `, and ${wanted - played} more were not played` : ''
-  const steps = EVALUATION_EPISODE_STEPS.toLocaleString('en-US')
+  const steps = mostLength.toLocaleString('en-US')
   const message = `The evaluation cut ${cut} of ${played} episodes after ${steps} steps, because the environment has no time limit. They count with their return so far and without info${others}; set a longer or shorter limit with ${assignment('env.maxEpisodeSteps', 'N')}.`
   return { code: 'evaluation_cut', message }
 }

@@ -25,6 +25,7 @@ const OWN = [
   'peers.js',
   'plot.js',
   'returns.js',
+  'whole-run.js',
   'swarm.js',
   'policy.js',
   'events.js',

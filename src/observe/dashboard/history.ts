@@ -80,9 +80,9 @@ export class Returns {
   }
 
   /** Adds each peer's latest return, unless its step count has not changed. */
-  add({ peer, steps, returnMean, peers }: PeerStatus, seconds: number): void {
-    for (const one of [{ id: peer, steps, returnMean }, ...peers]) {
-      if (one.steps === null || one.returnMean === null) continue
+  add({ peer, steps, returnMean, peers, contributions = [], stopped }: PeerStatus, seconds: number): void {
+    for (const one of [{ id: peer, steps, returnMean }, ...(stopped ? contributions : peers)]) {
+      if (one.id === null || one.steps === null || one.returnMean === null) continue
       const curve = this.#curves.get(one.id) ?? new Curves<ReturnPoint>(MAX_RETURN_POINTS)
       if (curve.points.at(-1)?.[1] === one.steps) continue
       curve.add([Math.round(10 * seconds) / 10, one.steps, one.returnMean])

@@ -60,7 +60,14 @@ const LEADING: readonly (readonly [name: string, title: string, about?: string])
   ['train/approx_kl', 'KL divergence', 'Estimated between the policy that collected a rollout and the updated one.'],
   ['train/explained_variance', 'Explained variance', 'Of the returns, by the value function: 1 is perfect, 0 no better than their mean.'],
 ]
-const SHOWN_ELSEWHERE = ['rollout/ep_rew_mean', 'train/n_updates', SUCCESS_RATE, ...LEADING.map(([name]) => name)]
+const SHOWN_ELSEWHERE = [
+  'eval/mean_reward',
+  'eval/success_rate',
+  'rollout/ep_rew_mean',
+  'train/n_updates',
+  SUCCESS_RATE,
+  ...LEADING.map(([name]) => name),
+]
 
 /** The number of colours `--peer-N` in the style sheet. Further lines repeat them with dashes. */
 const COLOURS = 6

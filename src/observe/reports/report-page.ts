@@ -33,6 +33,7 @@ export function reportPage(report: RunReport, playing: Playing, parts: PageParts
   const body = `<header><h1>${escaped(title)}</h1><p>${escaped(subtitle(report))}</p></header>
 <main>
 ${tileList(tiles(report))}
+${summaryCard(report)}
 ${missingNotes(missing)}
 <div id="results"></div>
 ${search === null ? '' : searchCards(search)}
@@ -54,6 +55,10 @@ ${factTable('Counters', 'Since its daemon last started.', record?.standing?.stat
 
 export function missingNotes(sentences: readonly string[]): string {
   return sentences.map((sentence) => `<p class="missing">${escaped(sentence)}</p>`).join('\n')
+}
+
+function summaryCard({ summary }: RunReport): string {
+  return summary ? `<section><h2>Summary</h2>${summary.lines.map((line) => `<p>${escaped(line)}</p>`).join('')}</section>` : ''
 }
 
 /** The card with the animations. If there are none, it returns only the notes that say why. */
@@ -106,16 +111,18 @@ export function resultsOf({ record, replica, checkpoints }: RunReport) {
 }
 
 function tiles(report: RunReport): [string, string][] {
-  const { record, replica } = report
+  const { record, replica, contributions } = report
   const { returnMean, successRate, bestEvaluation, solvedSteps, steps } = resultsOf(report)
   const status = record?.standing?.status
-  const known = record?.standing?.peersKnown ?? 0
+  const known = contributions === undefined ? (record?.standing?.peersKnown ?? 0) : contributions.length - 1
+  const total = contributions?.reduce((sum, each) => sum + each.steps, 0)
   return [
     ['Mean return', mean(returnMean)],
     ...(successRate === null ? [] : [['Success rate', percent(successRate)] satisfies [string, string]]),
     ...(bestEvaluation === null ? [] : [['Best evaluation', mean(bestEvaluation)] satisfies [string, string]]),
     ...(solvedSteps === null ? [] : [['Solved after', `${compact(solvedSteps)} steps`] satisfies [string, string]]),
     ['Steps', compact(steps)],
+    ...(total === undefined ? [] : [['Steps of all peers', compact(Math.max(total, steps))] satisfies [string, string]]),
     ...(replica.updates === null ? [] : [['Updates', compact(Math.max(replica.updates, status?.updates ?? 0))] satisfies [string, string]]),
     ...(record === null ? [] : ofRecord(record)),
     ...(known > 0 ? [['Other peers', count(known)] satisfies [string, string]] : []),

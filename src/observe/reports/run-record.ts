@@ -78,7 +78,7 @@ export interface Standing {
 /** Membership events, problems and outcomes have separate lists, so that a flood of one kind does not push out the others. */
 const SWARM = ['joined', 'served', 'peer'] as const
 const TROUBLE = ['warning', 'error', 'refused'] as const
-const OUTCOMES = ['solved', 'stopped'] as const
+const OUTCOMES = ['solved', 'summary', 'stopped'] as const
 
 export class RunRecord {
   readonly curves = new Spaced<RecordedPoint>(MAX_POINTS)

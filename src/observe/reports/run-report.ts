@@ -1,4 +1,5 @@
 /** The contents of a run's report as plain values, gathered from whichever sources exist. */
+import type { Contribution, RunSummary } from '../../ports/summary.ts'
 import type { RunRecord } from './run-record.ts'
 
 export interface ReportedCheckpoint {
@@ -51,6 +52,9 @@ export interface RunReport {
   readonly name: string | null
   /** Whether a daemon holds the data folder. */
   readonly running: boolean
+  /** As in `PeerStatus`. */
+  readonly summary?: RunSummary | undefined
+  readonly contributions?: readonly Contribution[] | undefined
   readonly replica: ReplicaFacts
   readonly record: RunRecord | null
   readonly checkpoints: readonly ReportedCheckpoint[]

@@ -7,8 +7,8 @@ import { count, harmless, mean, peerLabel, plural } from '../format.ts'
 export type NameOf = (peer: string) => string | undefined
 
 /** Returns a lookup of peer names by id, for this peer and the others. */
-export function namesIn({ peer, peerName, peers }: PeerStatus): NameOf {
-  return (id) => (id === peer ? peerName : peers.find((other) => other.id === id)?.name)
+export function namesIn({ peer, peerName, peers, launched = [] }: PeerStatus): NameOf {
+  return (id) => (id === peer ? peerName : [...peers, ...launched].find((other) => other.id === id && other.name !== undefined)?.name)
 }
 
 /** A candidate's label such as "atlas/2": its peer, and its number on that peer. */

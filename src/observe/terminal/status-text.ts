@@ -33,6 +33,7 @@ export function statusText(status: PeerStatus): string[] {
       `${mean(status.returnMean)} over the last 100 ${status.opponent === undefined ? 'episodes' : `games against ${harmless(status.opponent)}`}`,
     ],
     ...row('success rate', status.successRate === undefined ? undefined : percent(status.successRate)),
+    ...summaryRows(status.summary),
     ...infoTexts(status).map((text, i): [string, string] => [i === 0 ? 'info' : '', text]),
     status.search === undefined
       ? [
@@ -73,6 +74,10 @@ export function moreText(rows: number, most: number): string[] {
 /** Returns `cells`, or nothing in a search. For the columns about averaging, which a search does not have. */
 export function unlessSearch<T>({ search }: PeerStatus, ...cells: T[]): T[] {
   return search === undefined ? cells : []
+}
+
+export function summaryRows(summary: PeerStatus['summary']): [string, string][] {
+  return summary?.lines.map((line, i) => [i === 0 ? 'summary' : '', harmless(line)]) ?? []
 }
 
 function row(name: string, value: string | undefined): [string, string][] {

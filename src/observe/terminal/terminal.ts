@@ -218,7 +218,10 @@ export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | u
       return `error: ${harmless(event.message)}`
     case 'stopped':
       return `stopped after ${plural(event.steps, 'step')} (${event.reason})`
+    case 'summary':
+      return event.lines.map(harmless).join('\n')
     case 'evaluation': {
+      if (event.automatic) return null
       const { stochastic } = event
       const sampled = stochastic === null ? '' : `, ${mean(stochastic)} with sampled actions`
       const success = event.successRate === undefined ? '' : `; success rate ${percent(event.successRate)} with greedy actions`

@@ -6,7 +6,7 @@
 import { savedMembers } from '../../learn/search/saved.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
-import { bestName, readCheckpoint, scoreOf } from '../../store/checkpoints.ts'
+import { bestName, isBetter, readCheckpoint } from '../../store/checkpoints.ts'
 import { memberFields } from '../../store/member-policies.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import type { Roster } from '../../store/swarm-policies.ts'
@@ -122,8 +122,7 @@ export class SwarmPolicies {
       readCheckpoint(ports.storage, bestName(digits), digits),
     ])
     const now = keeper.ofReplica(replica, peer.run.learner.progress().steps, null)
-    const score = ({ facts }: Checkpoint) => scoreOf(facts) ?? Number.NEGATIVE_INFINITY
-    const best = stored !== null && score(stored) > score(now) ? stored : now
+    const best = stored !== null && isBetter(stored.facts, now.facts) ? stored : now
     if (!('search' in peer.run.manifest)) return best
     const members = savedMembers(await peer.run.learner.saveState({ replay: false }))
     return { ...best, state: { ...best.state, ...memberFields(members) } }

@@ -7,6 +7,7 @@ import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { threadId } from 'node:worker_threads'
 import type { Raised } from '../../ports/hosts.ts'
+import type { RunSummary } from '../../ports/summary.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 export const NOTES_VARIABLE = 'GRAPEVINE_NOTES'
@@ -24,6 +25,7 @@ const OUTCOME = 'outcome.json'
 export interface Outcome {
   /** The reason in the peer's `stopped` event, or null if there was no such event. */
   readonly reason: string | null
+  readonly summary?: RunSummary | undefined
   readonly exceptions: readonly Raised[]
 }
 

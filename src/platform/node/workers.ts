@@ -101,7 +101,7 @@ function inlineEvaluator(settings: LearnerSettings): ReplicaEvaluator {
     ({ InlineEvaluator }) => new InlineEvaluator(settings, systemClock),
   )
   return {
-    evaluate: async (replica, seed) => (await loaded).evaluate(replica, seed),
+    evaluate: async (...call) => (await loaded).evaluate(...call),
     stop: async () => (await loaded).stop(),
   }
 }

@@ -18,7 +18,7 @@ import type { PolicyFile } from '../../ports/policy.ts'
 import type { LearnerState, Normaliser } from '../../ports/replica.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { type Checkpoint, decodeCheckpoint } from '../../store/checkpoint-file.ts'
-import { type LoadedCheckpoint, listCheckpoints, loadBest, loadCheckpoint, scoreOf } from '../../store/checkpoints.ts'
+import { isBetter, type LoadedCheckpoint, listCheckpoints, loadBest, loadCheckpoint } from '../../store/checkpoints.ts'
 import { decodeSafetensors } from '../../store/formats/safetensors.ts'
 import { sealIn } from '../../store/formats/seal.ts'
 import { fetchedName, launchedPeers, leadingFetched } from '../../store/hosts.ts'
@@ -179,13 +179,7 @@ export async function chosenCheckpoint(
     best === null
       ? { checkpoint: newest, from: `${newest.name} (none was scored)`, damaged }
       : { checkpoint: best, from: best.name, damaged: [] }
-  return of === 'own best' ? own : (ofHost(await leadingFetched(storage, own.checkpoint.facts, 'policy', scoresHigher)) ?? own)
-}
-
-/** If the scores are equal or both missing, the checkpoint with more updates wins. */
-function scoresHigher(a: Checkpoint['facts'], b: Checkpoint['facts']): boolean {
-  const [ofA, ofB] = [scoreOf(a) ?? Number.NEGATIVE_INFINITY, scoreOf(b) ?? Number.NEGATIVE_INFINITY]
-  return ofA === ofB ? a.version > b.version : ofA > ofB
+  return of === 'own best' ? own : (ofHost(await leadingFetched(storage, own.checkpoint.facts, 'policy', isBetter)) ?? own)
 }
 
 /** The newest checkpoint, with its parameters replaced by the mean over all intact checkpoints of the run. */

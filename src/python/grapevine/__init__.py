@@ -17,8 +17,8 @@ from ._swarm import Refused, SharedMoments, Swarm, join, start
 from ._training.demonstrations import Demonstrations
 from ._training.errors import TrainingError
 from ._training.record import record
-from ._training.statistics import Evaluation, Statistics
+from ._training.statistics import Evaluation, Statistics, Summary
 from ._training.train import train
 from .policy import Policy, load_policy
 
-__all__ = ["Demonstrations", "Evaluation", "Policy", "Refused", "SharedMoments", "Statistics", "Swarm", "TrainingError", "follow", "join", "load_parameters", "load_policy", "rank", "record", "start", "train"]
+__all__ = ["Demonstrations", "Evaluation", "Policy", "Refused", "SharedMoments", "Statistics", "Summary", "Swarm", "TrainingError", "follow", "join", "load_parameters", "load_policy", "rank", "record", "start", "train"]

@@ -28,7 +28,7 @@ from ._spaces import Spaces, spaces_in_file
 from ._tensors import read
 from ._training import saved
 from ._training.environment import Environment, EnvLike
-from ._training.statistics import Evaluation
+from ._training.statistics import Evaluation, Summary
 from ._trial import Trial
 
 FORMAT = "grapevine policy 1"
@@ -94,6 +94,8 @@ class Policy:
     _seeds: frozenset[range] = frozenset()
     # Of SAC, where its file holds them.
     _critics: Network | None = None
+    #: Whether the run worked. Only a policy that `train` returned has it.
+    summary: Summary | None = None
 
     def __init__(self, facts: Mapping[str, Any], tensors: Mapping[str, np.ndarray], seed: int | None = None) -> None:
         self.facts = facts

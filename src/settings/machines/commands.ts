@@ -64,6 +64,21 @@ export function exportCommand(
   return commandLine(['export', folder], { out: `search-${run.slice(0, NAMING_DIGITS)}.safetensors`, env, set, network })
 }
 
+/** How a launcher's hosts are restarted. Its command has relative paths, so the advice names the folder in which it was typed. */
+export function restartAdvice({ typed, dataDir }: CommandSettings, folder: string, cwd: string): string {
+  if (caller() !== 'shell') return `make the same call with data_dir=${JSON.stringify(folder)}`
+  const { resume, 'init-from': _, demonstrations: __, ...flags } = typed ?? {}
+  const again = resume === undefined ? { continue: true } : { resume }
+  return `in ${cwd}, run: ${commandLine(['start'], { ...flags, 'data-dir': dataDir ?? folder, ...again })}`
+}
+
+/** Advice on how to get the best policy of the run in `folder`. */
+export function takingAdvice(settings: CommandSettings, folder: string, environment: string): string {
+  if (caller() === 'train') return 'save the policy. It is the last one; keep="best" returns the best one instead.'
+  const { env, set, network } = environmentFlags(settings, environment)
+  return `export the best policy: ${commandLine(['export', folder], { env, set, network, out: 'policy.safetensors' })}`
+}
+
 /**
  * The command that creates a run like this one, starting from the weights in `folder`. A launcher keeps its folder, and so replaces the run
  * on its hosts.

@@ -55,5 +55,6 @@ export function untilTimesteps(until: GivenSettings['until'], assigned: Assigned
   const steps = timestepsIn(assigned)
   if (steps === undefined) return until
   if (until === undefined) return { kind: 'steps', steps }
+  if (until.kind === 'plateau') return { kind: 'steps', steps, plateau: true }
   return (until.kind === 'solved' || until.kind === 'success') && until.total === undefined ? { steps, ...until } : until
 }

@@ -50,6 +50,9 @@ export function withInstances(start: () => Worker): Worker {
   return worker
 }
 
+/** One promise for each thread that is ending. A listener for every caller would make Node warn of a leak. */
+const exits = new WeakMap<Worker, Promise<unknown>>()
+
 /**
  * Asks a thread to close its instances and exit. Terminates the thread once `graceMs` has passed and it is no longer closing any. Resolves
  * when the thread has exited.
@@ -66,7 +69,8 @@ export async function endThread(worker: Worker, graceMs: number): Promise<void> 
     void worker.terminate()
   }
   const watch = setInterval(look, ENDING_POLL_MS)
-  const exited = new Promise((resolve) => worker.once('exit', resolve))
+  const exited = exits.get(worker) ?? new Promise((resolve) => worker.once('exit', resolve))
+  exits.set(worker, exited)
   look()
   await exited
   clearInterval(watch)

@@ -13,9 +13,21 @@ const WAYS = {
 }
 
 /** @param {LinkedStatus} standing */
-export function showCooperation({ peers, way = 'averaging', cooperation, rounds, group, collecting, forecast, search }) {
+export function showCooperation({
+  peers,
+  way = 'averaging',
+  cooperation,
+  rounds,
+  group,
+  collecting,
+  forecast,
+  search,
+  stopped,
+  contributions,
+}) {
+  byId('swarm-card').hidden = stopped === true
   const alone = !peers.some(({ state }) => state === 'alive')
-  const together = !alone ? WAYS[way] : peers.length === 0 ? 'No other peers yet' : 'No other peer is alive'
+  const together = !alone ? WAYS[way] : peers.length === 0 && !contributions ? 'No other peers yet' : 'No other peer is alive'
   write(byId('swarm-way'), search === undefined ? together : WAYS.search)
   // Where this peer shares no rollouts, the forecast would repeat the reason.
   const reasons = [cooperation, (group?.times ?? collecting) === undefined ? undefined : forecast].filter((text) => text !== undefined)

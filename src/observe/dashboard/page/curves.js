@@ -82,6 +82,11 @@ export class Curves {
     this.#later(['returns'])
   }
 
+  /** The last value of a statistic. @param {string} key */
+  latest(key) {
+    return this.#points.findLast(({ statistics }) => key in statistics)?.statistics[key]
+  }
+
   /** Charts of a search, in places that its panel has made. @param {readonly Chart[]} charts */
   showSearch(charts) {
     this.#search = charts

@@ -112,6 +112,8 @@ function describe(event) {
       return event.path
     case 'solved':
       return `mean return ${mean(event.returnMean)} after ${count(event.steps)} steps`
+    case 'summary':
+      return event.lines.join(' ')
     case 'stopped':
       return event.reason
     default:

@@ -6,9 +6,11 @@ import { sure } from './dialogs.js'
 import { Events } from './events.js'
 import { byId, compact, count, mean, percent, short, write } from './format.js'
 import { learnPeers, peerLabel } from './names.js'
+import { SUCCESS_RATE } from './panels.js'
 import { PeerTable, showFailed } from './peers.js'
 import { Policy } from './policy.js'
 import { Swarm } from './swarm.js'
+import { returnOfRun, showWholeRun, stateOfOthers } from './whole-run.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
 /** @typedef {import('../history.ts').TimedEvent} TimedEvent */
@@ -91,6 +93,7 @@ function show(standing) {
   write(byId('run-line'), parts.filter(Boolean).join(' · '))
   byId('invite-trust').hidden = standing.trusts !== 'invited'
   showFigures(standing)
+  showWholeRun(standing)
   showCooperation(standing)
   showFailed(standing)
   swarm.show(standing)
@@ -104,16 +107,18 @@ function show(standing) {
 function showFigures(standing) {
   const { peers, trusts, consensusDistance } = standing
   const alive = peers.filter((peer) => peer.state === 'alive')
-  const totals = peers.length === 0 ? undefined : standing.swarm
+  const { swarm: totals = standing, steps, stepsPerSecond } = standing
+  const trains = stateOfOthers(standing) === null
+  const isShared = trains && totals.steps !== steps
   const figures = {
-    return: mean(standing.returnMean),
-    success: percent(standing.successRate),
-    steps: compact(standing.steps),
-    episodes: `${count(standing.episodes)} episodes`,
-    'swarm-steps': totals === undefined ? '' : `all peers: ${compact(totals.steps)} steps`,
-    rate: compact(standing.stepsPerSecond),
-    updates: `${count(standing.updates)} updates so far`,
-    'swarm-rate': typeof totals?.stepsPerSecond !== 'number' ? '' : `all peers: ${compact(totals.stepsPerSecond)}/s`,
+    return: mean(returnOfRun(standing)),
+    success: percent(standing.successRate ?? curves.latest(SUCCESS_RATE)),
+    steps: compact(totals.steps),
+    episodes: steps === 0 && !trains ? '' : `${count(standing.episodes)} episodes here`,
+    'swarm-steps': isShared ? `this peer: ${compact(steps)} steps` : '',
+    rate: compact(totals.stepsPerSecond),
+    updates: trains ? `${count(standing.updates)} updates so far` : '',
+    'swarm-rate': isShared && stepsPerSecond !== null ? `this peer: ${compact(stepsPerSecond)}/s` : '',
     peers: String(alive.length),
     known: `alive, of ${peers.length} known`,
     trusted: trusts === undefined || alive.length === 0 ? '' : `${alive.filter((peer) => peer.trusted).length} trusted`,
@@ -121,7 +126,8 @@ function showFigures(standing) {
     apart: apart(consensusDistance),
   }
   for (const [name, text] of Object.entries(figures)) write(byId(`tile-${name}`), text)
-  for (const place of document.querySelectorAll('[data-needs-peers]')) place.toggleAttribute('hidden', peers.length === 0)
+  for (const place of document.querySelectorAll('[data-needs-peers]'))
+    place.toggleAttribute('hidden', peers.length === 0 || standing.stopped === true)
 }
 
 function showState() {
@@ -150,6 +156,8 @@ function apart(distance) {
 
 /** @param {LinkedStatus | null} standing */
 function doing(standing) {
+  const ofOthers = standing && stateOfOthers(standing)
+  if (ofOthers) return ofOthers
   if (standing?.observing) return 'following, not learning'
   return standing?.relayedOnly ? 'learning alone: reached only through a relay' : 'learning'
 }

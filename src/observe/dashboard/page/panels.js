@@ -23,6 +23,7 @@ function statistic(key, title, about, scale = 'linear') {
 
 /** Of this peer. No algorithm reports all of them. */
 export const TRAINING = [
+  statistic('eval/mean_reward', 'Evaluation', 'Mean return with greedy actions, in the environment as it was given.'),
   statistic('game/exploitability', 'Exploitability', 'What a best response wins against the policy; 0 at an equilibrium.'),
   statistic('game/elo', 'Elo rating', "Against this peer's earlier snapshots; the untrained network has 0."),
   statistic('rollout/ep_len_mean', 'Episode length', 'Steps per episode, mean of the last 100 training episodes.'),
@@ -95,6 +96,7 @@ export const SWARM = [
 
 /** @param {Point} point @param {Point | undefined} before @param {'bytesIn' | 'bytesOut'} what */
 function rate(point, before, what) {
-  if (before === undefined || point.seconds <= before.seconds) return null
+  // A restart resets the counters.
+  if (before === undefined || point.seconds <= before.seconds || point[what] < before[what]) return null
   return (point[what] - before[what]) / (point.seconds - before.seconds)
 }

@@ -22,10 +22,10 @@ export class Returns {
   }
 
   /** @param {LinkedStatus} standing @param {number} seconds since the daemon began */
-  add({ peer, steps, returnMean, peers }, seconds) {
+  add({ peer, steps, returnMean, peers, contributions = [], stopped }, seconds) {
     this.#self = peer
-    for (const one of [{ id: peer, steps, returnMean }, ...peers]) {
-      if (one.steps === null || one.returnMean === null) continue
+    for (const one of [{ id: peer, steps, returnMean }, ...(stopped ? contributions : peers)]) {
+      if (one.id === null || one.steps === null || one.returnMean === null) continue
       const points = this.#points.get(one.id) ?? []
       const [lastSeconds = -1, lastSteps] = points.at(-1) ?? []
       if (lastSteps === one.steps) continue

@@ -217,6 +217,8 @@ export class ProgramLearner implements Learner {
   async setOthersSteps(): Promise<void> {}
 
   async setRunTime(): Promise<void> {}
+  async shortenSchedules(): Promise<void> {}
+  async restartEpisodeWindow(): Promise<void> {}
 
   async takeStart({ parameters, normalisers, scheduleSteps }: RoundStart): Promise<void> {
     for (let i = 0; i < parameters.length; i++) this.#pending[i]! += parameters[i]! - this.#replica[i]!

@@ -3,7 +3,7 @@
  * progress for ACTOR_HANG_MS, that evaluation rejects and the next one starts a new thread.
  */
 import { stepPatienceMs } from '../../../envs/source.ts'
-import type { EvaluationReturns, ReplicaEvaluator } from '../../../ports/evaluator.ts'
+import type { EvaluationPlan, EvaluationReturns, ReplicaEvaluator } from '../../../ports/evaluator.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { Replica } from '../../../ports/replica.ts'
 import { GrapevineError } from '../../../util/errors.ts'
@@ -23,7 +23,11 @@ export class ThreadEvaluator implements ReplicaEvaluator {
     this.#hangMs = stepPatienceMs(settings.environment.id, hangMs)
   }
 
-  async evaluate({ parameters, normalisers }: Pick<Replica, 'parameters' | 'normalisers'>, seed: number): Promise<EvaluationReturns> {
+  async evaluate(
+    { parameters, normalisers }: Pick<Replica, 'parameters' | 'normalisers'>,
+    seed: number,
+    plan?: EvaluationPlan,
+  ): Promise<EvaluationReturns> {
     if (this.#stopped) throw this.#error({ kind: 'ended' })
     if (this.#thread === null || this.#thread.isOver)
       this.#thread = new CalledThread('evaluator-worker', { workerData: this.#data, name: 'evaluator' }, (failure) => this.#error(failure))
@@ -31,7 +35,7 @@ export class ThreadEvaluator implements ReplicaEvaluator {
     const progress = () => Atomics.load(this.#data.beats, 0)
     const deadline = { progress, limitMs: this.#hangMs, pollMs: Math.min(ACTOR_WATCH_MS, this.#hangMs) }
     try {
-      return await thread.call('evaluate', [{ parameters, normalisers }, seed], { deadline })
+      return await thread.call('evaluate', [{ parameters, normalisers }, seed, plan], { deadline })
     } catch (error) {
       await thread.end(LEARNER_STOP_MS)
       throw error

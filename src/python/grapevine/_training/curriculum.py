@@ -1,4 +1,4 @@
-"""`now.set_attr`: writes the file that the workers follow (the bridge's attributes.py), and that a launcher copies to its hosts."""
+"""`now.set_attr` and `now.env_method`: writes the file that the workers follow (the bridge's attributes.py), and that a launcher copies to its hosts."""
 
 from __future__ import annotations
 
@@ -16,6 +16,9 @@ from .values import bridge
 # Of all values as JSON, which every worker and host reads again after each change.
 MOST_BYTES = 2**20
 
+# The ending of a method's name in the file.
+METHOD = "()"
+
 # Of the callback that is running. Statistics stay plain data, which people log and pickle.
 CURRENT: ContextVar[Curriculum] = ContextVar("curriculum")
 
@@ -26,8 +29,14 @@ class Curriculum:
     def __init__(self, path: Path, notes: Path) -> None:
         self.path, self._notes = path, notes
         self.values: dict[str, Any] = bridge("attributes").stored(path) if path.exists() else {}
+        #: The number of calls up to the last one that changed the environment.
+        self.changed_at = 0
+
+    def call(self, name: str, args: tuple[Any, ...], kwargs: dict[str, Any]) -> None:
+        self.set(f"{name}{METHOD}", (args, kwargs))
 
     def set(self, name: str, value: Any) -> None:
+        name = str(name)
         self._require_known(name)
         try:
             plain = bridge("attributes").encoded(value)
@@ -39,6 +48,8 @@ class Curriculum:
         values = {**{other: kept for other, kept in self.values.items() if other != name}, name: [calls + 1, plain]}
         if len(json.dumps(values)) > MOST_BYTES:
             raise ValueError(f"With {name!r}, the values of set_attr are larger than {MOST_BYTES >> 20} MiB; set an index into the environment's own data.")
+        if name.endswith(METHOD) or name not in self.values or json.dumps(self.values[name][1]) != json.dumps(plain):
+            self.changed_at = sum(count for count, _ in values.values())
         self.values = values
 
     @contextlib.contextmanager
@@ -58,6 +69,9 @@ class Curriculum:
             raise TypeError("set_attr needs an environment in Python, and this one is built in or in TypeScript; for an id, give gymnasium.make(ID).")
         names = json.loads(note.read_bytes())
         if names is not None and name not in names:
-            close = difflib.get_close_matches(str(name), names, 1)
+            close = difflib.get_close_matches(str(name), [one for one in names if one.endswith(METHOD) == name.endswith(METHOD)], 1)
+            if name.endswith(METHOD):
+                nearby = f"; did you mean {close[0]}?" if close else "."
+                raise AttributeError(f"The environment and its wrappers have no method {name}{nearby}")
             advice = f"did you mean {close[0]!r}?" if close else "create it in __init__."
             raise AttributeError(f"The environment and its wrappers have no attribute {name!r} that can be set; {advice}")

@@ -71,9 +71,9 @@ def _export_of_checkpoint(path: Path, checkpoint: bytes) -> bytes | None:
         return None
 
 
-def exported(path: Path, environment: Environment | None) -> bytes:
-    """The newest policy of a data folder, or that of a checkpoint. `environment` has its spaces; None: it is built in, or an id."""
-    words = ["export", os.path.abspath(path), "--of", "self"]
+def exported(path: Path, environment: Environment | None, of: str = "self") -> bytes:
+    """The newest or "best" policy of a data folder, or that of a checkpoint. `environment` has its spaces; None: it is built in, or an id."""
+    words = ["export", os.path.abspath(path), "--of", of]
     return answer(lambda folder: [*words, "--out", str(folder / "out"), *_flags(environment, folder)], remarks=False).out
 
 

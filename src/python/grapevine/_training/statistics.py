@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from .curriculum import CURRENT
+from .curriculum import CURRENT, Curriculum
 
 
 def info_metrics(said: Mapping[str, Any]) -> dict[str, Any]:
@@ -17,7 +17,7 @@ def info_metrics(said: Mapping[str, Any]) -> dict[str, Any]:
 
 @dataclass(frozen=True)
 class Statistics:
-    """How training stands, as a callback gets it. Means are over the last 100 episodes, and None before the first has ended."""
+    """How training stands, as a callback gets it. Means are over the last 100 episodes since `set_attr` changed a value, and None before the first has ended."""
 
     #: Environment steps of this peer, with those of earlier calls in the same data folder.
     steps: int
@@ -39,6 +39,10 @@ class Statistics:
     dashboard: str | None
     #: What others give as `join`. It makes them trusted peers, so keep it out of logs.
     invitation: str | None = field(repr=False)
+    #: The mean return of the latest evaluation with greedy actions, on the environment as it was given. None before the first.
+    eval_mean: float | None = None
+    #: This peer's steps at that evaluation.
+    eval_steps: int | None = None
 
     def set_attr(self, name: str, value: Any) -> None:
         """
@@ -46,10 +50,56 @@ class Statistics:
         instances that are created later, and when the run is continued. Evaluations keep the environment as it was given.
         Raises AttributeError for a name that neither the environment nor a wrapper has, and TypeError for a value that is no plain data.
         """
-        curriculum = CURRENT.get(None)
-        if curriculum is None:
-            raise RuntimeError("No callback is running in this thread; call set_attr inside the callback of train().")
-        curriculum.set(name, value)
+        _curriculum("set_attr").set(name, value)
+
+    def env_method(self, name: str, *args: Any, **kwargs: Any) -> None:
+        """
+        Calls a method of every training instance, when `set_attr` would set an attribute. Nothing is returned. An instance gets only the
+        latest call of each method, and so does one that is created later. The arguments must be plain data.
+        """
+        _curriculum("env_method").call(name, args, kwargs)
+
+
+def _curriculum(method: str) -> Curriculum:
+    curriculum = CURRENT.get(None)
+    if curriculum is None:
+        raise RuntimeError(f"No callback is running in this thread; call {method} inside the callback of train().")
+    return curriculum
+
+
+@dataclass(frozen=True)
+class Summary:
+    """What a run has achieved, as `policy.summary` has it. It describes the last policy, also with `keep="best"`."""
+
+    #: The mean return, and the standard deviation over `episodes` episodes. None if no episode has ended.
+    mean: float | None
+    std: float | None
+    #: The mean returns of random actions and of the best of a few constant actions. None if they were not measured.
+    random_mean: float | None
+    constant_mean: float | None
+    #: Whether the policy beats both beyond noise. None if they were not measured.
+    learned: bool | None
+    #: Whether the return was still rising. None if there were too few measurements.
+    improving: bool | None
+    #: Of all trusted peers.
+    steps: int
+    #: "steps", "minutes", "plateau", "solved", "success" or "stopped".
+    reason: str
+    episodes: int
+    #: "evaluation" for greedy actions, or "training" for the last training episodes.
+    source: str
+    #: The same in sentences, with a next step.
+    text: str = field(repr=False)
+
+    def __str__(self) -> str:
+        return self.text
+
+
+def summary_of(said: Mapping[str, Any]) -> Summary:
+    """From the daemon's event `summary`."""
+    mean, std, random, constant = (None if said[name] is None else float(said[name]) for name in ("mean", "std", "randomMean", "constantMean"))
+    same = {name: said[name] for name in ("learned", "improving", "steps", "reason", "episodes", "source")}
+    return Summary(mean, std, random, constant, text="\n".join(said["lines"]), **same)
 
 
 @dataclass(frozen=True)

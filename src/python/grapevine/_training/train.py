@@ -26,7 +26,7 @@ from .display import Display
 from .environment import VECTOR_CALL, Environment, EnvLike, environment_of
 from .errors import Raised, TrainingError, with_class_names
 from .signals import before_termination
-from .statistics import Statistics, info_metrics
+from .statistics import Statistics, Summary, info_metrics, summary_of
 from .zoo_entry import id_for_entry
 
 # Exit codes: done, and a limit came before the goal of `until`.
@@ -54,6 +54,7 @@ def train(
     callback: Callable[[Statistics], object] | None = None,
     demonstrations: Any = None,
     until: str | None = None,
+    keep: str = "last",
     hosts: str | os.PathLike[str] | Sequence[str] | None = None,
     requirements: str | os.PathLike[str] | None = None,
     join: str | Sequence[str] | None = None,
@@ -84,10 +85,11 @@ def train(
         these is recognised without it, and sets `n_envs`
     data_dir: where checkpoints are kept; a run that is there is continued. By default a new folder in ~/.grapevine
     callback: called with `Statistics` up to four times a second, and at the end. Training ends when it returns False, and
-        `now.set_attr(name, value)` changes the environment
+        `now.set_attr(name, value)` or `now.env_method(name, ...)` changes the environment
     demonstrations: episodes from which the policy is cloned first: those of `grapevine.record`, an .npz file or its arrays, a list of trajectories
         (such as the imitation library's), a Stable-Baselines3 replay buffer, or a local Minari dataset or its id
-    until: an earlier end: "solved" (see `threshold=`) or "success=0.9"
+    until: an earlier end: "solved" (see `threshold=`), "success=0.9", or "plateau" when evaluations have stopped improving
+    keep: the policy to return: the "last", or the "best" by evaluations. `policy.summary` says whether the run worked
     hosts: machines that also train, reached by ssh: ["a", "b:4", "c python=~/rl/bin/python"], or a file of such entries
     requirements: a requirements file, which each host installs, with Node, into a virtual environment below ~/.grapevine
     join: the invite token or address of a run to take part in, which then decides algorithm, seed and hyperparameters
@@ -106,6 +108,8 @@ def train(
     """
     if callback is not None and not callable(callback):
         raise TypeError(f"callback must be a function that takes grapevine.Statistics, not {callback!r}.")
+    if keep not in ("last", "best"):
+        raise ValueError(f'keep must be "last" or "best", not {keep!r}.')
     if steps is not None and total_steps is not None:
         raise TypeError("train() takes either steps= (of each peer) or total_steps= (of all peers together); leave one out.")
     if config is not None and not isinstance(config, (str, os.PathLike, Mapping)):
@@ -144,7 +148,7 @@ def train(
             request["registeredId"] = id_for_entry(environment, request["config"])
             call.check.begin()
             command.say({**request, "env": env_flag, "set": environment.sets(), "threshold": environment.threshold, "dataDir": str(folder)})
-            return call.result()
+            return call.result(keep)
         finally:
             call.end()
             if data_dir is None and not (folder / "checkpoints").exists():
@@ -172,8 +176,12 @@ class _Call:
         self._latest: Message | None = None
         self._told_steps = 0
         self._raised: list[Raised] = []
+        self._evaluated: dict[str, Any] = {}
+        self._summary: Summary | None = None
+        #: The last figures that had episodes.
+        self._with_episodes: Message | None = None
 
-    def result(self) -> Policy:
+    def result(self, keep: str) -> Policy:
         try:
             self._follow()
         except KeyboardInterrupt:
@@ -195,8 +203,14 @@ class _Call:
             goal = f'until="{self._keywords["until"]}"' if "until" in self._keywords else "its goal"
             self._display.warn(f"Training ended at its limit, before {goal} was reached.")
         folder = Path(self._ready["dataDir"])
-        policy = policy_of(saved.kept_export(folder) or saved.exported(folder, self._environment))
-        policy.data_dir, policy._env = str(folder), self._environment
+        # The export that a search leaves is already its best candidate.
+        if keep == "best" and "search" not in self._keywords:
+            policy = policy_of(saved.exported(folder, self._environment, "best"))
+        else:
+            policy = policy_of(saved.kept_export(folder) or saved.exported(folder, self._environment))
+        policy.data_dir, policy._env, policy.summary = str(folder), self._environment, self._summary
+        if self._summary is not None:
+            self._display.line(with_class_names(self._summary.text))
         if spaces := self._command.spaces():
             policy.play_in(spaces)
         return policy
@@ -233,7 +247,7 @@ class _Call:
             if not self._command.is_behind or time.monotonic() - told_at > CATCHING_UP_SECONDS:
                 self._tell()
                 told_at = time.monotonic()
-        self._tell()
+        self._tell(is_last=True)
 
     def _take(self, message: Message) -> None:
         event = message["event"]
@@ -249,6 +263,10 @@ class _Call:
             self._display.steps = message["steps"]
         elif event == "progress":
             self._latest = message
+        elif event == "evaluation" and message["deterministic"] is not None:
+            self._evaluated = {"eval_mean": float(message["deterministic"]), "eval_steps": message["steps"]}
+        elif event == "summary":
+            self._summary = summary_of(message)
         elif event == "line":
             self._display.line(message["text"])
         elif event == "host":
@@ -256,8 +274,8 @@ class _Call:
             (self._display.warn if is_bad else self._display.line)(f"host {message['host']}: {with_class_names(message['message'])}")
         elif event == "warning" and message["code"] == "host_exception":
             self._display.warn(f"{with_class_names(message['message'])}\n{message.get('traceback', '')}".rstrip())
-        # An exception that only rules out hindsight replay did not happen in an instance that trains.
-        elif event == "warning" and message["code"] == "no_hindsight":
+        # These exceptions did not happen in an instance that trains.
+        elif event == "warning" and message["code"] in ("no_hindsight", "evaluation_failed"):
             self._display.warn(with_class_names(message["message"]))
         # After an error, `end` stops the hosts.
         elif event == "warning" and not (message["code"] == "hosts_running" and self._command.error_code):
@@ -273,10 +291,18 @@ class _Call:
         else:
             self._stop()
 
-    def _tell(self) -> None:
+    def _tell(self, is_last: bool = False) -> None:
         latest, ready = self._latest, self._ready
         if latest is None or ready is None or latest["steps"] == self._told_steps:
             return
+        # After a change to the environment, the callback waits for the first episode of the changed one.
+        if self._with_episodes is not None and (latest["returnMean"] is None or latest["attributeCalls"] < self._curriculum.changed_at):
+            if self._curriculum.changed_at > 0 and not is_last:
+                return
+            means = {name: self._with_episodes[name] for name in ("returnMean", "successRate", "info") if name in self._with_episodes}
+            latest = {**latest, **means}
+        if latest["returnMean"] is not None:
+            self._with_episodes = latest
         self._told_steps = latest["steps"]
         now = Statistics(
             steps=latest["steps"],
@@ -290,6 +316,7 @@ class _Call:
             data_dir=ready["dataDir"],
             dashboard=ready["dashboard"],
             invitation=ready["invitation"],
+            **self._evaluated,
         )
         self._display.progress(now, latest.get("totalLeft"))
         with self._curriculum.open():

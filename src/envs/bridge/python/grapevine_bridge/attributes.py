@@ -17,6 +17,9 @@ from .caller import note_attributes
 # An instance takes new values before its next reset, or after one to two times so many steps of an episode that does not end.
 PATIENCE_STEPS = 1_000
 
+# A name with this ending stands for a call of that method. Its value is the positional and the keyword arguments.
+METHOD = "()"
+
 COLLECTIONS: dict[str, Any] = {"list": list, "tuple": tuple, "set": set, "frozenset": frozenset, "dict": dict}
 
 
@@ -108,11 +111,23 @@ class Attributes:
 def set_attribute(env: Any, name: str, value: Any) -> None:
     layers = list(_layers(env))
     # One that `reset` creates is not there yet.
-    setattr(next((layer for layer in layers if name in dir(layer)), layers[-1]), name, value)
+    set_or_call(next((layer for layer in layers if name.removesuffix(METHOD) in dir(layer)), layers[-1]), name, value)
+
+
+def set_or_call(holder: Any, name: str, value: Any) -> None:
+    if name.endswith(METHOD):
+        getattr(holder, name.removesuffix(METHOD))(*value[0], **value[1])
+    else:
+        setattr(holder, name, value)
 
 
 def settable_names(env: Any) -> Iterator[str]:
-    return (name for layer in _layers(env) for name in dir(layer) if _is_settable(layer, name))
+    for layer in _layers(env):
+        for name in dir(layer):
+            if _is_settable(layer, name):
+                yield name
+            if not name.startswith("__") and inspect.isroutine(inspect.getattr_static(layer, name, None)):
+                yield name + METHOD
 
 
 def _layers(env: Any) -> Iterator[Any]:

@@ -10,7 +10,7 @@ from typing import Any
 import gymnasium
 import numpy
 
-from ..attributes import set_attribute, settable_names
+from ..attributes import METHOD, set_attribute, set_or_call, settable_names
 from ..mask_sources import MASK, METHOD
 from ..refusal import Refusal
 from ..unsaved import statistics_in
@@ -133,12 +133,15 @@ class Driver:
     def set_attr(self, name: str, value: Callable[[], Any]) -> None:
         """`value` returns a new copy each time."""
         has_singles = self._has_instances or self._has_processes
-        holder = next((layer for layer in self.layers[: -1 if has_singles else None] if name in dir(layer)), None)
+        holder = next((layer for layer in self.layers[: -1 if has_singles else None] if name.removesuffix(METHOD) in dir(layer)), None)
         if holder is not None or not has_singles:
-            setattr(self.layers[-1] if holder is None else holder, name, value())
+            set_or_call(self.layers[-1] if holder is None else holder, name, value())
         elif self._has_instances:
             for env in self.instances():
                 set_attribute(env, name, value())
+        elif name.endswith(METHOD):
+            args, kwargs = value()
+            self._call(name.removesuffix(METHOD), *args, **kwargs)
         elif all(self._call("has_wrapper_attr", name)):
             self._call("set_wrapper_attr", name, value())
         else:
@@ -171,9 +174,9 @@ class Driver:
             raise refusal(f"{self.name} {reason}", 'set metadata["autoreset_mode"] to a gymnasium.vector.AutoresetMode')
         return mode
 
-    def _call(self, method: str, *arguments: Any) -> list[Any]:
+    def _call(self, method: str, *arguments: Any, **keywords: Any) -> list[Any]:
         inner = self.layers[-1]
-        return list((inner.env_method if has_base(type(inner), "VecEnv") else inner.call)(method, *arguments))
+        return list((inner.env_method if has_base(type(inner), "VecEnv") else inner.call)(method, *arguments, **keywords))
 
     def _seeded(self, seed: int | None) -> int | None:
         """The seed to pass on. An EnvPool takes one only in its constructor, so the pool is replaced."""

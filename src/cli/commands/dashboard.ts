@@ -1,0 +1,46 @@
+/** `grapevine dashboard [FOLDER]`: serves the dashboard of a run on loopback until Ctrl-C, whether or not the run is still training. */
+import { resolve } from 'node:path'
+import { GrapevineError } from '../../util/errors.ts'
+import { type AddCommand, examples } from '../command.ts'
+import { DONE } from '../exit.ts'
+
+export const addDashboard: AddCommand = (program, { io }, finish) => {
+  const command = program
+    .command('dashboard')
+    .description("Open a run's dashboard, also after the run has ended.")
+    .argument('[folder]', 'a data folder (that of the latest run)')
+    .option('--data-dir <folder>', 'the same as naming the folder')
+    .option('--json', 'print one JSON object')
+    .addHelpText('after', examples('grapevine dashboard', 'grapevine dashboard ./night'))
+  command.action(async (named: string | undefined, { dataDir, json }: { dataDir?: string; json?: boolean }) => {
+    const [{ listRuns }, { viewRun }, { serveDashboard }, { newToken }] = await Promise.all([
+      import('../runs/listing.ts'),
+      import('../pages/run-view.ts'),
+      import('../../observe/dashboard/server.ts'),
+      import('../../observe/dashboard/guard.ts'),
+    ])
+    const folder = named ?? dataDir ?? (await listRuns([])).runs[0]?.folder
+    if (folder === undefined)
+      throw new GrapevineError('no_run', 'local', 'There is no run in the default folders or in this one; name a data folder.')
+    const leaving = new AbortController()
+    const left = new Promise((done) => leaving.signal.addEventListener('abort', done))
+    const release = io.onLeave(() => leaving.abort())
+    try {
+      const dashboard = await serveDashboard(
+        await viewRun(resolve(folder), folder, io, leaving.signal),
+        { host: '127.0.0.1', port: 0 },
+        newToken(),
+      )
+      const { url } = dashboard
+      io.out.write(
+        json ? `${JSON.stringify({ url, folder: resolve(folder) })}\n` : `The dashboard of ${folder} is at ${url} until Ctrl-C.\n`,
+      )
+      await left
+      await dashboard.close()
+    } finally {
+      leaving.abort()
+      release()
+    }
+    finish(DONE)
+  })
+}

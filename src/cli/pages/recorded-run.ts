@@ -1,0 +1,71 @@
+/** A run as its data folder has recorded it, with what was fetched from its hosts. Nothing here writes. */
+import { addCurves, loadHostRecords, type PeerRecord } from '../../daemon/host-records.ts'
+import type { PeerStatus } from '../../observe/events.ts'
+import { RunRecord } from '../../observe/reports/run-record.ts'
+import { contributionsOf, ofWholeRun, summaryOfHosts } from '../../observe/whole-run.ts'
+import type { Storage } from '../../ports/storage.ts'
+import type { Contribution } from '../../ports/summary.ts'
+import { listCheckpoints } from '../../store/checkpoints.ts'
+import { launchedRows } from '../../store/hosts.ts'
+import { listRecords } from '../../store/records.ts'
+import { loadSteps } from '../../store/steps.ts'
+import { exportAdvice } from '../hosts/status.ts'
+
+/** The record of the folder's most recently saved run, and the first digits of that run's id. Null if there is none. */
+export async function recordedRun(storage: Storage): Promise<{ readonly run: string; readonly record: RunRecord } | null> {
+  const [records, [saved]] = [await listRecords(storage), await listCheckpoints(storage)]
+  const found = records.find(({ run }) => run === (saved?.run ?? run))
+  const bytes = found && (await storage.read(found.name))
+  return bytes ? { run: found.run, record: RunRecord.decode(bytes) } : null
+}
+
+/**
+ * The record to show, with the return curves of all peers added. If the launcher made under half the steps of the furthest launched peer,
+ * that peer's record is used, and the peer is returned as `host`.
+ */
+export function withHostCurves(own: RunRecord | null, hosts: readonly PeerRecord[]): { record: RunRecord | null; host: PeerRecord | null } {
+  const stepsOf = (record: RunRecord | null) => record?.curves.points.at(-1)?.steps ?? 0
+  const [host, ...others] = hosts.toSorted((a, b) => stepsOf(b.record) - stepsOf(a.record))
+  if (host === undefined || 2 * stepsOf(own) >= stepsOf(host.record)) {
+    if (own !== null) addCurves({ record: own, clockAheadSeconds: 0 }, hosts)
+    return { record: own, host: null }
+  }
+  addCurves(host, others)
+  return { record: host.record, host }
+}
+
+/** The curves to show of a run, and the id of the peer whose record they are from. */
+export async function curvesOfRun(storage: Storage, run: string, own: RunRecord): Promise<{ record: RunRecord; peer: string }> {
+  const { record, host } = withHostCurves(own, await loadHostRecords(storage, run))
+  return { record: record ?? own, peer: host?.id ?? own.run?.peer ?? '' }
+}
+
+/**
+ * The last recorded status of the folder's peer, widened to the whole run with what the hosts last said. Null if none was recorded.
+ * `unreached` names the launched peers whose hosts did not answer.
+ */
+export async function statusOfRun(
+  storage: Storage,
+  run: string,
+  own: RunRecord | null,
+  folder: string,
+  unreached: readonly string[] = [],
+): Promise<PeerStatus | null> {
+  const recorded = own?.standing?.status
+  if (recorded === undefined) return null
+  const launched = await launchedRows(storage, run)
+  // Nobody hears the peers now, so only their hosts can say which are running.
+  const peers = recorded.peers.map((peer) => (peer.state === 'alive' ? { ...peer, state: 'silent' as const } : peer))
+  const status = { ...recorded, peers, launched, stepsPerSecond: null, swarm: { steps: recorded.swarm?.steps ?? 0, stepsPerSecond: null } }
+  const stateOf = ({ id, name, state }: Contribution): Contribution['state'] => {
+    if (id === recorded.peer) return 'finished'
+    if (unreached.includes(name ?? '')) return 'unknown'
+    return launched.some((row) => row.id === id && row.state === 'running') ? 'running' : state
+  }
+  const contributions = contributionsOf(status, await loadSteps(storage, run)).map((each) => ({ ...each, state: stateOf(each) }))
+  const whole = ofWholeRun(status, contributions)
+  const isOver = contributions.every(({ state }) => state === 'finished' || state === 'failed')
+  const ofHosts = summaryOfHosts(launched, whole.swarm!.steps, isOver, exportAdvice(folder, recorded.environment))
+  const isBehind = launched.some(({ steps = 0 }) => steps > 2 * recorded.steps)
+  return ofHosts !== undefined && (isBehind || !recorded.summary) ? { ...whole, summary: ofHosts } : whole
+}

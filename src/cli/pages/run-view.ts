@@ -1,0 +1,90 @@
+/**
+ * The dashboard's source for `grapevine dashboard`: a run as its data folder, its daemon and its hosts describe it. It writes nothing into
+ * the folder. What the hosts answer is kept in memory.
+ */
+import { pastOf } from '../../daemon/host-records.ts'
+import { LOGIN_PERIOD_MS } from '../../launch/asking/limits.ts'
+import type { Observed } from '../../observe/dashboard/source.ts'
+import type { PeerEvent, PeerStatus } from '../../observe/events.ts'
+import { liveStatus } from '../../observe/terminal/terminal.ts'
+import { MemoryStorage } from '../../platform/inline/storage.ts'
+import { systemClock } from '../../platform/node/clock.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
+import type { Storage } from '../../ports/storage.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { hostsOf, liveStatusOf, tellProblems } from '../hosts/whole-run.ts'
+import type { Io } from '../io.ts'
+import { curvesOfRun, recordedRun, statusOfRun } from './recorded-run.ts'
+
+/** Milliseconds between two looks at a running daemon, which is how often it reports by itself. */
+const LOOK_MS = 2_000
+
+/** Follows the run until `signal` aborts. Throws `no_run` if the folder has no record of one. */
+export async function viewRun(folder: string, typed: string, io: Io, signal: AbortSignal): Promise<Observed> {
+  const storage = readOnly(folderStorage(folder))
+  const found = await recordedRun(storage)
+  if (!found?.record.standing || found.record.run === null)
+    throw new GrapevineError('no_run', 'local', `There is no record of a run in ${folder}; name the data folder of one that has trained.`)
+  const { run, record: own } = found
+  const at = { path: folder, run }
+  const hosts = await hostsOf(at, io, signal, storage)
+  await hosts?.visit(
+    hosts.hosts.filter(({ known }) => !known.isFinal),
+    (host, link) => host.fetchRecords(link),
+  )
+  tellProblems(hosts?.hosts.map((host) => host.standing()) ?? [], io)
+  const { record, peer } = await curvesOfRun(storage, run, own)
+  let statistics = record.curves.points.at(-1)?.statistics ?? {}
+  let isLive = false
+  const look = async (asksHosts: boolean): Promise<PeerStatus> => {
+    const live = await liveStatusOf(at)
+    const latest = (await recordedRun(storage))?.record ?? own
+    isLive = live !== null
+    if (live !== null && !live.observing) statistics = latest.curves.points.at(-1)?.statistics ?? {}
+    if (live !== null) return live
+    if (asksHosts) await hosts?.ask()
+    const unreached = hosts?.hosts.flatMap(({ problem, known }) => (problem === null ? [] : known.peers.map(({ name }) => name)))
+    return { ...((await statusOfRun(storage, run, latest, typed, unreached)) ?? own.standing!.status), stopped: true }
+  }
+  let status = await look(false)
+  const listeners = new Set<(event: PeerEvent) => void>()
+  const follow = async () => {
+    for (;;) {
+      await systemClock.sleep(isLive ? LOOK_MS : LOGIN_PERIOD_MS, signal)
+      // A folder or host that cannot be read just now keeps its last state on the page.
+      status = await look(true).catch(() => status)
+      const { bytesIn = 0, bytesOut = 0 } = status.counters
+      if (isLive || status.contributions?.some(({ state }) => state === 'running'))
+        for (const listener of listeners) listener({ ...status, ...liveStatus(status), event: 'stats', bytesIn, bytesOut })
+    }
+  }
+  // The loop ends by rejecting when the signal aborts.
+  follow().catch(() => undefined)
+  return {
+    status: () => status,
+    statistics: () => statistics,
+    learnerCpuMs: () => null,
+    facts: { manifest: own.run!.manifest, settings: own.run!.settings },
+    invitation: () => null,
+    past: pastOf(record, peer),
+    links: null,
+    on(listener) {
+      listeners.add(listener)
+      return () => listeners.delete(listener)
+    },
+    commands: {},
+    watch: null,
+  }
+}
+
+/** Reads from `folder`, and keeps all writes in memory. */
+function readOnly(folder: Storage): Storage {
+  const memory = new MemoryStorage()
+  return {
+    read: async (name) => (await memory.read(name)) ?? folder.read(name),
+    list: async (name) => [...new Set([...(await folder.list(name)), ...(await memory.list(name))])].sort(),
+    write: (...call) => memory.write(...call),
+    append: (...call) => memory.append(...call),
+    remove: (name) => memory.remove(name),
+  }
+}

@@ -1,0 +1,34 @@
+/** Decides whether a daemon evaluates its policy, and whether it may play baselines. */
+import { hasIndex } from '../envs/indexed.ts'
+import { sourceOf } from '../envs/source.ts'
+import { trainedInstances } from '../learn/collect/instances.ts'
+import { TIME_SHARE } from '../peer/evaluating/limits.ts'
+import type { EvaluationChoice } from '../peer/peer.ts'
+import { learnerSettings, type Run } from '../peer/run/run.ts'
+import type { PeerId } from '../ports/network.ts'
+import type { PeerSettings } from '../settings/settings.ts'
+import { flag } from '../util/advice.ts'
+import { GrapevineError } from '../util/errors.ts'
+
+const REAL_SYSTEM = 'an environment with a single instance or with {index} may be a real system'
+
+/** The evaluations of this peer, or why it has none. Throws `usage` if the run's end needs evaluations that the user has not allowed. */
+export function evaluationOf(run: Run, settings: PeerSettings, self: PeerId): EvaluationChoice | string {
+  const { manifest, environment, joined } = run
+  const { evalEvery: everySteps, observe, until } = settings
+  if (observe) return 'this peer only follows the run'
+  if (manifest.program || environment === null || sourceOf(environment.id).kind === 'program') return 'your own loop steps the environment'
+  if (everySteps === 0) return `${flag('eval-every', 0)} turns evaluations off`
+  if (everySteps === null && manifest.search !== undefined) return 'a search scores its own candidates'
+  const learner = learnerSettings(manifest, settings, self, joined)
+  const mayBeReal = trainedInstances(learner.environment.id, learner.algorithm).instances === 1 || hasIndex(learner.environment.options)
+  const endsAtPlateau = 'plateau' in until
+  if (mayBeReal && everySteps === null) {
+    if (!endsAtPlateau) return `${REAL_SYSTEM}; ${flag('eval-every')} allows a further instance`
+    const message = `${flag('until', 'plateau')} plays random and constant actions in a further instance, and ${REAL_SYSTEM}; add ${flag('eval-every')} to allow that.`
+    throw new GrapevineError('usage', 'local', message)
+  }
+  const playsBaselines = (!mayBeReal || endsAtPlateau) && manifest.search === undefined
+  const timeShare = endsAtPlateau ? TIME_SHARE.plateau : TIME_SHARE.usual
+  return { everySteps, settings: learner, timeShare, playsBaselines }
+}

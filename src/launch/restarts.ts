@@ -1,0 +1,77 @@
+/** Restarts the peers of hosts that died or rebooted while their launcher runs. Peers that failed with an error are left alone. */
+import type { HostEvent } from '../observe/events.ts'
+import { systemClock } from '../platform/node/clock.ts'
+import { AGAIN, type HostContext, LaunchedHost } from './launched-host.ts'
+import { RESTARTS } from './limits.ts'
+
+type Steps = Readonly<Record<'prepare' | 'start', (host: LaunchedHost) => Promise<boolean>>>
+
+export class Restarts {
+  readonly #hosts: LaunchedHost[]
+  readonly #context: HostContext
+  readonly #signal: AbortSignal
+  readonly #steps: Steps
+  readonly #counts = new Map<string, number>()
+  readonly #underWay = new Map<string, Promise<void>>()
+
+  /** A host that is reached again replaces its entry in `hosts`. */
+  constructor(hosts: LaunchedHost[], context: HostContext, signal: AbortSignal, steps: Steps) {
+    this.#hosts = hosts
+    this.#context = context
+    this.#signal = signal
+    this.#steps = steps
+  }
+
+  /** Returns whether the host will be restarted. */
+  ask(down: LaunchedHost): boolean {
+    const { name } = down.host
+    if (this.#underWay.has(name)) return true
+    const count = this.#counts.get(name) ?? 0
+    if (count === RESTARTS.most) return false
+    this.#counts.set(name, count + 1)
+    // The wait rejects if the launcher stops, which is not an error.
+    const restart = this.#restart(down).catch(() => undefined)
+    this.#underWay.set(
+      name,
+      restart.finally(() => this.#underWay.delete(name)),
+    )
+    return true
+  }
+
+  /** Waits for the restarts that are under way, and resolves with whether there were any. */
+  async settled(): Promise<boolean> {
+    return (await Promise.all(this.#underWay.values())).length > 0
+  }
+
+  async #restart(down: LaunchedHost): Promise<void> {
+    const { emit } = this.#context
+    let failure: HostEvent | null = null
+    for (let attempt = 0; attempt < RESTARTS.attempts; attempt++) {
+      await systemClock.sleep(Math.min(RESTARTS.lastMs, RESTARTS.firstMs * 2 ** attempt), this.#signal)
+      let isReached = false
+      const heldBack = (event: HostEvent) => {
+        if (isReached) emit(event)
+        else failure = event
+      }
+      const host = new LaunchedHost(down.host, { ...this.#context, emit: heldBack })
+      const hangUp = () => void host.close()
+      this.#signal.addEventListener('abort', hangUp)
+      isReached = await this.#steps.prepare(host)
+      this.#signal.removeEventListener('abort', hangUp)
+      this.#signal.throwIfAborted()
+      if (!isReached) continue
+      this.#hosts[this.#hosts.indexOf(down)] = host
+      await down.close()
+      await this.#steps.start(host)
+      return
+    }
+    const { message = '' } = failure ?? {}
+    emit({
+      event: 'host',
+      host: down.host.name,
+      state: 'failed',
+      peers: [],
+      message: `it did not come back (${message}); ${AGAIN} tries again`,
+    })
+  }
+}

@@ -1,0 +1,61 @@
+/** Widens a peer's status to its whole run: all trusted peers, whether they are running or have finished. Pure functions. */
+import type { HostRow } from '../ports/hosts.ts'
+import type { Contribution, RunSummary } from '../ports/summary.ts'
+import type { PeerStatus } from './events.ts'
+import { summaryLines } from './summary-text.ts'
+
+const STATES: Readonly<Partial<Record<HostRow['state'], Contribution['state']>>> = { stopped: 'finished', failed: 'failed' }
+
+/** `stored` has the last known steps of other trusted peers, by id. A peer that is heard counts with its heartbeat. */
+export function contributionsOf(status: PeerStatus, stored: Readonly<Record<string, number>>): Contribution[] {
+  const all = new Map<string, Contribution>()
+  const add = (key: string, news: Contribution) => {
+    const { name = null, steps = 0, returnMean = null } = all.get(key) ?? {}
+    const isLater = news.steps >= steps
+    all.set(key, {
+      ...news,
+      name: news.name ?? name,
+      ...(!isLater && { steps }),
+      returnMean: (isLater ? news.returnMean : null) ?? returnMean,
+    })
+  }
+  const { peer, peerName = null, steps, returnMean, observing, launched = [] } = status
+  if (!observing || steps > 0) add(peer, { id: peer, name: peerName, state: observing ? 'finished' : 'running', steps, returnMean })
+  for (const [id, count] of Object.entries(stored))
+    if (count > 0) add(id, { id, name: null, state: 'unknown', steps: count, returnMean: null })
+  for (const { id, name, state, steps: made = 0, returnMean: last = null } of launched)
+    add(id ?? name, { id, name, state: STATES[state] ?? 'unknown', steps: made, returnMean: last })
+  for (const heard of status.peers) {
+    if (!heard.trusted || heard.observing || heard.steps === null) continue
+    const state = heard.state === 'alive' ? 'running' : heard.state === 'left' ? 'finished' : (all.get(heard.id)?.state ?? 'unknown')
+    add(heard.id, { id: heard.id, name: heard.name ?? null, state, steps: heard.steps, returnMean: heard.returnMean })
+  }
+  return [...all.values()]
+}
+
+/** `status` with the contributions of all peers, and with totals that include those that have finished. */
+export function ofWholeRun(status: PeerStatus, contributions: readonly Contribution[]): PeerStatus {
+  if (contributions.every(({ id }) => id === status.peer)) return status
+  const steps = Math.max(
+    status.swarm?.steps ?? 0,
+    contributions.reduce((sum, each) => sum + each.steps, 0),
+  )
+  return { ...status, contributions, swarm: { stepsPerSecond: status.swarm?.stepsPerSecond ?? null, steps } }
+}
+
+/**
+ * The summary of a run whose launcher does not train: that of the peer with the most steps, with the run's `steps`. It has a reason only
+ * if `isOver`. Undefined if no peer has a summary.
+ */
+export function summaryOfHosts(
+  peers: readonly Pick<HostRow, 'steps' | 'summary'>[],
+  steps: number,
+  isOver: boolean,
+  taking: string,
+): RunSummary | undefined {
+  const [furthest] = peers.filter(({ summary }) => summary).sort((a, b) => b.steps! - a.steps!)
+  if (furthest === undefined) return undefined
+  const { lines: own, ...theirs } = furthest.summary!
+  const figures = { ...theirs, steps, reason: isOver ? (theirs.reason ?? 'stopped') : null }
+  return { ...figures, lines: [...own.slice(0, 1), ...summaryLines(figures, '', taking).slice(1)] }
+}

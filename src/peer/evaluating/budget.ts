@@ -1,0 +1,62 @@
+/** Keeps evaluations within a share of the run's time, by choosing when they run and how many episodes they play. */
+import type { Clock } from '../../ports/clock.ts'
+import type { EvaluationPlan } from '../../ports/evaluator.ts'
+import type { Learner } from '../../ports/learner.ts'
+import { ACTING_MS, CUT, EPISODES, FINAL_TIME, SPACING, START_MS } from './limits.ts'
+
+export class EvaluationBudget {
+  readonly #clock: Clock
+  readonly #learner: Learner
+  readonly #share: number
+  readonly #beganAtMs: number
+  #spentMs = 0
+  /** The run's time at which the last evaluation began. */
+  #lastAtMs = 0
+
+  constructor(clock: Clock, learner: Learner, share: number) {
+    this.#clock = clock
+    this.#learner = learner
+    this.#share = share
+    this.#beganAtMs = clock.now()
+  }
+
+  get elapsedMs(): number {
+    return this.#clock.now() - this.#beganAtMs
+  }
+
+  /** The time that evaluations may take now. */
+  get leftMs(): number {
+    return this.#share * this.elapsedMs - (this.#spentMs || START_MS)
+  }
+
+  get finalMs(): number {
+    return Math.max(FINAL_TIME.leastMs, FINAL_TIME.share * this.elapsedMs)
+  }
+
+  /** The plan for an evaluation that is due now, or null. It leaves room for a second one, which confirms a new best. */
+  due(): EvaluationPlan | null {
+    const { elapsedMs } = this
+    if (elapsedMs - this.#lastAtMs < SPACING * elapsedMs) return null
+    const plan = this.plan((SPACING * this.#share * elapsedMs) / 2, this.leftMs / 2)
+    if (plan !== null) this.#lastAtMs = elapsedMs
+    return plan
+  }
+
+  /** A plan that takes about `wantedMs`. Null if even the smallest takes over `mostMs`, or no training episode has ended to judge by. */
+  plan(wantedMs: number, mostMs: number): EvaluationPlan | null {
+    const { lengthMean } = this.#learner.progress()
+    if (lengthMean === null) return null
+    const episodeMs = lengthMean * (ACTING_MS + (this.#learner.describe().machine?.step?.stepMs ?? 0))
+    const episodes = Math.min(EPISODES.most, Math.max(EPISODES.least, Math.floor(wantedMs / episodeMs)))
+    return episodes * episodeMs > mostMs ? null : { episodes, mostLength: Math.max(CUT.least, Math.ceil(CUT.times * lengthMean)) }
+  }
+
+  async spend(work: () => Promise<void>): Promise<void> {
+    const beganAtMs = this.#clock.now()
+    try {
+      await work()
+    } finally {
+      this.#spentMs += this.#clock.now() - beganAtMs
+    }
+  }
+}

@@ -1,0 +1,50 @@
+/**
+ * `--until plateau`. Once the policy has beaten the baselines and its evaluations have stopped rising, the schedules run to their ends in a
+ * short time, and the run ends. The peer that sees this first tells its trusted neighbours how long is left, and they pass it on.
+ */
+import { GrapevineError } from '../../util/errors.ts'
+import { Reader, Writer } from '../../wire/binary.ts'
+import { plateauProtocol } from '../../wire/protocol.ts'
+import type { Evaluations } from '../evaluations.ts'
+import type { PeerContext } from '../membership/context.ts'
+import { REQUEST_TIMEOUT_MS } from '../membership/limits.ts'
+import { ANNEALING_SHARE } from './limits.ts'
+import { isPlateau } from './verdict.ts'
+
+/** Milliseconds between two steps of the annealing, and between two attempts to tell a neighbour. */
+const STEP_MS = 250
+const TIME_BYTES = 8
+
+/** Resolves when the annealing is over. Rejects if the peer stops first. */
+export async function untilPlateau(context: PeerContext, evaluations: Evaluations | null): Promise<void> {
+  const { clock, learner, network, run, signal, trusted } = context
+  const [startedAtMs, protocol] = [clock.now(), plateauProtocol(run.id)]
+  const found = Promise.withResolvers<number>()
+  const told = new Set<string>()
+  signal.addEventListener('abort', () => found.reject(signal.reason), { once: true })
+  network.serve(protocol, TIME_BYTES, async (peer, bytes) => {
+    const leftMs = new Reader(bytes, (problem) => new GrapevineError('bad_message', 'peer', `An end was refused: ${problem}.`)).u53()
+    if (trusted.may(peer, 'give', 'time')) found.resolve(leftMs)
+    return new Uint8Array()
+  })
+  evaluations?.onEvaluated(() => {
+    const { learned, comparison, history } = evaluations
+    if (learned === true && isPlateau(history, Math.max(comparison!.random.mean, comparison!.constant.mean)))
+      found.resolve(ANNEALING_SHARE * (clock.now() - startedAtMs))
+  })
+
+  const annealingMs = await found.promise
+  const endMs = clock.now() + annealingMs
+  for (let leftMs = annealingMs; leftMs > 0; leftMs = endMs - clock.now()) {
+    const writer = new Writer(TIME_BYTES)
+    writer.u53(Math.round(leftMs))
+    for (const id of trusted.alive().filter((other) => !told.has(other))) {
+      told.add(id)
+      network
+        .request(id, protocol, writer.bytes, { maxResponseBytes: 0, timeoutMs: REQUEST_TIMEOUT_MS, signal })
+        .catch(() => told.delete(id))
+    }
+    await learner.shortenSchedules(Math.min(1, 1 - (leftMs - STEP_MS) / annealingMs))
+    await clock.sleep(STEP_MS, signal)
+  }
+}

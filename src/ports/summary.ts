@@ -1,0 +1,33 @@
+/** What a run has achieved, as the terminal, `status`, the dashboard, the report and Python's `policy.summary` show it. Plain JSON. */
+
+export interface RunSummary {
+  /** Where `mean` comes from: the last evaluation with greedy actions, or the last training episodes, which include exploration. */
+  readonly source: 'evaluation' | 'training'
+  /** The mean return of `episodes` episodes, and their standard deviation. Null if no episode has ended. */
+  readonly mean: number | null
+  readonly std: number | null
+  readonly episodes: number
+  /** The mean returns of random actions and of the best of a few constant actions. Null if they were not measured. */
+  readonly randomMean: number | null
+  readonly constantMean: number | null
+  /** Whether the policy beats both baselines beyond noise. Null if they were not measured. */
+  readonly learned: boolean | null
+  /** Whether the return was still rising. Null if there are too few measurements. */
+  readonly improving: boolean | null
+  /** The steps of all trusted peers. */
+  readonly steps: number
+  /** The end that was reached: `steps`, `minutes`, `plateau`, `solved`, `success`, `stopped` or `failed`. Null while the run continues. */
+  readonly reason: string | null
+  /** The same in sentences. Once the run has ended, the last one gives the next step. */
+  readonly lines: readonly string[]
+}
+
+/** What one trusted peer has contributed to a run, whether it is running or has finished. */
+export interface Contribution {
+  readonly id: string | null
+  readonly name: string | null
+  /** `unknown` means that neither the peer nor its host can be reached. */
+  readonly state: 'running' | 'finished' | 'failed' | 'unknown'
+  readonly steps: number
+  readonly returnMean: number | null
+}

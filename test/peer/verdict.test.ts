@@ -1,0 +1,137 @@
+/** Conclusions from evaluations: baselines, trends, the time that they may take, and the summary's sentences. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { endOf, summaryLines } from '../../src/observe/summary-text.ts'
+import { contributionsOf, ofWholeRun } from '../../src/observe/whole-run.ts'
+import { compareWithBaselines, constantsOf } from '../../src/peer/evaluating/baselines.ts'
+import { EvaluationBudget } from '../../src/peer/evaluating/budget.ts'
+import { beats, beatsInPairs, isImproving, isPlateau, sampleOf } from '../../src/peer/evaluating/verdict.ts'
+import { Evaluations } from '../../src/peer/evaluations.ts'
+import { readUntil } from '../../src/settings/readers.ts'
+import { VirtualClock } from '../../src/sim/clock.ts'
+import { seededRandom } from '../../src/util/random.ts'
+
+test('the luck of an episode cancels in pairs', () => {
+  const luck = [500, -300, 100, -700, 250, 0]
+  const own = luck.map((value, i) => value + 50 + (i % 2))
+  assert.deepEqual(sampleOf([1, 2, 6]), { count: 3, mean: 3, std: Math.sqrt(7) })
+  assert.deepEqual([beats(sampleOf(own), sampleOf(luck)), beatsInPairs(own, luck), beatsInPairs(luck, luck)], [false, true, false])
+})
+
+test('a policy that is no better than chance is called learned in under 2 of 100 runs, and a better one nearly always', async () => {
+  const random = seededRandom(1)
+  const wins = async (gain: number) => {
+    const play = async (_: number, baseline?: unknown) => Array.from({ length: 10 }, () => random.uniform() + (baseline === undefined ? gain : 0))
+    let won = 0
+    for (let run = 0; run < 500; run++) won += Number((await compareWithBaselines(play, constantsOf(3), () => true)).isWon)
+    return won / 500
+  }
+  const [byChance, byMerit] = [await wins(0), await wins(0.2)]
+  assert.ok(byChance < 0.02 && byMerit > 0.97, `${byChance} ${byMerit}`)
+})
+
+test('a policy must beat the best constant action, not only random ones', async () => {
+  const play = async (_: number, baseline?: unknown) => Array(4).fill(baseline === 'random' ? 1 : baseline === 0.75 ? 9 : baseline ? 2 : 8)
+  const { random, constant, isWon } = await compareWithBaselines(play, constantsOf(2), () => true)
+  assert.deepEqual([random.mean, constant.mean, isWon], [1, 9, false])
+})
+
+test('a plateau needs evidence, and a rise needs more than noise', () => {
+  const curve = (at: (steps: number) => number, std: number, points = 20) =>
+    Array.from({ length: points }, (_, i) => ({ steps: i + 1, mean: at(i + 1), std, count: 16 }))
+  const judged = (points: ReturnType<typeof curve>) => [isImproving(points, 0), isPlateau(points, 0)]
+  const flat = (steps: number) => Math.min(100, 20 * steps)
+  assert.deepEqual(judged(curve((steps) => 5 * steps, 4)), [true, false])
+  assert.deepEqual(judged(curve(flat, 4)), [false, true])
+  assert.deepEqual(judged(curve(flat, 100)), [false, false])
+  assert.deepEqual(judged(curve(() => 100, 0, 6)), [false, false])
+  assert.deepEqual(judged(curve(flat, 4, 1)), [null, false])
+})
+
+/** Evaluations beside a learner that makes a step each millisecond, in episodes of 100 steps that take 0.1 ms each. */
+async function scheduled(seconds: number, evaluate = async (baseline: unknown) => (baseline === undefined ? 10 : 0)) {
+  const clock = new VirtualClock()
+  const { signal } = new AbortController()
+  const events: { event: string; code?: string; message?: string }[] = []
+  let [report, spentMs] = [(_: unknown) => {}, 0]
+  const learner = {
+    describe: () => ({ machine: { step: { stepMs: 0.08 } } }),
+    progress: () => ({ steps: Math.floor(clock.now()), lengthMean: 100, holding: false }),
+    onProgress(listener: typeof report) {
+      report = listener
+      return () => undefined
+    },
+  }
+  const evaluator = {
+    async evaluate(_: unknown, __: number, { episodes, baseline }: { episodes: number; baseline?: unknown }) {
+      spentMs += 10 * episodes
+      await clock.sleep(10 * episodes, signal)
+      const mean = await evaluate(baseline)
+      return { deterministic: mean, stochastic: null, episodes, returns: Array(episodes).fill(mean), choices: 2 }
+    },
+  }
+  const budget = new EvaluationBudget(clock, learner as never, 0.04)
+  const context = { clock, learner, evaluator, budget, snapshots: { take: async () => ({}) }, emit: (event: never) => events.push(event) }
+  const evaluations = new Evaluations({ ...context, everySteps: null, playsBaselines: true, seed: 1 } as never)
+  evaluations.watch()
+  const run = async () => {
+    while (clock.now() < 1_000 * seconds) await clock.sleep(100, signal).then(() => report(learner.progress()))
+    await evaluations.conclude()
+  }
+  await clock.during(run(), 2_000 * seconds + 60_000)
+  return { evaluations, events, share: spentMs / (1_000 * seconds) }
+}
+
+test('default evaluations take at most 5 % of a run, and a short run still gets a verdict', async () => {
+  const { evaluations, share } = await scheduled(600)
+  assert.ok(share > 0.02 && share <= 0.05 && evaluations.history.length > 40, `${share} ${evaluations.history.length}`)
+  assert.equal(evaluations.history.at(-1)!.steps, 600_000)
+  const short = await scheduled(3)
+  assert.deepEqual([evaluations.learned, short.evaluations.learned, short.evaluations.history.length], [true, true, 1])
+})
+
+test('evaluations that fail or hang cost only themselves', async () => {
+  const failing = await scheduled(600, () => Promise.reject(new Error('No port is free.')))
+  assert.deepEqual([failing.events.map(({ code }) => code), failing.evaluations.learned], [Array(3).fill('evaluation_failed'), null])
+  const hanging = await scheduled(60, () => new Promise(() => {}))
+  assert.match(hanging.events.map(({ message }) => message).join(), /^The final evaluation took too long/)
+})
+
+test('plateau goes with any other end', () => {
+  assert.deepEqual(['plateau', 'plateau,steps=1k', ['total=5', 'plateau'], 'solved, plateau'].map(readUntil), [
+    { value: { kind: 'plateau', plateau: true } },
+    { value: { kind: 'steps', steps: 1_000, plateau: true } },
+    { value: { kind: 'total', total: 5, plateau: true } },
+    { value: { kind: 'solved', plateau: true } },
+  ])
+})
+
+test('the summary gives the result, the end and one next step', () => {
+  const figures = { source: 'evaluation', mean: 900, std: 40, episodes: 16, randomMean: 2_615, constantMean: 3_100, steps: 400_000 } as const
+  const lines = (more: object) =>
+    summaryLines({ ...figures, learned: false, improving: false, reason: endOf('reached 400000 steps'), ...more }, 'it is off', 'take it.')
+  assert.match(lines({})[0]!, /^The policy does not beat the baselines beyond noise: it returns 900\S* ± 10\S* \(standard error\) over 16/)
+  assert.equal(lines({})[1], 'The run ended after 400,000 steps, because it reached its limit of steps; the return was no longer rising.')
+  assert.match(lines({})[2]!, /^Next: check that the reward/)
+  assert.deepEqual([lines({ learned: true })[2], lines({ learned: true, improving: true })[2]], ['Next: take it.', 'Next: train for longer.'])
+  assert.match(lines({ source: 'training', learned: null, reason: null }).join(), /^The training return .* because it is off\.$/)
+})
+
+test('the figures of a run include peers that have finished, and no guest', () => {
+  const heard = (id: string, state: string, steps: number, trusted = true) => ({ id, state, steps, trusted, returnMean: 1 })
+  const status = {
+    ...{ peer: 'self', steps: 0, returnMean: null, observing: true, swarm: { steps: 0, stepsPerSecond: null } },
+    peers: [heard('a', 'alive', 30), heard('c', 'silent', 5), heard('guest', 'alive', 1e6, false)],
+    launched: [
+      { id: 'a', name: 'atlas', state: 'running', steps: 20 },
+      { id: 'b', name: 'bee', state: 'stopped', steps: 40, returnMean: 2 },
+    ],
+  } as never
+  const { contributions, swarm } = ofWholeRun(status, contributionsOf(status, { b: 35 }))
+  assert.deepEqual(contributions!.map(({ id, name, state, steps }) => [id, name, state, steps]).sort(), [
+    ['a', 'atlas', 'running', 30],
+    ['b', 'bee', 'finished', 40],
+    ['c', null, 'unknown', 5],
+  ])
+  assert.equal(swarm!.steps, 75)
+})
