@@ -86,21 +86,21 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
   const showProgress = () => {
     const status = options.status()
     if (status !== null) {
-      const standing = liveStatus(status)
+      const progress = liveStatus(status)
       const launched = options.launched?.() ?? []
       const table = launched.length === 0 ? [] : hostsText(status, launched, io.out.isTerminal ? LIVE_ROWS : undefined)
       if (io.out.isTerminal) {
         if (status.returnMean !== null) curve.add(status.returnMean)
         const cleared = clear()
         const width = io.out.columns - 1
-        live = [...table.map((line) => line.slice(0, width)), liveLine(standing, String(curve), width)].join('\n')
+        live = [...table.map((line) => line.slice(0, width)), liveLine(progress, String(curve), width)].join('\n')
         io.out.write(cleared + dim(live))
       } else {
         const states = String(table.map((line) => line.split(/ {2,}/, 2)))
         if (states !== shownStates) for (const line of table) io.out.write(`${line}\n`)
         shownStates = states
-        io.out.write(`${plainLine(standing)}\n`)
-        shownSteps = standing.steps
+        io.out.write(`${plainLine(progress)}\n`)
+        shownSteps = progress.steps
       }
     }
     showProgressLater()

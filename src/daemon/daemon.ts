@@ -43,7 +43,7 @@ import type { DaemonOverrides, PeerDaemon } from './contract.ts'
 import { swarmKeyOf } from './control/access-files.ts'
 import { Bans } from './control/bans.ts'
 import { invitation } from './control/inviting.ts'
-import type { Doorkeeper } from './control/keeping-out.ts'
+import type { AccessControl } from './control/keeping-out.ts'
 import { keepPolicies } from './control/policies.ts'
 import { CurriculumWatch } from './curriculum.ts'
 import type { Dashboard } from './dashboard.ts'
@@ -320,7 +320,7 @@ class Daemon implements PeerDaemon {
   }
 
   /** Lets browsers join. Returns the link for the `listening` event, without a private swarm's key. */
-  #openTabs(tabs: Tabs | null, door: Doorkeeper, swarmKey: Uint8Array | null): { readonly browsers?: string } {
+  #openTabs(tabs: Tabs | null, door: AccessControl, swarmKey: Uint8Array | null): { readonly browsers?: string } {
     if (tabs === null) return {}
     tabs.open(door.peer.run.id)
     this.#tabLink = tabLink(door, swarmKey)

@@ -13,7 +13,7 @@ import { joinFlags } from '../settings/machines/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { invitation } from './control/inviting.ts'
-import { banPeer, type Doorkeeper } from './control/keeping-out.ts'
+import { type AccessControl, banPeer } from './control/keeping-out.ts'
 
 /** Settings whose names match this are never shown. */
 const SECRET = /key|secret|token/i
@@ -31,7 +31,7 @@ export interface Surroundings {
   readonly learner: LearnerSettings | null
 }
 
-export function observedPeer(door: Doorkeeper, ports: PeerPorts, settings: PeerSettings, around: Surroundings): Observed {
+export function observedPeer(door: AccessControl, ports: PeerPorts, settings: PeerSettings, around: Surroundings): Observed {
   const { peer } = door
   const { learner, manifest } = peer.run
   return {

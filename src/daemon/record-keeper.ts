@@ -6,7 +6,7 @@
 
 import type { Past } from '../observe/dashboard/history.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
-import { MAX_RECORD_GROWTH_BYTES, STANDING_EVERY_STATS } from '../observe/limits.ts'
+import { MAX_RECORD_GROWTH_BYTES, STATUS_EVERY_STATS } from '../observe/limits.ts'
 import { type Life, type RecordedRun, RunRecord } from '../observe/reports/run-record.ts'
 import { movesSearch } from '../observe/search/history.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -123,7 +123,7 @@ export class RecordKeeper {
     if (reason !== null) this.take({ event: 'stopped', reason, steps: status.steps })
     const seconds = this.#secondsAt(this.#options.clock.now())
     this.#pending +=
-      this.#record.takeSearch(status, seconds) + this.#record.takePeers(status.peers, seconds) + this.#record.stand(status, seconds)
+      this.#record.takeSearch(status, seconds) + this.#record.takePeers(status.peers, seconds) + this.#record.takeStatus(status, seconds)
     this.#source = null
     await this.flush()
   }
@@ -149,8 +149,8 @@ export class RecordKeeper {
     this.#pending += this.#record.takeSearch(status, seconds)
     if (event.event !== 'stats') return
     this.#pending += this.#record.takePeers(status.peers, seconds)
-    const stands = this.#stats++ % STANDING_EVERY_STATS === 0
-    if (stands) this.#pending += this.#record.stand(status, seconds)
+    const stands = this.#stats++ % STATUS_EVERY_STATS === 0
+    if (stands) this.#pending += this.#record.takeStatus(status, seconds)
     // After a failed write, retry only when a status is recorded.
     if (!this.#behind || stands) this.#write()
   }

@@ -3,10 +3,10 @@ import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import type { Keeper } from '../peer/keeper.ts'
 import type { PeerPorts } from '../peer/run/run.ts'
 import type { PeerSettings } from '../settings/settings.ts'
-import type { Doorkeeper } from './control/keeping-out.ts'
+import type { AccessControl } from './control/keeping-out.ts'
 import type { Closers } from './process/closers.ts'
 
-export interface Running extends Doorkeeper {
+export interface Running extends AccessControl {
   readonly settings: PeerSettings
   readonly dataDir: string
   readonly ports: PeerPorts

@@ -52,15 +52,15 @@ export async function writeSettings(policy: string, manifest: Manifest, winner: 
   }
 }
 
-function settingsText(manifest: Manifest, { facts, searchMember }: SavedPolicy, here: NamedHere): string {
-  const document = new Document(foundSettings(manifest, searchMember!.values, here), { aliasDuplicateObjects: false })
+function settingsText(manifest: Manifest, { facts, searchCandidate }: SavedPolicy, here: NamedHere): string {
+  const document = new Document(foundSettings(manifest, searchCandidate!.values, here), { aliasDuplicateObjects: false })
   for (const name of ['wrappers', 'network']) {
     const node = document.getIn(['set', name])
     if (isCollection(node)) node.flow = true
   }
   document.commentBefore = [
-    ` For grapevine start --config. The search of run ${digitsOf(facts.run)} chose ${Object.keys(searchMember!.values).join(', ')}:`,
-    ` the last values of its best member, whose mean return was ${mean(facts.returnMean)} after ${count(searchMember!.steps)} steps.`,
+    ` For grapevine start --config. The search of run ${digitsOf(facts.run)} chose ${Object.keys(searchCandidate!.values).join(', ')}:`,
+    ` the last values of its best member, whose mean return was ${mean(facts.returnMean)} after ${count(searchCandidate!.steps)} steps.`,
   ].join('\n')
   return document.toString({ lineWidth: 0 })
 }

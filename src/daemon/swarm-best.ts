@@ -69,7 +69,7 @@ export function playSwarm(own: SavedPolicy, kept: SwarmPolicies, fetched: Fetche
     const play: PolicyPlay = { ...how, progress: (now) => how.progress?.(now, what) }
     const evaluation = played === null ? null : interruptible(() => evaluatePolicy(played, engine, play))
     const numbers = { version: policy?.facts.version ?? null, mean: evaluation?.mean ?? null, deviation: evaluation?.deviation ?? null }
-    const row: PeerResult = { ...entry, ...numbers, ...policy?.searchMember, ...infoMetrics(evaluation ?? {}) }
+    const row: PeerResult = { ...entry, ...numbers, ...policy?.searchCandidate, ...infoMetrics(evaluation ?? {}) }
     return { policy, played, evaluation, row }
   })
   // A tie goes to the policy that has learned more.

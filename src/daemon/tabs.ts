@@ -11,7 +11,7 @@ import { TabSocket } from '../platform/node/tab-socket.ts'
 import type { WebDoor } from '../swarm/streams/shared-port.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { invitation } from './control/inviting.ts'
-import type { Doorkeeper } from './control/keeping-out.ts'
+import type { AccessControl } from './control/keeping-out.ts'
 import { MAX_TAB_HEADER_BYTES, MAX_TAB_MESSAGE_BYTES, TAB_REQUEST_MS } from './limits.ts'
 
 const HEADERS: Readonly<Record<string, string>> = {
@@ -36,7 +36,7 @@ export interface Tabs {
  * The link that turns a browser tab into a peer. `swarmKey` is included in it; without the key, a link to a private swarm opens the page
  * but cannot join.
  */
-export function tabLink(door: Doorkeeper, swarmKey: Uint8Array | null): string | null {
+export function tabLink(door: AccessControl, swarmKey: Uint8Array | null): string | null {
   const addresses = door.network.addresses().filter((address) => address.startsWith('/ip4/'))
   const [best] = [...addresses].sort((a, b) => Number(isLoopback(a)) - Number(isLoopback(b)))
   const [, , host, , port] = best?.split('/') ?? []

@@ -7,7 +7,7 @@ import type { HostEvent } from '../observe/events.ts'
 import { stopDaemon } from '../platform/node/control.ts'
 import { findDaemon } from '../platform/node/data-folder.ts'
 import { lockHolder } from '../platform/node/lock.ts'
-import type { HostStanding } from '../ports/hosts.ts'
+import type { HostStatus } from '../ports/hosts.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { listed } from '../util/listed.ts'
@@ -25,7 +25,7 @@ export interface StoppedAll {
   readonly hosts: readonly string[]
   /** Those of them on which a peer was still running. */
   readonly running: readonly string[]
-  readonly results: readonly HostStanding[]
+  readonly results: readonly HostStatus[]
 }
 
 /**
@@ -73,7 +73,7 @@ export async function stopHost(folder: string, name: string, ssh: SshOptions): P
   const host = new LaunchedHost(asked.known.host, context)
   await host.stop()
   if (failure !== null) throw new GrapevineError('hosts_running', 'local', `Host ${name}: ${failure}`)
-  const results = (await run.fetch(null, [asked])).filter((standing) => standing.host === host.host.name)
+  const results = (await run.fetch(null, [asked])).filter((hostStatus) => hostStatus.host === host.host.name)
   return { folder, results, hosts: [host.host.name], running: host.wasRunning ? [host.host.name] : [] }
 }
 

@@ -1,9 +1,9 @@
 import type { Moments, RunningMoments } from '../envs/wrappers/moments.ts'
-import type { GroupAnswer, GroupOrder, GroupState, Part, Share, Standing } from '../ports/group.ts'
+import type { GroupAnswer, GroupOrder, GroupState, Part, Share, StateDigest } from '../ports/group.ts'
 import { digestOf } from '../util/digest.ts'
 import { requireLength } from '../util/shapes.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
-import { alone, type GroupAlgorithm, type Together } from './algorithms/together.ts'
+import { alone, type GroupAlgorithm, type Reducing } from './algorithms/reducing.ts'
 import type { Iteration } from './algorithms/update.ts'
 
 /** The learner's counters. */
@@ -19,7 +19,7 @@ export class GroupMember {
   readonly #group: GroupAlgorithm
   readonly #normalisers: readonly RunningMoments[]
   readonly #counters: Counters
-  #open: { readonly work: Together<Standing>; readonly part: Part } | null = null
+  #open: { readonly work: Reducing<StateDigest>; readonly part: Part } | null = null
 
   constructor(algorithm: Algorithm, group: GroupAlgorithm, normalisers: readonly RunningMoments[], counters: Counters) {
     this.#algorithm = algorithm
@@ -41,7 +41,7 @@ export class GroupMember {
     if (order.kind === 'begin') return this.#advance(this.#iterate(order, order.scheduleAt))
     if (order.kind === 'save') return { state: { sums: this.#numbers(), values: this.#read(this.#arenas) } }
     if (order.kind === 'load') this.#load(order.state)
-    return { standing: this.#standing(this.#read()) }
+    return { stateDigest: this.#stateDigest(this.#read()) }
   }
 
   /** Collects one more piece of the next rollout. Returns false if there is nothing further to collect ahead. */
@@ -55,16 +55,16 @@ export class GroupMember {
     if (open !== null) alone(open.work, open.part)
   }
 
-  #advance(work: Together<Standing>, total?: Part): GroupAnswer {
+  #advance(work: Reducing<StateDigest>, total?: Part): GroupAnswer {
     this.#open = null
     const next = work.next(total!)
-    if (next.done) return { standing: next.value }
+    if (next.done) return { stateDigest: next.value }
     this.#open = { work, part: next.value }
     return { part: next.value }
   }
 
   /** Runs one group iteration. The first all-reduce also carries the members' step counts and their new normaliser statistics. */
-  *#iterate(share: Share, scheduleAt: number): Together<Standing> {
+  *#iterate(share: Share, scheduleAt: number): Reducing<StateDigest> {
     const { episodes, update } = this.#algorithm
     const [start, stepsBefore] = [this.#read(), episodes.steps]
     const known = this.#normalisers.map(setAside)
@@ -84,11 +84,11 @@ export class GroupMember {
     const end = this.#read()
     let movedSquares = 0
     for (let i = 0; i < end.length; i++) movedSquares += (end[i]! - start[i]!) * (end[i]! - start[i]!)
-    return { ...this.#standing(end), ownSteps, movedSquares }
+    return { ...this.#stateDigest(end), ownSteps, movedSquares }
   }
 
   /** The digest leaves out the optimiser's moments, because a difference in them shows in the parameters one iteration later. */
-  #standing(parameters: Float32Array): Standing {
+  #stateDigest(parameters: Float32Array): StateDigest {
     const { scheduleSteps: steps } = this.#counters
     const digest = digestOf(parameters, this.#numbers())
     return { digest, steps, scheduleAt: this.#algorithm.update.countedSteps?.() ?? steps, ownSteps: 0, movedSquares: 0 }

@@ -156,7 +156,7 @@ const BYTES = new Uint8Array(0)
  * hang is not replayed. Each value of `life` gives different streams. This relies on the field names "environments" and "random" (see
  * `environmentFields` and `randomField`).
  */
-export function begunAnew(state: LearnerState, life: number): LearnerState {
+export function withNewEpisodes(state: LearnerState, life: number): LearnerState {
   const entries = Object.entries(state).filter(([name]) => !name.endsWith('/environments'))
   return Object.fromEntries(
     entries.map(([name, array]) => {

@@ -63,8 +63,15 @@ function episodeOf(id: string, options: Options): { readonly steps: number; read
     const hear = ({ terminated, truncated }: VectorBuffers) => {
       episodes += terminated[0]! | truncated[0]!
     }
-    const goOn = () => episodes < PLAYED_EPISODES
-    const { lengths } = sampleVector(vector, { seed: 0, random: seededRandom('trials'), steps: PLAYED_STEPS, nowMs: () => 0, goOn, hear })
+    const continues = () => episodes < PLAYED_EPISODES
+    const { lengths } = sampleVector(vector, {
+      seed: 0,
+      random: seededRandom('trials'),
+      steps: PLAYED_STEPS,
+      nowMs: () => 0,
+      continues,
+      hear,
+    })
     const longest = lengths.length === 0 ? PLAYED_STEPS : Math.max(...lengths)
     const isFixed = lengths.length > 1 && lengths.every((length) => length === longest)
     return { steps: isFixed ? longest : (limit ?? 2 * longest), observationBytes: vector.observationSpace.low.byteLength }

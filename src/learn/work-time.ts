@@ -13,8 +13,8 @@ export class WorkTime {
   staged({ kind }: GroupOrder, ms: number, answer: GroupAnswer | null): GroupAnswer | null {
     const worked = this.#worked
     worked[kind === 'begin' ? 'collecting' : 'updating'] += ms
-    if (answer === null || !('standing' in answer)) return answer
+    if (answer === null || !('stateDigest' in answer)) return answer
     this.#worked = { collecting: 0, updating: 0, ahead: 0 }
-    return { standing: { ...answer.standing, worked } }
+    return { stateDigest: { ...answer.stateDigest, worked } }
   }
 }

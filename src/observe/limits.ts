@@ -73,7 +73,7 @@ export const MAX_RECORDED_TEXT = 1_000
 export const MAX_RECORD_GROWTH_BYTES = 1_048_576
 
 /** The peer's status is recorded once per this many `stats` events, which come every 2 s. */
-export const STANDING_EVERY_STATS = 10
+export const STATUS_EVERY_STATS = 10
 
 /** The most bytes of a record that are read: twice the size that a record reaches. */
 export const MAX_RECORD_BYTES = 8_388_608

@@ -100,7 +100,7 @@ export interface PeerOptions {
   /** If true, the peer only copies other peers' snapshots, and neither trains nor averages. */
   readonly observing?: boolean
   /** The snapshot that was adopted when joining, and the heartbeats received meanwhile. */
-  readonly adopted?: Pick<Adopted, 'standing' | 'heard'> | null
+  readonly adopted?: Pick<Adopted, 'source' | 'heard'> | null
   /** Called if a process that started later uses this peer's identity, so that other peers ignore this one. It may be called repeatedly. */
   readonly onUsurped?: () => void
   /** Called with true when training starts or resumes, and with false when it is paused. */
@@ -236,10 +236,10 @@ export class Peer {
     if (this.#options.endsAtTotal || manifest.algorithm?.horizonCounts !== undefined)
       this.#loops.push(this.swarmSteps.run().catch(this.#context.onFailure))
     if (this.runClock !== null) {
-      await this.runClock.start(this.#options.adopted?.standing.from)
+      await this.runClock.start(this.#options.adopted?.source.from)
       this.#loops.push(this.runClock.run().catch(this.#context.onFailure))
     }
-    await Promise.all(this.ways.flatMap((way) => way.arrive?.(this.#options.adopted?.standing.from) ?? []))
+    await Promise.all(this.ways.flatMap((way) => way.arrive?.(this.#options.adopted?.source.from) ?? []))
     await this.#training.begin()
   }
 
@@ -248,8 +248,8 @@ export class Peer {
     const { adopted, emit } = this.#options
     if (adopted == null) return
     for (const [author, bytes] of adopted.heard) this.#membership.hear(author, bytes)
-    if (adopted.standing.judged || this.run.manifest.search !== undefined) return
-    this.#releases.push(compareLater(adopted.standing, this.run.initial, this.authors, this.#context.clock, emit))
+    if (adopted.source.judged || this.run.manifest.search !== undefined) return
+    this.#releases.push(compareLater(adopted.source, this.run.initial, this.authors, this.#context.clock, emit))
   }
 
   /** Stops the peer. It is idempotent. The learner and the network must be stopped by their owner. */
@@ -385,7 +385,7 @@ export class Peer {
 
   consensusDistance(): number | null {
     // The candidates of a search are meant to differ, so their distance is not reported.
-    return this.run.manifest.search === undefined ? this.#membership.consensusDistance(this.way(GradientAveraging)?.mates()) : null
+    return this.run.manifest.search === undefined ? this.#membership.consensusDistance(this.way(GradientAveraging)?.otherMembers()) : null
   }
 
   /** The addresses worth dialling: those that other peers announce, followed by those that this peer was given. */

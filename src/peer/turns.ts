@@ -7,7 +7,7 @@ import type { Beside } from './averaging/beside.ts'
 
 export interface TurnTaker {
   /** The other peers that train in step with this one, and so have the same parameters. */
-  mates(): readonly PeerId[]
+  otherMembers(): readonly PeerId[]
   /** Keeps a delta from parameter averaging until the next iteration begins. */
   absorb(delta: Float32Array): void
   /** Lets the learner train without waiting. */
@@ -42,8 +42,8 @@ export class Turns implements Beside {
     })
   }
 
-  mates(): readonly PeerId[] {
-    return this.holder?.mates() ?? []
+  otherMembers(): readonly PeerId[] {
+    return this.holder?.otherMembers() ?? []
   }
 
   mix(delta: Float32Array, add: () => Promise<void>): Promise<void> {

@@ -5,7 +5,7 @@
 
 import { product } from '../engines/layout/slices.ts'
 import { OUTCOME_SIZE, writeAction } from '../envs/trials/feedback.ts'
-import { likeliestCategorical, sampleCategorical, sampleGaussian } from '../learn/maths/distributions.ts'
+import { greedyCategorical, sampleCategorical, sampleGaussian } from '../learn/maths/distributions.ts'
 import { forbid } from '../learn/maths/masks.ts'
 import { ForwardPass } from '../learn/networks/forward.ts'
 import type { ActionStage, PolicyFacts, PolicyFile } from '../ports/policy.ts'
@@ -257,7 +257,7 @@ class NetworkPolicy implements TrainedPolicy {
     return this.#choices.map((n) => {
       end += n
       const own = scores.subarray(end - n, end)
-      if (deterministic || values !== null) likeliestCategorical(own, n, this.#chosen)
+      if (deterministic || values !== null) greedyCategorical(own, n, this.#chosen)
       else sampleCategorical(own, n, this.#random, this.#chosen)
       return this.#chosen[0]!
     })

@@ -44,7 +44,7 @@ export type GroupCall =
 export type GroupOrder = GroupCall | { readonly kind: 'continue'; readonly total: Part }
 
 /** A summary of the learner's state between two iterations. */
-export interface Standing {
+export interface StateDigest {
   /** A digest of the learner's `GroupState`. */
   readonly digest: number
   /** The environment steps that the replica has learned from. `scheduleAt` is the position of this learner's hyperparameter schedules. */
@@ -69,11 +69,11 @@ export interface Worked {
 
 /**
  * The learner's reply to an order. `save` returns `state`. `begin` and `continue` return a `part` until the iteration is over, and then
- * `standing`.
+ * `stateDigest`.
  */
 export type GroupAnswer = { readonly part: Part } | GroupResult
 
-export type GroupResult = { readonly standing: Standing } | { readonly state: GroupState }
+export type GroupResult = { readonly stateDigest: StateDigest } | { readonly state: GroupState }
 
 export interface GroupDescription {
   /** The size of one iteration of the whole group: environment steps, gradient `updates`, and all-reduces of any kind (`exchanges`). */

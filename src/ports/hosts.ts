@@ -28,7 +28,7 @@ export interface HostPeer {
 }
 
 /** The status of one host of a run, as printed by `--json`. */
-export interface HostStanding {
+export interface HostStatus {
   readonly host: string
   readonly peers: readonly HostPeer[]
   /** Why the most recent launcher could not start peers on this host. */

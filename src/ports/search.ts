@@ -16,7 +16,7 @@ export interface Score {
 }
 
 /** The status of one candidate: a set of weights that trains with its own hyperparameter values. */
-export interface MemberStanding {
+export interface CandidateStatus {
   /** The candidate's number on its peer, from 0 to 3. */
   readonly member: number
   /** The environment steps that its weights were trained for, including those of the candidates that it copied. */
@@ -55,7 +55,7 @@ export type SearchEvent =
 export interface SearchStatus {
   readonly space: SearchSpace
   /** This peer's candidates, followed by those that the other live peers report. */
-  readonly members: readonly (MemberStanding & { readonly peer: string })[]
+  readonly members: readonly (CandidateStatus & { readonly peer: string })[]
   /** The latest copy events of all peers, in the order in which this peer learned of them. */
   readonly copies: readonly Copy[]
 }
@@ -73,14 +73,14 @@ export interface SearchProgress {
   /**
    * `isDue` is true if a candidate's latest score was measured with its current hyperparameters, and after enough training to be compared.
    */
-  readonly members: readonly (MemberStanding & { readonly isDue: boolean })[]
+  readonly members: readonly (CandidateStatus & { readonly isDue: boolean })[]
   /** The latest events. `eventCount` is the total number so far. */
   readonly events: readonly SearchEvent[]
   readonly eventCount: number
 }
 
 /** Everything that one candidate copies from another. Vectors are in canonical order. */
-export interface MemberState {
+export interface CandidateState {
   readonly parameters: Float32Array
   readonly target: Float32Array | null
   /** The optimiser's step count, and its moments one after the other. */
@@ -104,10 +104,13 @@ export type SearchCall =
    * Evaluates another peer's candidate, whose reported mean return is `claimed`, against the local candidate `member`, which copies it if
    * it is better. Returns a `Finding`.
    */
-  | ({ readonly kind: 'check'; readonly state: MemberState; readonly claimed: number } & Pick<Copy, 'member' | 'fromPeer' | 'fromMember'>)
+  | ({ readonly kind: 'check'; readonly state: CandidateState; readonly claimed: number } & Pick<
+      Copy,
+      'member' | 'fromPeer' | 'fromMember'
+    >)
 
 /** `overstated` means that the other peer's candidate is unusable, or does not achieve its claimed return. */
 export type Finding = 'better' | 'no_better' | 'overstated'
 
 /** Null if the call has no result, if the candidate does not exist, or if it is not due for comparison. */
-export type SearchAnswer = MemberState | Finding | null
+export type SearchAnswer = CandidateState | Finding | null

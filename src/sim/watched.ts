@@ -68,9 +68,9 @@ export class WatchedSwarm implements Observed {
       pause: () => {
         this.#pause ??= Promise.withResolvers()
       },
-      resume: () => this.goOn(),
+      resume: () => this.resume(),
       stop: () => {
-        this.goOn()
+        this.resume()
         onlooker.stop()
       },
     }
@@ -83,7 +83,7 @@ export class WatchedSwarm implements Observed {
     return this.#pause?.promise ?? null
   }
 
-  goOn(): void {
+  resume(): void {
     this.#pause?.resolve()
     this.#pause = null
   }

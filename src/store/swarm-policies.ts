@@ -9,8 +9,8 @@ import type { Storage } from '../ports/storage.ts'
 import { equalBytes } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { decodeManifest, requireOwn, runId } from '../wire/manifest.ts'
+import { candidateLengths, isCandidateField } from './candidate-policies.ts'
 import { type Checkpoint, decodeCheckpoint } from './checkpoint-file.ts'
-import { isMemberField, memberLengths } from './member-policies.ts'
 import { digitsOf } from './numbered-files.ts'
 
 /** The number of arrays per normaliser in a saved state. The first holds two counts, and each of the others has one number per value. */
@@ -64,7 +64,7 @@ export function policyName(run: string, peer: string): string {
 /** The parts of a saved state that are needed to act. */
 export function actingState(state: LearnerState): LearnerState {
   return Object.fromEntries(
-    Object.entries(state).filter(([name]) => name === 'parameters' || name.startsWith('normaliser/') || isMemberField(name)),
+    Object.entries(state).filter(([name]) => name === 'parameters' || name.startsWith('normaliser/') || isCandidateField(name)),
   )
 }
 
@@ -84,7 +84,10 @@ export function checkedPolicy(bytes: Uint8Array, shape: PolicyShape): Checkpoint
   const { facts, state, manifestBytes } = checkpoint
   if (!equalBytes(manifestBytes, shape.manifestBytes) || facts.run !== runId(manifestBytes)) throw unusable('it is of another run')
   const { search: space } = requireOwn(decodeManifest(manifestBytes))
-  const lengths = new Map([['parameters', shape.parameterCount], ...(space === undefined ? [] : memberLengths(state, { ...shape, space }))])
+  const lengths = new Map([
+    ['parameters', shape.parameterCount],
+    ...(space === undefined ? [] : candidateLengths(state, { ...shape, space })),
+  ])
   for (const [i, size] of shape.normaliserSizes.entries())
     for (let part = 0; part < NORMALISER_PARTS; part++) lengths.set(`normaliser/${i}/${part}`, part === 0 ? 2 : size)
   const fits = Object.keys(state).length === lengths.size && [...lengths].every(([name, length]) => state[name]?.length === length)

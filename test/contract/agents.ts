@@ -36,7 +36,7 @@ function trace(vector: VectorEnvironment, steps: number): string[] {
 /** The return and length that all episodes of random actions have. */
 export function randomEpisodes(id: string, options: Options): string[] {
   const vector = makeVectorEnv(id, 2, options, { first: 0, tell: assert.fail })
-  const { returns, lengths } = sampleVector(vector, { seed: 1, random: seededRandom(1), steps: 30, nowMs: () => 0, goOn: () => true })
+  const { returns, lengths } = sampleVector(vector, { seed: 1, random: seededRandom(1), steps: 30, nowMs: () => 0, continues: () => true })
   vector.close()
   return [...new Set(returns.map((value, i) => `${value} in ${lengths[i]}`))]
 }

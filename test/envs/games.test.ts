@@ -110,7 +110,7 @@ test("a game keeps the contract with its saved state, and a vector form of its a
 test("a check reports player 0's return, and notes rewards that are always the same player's", () => {
   const checked = (id: string) => {
     const vector = makeVectorEnv(id, 2)
-    const sample = sampleVector(vector, { seed: 1, random: seededRandom(1), steps: 300, nowMs: () => 0, goOn: () => true })
+    const sample = sampleVector(vector, { seed: 1, random: seededRandom(1), steps: 300, nowMs: () => 0, continues: () => true })
     const { observationSpace, actionSpace } = vector
     return {
       returns: new Set(sample.returns),

@@ -10,16 +10,16 @@ import type { Part } from '../../src/ports/group.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { KEPT_CONNECTIONS } from '../../src/sim/limits.ts'
 import { memoryNetwork } from '../../src/sim/network/network.ts'
-import { type Card, decodeMessage, encodeMessage } from '../../src/wire/group/messages.ts'
+import { decodeMessage, encodeMessage, type MemberStatus } from '../../src/wire/group/messages.ts'
 
 const IDS = ['a', 'b', 'c']
 const DEADLINE_MS = DEADLINE.leastMs
 const LAN = { latencyMs: 0.1, msPerByte: 8e-6 }
-const card = (id: string, more: Partial<Card> = {}): Card => ({
+const card = (id: string, more: Partial<MemberStatus> = {}): MemberStatus => ({
   ...{ id, serial: id.charCodeAt(0), digest: 1, steps: 100, scheduleAt: 100, iterationMs: 100, share: 1 / 3, mixes: false },
   ...{ reaches: [...IDS, 'd'], link: LAN, ...more },
 })
-const rolls = (cards: Card[], newcomers: Card[] = []) => cards.map((each) => ({ card: each, newcomers }))
+const rolls = (cards: MemberStatus[], newcomers: MemberStatus[] = []) => cards.map((each) => ({ card: each, newcomers }))
 const plan = nextPlan(rolls(IDS.map((id) => card(id))), null)
 
 async function three(length: number, untrusted = '') {
@@ -151,7 +151,7 @@ test('a header may have unknown fields, but no impossible ones', () => {
 })
 
 test("the state is that of most members, in a tie the lowest id's, or a newcomer's with more steps", () => {
-  const source = (digests: number[], newcomers: Card[] = []) =>
+  const source = (digests: number[], newcomers: MemberStatus[] = []) =>
     nextPlan(rolls(digests.map((digest, i) => card(IDS[i]!, { digest, steps: 100 + i })).reverse(), newcomers), plan).source
   assert.deepEqual([source([1, 2, 2]), source([1, 1, 2]), source([3, 2, 1])], ['b', 'a', 'a'])
   assert.deepEqual(

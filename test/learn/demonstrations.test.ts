@@ -141,7 +141,7 @@ function changedBy(learner: LearnerCore, work: () => void): string[] {
 }
 
 /** One iteration of two members with equal shares; both must end with the same digest. */
-function iterateTogether(members: readonly LearnerCore[]): void {
+function iterateInGroup(members: readonly LearnerCore[]): void {
   let answers = members.map(({ member }, rank) => member!.answer({ kind: 'begin', scheduleAt: 0, share: 0.5, rank })!)
   while ('part' in answers[0]!) {
     const [a, b] = answers.map((answer) => (answer as { part: Part }).part) as [Part, Part]
@@ -168,7 +168,7 @@ test("PPO's warm-up moves only the critic, and ends at the same step for a resum
   )
   resumed.restoreState(first.saveState({ replay: false }))
   newcomer.member!.answer({ kind: 'load', ...(resumed.member!.answer({ kind: 'save' }) as { state: GroupState }) })
-  const next = () => changedBy(newcomer, () => iterateTogether([resumed, newcomer]))
+  const next = () => changedBy(newcomer, () => iterateInGroup([resumed, newcomer]))
   assert.deepEqual([next(), next()], [['value'], ['dense1', 'logStd', 'mean', 'value']])
 })
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { likeliestCategorical, sampleCategorical, sampleGaussian } from '../../src/learn/maths/distributions.ts'
+import { greedyCategorical, sampleCategorical, sampleGaussian } from '../../src/learn/maths/distributions.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
 test('categorical samples follow the probabilities and repeat with the seed', () => {
@@ -26,7 +26,7 @@ test('a certain action is always taken, and broken logits give a valid one', () 
   assert.equal(actions[0], 1)
   assert.ok(actions[1]! >= 0 && actions[1]! < 3)
   assert.equal(actions[2], 2)
-  likeliestCategorical(Float32Array.of(1, 3, 2, 5, 5, 0, 0, 0, 1), 3, actions)
+  greedyCategorical(Float32Array.of(1, 3, 2, 5, 5, 0, 0, 0, 1), 3, actions)
   assert.deepEqual([...actions], [1, 0, 2])
 })
 

@@ -102,13 +102,13 @@ test('an evaluation averages over its episodes and no others', async () => {
 })
 
 test('the line of progress has the success rate, and the first others where they fit', () => {
-  const standing = { steps: 10, stepsPerSecond: null, returnMean: 12, episodes: 2, peers: 0, consensusDistance: null, successRate: 0.875 }
+  const progress = { steps: 10, stepsPerSecond: null, returnMean: 12, episodes: 2, peers: 0, consensusDistance: null, successRate: 0.875 }
   const info = { a: 10, 利益: 20, c: 30, d: 40, e: 50 }
   assert.equal(
-    plainLine({ ...standing, info }),
+    plainLine({ ...progress, info }),
     '10 steps, 2 episodes, mean return 12.0, success rate 87.5%, a 10.0, 利益 20.0, c 30.0, d 40.0, 0 peers',
   )
-  assert.equal(liveLine({ ...standing, info }, '', 63), '10 steps  return 12.0  success 87.5%  0 peers  a 10.0')
+  assert.equal(liveLine({ ...progress, info }, '', 63), '10 steps  return 12.0  success 87.5%  0 peers  a 10.0')
 })
 
 /** What `--until success=0.9` does as these episodes come, one at a time, each with its number. */

@@ -210,7 +210,7 @@ test("a learner's return is against the fixed opponent, and it resumes bit for b
 
   const state = learner.saveState({ replay: false })
   const withRival = { ...state, 'game/pool/counters': state['game/pool/counters']!.map((value, i) => (i === 3 ? 0 : value)) }
-  const goOn = async (from: typeof state, first: number) => {
+  const resume = async (from: typeof state, first: number) => {
     const [before, after] = [await createLearner(settings), await createLearner(settings)]
     before.restoreState(from)
     assert.equal(before.progress(false, null).statistics['game/snapshot_share'], from === state ? 0 : 0.2)
@@ -219,7 +219,7 @@ test("a learner's return is against the fixed opponent, and it resumes bit for b
     update(after, 30 - first)
     return [parametersOf(after), after.saveState({ replay: false })['game/pool/counters'], after.progress(false, null).returnMean]
   }
-  const whole = await goOn(withRival, 0)
-  assert.deepEqual(await goOn(withRival, 7), whole)
-  assert.notDeepEqual(await goOn(state, 0), whole)
+  const whole = await resume(withRival, 0)
+  assert.deepEqual(await resume(withRival, 7), whole)
+  assert.notDeepEqual(await resume(state, 0), whole)
 })

@@ -62,7 +62,7 @@ test('composite samples follow the probabilities of each part; the likeliest act
   const executed = head.executable(actions)
   assert.ok(executed.every((x, i) => (i % 3 === 2 ? x === Math.min(Math.max(actions[i]!, -1), 1) : x === actions[i])))
 
-  head.likeliest(actions)
+  head.greedy(actions)
   assert.deepEqual([...actions.subarray(0, 3)], [1, 0, 1])
 })
 
@@ -117,7 +117,7 @@ test('no forbidden choice is ever taken: not sampled, not as the likeliest, not 
       allowed()
       head.sample(most, actions)
       allowed()
-      head.likeliest(actions)
+      head.greedy(actions)
       allowed()
       assert.equal(mask[bestAction(network.values.logits!, 3, 3)], 1)
     }

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { registerModule } from '../../src/envs/module/module.ts'
 import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
-import { begunAnew } from '../../src/learn/state.ts'
+import { withNewEpisodes } from '../../src/learn/state.ts'
 import { InlineLearner } from '../../src/platform/inline/learner.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
@@ -211,7 +211,7 @@ for (const [algorithm, changes, updates] of CASES) {
     const whole = await createLearner(chosen)
     advance(whole, updates)
     const state = structuredClone(whole.saveState({ replay: false }))
-    const lives = [state, begunAnew(state, 1), begunAnew(state, 2)]
+    const lives = [state, withNewEpisodes(state, 1), withNewEpisodes(state, 2)]
     const ends: string[] = []
     for (const life of lives) {
       const core = await createLearner(chosen)

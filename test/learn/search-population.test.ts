@@ -6,9 +6,9 @@ import { algorithmNamed, algorithmsWith } from '../../src/learn/algorithms/regis
 import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
 import { defaultSpace, searchable } from '../../src/learn/search/ranges.ts'
-import { savedMembers } from '../../src/learn/search/saved.ts'
+import { savedCandidates } from '../../src/learn/search/saved.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
-import type { MemberState } from '../../src/ports/search.ts'
+import type { CandidateState } from '../../src/ports/search.ts'
 import type { SearchSpace } from '../../src/ports/search-space.ts'
 import { toySettings } from './toy.ts'
 
@@ -42,7 +42,7 @@ function learner(id: string, horizonSteps: number, changes: Values = {}, space?:
 
 const search = (core: LearnerCore) => core.progress(false, null).search!
 const copies = (core: LearnerCore) => search(core).events.filter((event) => event.event === 'copy')
-const give = (core: LearnerCore, member: number) => core.search({ kind: 'give', member }) as MemberState
+const give = (core: LearnerCore, member: number) => core.search({ kind: 'give', member }) as CandidateState
 
 function train(core: LearnerCore, steps: number): LearnerCore {
   while (core.steps < steps) core.update()
@@ -82,10 +82,10 @@ for (const id of algorithmsWith(({ search: space }) => space !== undefined)) {
     restored.restoreState(state)
     assert.deepEqual(search(restored), search(whole))
     assert.deepEqual(
-      savedMembers(state).map(({ member, steps }) => [member, steps]),
+      savedCandidates(state).map(({ member, steps }) => [member, steps]),
       search(whole).members.map(({ member, steps }) => [member, steps]),
     )
-    assert.deepEqual(savedMembers(state)[3]!.parameters, give(whole, 3).parameters)
+    assert.deepEqual(savedCandidates(state)[3]!.parameters, give(whole, 3).parameters)
     assert.deepEqual(train(restored, 270).saveState({ replay: true }), train(whole, 270).saveState({ replay: true }))
   })
 }
@@ -130,7 +130,7 @@ test('a member copies only a sound candidate that plays better, takes all of it,
   ]
   for (const core of [good, bad]) core.search({ kind: 'peers', peers: 4 })
   const state = give(train(good, 2_048), 0)
-  const check = (changes: Partial<MemberState>, claimed = 0) =>
+  const check = (changes: Partial<CandidateState>, claimed = 0) =>
     bad.search({ kind: 'check', member: 0, fromPeer: 'other', fromMember: 0, state: { ...state, ...changes }, claimed })
   train(bad, 512)
   assert.equal(check({}), null, 'not at the beginning of a run')

@@ -46,7 +46,7 @@ test('what lines say is what was taken, line by line and as a whole', () => {
   lines += record.take({ event: 'peer', id: 'other', state: 'alive' }, 3, none)
   lines += record.take({ event: 'checkpoint', path: 'x' }, 3, none)
   lines += record.take({ event: 'solved', steps: 80, seconds: 2, returnMean: 8 }, 3, none)
-  lines += record.stand({ ...status, steps: 80 }, 4)
+  lines += record.takeStatus({ ...status, steps: 80 }, 4)
   for (const read of [RunRecord.parse(lines), RunRecord.parse(record.lines())]) {
     assert.deepEqual(read.run, RUN)
     assert.deepEqual(read.lives, [life(0)])
@@ -58,8 +58,8 @@ test('what lines say is what was taken, line by line and as a whole', () => {
     assert.deepEqual(read.returns.points, [{ seconds: 2, steps: 80, returnMean: 8 }])
     assert.equal(read.best!.event.deterministic, 9)
     assert.deepEqual([read.trouble.length, read.swarm.length, read.outcomes.length], [1, 1, 1])
-    assert.equal(read.standing!.status.steps, 80)
-    assert.equal(read.standing!.mixes.length, 2)
+    assert.equal(read.lastStatus!.status.steps, 80)
+    assert.equal(read.lastStatus!.mixes.length, 2)
     assert.equal(read.seconds, 4)
     assert.equal(read.damaged, 0)
   }

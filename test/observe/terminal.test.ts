@@ -137,9 +137,9 @@ test('colours only where they are wanted', () => {
 
 test("with others, the line has the swarm's steps and the names of three of them", () => {
   const own = { steps: 1_000, stepsPerSecond: 200, returnMean: 1.5, episodes: 9, peers: 4, consensusDistance: null }
-  const standing = { ...own, swarm: { steps: 4_200, stepsPerSecond: 810 }, names: ['a', 'b\u001b[2J', 'c', 'd'] }
-  assert.equal(liveLine(standing, '', 200), '1.00k steps  200/s  return 1.50  4 peers  swarm 4.20k 810/s  with a, b [2J, c and 1 more')
-  assert.equal(plainLine(standing), `${plainLine(own)}; swarm 4,200 steps (810/s); with a, b [2J, c and 1 more`)
+  const progress = { ...own, swarm: { steps: 4_200, stepsPerSecond: 810 }, names: ['a', 'b\u001b[2J', 'c', 'd'] }
+  assert.equal(liveLine(progress, '', 200), '1.00k steps  200/s  return 1.50  4 peers  swarm 4.20k 810/s  with a, b [2J, c and 1 more')
+  assert.equal(plainLine(progress), `${plainLine(own)}; swarm 4,200 steps (810/s); with a, b [2J, c and 1 more`)
   assert.equal(plainLine({ ...own, swarm: own }), plainLine(own))
 })
 

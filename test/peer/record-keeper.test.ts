@@ -110,7 +110,7 @@ test('lives of one run follow each other in one record; what a crash left is kep
   })
   const [stopped] = record.outcomes
   assert.deepEqual(stopped!.event, { event: 'stopped', reason: 'interrupted', steps: 400 })
-  assert.equal(record.standing!.status.steps, 400)
+  assert.equal(record.lastStatus!.status.steps, 400)
   assert.deepEqual([...first.warnings, ...second.warnings], [])
 })
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Search } from '../../src/peer/search/search.ts'
-import { MemberServer } from '../../src/peer/search/transfer.ts'
+import { CandidateServer } from '../../src/peer/search/transfer.ts'
 import { peerStatus } from '../../src/peer/status.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
@@ -37,7 +37,11 @@ test('peers that join at the same time get the first places, although their sour
   let answer!: (peer: string, bytes: Uint8Array) => Promise<Uint8Array>
   const joiners = ['a', 'b', 'c']
   const network = { serve: (_protocol: string, _most: number, handler: typeof answer) => (answer = handler) }
-  new MemberServer({ network, trusted: { may: () => true }, authors: { partners: () => joiners.map((id) => ({ id })) } } as never).serve()
+  new CandidateServer({
+    network,
+    trusted: { may: () => true },
+    authors: { partners: () => joiners.map((id) => ({ id })) },
+  } as never).serve()
   const places = await Promise.all(joiners.map(async (id) => (await answer(id, Uint8Array.of(PLACE)))[0]))
   assert.deepEqual(places, [0, 1, 2])
 })

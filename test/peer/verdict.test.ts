@@ -21,7 +21,8 @@ test('the luck of an episode cancels in pairs', () => {
 test('a policy that is no better than chance is called learned in under 2 of 100 runs, and a better one nearly always', async () => {
   const random = seededRandom(1)
   const wins = async (gain: number) => {
-    const play = async (_: number, baseline?: unknown) => Array.from({ length: 10 }, () => random.uniform() + (baseline === undefined ? gain : 0))
+    const play = async (_: number, baseline?: unknown) =>
+      Array.from({ length: 10 }, () => random.uniform() + (baseline === undefined ? gain : 0))
     let won = 0
     for (let run = 0; run < 500; run++) won += Number((await compareWithBaselines(play, constantsOf(3), () => true)).isWon)
     return won / 500
@@ -49,7 +50,7 @@ test('a plateau needs evidence, and a rise needs more than noise', () => {
 })
 
 /** Evaluations beside a learner that makes a step each millisecond, in episodes of 100 steps that take 0.1 ms each. */
-async function scheduled(seconds: number, evaluate = async (baseline: unknown) => (baseline === undefined ? 10 : 0)) {
+async function scheduled(seconds: number, evaluate = async (baseline: unknown): Promise<number> => (baseline === undefined ? 10 : 0)) {
   const clock = new VirtualClock()
   const { signal } = new AbortController()
   const events: { event: string; code?: string; message?: string }[] = []
@@ -107,13 +108,24 @@ test('plateau goes with any other end', () => {
 })
 
 test('the summary gives the result, the end and one next step', () => {
-  const figures = { source: 'evaluation', mean: 900, std: 40, episodes: 16, randomMean: 2_615, constantMean: 3_100, steps: 400_000 } as const
+  const figures = {
+    source: 'evaluation',
+    mean: 900,
+    std: 40,
+    episodes: 16,
+    randomMean: 2_615,
+    constantMean: 3_100,
+    steps: 400_000,
+  } as const
   const lines = (more: object) =>
     summaryLines({ ...figures, learned: false, improving: false, reason: endOf('reached 400000 steps'), ...more }, 'it is off', 'take it.')
   assert.match(lines({})[0]!, /^The policy does not beat the baselines beyond noise: it returns 900\S* ± 10\S* \(standard error\) over 16/)
   assert.equal(lines({})[1], 'The run ended after 400,000 steps, because it reached its limit of steps; the return was no longer rising.')
   assert.match(lines({})[2]!, /^Next: check that the reward/)
-  assert.deepEqual([lines({ learned: true })[2], lines({ learned: true, improving: true })[2]], ['Next: take it.', 'Next: train for longer.'])
+  assert.deepEqual(
+    [lines({ learned: true })[2], lines({ learned: true, improving: true })[2]],
+    ['Next: take it.', 'Next: train for longer.'],
+  )
   assert.match(lines({ source: 'training', learned: null, reason: null }).join(), /^The training return .* because it is off\.$/)
 })
 

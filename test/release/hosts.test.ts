@@ -11,7 +11,7 @@ import type { PeerResult } from '../../src/daemon/swarm-best.ts'
 import type { PeerStatus } from '../../src/observe/events.ts'
 import { askDaemon } from '../../src/platform/node/control.ts'
 import { readInitialWeights } from '../../src/policies/files/initial-weights.ts'
-import type { HostPeer, HostStanding } from '../../src/ports/hosts.ts'
+import type { HostPeer, HostStatus } from '../../src/ports/hosts.ts'
 import { quoted } from '../../src/util/shell/quoted.ts'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { TestDaemon } from '../support/daemon.ts'
@@ -162,7 +162,7 @@ test('a detached run sets up three hosts behind port 22, and its folder answers 
     const startMs = performance.now()
     const status = JSON.parse(await grapevine('status --data-dir night --json'))
     context.diagnostic(`status took ${Math.round(performance.now() - startMs)} ms`)
-    return status.hosts.flatMap((host: HostStanding) => host.peers)
+    return status.hosts.flatMap((host: HostStatus) => host.peers)
   }
   const exported = async () => {
     const result = JSON.parse(await grapevine('export night --of swarm --env ./signs.py --out policy.safetensors --json'))
@@ -234,7 +234,9 @@ test('a search on hosts ends with the best of the members of all, and leaves no 
   await eventually('no process is left', 10_000, () => processesIn(join(hosts.root, 'homes')).length === 0)
 })
 
-test('a night on three hosts: one is killed and restarted, one is given back, and the morning shows the whole run', { skip }, async (context) => {
+test('a night on three hosts: one is killed and restarted, one is given back, and the morning shows the whole run', {
+  skip,
+}, async (context) => {
   const [network, hosts] = [new NatNetwork(), new FakeHosts(context)]
   context.after(() => network.remove())
   const cwd = join(hosts.root, 'project')
@@ -265,7 +267,10 @@ test('a night on three hosts: one is killed and restarted, one is given back, an
     NAMES.map((name) => [name, 'finished', true]),
   )
   assert.deepEqual([summary!.reason, summary!.learned, summary!.steps, stored()], ['plateau', true, swarm!.steps, before])
-  assert.match(await grapevine('status --data-dir night'), /^summary +The policy has learned.*^a +stopped \(plateau\).*^b +stopped \(plateau\)/ms)
+  assert.match(
+    await grapevine('status --data-dir night'),
+    /^summary +The policy has learned.*^a +stopped \(plateau\).*^b +stopped \(plateau\)/ms,
+  )
   assert.match(await grapevine('stop --all --data-dir night'), /^nothing that .* launched is running\n$/)
   await grapevine('export night --env ./signs.py --out policy.safetensors')
   assert.equal(JSON.parse(await grapevine('eval policy.safetensors --env ./signs.py --deterministic --json')).mean, 10)

@@ -52,8 +52,8 @@ test('two peers of 0.2.0 and two of this version take rounds in pairs, and the p
   const ours = [0, 1].map(() => TestDaemon.spawn(context, [...joining, '--set', 'averageGradients=false']))
   for (const daemon of [...ours, ...theirs]) {
     await daemon.status(DEADLINE_MS, ({ rounds, peers }) => rounds?.peers === 2 && peers.filter(({ mixes }) => mixes > 2).length === 3)
-    const mates = daemon.all('mix').flatMap((mix) => (mix.strategy === 'rounds' ? [mix.with] : []))
-    assert.deepEqual([new Set(mates).size, daemon.all('refused')], [1, []])
+    const otherMembers = daemon.all('mix').flatMap((mix) => (mix.strategy === 'rounds' ? [mix.with] : []))
+    assert.deepEqual([new Set(otherMembers).size, daemon.all('refused')], [1, []])
   }
   await Promise.all([...ours, ...theirs].map((daemon) => daemon.terminate()))
 })

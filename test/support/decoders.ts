@@ -23,7 +23,7 @@ import { SKETCH_BUCKETS } from '../../src/wire/limits.ts'
 import { decodeManifest, encodeManifest } from '../../src/wire/manifest.ts'
 import { decodeMissing, encodeMissing } from '../../src/wire/missing.ts'
 import { decodeReplica } from '../../src/wire/replica.ts'
-import { decodeClaim, decodeMember, encodeClaim, encodeMember } from '../../src/wire/search/messages.ts'
+import { decodeCandidate, decodeClaim, encodeCandidate, encodeClaim } from '../../src/wire/search/messages.ts'
 import { bodyDigest, decodeStateRequest, decodeStateResponse, encodeStateRequest, encodeStateResponse } from '../../src/wire/state.ts'
 import { BYTE_TRANSITIONS, CONTINUOUS_ROLLOUT, exampleOffer, ROLLOUT, TRANSITIONS } from './experience.ts'
 import { EXAMPLE_MANIFEST } from './manifest.ts'
@@ -74,9 +74,16 @@ export const DECODERS: readonly Decoder[] = [
   },
   {
     name: 'member of a search',
-    decode: (bytes) => decodeMember(bytes, PARAMETERS),
+    decode: (bytes) => decodeCandidate(bytes, PARAMETERS),
     valid: [
-      encodeMember({ ...member, parameters, target: null, moments: { steps: 1, values: parameters }, normalisers: [], scheduleSteps: 9 }),
+      encodeCandidate({
+        ...member,
+        parameters,
+        target: null,
+        moments: { steps: 1, values: parameters },
+        normalisers: [],
+        scheduleSteps: 9,
+      }),
     ],
     lengthsAt: [0, 65],
     allowanceBytes: ALLOWANCE_BYTES,

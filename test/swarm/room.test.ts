@@ -1,7 +1,7 @@
 /** Who is hung up on, and that nobody is left alone by it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { KNOCK_AGAIN_MS, KNOCKS } from '../../src/peer/joining/limits.ts'
+import { JOIN_ATTEMPTS, JOIN_RETRY_MS } from '../../src/peer/joining/limits.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { MAX_CONNECTIONS, MAX_EXCESS_CONNECTIONS } from '../../src/swarm/limits.ts'
 import { INTRODUCTION_PROTOCOL } from '../../src/swarm/links/introductions.ts'
@@ -98,15 +98,15 @@ test('of a crowd that comes within seconds nobody is turned away more often than
   const knock = (id: string, left: number): void => {
     if (links.get('0')!.size < MAX_CONNECTIONS + MAX_EXCESS_CONNECTIONS) join(id)
     else {
-      turnedAway.set(id, KNOCKS - left + 1)
-      if (left > 1) clock.after(KNOCK_AGAIN_MS * (0.5 + random.uniform()), () => knock(id, left - 1))
+      turnedAway.set(id, JOIN_ATTEMPTS - left + 1)
+      if (left > 1) clock.after(JOIN_RETRY_MS * (0.5 + random.uniform()), () => knock(id, left - 1))
     }
   }
   const crowd = 100
-  for (let i = 1; i <= crowd; i++) clock.after(2_000 * random.uniform(), () => knock(`${i}`, KNOCKS))
-  await clock.run(2_000 + 2 * KNOCKS * KNOCK_AGAIN_MS)
+  for (let i = 1; i <= crowd; i++) clock.after(2_000 * random.uniform(), () => knock(`${i}`, JOIN_ATTEMPTS))
+  await clock.run(2_000 + 2 * JOIN_ATTEMPTS * JOIN_RETRY_MS)
   assert.ok(turnedAway.size > 0)
-  assert.ok(Math.max(...turnedAway.values()) < KNOCKS, `${Math.max(...turnedAway.values())}`)
+  assert.ok(Math.max(...turnedAway.values()) < JOIN_ATTEMPTS, `${Math.max(...turnedAway.values())}`)
   assert.equal(links.size, 1 + crowd)
   stop()
 })

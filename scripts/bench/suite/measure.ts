@@ -140,7 +140,7 @@ async function play({ env, seed, episodes, player }: SuiteRun, { id, options }: 
   const vector = makeVectorEnv(id, 1, options)
   let [ended, action] = [0, 0]
   const { returns } = sampleVector(vector, {
-    ...{ seed, random: seededRandom(seed), steps: Infinity, nowMs: () => 0, goOn: () => ended < episodes },
+    ...{ seed, random: seededRandom(seed), steps: Infinity, nowMs: () => 0, continues: () => ended < episodes },
     hear({ observations, terminated, truncated }) {
       ended += terminated[0]! | truncated[0]!
       action = heuristic?.(observations)

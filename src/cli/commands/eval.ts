@@ -101,7 +101,7 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     const repeated = games && repeatedText(games, episodes)
     if (repeated) io.err.write(`grapevine: ${repeated}\n`)
     const { environment, algorithm, version } = policy.facts
-    const actions = sampled ? 'sampled' : 'likeliest'
+    const actions = sampled ? 'sampled' : 'greedy'
     const how = { episodes, deterministic, actions, seed, nEnvs }
     const lack = lackOf((swarm ?? hosts)?.hosts)
     const report = {

@@ -101,7 +101,7 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     const played = swarm?.evaluation ?? ofMean
     for (const { message } of played?.warnings ?? []) io.err.write(`grapevine: ${message}\n`)
     const evaluation = played && { mean: played.mean, episodes: played.returns.length }
-    const search = swarm?.policy.searchMember === undefined ? null : await import('../policies/search-end.ts')
+    const search = swarm?.policy.searchCandidate === undefined ? null : await import('../policies/search-end.ts')
     const found = await search?.settingsBeside(out, swarm!, { env, network, options: choice.options ?? {} })
     const differences = here?.differences ?? []
     if (lacking !== null) io.err.write(`grapevine: ${lacking}\n`)

@@ -49,7 +49,7 @@ export const addStatus: AddCommand = (program, { io }, finish) => {
 /** Shows how the folder's last run ended, if its record says so. */
 async function showLastSummary(folder: string, io: Io): Promise<void> {
   const { recordedRun } = await import('../pages/recorded-run.ts')
-  const summary = (await recordedRun(folderStorage(folder)))?.record.standing?.status.summary
+  const summary = (await recordedRun(folderStorage(folder)))?.record.lastStatus?.status.summary
   if (summary?.reason) io.out.write(`${withProgram(summary.lines.map(harmless).join('\n'), programOf(io))}\n`)
 }
 

@@ -49,10 +49,10 @@ export async function showLogs(at: RunAt, request: LogsRequest, io: Io, signal: 
     if (failure !== null) for (const line of `failed to start: ${failure}`.split('\n')) show(host.name, harmless(line))
     if (isFinal && peers.length === 0) return
     await run.visit([asked], (_, link) => readHost(asked, link, request, show, signal))
-    if (!signal.aborted) tellProblems([asked.standing()], io)
+    if (!signal.aborted) tellProblems([asked.hostStatus()], io)
   }
   await Promise.all(hosts.map(read))
-  const lack = lackOf(hosts.map((host) => host.standing()))
+  const lack = lackOf(hosts.map((host) => host.hostStatus()))
   if (signal.aborted || lack.text === '') return DONE
   io.out.write(json ? `${JSON.stringify(lack.json)}\n` : lack.text)
   return FAILURE

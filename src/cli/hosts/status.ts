@@ -8,12 +8,12 @@ import type { RunHosts } from '../../launch/asking/run-hosts.ts'
 import { HostRecord } from '../../launch/record.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import { harmless, plural } from '../../observe/format.ts'
-import { missingOf, standingsText, troubleLines } from '../../observe/terminal/host-standings.ts'
+import { hostStatusText, missingOf, troubleLines } from '../../observe/terminal/host-status.ts'
 import { statusText, summaryRows } from '../../observe/terminal/status-text.ts'
 import { summaryOfHosts } from '../../observe/whole-run.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
-import { type HostStanding, hasEnded } from '../../ports/hosts.ts'
+import { type HostStatus, hasEnded } from '../../ports/hosts.ts'
 import { loadRestartAdvice } from '../../store/hosts.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
@@ -33,7 +33,7 @@ interface Flags {
 export async function showWithDaemon(run: RunHosts, live: PeerStatus, folder: string, { json }: Flags, io: Io): Promise<void> {
   const hosts = await run.ask(live)
   const isHeard = (id: string | null) => live.peers.some((peer) => peer.id === id && peer.state === 'alive')
-  const more = hosts.every(({ peers }) => peers.every(({ id }) => isHeard(id))) ? troubleLines(hosts) : standingsText(hosts)
+  const more = hosts.every(({ peers }) => peers.every(({ id }) => isHeard(id))) ? troubleLines(hosts) : hostStatusText(hosts)
   show(
     hosts,
     json ? live : [...statusText(live), ...(more.length === 0 ? [] : ['', ...more]), ...(await restartLines(hosts, folder, live.run, io))],
@@ -61,7 +61,7 @@ export async function showWithoutDaemon(run: RunHosts, folder: string, { dataDir
     ]
     show(
       hosts,
-      json ? facts : [...head.map(harmless), '', ...standingsText(hosts), ...(await restartLines(hosts, folder, own?.run, io))],
+      json ? facts : [...head.map(harmless), '', ...hostStatusText(hosts), ...(await restartLines(hosts, folder, own?.run, io))],
       io,
     )
     isWatching = watch === true && (facts.state === 'running' || facts.state === 'unknown')
@@ -77,14 +77,14 @@ const STATES = {
   failed: 'all its peers have failed',
 } as const
 
-export function stateOf(hosts: readonly HostStanding[]): keyof typeof STATES {
+export function stateOf(hosts: readonly HostStatus[]): keyof typeof STATES {
   const peers = hosts.flatMap((host) => (host.problem === null ? host.peers : []))
   if (!peers.every(hasEnded)) return 'running'
   if (missingOf(hosts).length > 0) return 'unknown'
   return peers.length > 0 && peers.every(({ state }) => state === 'failed') ? 'failed' : 'stopped'
 }
 
-function factsOf(own: ListedRun | undefined, hosts: readonly HostStanding[], folder: string) {
+function factsOf(own: ListedRun | undefined, hosts: readonly HostStatus[], folder: string) {
   const { run, name, environment, algorithm, steps = 0 } = own ?? {}
   const [peers, state] = [hosts.flatMap((host) => host.peers), stateOf(hosts)]
   const swarm = { steps: peers.reduce((sum, peer) => sum + peer.steps, steps) }
@@ -99,14 +99,14 @@ export function exportAdvice(folder: string, environment = ''): string {
 }
 
 /** How to restart the peers that have failed. Empty if none has. */
-async function restartLines(hosts: readonly HostStanding[], folder: string, run: string | undefined, io: Io): Promise<string[]> {
+async function restartLines(hosts: readonly HostStatus[], folder: string, run: string | undefined, io: Io): Promise<string[]> {
   if (run === undefined || !hosts.some(({ peers }) => peers.some(({ state }) => state === 'failed'))) return []
   const advice = (await loadRestartAdvice(folderStorage(folder), run)) ?? 'repeat the command that started the run, with --continue'
   return [withProgram(harmless(`To restart the failed peers, ${advice}`), programOf(io))]
 }
 
 /** `answer` is either lines of text, or the fields of a JSON object. */
-function show(hosts: readonly HostStanding[], answer: string[] | object, io: Io): void {
+function show(hosts: readonly HostStatus[], answer: string[] | object, io: Io): void {
   const lack = lackOf(hosts)
   tellProblems(hosts, io)
   io.out.write(Array.isArray(answer) ? `${answer.join('\n')}\n${lack.text}` : `${JSON.stringify({ ...answer, hosts, ...lack.json })}\n`)

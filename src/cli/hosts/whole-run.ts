@@ -7,10 +7,10 @@ import type { RunHosts } from '../../launch/asking/run-hosts.ts'
 import { hasLaunched } from '../../launch/record.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import { harmless } from '../../observe/format.ts'
-import { missingLines, missingOf } from '../../observe/terminal/host-standings.ts'
+import { missingLines, missingOf } from '../../observe/terminal/host-status.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { defaultFolders, findDaemon } from '../../platform/node/data-folder.ts'
-import type { HostStanding } from '../../ports/hosts.ts'
+import type { HostStatus } from '../../ports/hosts.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -32,7 +32,7 @@ export async function liveStatusOf({ path, run }: RunAt): Promise<PeerStatus | n
 }
 
 export interface FetchedHosts {
-  readonly hosts: readonly HostStanding[]
+  readonly hosts: readonly HostStatus[]
   /** The ids of the peers whose results in the folder are up to date. The value says whether they were fetched just now. */
   readonly current: ReadonlyMap<string, boolean>
 }
@@ -51,12 +51,12 @@ export async function fetchHosts(at: RunAt, io: Io): Promise<FetchedHosts> {
   return { hosts, current: new Map(current.flatMap(({ known, isFetched }) => known.peers.map(({ id }) => [id ?? '', isFetched]))) }
 }
 
-export function tellProblems(hosts: readonly HostStanding[], io: Pick<Io, 'err'>): void {
+export function tellProblems(hosts: readonly HostStatus[], io: Pick<Io, 'err'>): void {
   for (const { host, problem } of missingOf(hosts)) io.err.write(`grapevine: ${harmless(`host ${host}: ${problem}`)}\n`)
 }
 
 /** What to add to a result if some hosts are missing: a field for its JSON, and a last line for its text. */
-export function lackOf(hosts: readonly HostStanding[] = []): { readonly json: object; readonly text: string } {
+export function lackOf(hosts: readonly HostStatus[] = []): { readonly json: object; readonly text: string } {
   const missingHosts = missingOf(hosts).map(({ host, problem, ageSeconds }) => ({ host, problem, ageSeconds }))
   return missingHosts.length === 0 ? { json: {}, text: '' } : { json: { missingHosts }, text: `${missingLines(hosts)[0]}\n` }
 }

@@ -144,7 +144,7 @@ function replicaOf(run: string, newest: Checkpoint | null, record: RunRecord | n
     const { run: id, peer, steps, updates, version, returnMean } = newest.facts
     return { run: id, peer, steps, updates, version, returnMean }
   }
-  const status = record?.standing?.status
+  const status = record?.lastStatus?.status
   return {
     run: record?.run?.run ?? run,
     peer: record?.run?.peer ?? null,

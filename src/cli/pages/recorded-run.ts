@@ -51,7 +51,7 @@ export async function statusOfRun(
   folder: string,
   unreached: readonly string[] = [],
 ): Promise<PeerStatus | null> {
-  const recorded = own?.standing?.status
+  const recorded = own?.lastStatus?.status
   if (recorded === undefined) return null
   const launched = await launchedRows(storage, run)
   // Nobody hears the peers now, so only their hosts can say which are running.

@@ -23,7 +23,7 @@ const LOOK_MS = 2_000
 export async function viewRun(folder: string, typed: string, io: Io, signal: AbortSignal): Promise<Observed> {
   const storage = readOnly(folderStorage(folder))
   const found = await recordedRun(storage)
-  if (!found?.record.standing || found.record.run === null)
+  if (!found?.record.lastStatus || found.record.run === null)
     throw new GrapevineError('no_run', 'local', `There is no record of a run in ${folder}; name the data folder of one that has trained.`)
   const { run, record: own } = found
   const at = { path: folder, run }
@@ -32,7 +32,7 @@ export async function viewRun(folder: string, typed: string, io: Io, signal: Abo
     hosts.hosts.filter(({ known }) => !known.isFinal),
     (host, link) => host.fetchRecords(link),
   )
-  tellProblems(hosts?.hosts.map((host) => host.standing()) ?? [], io)
+  tellProblems(hosts?.hosts.map((host) => host.hostStatus()) ?? [], io)
   const { record, peer } = await curvesOfRun(storage, run, own)
   let statistics = record.curves.points.at(-1)?.statistics ?? {}
   let isLive = false
@@ -44,7 +44,7 @@ export async function viewRun(folder: string, typed: string, io: Io, signal: Abo
     if (live !== null) return live
     if (asksHosts) await hosts?.ask()
     const unreached = hosts?.hosts.flatMap(({ problem, known }) => (problem === null ? [] : known.peers.map(({ name }) => name)))
-    return { ...((await statusOfRun(storage, run, latest, typed, unreached)) ?? own.standing!.status), stopped: true }
+    return { ...((await statusOfRun(storage, run, latest, typed, unreached)) ?? own.lastStatus!.status), stopped: true }
   }
   let status = await look(false)
   const listeners = new Set<(event: PeerEvent) => void>()

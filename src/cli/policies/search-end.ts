@@ -38,7 +38,7 @@ export async function settingsBeside(out: string, { manifest, policy }: Reported
   const isCustom = sourceOf(id).joinFlag === '--env' || isOwnTask(id, version)
   const env = !isCustom || here.env === undefined ? undefined : namedSource(here.env)?.kind === 'python-id' ? here.env : resolve(here.env)
   const named = { env, network: here.network && resolve(here.network), options: readArguments(here.options) }
-  return { settings: await writeSettings(out, manifest, policy, named), values: policy.searchMember!.values }
+  return { settings: await writeSettings(out, manifest, policy, named), values: policy.searchCandidate!.values }
 }
 
 /** `program` is the shell command that starts this program. */

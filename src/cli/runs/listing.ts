@@ -9,7 +9,7 @@ import { readTensorMetadata } from '../../platform/node/bounded-file.ts'
 import { homeFolder } from '../../platform/node/data-folder.ts'
 import { isHeld } from '../../platform/node/lock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
-import type { HostStanding } from '../../ports/hosts.ts'
+import type { HostStatus } from '../../ports/hosts.ts'
 import { type CheckpointHeader, checkpointHeader } from '../../store/checkpoint-file.ts'
 import { bestName, listCheckpoints, scoreOf } from '../../store/checkpoints.ts'
 import { listRecords } from '../../store/records.ts'
@@ -35,7 +35,7 @@ export interface ListedRun {
   /** The folder's absolute path. */
   readonly folder: string
   /** Present only if the hosts were queried (see ../hosts/runs.ts). */
-  readonly hosts?: readonly HostStanding[]
+  readonly hosts?: readonly HostStatus[]
 }
 
 export interface Problem {

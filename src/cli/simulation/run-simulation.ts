@@ -49,7 +49,7 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
   const leaving = new AbortController()
   const leave = () => {
     leaving.abort()
-    page?.goOn()
+    page?.resume()
   }
   const announce = (opened: PageOpened) => io.out.write(json ? listeningLine(opened) : pageLines(opened, io))
   // The HTTP server is imported only if a dashboard was requested.

@@ -13,7 +13,7 @@ export interface WatchedSimulation {
   /** The hooks for the simulation, which the caller must merge with its own. */
   readonly hooks: Required<Pick<SimulationHooks, 'onSwarm' | 'onEvent' | 'onFault' | 'onRound' | 'held'>>
   /** Ends a pause, so that the simulation can stop as requested. */
-  goOn(): void
+  resume(): void
   /** Marks the simulation as finished. The dashboard keeps showing its data. */
   end(rounds: number): void
   close(): Promise<void>
@@ -57,7 +57,7 @@ export function watchSimulation(
         await swarm?.held
       },
     },
-    goOn: () => swarm?.goOn(),
+    resume: () => swarm?.resume(),
     end: (rounds) => swarm?.end(rounds),
     close: async () => (await opening?.catch(() => null))?.close(),
   }

@@ -1,7 +1,7 @@
 /** The handlers of the control commands, by command name. Requests arrive unvalidated. */
 import type { PeerStatus } from '../../observe/events.ts'
 import { invitation } from './inviting.ts'
-import { banPeer, type Doorkeeper, listPeers, unbanPeer } from './keeping-out.ts'
+import { type AccessControl, banPeer, listPeers, unbanPeer } from './keeping-out.ts'
 
 type Request = Readonly<Record<string, unknown>>
 
@@ -22,7 +22,7 @@ interface Daemon {
 }
 
 export function controlCommands(
-  door: Doorkeeper,
+  door: AccessControl,
   { swarmKey, secret }: Keys,
   { status, stop, meet, checkpoint }: Daemon,
 ): Readonly<Record<string, (request: Request) => unknown>> {

@@ -7,7 +7,7 @@ import { isLoopback, peerOf, readAddress } from '../../util/addresses/address.ts
 import { GrapevineError } from '../../util/errors.ts'
 import { encodeInvitation } from '../../wire/invitation.ts'
 import { MAX_INVITATION_ADDRESSES } from '../../wire/limits.ts'
-import type { Doorkeeper } from './keeping-out.ts'
+import type { AccessControl } from './keeping-out.ts'
 
 /** The number of other peers that a token lists. */
 const OTHER_PEERS = 2
@@ -17,7 +17,7 @@ const OTHER_PEERS = 2
  * `no_swarm_key`.
  */
 export function invitation(
-  { peer, network }: Doorkeeper,
+  { peer, network }: AccessControl,
   withKey: boolean,
   swarmKey: Uint8Array | null,
   secret?: Uint8Array | null,

@@ -8,14 +8,14 @@ import { GrapevineError } from '../../util/errors.ts'
 import { MAX_BAN_SECONDS, MAX_BAN_WHY, MIN_PEER_SUFFIX } from '../limits.ts'
 import type { Bans } from './bans.ts'
 
-export interface Doorkeeper {
+export interface AccessControl {
   readonly peer: Peer
   readonly network: Network
   readonly bans: Bans
 }
 
 /** All peers that are known or banned. */
-export function listPeers({ peer, network, bans }: Doorkeeper): readonly PeerRow[] {
+export function listPeers({ peer, network, bans }: AccessControl): readonly PeerRow[] {
   const connected = new Map(network.peers().map(({ id, addresses }) => [id, addresses]))
   const banned = new Map(bans.list().map(({ peer: id, ...ban }) => [id, ban]))
   const names = peer.names()
@@ -55,7 +55,7 @@ export function listPeers({ peer, network, bans }: Doorkeeper): readonly PeerRow
 }
 
 /** Bans a peer and disconnects it. The unvalidated `request` has `peer` (an id or a suffix of one), `why`, and `seconds` (or null). */
-export async function banPeer(door: Doorkeeper, request: Readonly<Record<string, unknown>>): Promise<{ readonly peer: PeerId }> {
+export async function banPeer(door: AccessControl, request: Readonly<Record<string, unknown>>): Promise<{ readonly peer: PeerId }> {
   const { why, seconds } = request
   const id = meant(door, request.peer)
   if (id === door.network.id) throw usage('A peer cannot ban itself; give the id of another one.')
@@ -69,14 +69,14 @@ export async function banPeer(door: Doorkeeper, request: Readonly<Record<string,
   return { peer: id }
 }
 
-export async function unbanPeer(door: Doorkeeper, request: Readonly<Record<string, unknown>>): Promise<{ readonly peer: PeerId }> {
+export async function unbanPeer(door: AccessControl, request: Readonly<Record<string, unknown>>): Promise<{ readonly peer: PeerId }> {
   const id = meant(door, request.peer)
   if (!(await door.bans.lift(id))) throw usage(`Peer ${id} is not banned.`)
   return { peer: id }
 }
 
 /** The peer whose id is `text` or ends in it. */
-function meant(door: Doorkeeper, text: unknown): PeerId {
+function meant(door: AccessControl, text: unknown): PeerId {
   if (typeof text !== 'string') throw usage('No peer was named.')
   if (peerIdBytes(text) !== null) return text
   const ending = text.replace(/^\.+/, '')

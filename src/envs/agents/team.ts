@@ -28,7 +28,7 @@ export class Team implements Environment {
   readonly agents: number
   readonly #own: OwnEnvironment
   readonly #forms: AgentForms
-  readonly #standing: Uint8Array
+  readonly #states: Uint8Array
   readonly #blank: Float32Array
   /** The last observation of every agent. An agent that gets no new observation keeps its row. */
   #last: Float32Array
@@ -40,7 +40,7 @@ export class Team implements Environment {
     this.observationSpace = seen.space
     this.actionSpace = acted.space
     this.agents = agents
-    this.#standing = new Uint8Array(agents)
+    this.#states = new Uint8Array(agents)
     this.#blank = blankObservation(seen.space, agents)
     this.#last = this.#blank
   }
@@ -48,7 +48,7 @@ export class Team implements Environment {
   reset(options: ResetOptions = {}): ResetResult {
     const { observation, info } = readBeginning(this.#own.reset(options))
     const observations = this.#each('observation', observation, false)
-    for (const [i, seen] of observations.entries()) this.#standing[i] = isGiven(seen) ? PRESENT : WAITING
+    for (const [i, seen] of observations.entries()) this.#states[i] = isGiven(seen) ? PRESENT : WAITING
     this.#last = this.#blank
     const present = this.#present()
     return { observation: this.#rows(observations), info: this.#masked(info, observations, present), team: { present } }
@@ -63,7 +63,7 @@ export class Team implements Environment {
     const result = readResult(this.#own.step(each as never))
     const observations = this.#each('observation', result.observation, false)
     const team = this.#advance(result, observations)
-    const over = this.#standing.every((standing) => standing === LEFT)
+    const over = this.#states.every((state) => state === LEFT)
     const cut = over && team.truncated.some((flag, i) => flag === 1 && team.terminated[i] === 0)
     return {
       observation: this.#rows(observations),
@@ -77,18 +77,18 @@ export class Team implements Environment {
 
   /** Prefixes `own`, the environment's own saved state, with the agents' statuses if any agent is absent. */
   save(own: Uint8Array): Uint8Array {
-    if (this.#standing.every((standing) => standing === PRESENT)) return own
+    if (this.#states.every((state) => state === PRESENT)) return own
     const bytes = new Uint8Array(SAVED_MARK.length + this.agents + own.length)
-    bytes.set([...SAVED_MARK, ...this.#standing])
+    bytes.set([...SAVED_MARK, ...this.#states])
     bytes.set(own, SAVED_MARK.length + this.agents)
     return bytes
   }
 
   /** Restores the agents' statuses from `bytes`, and returns the remaining bytes, which are the environment's own state. */
   restore(bytes: Uint8Array): Uint8Array {
-    this.#standing.fill(PRESENT)
+    this.#states.fill(PRESENT)
     if (SAVED_MARK.some((byte, i) => bytes[i] !== byte)) return bytes
-    this.#standing.set(bytes.subarray(SAVED_MARK.length, SAVED_MARK.length + this.agents))
+    this.#states.set(bytes.subarray(SAVED_MARK.length, SAVED_MARK.length + this.agents))
     return bytes.subarray(SAVED_MARK.length + this.agents)
   }
 
@@ -117,14 +117,14 @@ export class Team implements Environment {
         terminated[i] = ended[i] || !late[i] ? 1 : 0
         truncated[i] = late[i] ? 1 : 0
       }
-      if (stays) this.#standing[i] = PRESENT
-      else if (acted || flagged) this.#standing[i] = LEFT
+      if (stays) this.#states[i] = PRESENT
+      else if (acted || flagged) this.#states[i] = LEFT
     }
     return { rewards, terminated, truncated, absent, present: this.#present() }
   }
 
   #present(): Uint8Array {
-    return this.#standing.map((standing) => (standing === PRESENT ? 1 : 0))
+    return this.#states.map((state) => (state === PRESENT ? 1 : 0))
   }
 
   #rows(observations: readonly unknown[]): Float32Array {

@@ -33,14 +33,14 @@ export interface Sampling {
   readonly steps: number
   readonly nowMs: () => number
   /** Called before each vector step; returning false ends the sample. The first step is always played. */
-  readonly goOn: () => boolean
+  readonly continues: () => boolean
   /** May change the actions before each step. */
   readonly choose?: (actions: Int32Array | Float32Array) => void
   /** Receives the result of the reset and of each step. Time spent in `hear` and `choose` is not counted in `stepMs`. */
   readonly hear?: (out: VectorBuffers) => void
 }
 
-export function sampleVector(vector: VectorEnvironment, { seed, random, steps, nowMs, goOn, choose, hear }: Sampling): Sample {
+export function sampleVector(vector: VectorEnvironment, { seed, random, steps, nowMs, continues, choose, hear }: Sampling): Sample {
   const { count, observationSpace, actionSpace, actionMasks, team, movers } = vector
   const out = allocateBuffers(vector)
   // Any value that the environment fails to write stays NaN, and so can be detected.
@@ -76,7 +76,7 @@ export function sampleVector(vector: VectorEnvironment, { seed, random, steps, n
   }
   vector.reset(seed, out.observations)
   see()
-  for (let step = 0; step < steps && (goOn() || step === 0); step++) {
+  for (let step = 0; step < steps && (continues() || step === 0); step++) {
     for (let row = 0; row < count; row++) {
       const action = sampleAction(actionSpace, random, actionMasks?.observations.subarray(row * choices, (row + 1) * choices))
       if (typeof action === 'number') actions[row] = action

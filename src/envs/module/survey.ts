@@ -118,9 +118,9 @@ function play(vector: VectorEnvironment, { nowMs, depth }: Omit<Surveying, 'inst
     const steps = before?.actions.length ?? (trusted ? SURVEY_STEPS : watch.wantsMore ? WATCHED_OBSERVATIONS : PREFLIGHT_STEPS)
     const [inTime, inLongerTime] = [forMs(PREFLIGHT_STEPS_MS, nowMs), forMs(SURVEY_REPEAT_MS, nowMs)]
     const isWatching = () => watch.wantsMore && (depth === 'repeat' || inLongerTime())
-    const goOn = () => [before !== null, isWatching(), inTime(), inLongerTime() && actions.length < SURVEY_STEPS_MIN].includes(true)
+    const continues = () => [before !== null, isWatching(), inTime(), inLongerTime() && actions.length < SURVEY_STEPS_MIN].includes(true)
     const random = seededRandom(SEED, 'survey', vector.count)
-    const { stepMs } = sampleVector(vector, { seed: SEED, random, steps, nowMs, goOn, choose, hear })
+    const { stepMs } = sampleVector(vector, { seed: SEED, random, steps, nowMs, continues, choose, hear })
     return { actions, rows, digests, contents: watch.contents, outside: bounds.outside, stepMs: stepMs / vector.count }
   } finally {
     vector.close()

@@ -30,7 +30,7 @@ export function mendedVector(make: () => VectorEnvironment, id: string, tell: (m
       ? {}
       : {
           restart: (flags: Uint8Array, observations: Float32Array) =>
-            mending.beginAnew(() => mending.inner.restart!(flags, observations), observations),
+            mending.beginAgain(() => mending.inner.restart!(flags, observations), observations),
         },
   )
 }
@@ -73,11 +73,11 @@ class MendedVector implements VectorEnvironment {
 
   reset(seed: number | null, observations: Float32Array): void {
     if (seed !== null) this.#seed = seed
-    this.beginAnew(() => refusePromise(this.inner.reset(seed, observations), 'reset()'), observations)
+    this.beginAgain(() => refusePromise(this.inner.reset(seed, observations), 'reset()'), observations)
   }
 
   /** Runs `work`, which begins episodes. If `work` fails, the vector is recreated and all rows begin a new episode. */
-  beginAnew(work: () => void, observations: Float32Array): void {
+  beginAgain(work: () => void, observations: Float32Array): void {
     try {
       work()
       this.#see(observations)

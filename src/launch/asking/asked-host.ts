@@ -3,7 +3,7 @@
  * the link and the storage.
  */
 import { systemClock } from '../../platform/node/clock.ts'
-import { type HostStanding, hasEnded } from '../../ports/hosts.ts'
+import { type HostStatus, hasEnded } from '../../ports/hosts.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { hostPeersSchema, type KnownHost, saveHost } from '../../store/hosts.ts'
 import type { Link } from '../ssh.ts'
@@ -71,7 +71,7 @@ export class AskedHost {
   }
 
   /** The host's state for display. With `ofResults`, the age is that of the fetched files instead of the last answer. */
-  standing(ofResults = false): HostStanding {
+  hostStatus(ofResults = false): HostStatus {
     const { host, peers, failure, askedAtUnixSeconds, fetchedAtUnixSeconds } = this.known
     const at = this.problem === null ? null : ofResults ? fetchedAtUnixSeconds : askedAtUnixSeconds
     return { host: host.name, peers, failure, problem: this.problem, ageSeconds: at && Math.max(0, systemClock.unixSeconds() - at) }

@@ -2,13 +2,13 @@
  * Copies the results of one peer from its host into the launcher's data folder (store/hosts.ts). Nothing is written until all files have
  * arrived and were checked, so an interrupted fetch replaces nothing.
  */
-import { savedMembers } from '../../learn/search/saved.ts'
+import { savedCandidates } from '../../learn/search/saved.ts'
 import type { Storage } from '../../ports/storage.ts'
+import { candidateFields } from '../../store/candidate-policies.ts'
 import { type Checkpoint, checkpointFile, decodeCheckpoint } from '../../store/checkpoint-file.ts'
 import { sealTensors } from '../../store/formats/sealed-tensors.ts'
 import { fetchedName } from '../../store/hosts.ts'
 import { MAX_CHECKPOINT_BYTES } from '../../store/limits.ts'
-import { memberFields } from '../../store/member-policies.ts'
 import { actingState } from '../../store/swarm-policies.ts'
 import { runId } from '../../wire/manifest.ts'
 import type { Packed } from '../host/results.ts'
@@ -27,7 +27,7 @@ export async function fetchResults(
   const [best, record] = [await download(link, folder, 'best'), await download(link, folder, 'record')]
   const last = ofRun(newest, run)
   const chosen = best.length === 0 ? last : ofRun(best, run)
-  const state = { ...actingState(chosen.state), ...memberFields(savedMembers(last.state)) }
+  const state = { ...actingState(chosen.state), ...candidateFields(savedCandidates(last.state)) }
   // A peer that diverged may still have a good best policy.
   if (isUsable(chosen)) await storage.write(fetchedName(run, id, 'policy'), sealTensors(checkpointFile({ ...chosen, state })))
   if (isUsable(last)) await storage.write(fetchedName(run, id, 'newest'), newest)

@@ -6,7 +6,7 @@
 import { resolve } from 'node:path'
 import type { PeerStatus } from '../../observe/events.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
-import { type HostStanding, hasEnded } from '../../ports/hosts.ts'
+import { type HostStatus, hasEnded } from '../../ports/hosts.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { isLocal, readHost } from '../../settings/machines/hosts.ts'
 import { listCheckpoints } from '../../store/checkpoints.ts'
@@ -64,18 +64,18 @@ export class RunHosts {
    * Returns the state of every host. `live` is the status of the folder's daemon, if one runs; hosts whose peers are all connected to it
    * need no login.
    */
-  async ask(live: PeerStatus | null = null): Promise<HostStanding[]> {
+  async ask(live: PeerStatus | null = null): Promise<HostStatus[]> {
     await this.visit(this.#unheard(live))
-    return this.hosts.map((host) => host.standing())
+    return this.hosts.map((host) => host.hostStatus())
   }
 
   /** Like `ask`, but also copies the results of `hosts` into the data folder. */
-  async fetch(live: PeerStatus | null = null, hosts = this.hosts): Promise<HostStanding[]> {
+  async fetch(live: PeerStatus | null = null, hosts = this.hosts): Promise<HostStatus[]> {
     await this.visit(
       this.#unheard(live).filter((host) => hosts.includes(host)),
       (host, link) => host.fetch(link),
     )
-    return this.hosts.map((host) => host.standing(true))
+    return this.hosts.map((host) => host.hostStatus(true))
   }
 
   /** Logs in to each of `hosts`, updates its state, runs `work`, and disconnects. Never rejects. */

@@ -6,7 +6,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { PeerEvent } from '../../observe/events.ts'
 import { harmless, harmlessLines } from '../../observe/format.ts'
-import { idleText } from '../../observe/terminal/host-standings.ts'
+import { idleText } from '../../observe/terminal/host-status.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { type HostPeer, hasEnded } from '../../ports/hosts.ts'

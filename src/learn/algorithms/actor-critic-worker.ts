@@ -16,7 +16,7 @@ import { createPolicyHead, forbidChoices, requireOutput } from '../networks/poli
 import type { StateFields } from '../state.ts'
 import type { Hyperparameters } from './a2c/hyperparameters.ts'
 import { ActorCriticLoss } from './actor-critic-loss.ts'
-import { powerSums, standardiseBy, summed, type Together } from './together.ts'
+import { powerSums, type Reducing, standardiseBy, summed } from './reducing.ts'
 
 /** The hyper-parameters that a rollout and its gradient need. */
 type GradientSettings = Pick<
@@ -78,7 +78,7 @@ export class ActorCriticWorker {
   }
 
   /** Like `differentiate`, but advantages are standardised over the rollouts of all group members. */
-  *differentiateTogether(parameters: Arena): Together<boolean> {
+  *differentiateInGroup(parameters: Arena): Reducing<boolean> {
     this.#score(parameters)
     if (this.#settings.normaliseAdvantages) standardiseBy(this.#advantages, yield* summed(powerSums(this.#advantages, this.rollout.absent)))
     return this.#backward(parameters)

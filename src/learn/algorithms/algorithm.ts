@@ -17,7 +17,7 @@ import type { LaggingActor, Overlap } from '../collect/lagging-actor.ts'
 import type { Remaking } from '../collect/sized-rollouts.ts'
 import type { Sharing } from '../sharing/sharing.ts'
 import type { StateFields } from '../state.ts'
-import type { GroupAlgorithm } from './together.ts'
+import type { GroupAlgorithm } from './reducing.ts'
 import type { Iteration, UpdateStep } from './update.ts'
 
 /** What an algorithm is built from. */

@@ -188,7 +188,7 @@ function actingPolicy(network: EngineNetwork, { actionMasks, actionSpace, count 
     allocate: (rows) => policy.allocate(rows),
     act(random, actions) {
       forbidChoices(network, masks)
-      if (random === null || !policy.samples) policy.likeliest(actions)
+      if (random === null || !policy.samples) policy.greedy(actions)
       else policy.sample(random, actions)
     },
     executable: (actions) => policy.executable(actions),

@@ -34,7 +34,7 @@ export function sampleCategorical(logits: Float32Array, classes: number, random:
 }
 
 /** Writes the most probable class of each row of `logits` [n, classes] into `actions` [n]. Ties go to the first. */
-export function likeliestCategorical(logits: Float32Array, classes: number, actions: Int32Array): void {
+export function greedyCategorical(logits: Float32Array, classes: number, actions: Int32Array): void {
   const n = actions.length
   requireLength('logits', logits, n * classes)
   for (let i = 0; i < n; i++) {

@@ -6,7 +6,7 @@
  * A candidate's schedules advance by the steps of all candidates that share the learner, so they end at the peer's `horizonSteps`.
  * Everything here is synchronous, and follows from the seeds and the calls.
  */
-import type { Copy, Finding, MemberState, SearchAnswer, SearchCall, SearchEvent, SearchProgress } from '../../ports/search.ts'
+import type { CandidateState, Copy, Finding, SearchAnswer, SearchCall, SearchEvent, SearchProgress } from '../../ports/search.ts'
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type SeededRandom, seededRandom } from '../../util/random.ts'
@@ -15,7 +15,7 @@ import { EVALUATION_ROWS, MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import type { StateFields } from '../state.ts'
 import { FIRST_SELECTION, KEPT_EVENTS, KEPT_SCORES, LEAST_MEMBERS, MOST_DIVERGENCES, MOST_EPISODES_EACH } from './limits.ts'
 import { finding, meanAndError, membersEach, nominees, turnSteps } from './rule.ts'
-import { type Member, type Roster, rosterFields } from './saved.ts'
+import { type Candidate, type Roster, rosterFields } from './saved.ts'
 import { drawValues, perturbValues, withinSpace } from './space.ts'
 import { Trainee } from './trainee.ts'
 import { nextValues, placed, spreadValues } from './tuning.ts'
@@ -33,7 +33,7 @@ const CREATOR_PLACES = [1, 0, 2]
 
 /** The candidate that is copied, and its state. */
 interface Source extends Pick<Copy, 'fromPeer' | 'fromMember'> {
-  readonly state: MemberState
+  readonly state: CandidateState
 }
 
 export class Population {
@@ -43,7 +43,7 @@ export class Population {
   readonly #self: string
   readonly #horizonSteps: number
   /** The weights that the run began with. */
-  readonly #origin: MemberState
+  readonly #origin: CandidateState
   #roster: Roster
   /** The number of candidates that this peer should have. */
   #wanted = LEAST_MEMBERS
@@ -102,10 +102,10 @@ export class Population {
 
   progress(): SearchProgress {
     const { members, current, events, eventCount } = this.#roster
-    const standing = ({ member, values, scores, state, isDue }: Member) => {
+    const candidateStatus = ({ member, values, scores, state, isDue }: Candidate) => {
       return { member, steps: member === current ? this.#parts.core.scheduleSteps : state.steps, values, scores, isDue }
     }
-    return { members: members.map(standing), events, eventCount }
+    return { members: members.map(candidateStatus), events, eventCount }
   }
 
   state(fields: StateFields): void {
@@ -117,7 +117,7 @@ export class Population {
     this.#trainee.dispose()
   }
 
-  get #current(): Member {
+  get #current(): Candidate {
     return this.#roster.members.find(({ member }) => member === this.#roster.current)!
   }
 
@@ -218,7 +218,7 @@ export class Population {
   }
 
   /** Plays `member` and `source` on the same fresh episodes, and copies the source if it is better. */
-  #check(member: Member, source: Source, claimed: number | null): Finding {
+  #check(member: Candidate, source: Source, claimed: number | null): Finding {
     const [episodes, seed] = [this.#episodes, this.#random('check').uint32()]
     const own = this.#play(member.member === this.#roster.current ? this.#trainee.read(member.values, 0) : member.state, episodes, seed)
     const theirs = this.#play(source.state, episodes, seed)
@@ -230,7 +230,7 @@ export class Population {
   }
 
   #copy(
-    before: Member,
+    before: Candidate,
     { fromPeer, fromMember, state }: Source,
     values: SearchValues,
     reason: Copy['reason'],
@@ -248,18 +248,18 @@ export class Population {
     this.#tell({ event: 'copy', ...who, reason, steps, fromSteps: state.steps, score, fromScore, oldValues: before.values, values })
   }
 
-  #begin({ member, state, values }: Member): void {
+  #begin({ member, state, values }: Candidate): void {
     this.#roster.current = member
     this.#trainee.write(state)
     this.#trainee.tune(values)
   }
 
-  #put(member: Member): void {
+  #put(member: Candidate): void {
     const others = this.#roster.members.filter((other) => other.member !== member.member)
     this.#roster.members = [...others, member].sort((a, b) => a.member - b.member)
   }
 
-  #sourceOf({ member, state }: Member): Source {
+  #sourceOf({ member, state }: Candidate): Source {
     return { fromPeer: this.#self, fromMember: member, state }
   }
 
@@ -269,7 +269,7 @@ export class Population {
     return EVALUATION_ROWS * Math.min(Math.max(each, 1), MOST_EPISODES_EACH)
   }
 
-  #play(state: MemberState, episodes: number, seed: number): Float64Array {
+  #play(state: CandidateState, episodes: number, seed: number): Float64Array {
     const { returns, lengths } = this.#trainee.play(state, episodes, seed % MAX_ENVIRONMENT_SEED)
     this.#roster.episodeSteps = Math.max(1, lengths.reduce((sum, length) => sum + length, 0) / episodes)
     return returns
@@ -287,7 +287,7 @@ export class Population {
 }
 
 /** Sorts candidates by their latest score, best first. */
-function bestFirst(members: readonly Member[]): Member[] {
-  const mean = ({ scores }: Member) => scores.at(-1)?.mean ?? -Number.MAX_VALUE
+function bestFirst(members: readonly Candidate[]): Candidate[] {
+  const mean = ({ scores }: Candidate) => scores.at(-1)?.mean ?? -Number.MAX_VALUE
   return members.toSorted((a, b) => mean(b) - mean(a))
 }

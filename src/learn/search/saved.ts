@@ -3,13 +3,13 @@
  * else as JSON.
  */
 import type { LearnerState, Normaliser } from '../../ports/replica.ts'
-import type { MemberStanding, MemberState, SearchEvent } from '../../ports/search.ts'
+import type { CandidateState, CandidateStatus, SearchEvent } from '../../ports/search.ts'
 import type { SearchValues } from '../../ports/search-space.ts'
 import { type StateFields, savedSnapshot } from '../state.ts'
 
-export interface Member extends Pick<MemberStanding, 'member' | 'values' | 'scores'> {
+export interface Candidate extends Pick<CandidateStatus, 'member' | 'values' | 'scores'> {
   /** The state after the candidate's last turn or copy. It is never modified, so candidates may share it. */
-  readonly state: MemberState
+  readonly state: CandidateState
   /** True if the candidate's latest score was earned with its current values, and late enough in the run to be judged. */
   readonly isDue: boolean
 }
@@ -17,7 +17,7 @@ export interface Member extends Pick<MemberStanding, 'member' | 'values' | 'scor
 /** Everything that a population needs in order to resume. */
 export interface Roster {
   /** The candidates, in the order of their turns. */
-  members: Member[]
+  members: Candidate[]
   /** The number of the candidate whose turn it is. */
   current: number
   /** The latest events. `eventCount` counts all events so far. */
@@ -32,7 +32,7 @@ export interface Roster {
 const ROSTER = 'roster'
 
 /** Saves `roster`, or returns the restored one, whose states have the shapes of `like`. */
-export function rosterFields(fields: StateFields, roster: Roster, like: MemberState): Roster {
+export function rosterFields(fields: StateFields, roster: Roster, like: CandidateState): Roster {
   let result = roster
   fields.bytes(
     ROSTER,
@@ -59,7 +59,7 @@ function parsed(bytes: Uint8Array): Roster {
   return JSON.parse(new TextDecoder().decode(bytes))
 }
 
-function withArrays(saved: MemberState, like: MemberState): MemberState {
+function withArrays(saved: CandidateState, like: CandidateState): CandidateState {
   return {
     ...saved,
     parameters: like.parameters.slice(),
@@ -70,14 +70,14 @@ function withArrays(saved: MemberState, like: MemberState): MemberState {
 }
 
 /** A saved candidate's policy, with the values that it last trained with. */
-export interface SavedMember extends MemberStanding {
+export interface SavedCandidate extends CandidateStatus {
   readonly values: SearchValues
   readonly parameters: Float32Array
   readonly normalisers: readonly Normaliser[]
 }
 
 /** The candidates of a saved learner; the current one has the learner's own parameters. Empty unless the run is a search. */
-export function savedMembers(saved: LearnerState): SavedMember[] {
+export function savedCandidates(saved: LearnerState): SavedCandidate[] {
   const bytes = saved[`search/${ROSTER}`]
   if (bytes === undefined) return []
   const { members, current } = parsed(bytes as Uint8Array)

@@ -4,7 +4,7 @@
  */
 
 import { momentKinds } from '../../engines/optimisers.ts'
-import type { MemberState } from '../../ports/search.ts'
+import type { CandidateState } from '../../ports/search.ts'
 import type { SearchValues } from '../../ports/search-space.ts'
 import type { ActingReplica } from '../evaluate/episode-runner.ts'
 import type { Evaluation, Evaluator } from '../evaluate/evaluate.ts'
@@ -21,7 +21,7 @@ export class Trainee {
   }
 
   /** A copy of the state of the candidate that is in the learner now. */
-  read(values: SearchValues, scheduleSteps: number): MemberState {
+  read(values: SearchValues, scheduleSteps: number): CandidateState {
     const { algorithm, core } = this.#parts
     const { network, update } = algorithm
     const vector = () => new Float32Array(network.parameterCount)
@@ -33,7 +33,7 @@ export class Trainee {
     return { parameters, target, moments, normalisers: core.normalisers().all, steps: core.scheduleSteps, scheduleSteps, values }
   }
 
-  write({ parameters, target, moments, normalisers, steps }: MemberState): void {
+  write({ parameters, target, moments, normalisers, steps }: CandidateState): void {
     const { algorithm, core } = this.#parts
     const { network, update } = algorithm
     const { length } = parameters
@@ -53,12 +53,12 @@ export class Trainee {
   }
 
   /** Whether `state` has the shapes of `like`, only finite numbers, and no negative second moments. */
-  isSound(state: MemberState, like: MemberState): boolean {
-    const arrays = ({ parameters, target, moments, normalisers }: MemberState): readonly (Float32Array | Float64Array)[] => [
+  isSound(state: CandidateState, like: CandidateState): boolean {
+    const arrays = ({ parameters, target, moments, normalisers }: CandidateState): readonly (Float32Array | Float64Array)[] => [
       ...[parameters, target ?? new Float32Array(0), moments.values],
       ...normalisers.flatMap(({ mean, m2 }) => [mean, m2]),
     ]
-    const shape = (of: MemberState) => String(arrays(of).map(({ length }) => length))
+    const shape = (of: CandidateState) => String(arrays(of).map(({ length }) => length))
     if (shape(state) !== shape(like) || !arrays(state).every((array) => array.every(Number.isFinite))) return false
     const { length } = state.parameters
     return momentKinds(this.#parts.algorithm.update.optimiser.spec).every(

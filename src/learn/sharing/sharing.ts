@@ -112,7 +112,7 @@ export function sharesAll(share: number | undefined): boolean {
 }
 
 /** Whether this format belongs to a run in which all peers learn from all experience. */
-export function isCollectedTogether(format: ExperienceFormat): boolean {
+export function sharesRollouts(format: ExperienceFormat): boolean {
   return format.kind === 'rollout' ? format.parts !== undefined : format.together === true
 }
 

@@ -15,7 +15,7 @@ export interface Door {
   readonly token: string
 }
 
-export interface Knock {
+export interface HttpRequest {
   readonly method: string
   readonly path: string
   readonly host: string | undefined
@@ -39,22 +39,22 @@ export function newToken(): string {
 }
 
 /** Returns the reason to refuse the request, or null if it is allowed. */
-export function judge(knock: Knock, door: Door): Refusal | null {
-  const { method, host, origin } = knock
+export function judge(request: HttpRequest, door: Door): Refusal | null {
+  const { method, host, origin } = request
   if (host === undefined) return refuse(403, 'host', 'A request needs the header Host.')
   if (method !== 'GET' && method !== 'HEAD' && method !== 'POST') return refuse(405, 'method', 'Only GET and POST are answered here.')
-  if ((door.open || !isThisMachine(host)) && !showsToken(knock.authorization, door.token, true)) {
+  if ((door.open || !isThisMachine(host)) && !showsToken(request.authorization, door.token, true)) {
     const why = door.open ? 'This dashboard is open to other machines' : `${host} is no name of this machine for itself`
     return refuse(401, 'token', `${why}, so it needs the token that the daemon printed on start.`)
   }
-  if (origin !== undefined && !isOrigin(origin, knock)) return refuse(403, 'origin', 'Pages of other origins may not ask here.')
-  if (!comesFromHere(knock)) return refuse(403, 'origin', 'Pages of other origins may not ask here.')
+  if (origin !== undefined && !isOrigin(origin, request)) return refuse(403, 'origin', 'Pages of other origins may not ask here.')
+  if (!comesFromHere(request)) return refuse(403, 'origin', 'Pages of other origins may not ask here.')
   if (method !== 'POST') return null
   if (origin === undefined) return refuse(403, 'origin', `A command needs the header Origin: http://${host}.`)
-  if (knock.contentType?.split(';')[0]?.trim().toLowerCase() !== 'application/json') {
+  if (request.contentType?.split(';')[0]?.trim().toLowerCase() !== 'application/json') {
     return refuse(415, 'content_type', 'A command is JSON: send it with Content-Type: application/json.')
   }
-  if (!showsToken(knock.authorization, door.token, false)) {
+  if (!showsToken(request.authorization, door.token, false)) {
     return refuse(401, 'token', 'A command needs Authorization: Bearer with the token that the daemon printed on start.')
   }
   return null
@@ -69,12 +69,12 @@ function isThisMachine(host: string): boolean {
  * Whether the request comes from the dashboard's own page. A port forwarder may add TLS or rewrite Host, so the browser's Sec-Fetch-Site is
  * accepted too.
  */
-function isOrigin(origin: string, { host, fetchSite }: Knock): boolean {
+function isOrigin(origin: string, { host, fetchSite }: HttpRequest): boolean {
   return origin === `http://${host}` || origin === `https://${host}` || fetchSite === 'same-origin'
 }
 
 /** Refuses cross-site requests, except for following a link to the page itself. */
-function comesFromHere({ method, path, fetchSite, fetchMode }: Knock): boolean {
+function comesFromHere({ method, path, fetchSite, fetchMode }: HttpRequest): boolean {
   if (fetchSite === undefined || fetchSite === 'same-origin' || fetchSite === 'none') return true
   return method === 'GET' && path === '/' && fetchMode === 'navigate'
 }

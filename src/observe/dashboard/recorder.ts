@@ -51,7 +51,7 @@ export class Recorder {
   }
 
   /** The current status with its connections. Throws a GrapevineError if the peer is not running. */
-  standing(): LinkedStatus {
+  linkedStatus(): LinkedStatus {
     const status = this.#observed.status()
     const own = status.peers.filter((peer) => peer.connected).map((peer) => ({ a: status.peer, b: peer.id }))
     return { ...status, links: this.#observed.links?.() ?? own }
@@ -71,12 +71,12 @@ export class Recorder {
     if (this.#streams.size === 0) return
     if (points.length > 0) this.#streams.send('points', points)
     if (events.length > 0) this.#streams.send('events', events)
-    if (this.#periods++ % STATUS_EVERY_PERIODS === 0) this.#sendStanding()
+    if (this.#periods++ % STATUS_EVERY_PERIODS === 0) this.#sendStatus()
   }
 
-  #sendStanding(): void {
+  #sendStatus(): void {
     try {
-      this.#streams.send('status', this.standing())
+      this.#streams.send('status', this.linkedStatus())
     } catch {
       // The peer is stopping, and the stream is about to close.
     }

@@ -146,7 +146,7 @@ class Routes {
         return
       }
       case '/api/status':
-        return json(response, 200, this.#recorder.standing())
+        return json(response, 200, this.#recorder.linkedStatus())
       case '/api/run':
         return json(response, 200, observed.facts)
       case '/api/curves':

@@ -98,7 +98,7 @@ function resultTable(reports: readonly RunReport[], names: readonly Cell[]): str
       compact,
     ),
     ...figures('Time', ({ record }) => record?.seconds ?? null, duration),
-    ...figures('Other peers', ({ record }) => record?.standing?.peersKnown || null, count),
+    ...figures('Other peers', ({ record }) => record?.lastStatus?.peersKnown || null, count),
     ...figures('Warnings', warnings, count),
     ['State', ...all.map(({ running }) => (running ? 'running' : 'stopped'))],
     ['Id', ...all.map(({ replica }) => replica.run.slice(0, 12))],

@@ -46,8 +46,8 @@ export function reportData({ record, meanings }: Pick<RunReport, 'record' | 'mea
   }
 }
 
-function ownLabel({ peers, standing }: RunRecord): string {
-  const name = standing?.status.peerName
+function ownLabel({ peers, lastStatus }: RunRecord): string {
+  const name = lastStatus?.status.peerName
   return peers.all.length === 0 ? 'training' : name === undefined ? 'this peer' : `${name} (this peer)`
 }
 
@@ -57,8 +57,8 @@ function returnChart(record: RunRecord, own: readonly Drawn[]): Chart[] {
     ...lineStyle(i + 1),
     points,
   }))
-  const known = record.standing?.peersKnown ?? 0
-  const opponent = record.standing?.status.opponent
+  const known = record.lastStatus?.peersKnown ?? 0
+  const opponent = record.lastStatus?.status.opponent
   const about = [
     `Last 100 ${opponent === undefined ? 'training episodes' : `games against ${opponent}`}${others.length === 0 ? '' : " of each peer; steps are that peer's own"}.`,
     ...(known > others.length ? [`The record has the curves of ${count(others.length)} of ${count(known)} other peers.`] : []),

@@ -45,7 +45,7 @@ ${checkpointTable(checkpoints)}
 ${record === null ? '' : [peerTable(record), mixTable(record), refusalTable(record), swarmTable(record), lifeTable(record)].join('\n')}
 ${factTable('Manifest', 'What all peers of the run agree on.', report.manifest)}
 ${factTable('Settings', 'Of this peer.', report.settings)}
-${factTable('Counters', 'Since its daemon last started.', record?.standing?.status.counters ?? null)}
+${factTable('Counters', 'Since its daemon last started.', record?.lastStatus?.status.counters ?? null)}
 </main>
 <footer>Made on ${date(unixSeconds)} by Grapevine ${escaped(version)}. Run <code>${escaped(report.replica.run)}</code>${
     report.replica.peer === null ? '' : `, peer <code>${escaped(report.replica.peer)}</code>`
@@ -80,7 +80,7 @@ function subtitle({ name, running, record, replica }: RunReport): string {
   return [
     ...(name === null || name === '' ? [] : [name]),
     `run ${replica.run.slice(0, 12)}`,
-    ...(replica.peer === null ? [] : [`as peer ${peerLabel({ id: replica.peer, name: record?.standing?.status.peerName })} saw it`]),
+    ...(replica.peer === null ? [] : [`as peer ${peerLabel({ id: replica.peer, name: record?.lastStatus?.status.peerName })} saw it`]),
     ...(first === undefined ? [] : [`since ${date(first.unixSeconds)}`]),
     ...(record === null ? [] : [running ? 'still running' : ended(record)]),
   ].join(' · ')
@@ -97,7 +97,7 @@ export function resultsOf({ record, replica, checkpoints }: RunReport) {
     (value) => value ?? [],
   )
   const solved = record?.outcomes.findLast(({ event }) => event.event === 'solved')?.event
-  const status = record?.standing?.status
+  const status = record?.lastStatus?.status
   const last = record?.returns.points.at(-1)
   // Use whichever is later, the recorded status or the last return. The status is later except while the peer runs or after a crash.
   const latest = last === undefined || (status?.steps ?? 0) > last.steps ? status : last
@@ -113,8 +113,8 @@ export function resultsOf({ record, replica, checkpoints }: RunReport) {
 function tiles(report: RunReport): [string, string][] {
   const { record, replica, contributions } = report
   const { returnMean, successRate, bestEvaluation, solvedSteps, steps } = resultsOf(report)
-  const status = record?.standing?.status
-  const known = contributions === undefined ? (record?.standing?.peersKnown ?? 0) : contributions.length - 1
+  const status = record?.lastStatus?.status
+  const known = contributions === undefined ? (record?.lastStatus?.peersKnown ?? 0) : contributions.length - 1
   const total = contributions?.reduce((sum, each) => sum + each.steps, 0)
   return [
     ['Mean return', mean(returnMean)],

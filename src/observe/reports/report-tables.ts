@@ -83,9 +83,9 @@ export function refusalTable({ trouble, peers }: RunRecord): string {
   return folded('Refused messages', 'Of other peers; the latest ones.', [number('First at'), 'What was refused', number('Times')], rows)
 }
 
-export function peerTable({ standing, search }: RunRecord): string {
-  if (standing === null) return ''
-  const { status, peersKnown, seconds } = standing
+export function peerTable({ lastStatus, search }: RunRecord): string {
+  if (lastStatus === null) return ''
+  const { status, peersKnown, seconds } = lastStatus
   const mixed = (cell: Cell) => (search.all === null ? [cell] : [])
   const rows = status.peers.map((peer) => [
     peerLabel(peer),
@@ -111,8 +111,8 @@ export function peerTable({ standing, search }: RunRecord): string {
   return card('Peers', about, head, rows)
 }
 
-export function mixTable({ standing, peers }: RunRecord): string {
-  const rows = [...(standing?.mixes ?? [])]
+export function mixTable({ lastStatus, peers }: RunRecord): string {
+  const rows = [...(lastStatus?.mixes ?? [])]
     .reverse()
     .map(({ seconds, event }) => [
       number(duration(seconds)),

@@ -68,7 +68,7 @@ export interface Recorded<Event = PeerEvent> {
 type Named<Name extends PeerEvent['event']> = Extract<PeerEvent, { event: Name }>
 
 /** A recorded status. It lists only the peers with the most mixes, and adds the total number of known peers and the latest mixes. */
-export interface Standing {
+export interface RecordedStatus {
   readonly seconds: number
   readonly status: PeerStatus
   readonly peersKnown: number
@@ -91,7 +91,7 @@ export class RunRecord {
   readonly outcomes: Recorded[] = []
   readonly lives: Life[] = []
   run: RecordedRun | null = null
-  standing: Standing | null = null
+  lastStatus: RecordedStatus | null = null
   /** Lines that could not be understood. */
   damaged = 0
   /** The best evaluation so far. */
@@ -118,7 +118,7 @@ export class RunRecord {
   get seconds(): number {
     return Math.max(
       0,
-      ...[this.curves.points.at(-1), this.lives.at(-1), this.standing, this.outcomes.at(-1), this.peers].map((at) => at?.seconds ?? 0),
+      ...[this.curves.points.at(-1), this.lives.at(-1), this.lastStatus, this.outcomes.at(-1), this.peers].map((at) => at?.seconds ?? 0),
     )
   }
 
@@ -185,7 +185,7 @@ export class RunRecord {
   }
 
   /** Records the peer's current status, with only the peers that have the most mixes. Returns the line to append. */
-  stand({ search: _, ...status }: PeerStatus, seconds: number): string {
+  takeStatus({ search: _, ...status }: PeerStatus, seconds: number): string {
     const peers = [...status.peers].sort((a, b) => b.mixes - a.mixes || b.refused - a.refused).slice(0, MAX_RECORDED_PEERS)
     return this.#add({ kind: 'standing', seconds, peersKnown: status.peers.length, status: { ...status, peers }, mixes: this.#mixes })
   }
@@ -203,7 +203,7 @@ export class RunRecord {
       ...this.peers.all.map((curve) => ({ kind: 'peer', ...curve })),
       ...(search === null ? [] : [{ kind: 'search', ...search }]),
       ...events.map((recorded) => ({ kind: 'event', ...recorded })),
-      ...(this.standing === null ? [] : [{ kind: 'standing', ...this.standing }]),
+      ...(this.lastStatus === null ? [] : [{ kind: 'standing', ...this.lastStatus }]),
     ]
       .map((value) => this.#text(value))
       .join('')
@@ -269,8 +269,8 @@ export class RunRecord {
         break
       }
       case 'standing': {
-        const { kind: _, ...standing } = value
-        this.standing = standing as unknown as Standing
+        const { kind: _, ...lastStatus } = value
+        this.lastStatus = lastStatus as unknown as RecordedStatus
         break
       }
       case 'peer':

@@ -12,7 +12,7 @@ import { Spaced } from '../spaced.ts'
 import { namesIn } from './text.ts'
 
 /** A point at which a candidate got a new score or new hyperparameter values. */
-export interface MemberPoint {
+export interface CandidatePoint {
   readonly seconds: number
   /** The training steps of the candidate's weights. The count jumps when the candidate copies another. */
   readonly steps: number
@@ -22,7 +22,7 @@ export interface MemberPoint {
   readonly values: SearchValues
 }
 
-export interface MemberCurve {
+export interface CandidateCurve {
   readonly peer: string
   readonly member: number
   /** When this peer first learned of the candidate. It is part of the identity, because a peer may reuse a candidate's number. */
@@ -31,7 +31,7 @@ export interface MemberCurve {
   readonly name?: string | undefined
   /** False once the candidate's peer has left or has dropped the candidate. */
   readonly active: boolean
-  readonly points: readonly MemberPoint[]
+  readonly points: readonly CandidatePoint[]
 }
 
 export interface HeardCopy extends Copy {
@@ -41,14 +41,14 @@ export interface HeardCopy extends Copy {
 /** A piece of a history, or all of it; plain JSON. */
 export interface SearchNews {
   readonly space: SearchSpace
-  readonly members: readonly MemberCurve[]
+  readonly members: readonly CandidateCurve[]
   readonly copies: readonly HeardCopy[]
 }
 
-interface Kept extends Omit<MemberCurve, 'points'> {
-  readonly curve: Spaced<MemberPoint>
+interface Kept extends Omit<CandidateCurve, 'points'> {
+  readonly curve: Spaced<CandidatePoint>
   /** The latest point, which is kept even if the curve has no room for it. */
-  readonly last: MemberPoint | undefined
+  readonly last: CandidatePoint | undefined
 }
 
 type Standing = SearchStatus['members'][number]
@@ -81,12 +81,12 @@ export class SearchHistory {
   take(status: PeerStatus, seconds: number, nameOf = namesIn(status)): SearchNews | null {
     const { search } = status
     if (search === undefined) return null
-    const standing = search.members.slice(0, MAX_MEMBERS_KEPT)
-    const keys = new Set(standing.map(memberKey))
+    const candidateStatus = search.members.slice(0, MAX_MEMBERS_KEPT)
+    const keys = new Set(candidateStatus.map(memberKey))
     const gone = this.#members
       .filter((kept) => kept.active && !keys.has(memberKey(kept)))
       .map(({ peer, member, since }) => ({ peer, member, since, active: false, points: [] }))
-    const moved = standing.flatMap((one) => {
+    const moved = candidateStatus.flatMap((one) => {
       const kept = this.#keptOf(one)
       const name = nameOf(one.peer) ?? kept?.name
       const points = newPoints(one, kept?.last, seconds)
@@ -107,7 +107,7 @@ export class SearchHistory {
     for (const { points, ...member } of members) {
       const kept = this.#members.find((one) => memberKey(one) === memberKey(member) && one.since === member.since)
       if (kept === undefined && !this.#makeRoom()) continue
-      const curve = kept?.curve ?? new Spaced<MemberPoint>(MAX_MEMBER_POINTS)
+      const curve = kept?.curve ?? new Spaced<CandidatePoint>(MAX_MEMBER_POINTS)
       for (const point of points) curve.add(point)
       const next = { ...member, name: member.name ?? kept?.name, curve, last: points.at(-1) ?? kept?.last }
       this.#members[kept === undefined ? this.#members.length : this.#members.indexOf(kept)] = next
@@ -140,7 +140,7 @@ function sameValues(a: SearchValues, b: SearchValues): boolean {
   return Object.entries(a).every(([name, value]) => b[name] === value)
 }
 
-function newPoints({ steps, values, scores }: Standing, last: MemberPoint | undefined, seconds: number): MemberPoint[] {
+function newPoints({ steps, values, scores }: Standing, last: CandidatePoint | undefined, seconds: number): CandidatePoint[] {
   const scored = scores
     .filter((score) => last === undefined || score.steps > last.steps)
     .map((score) => ({ seconds, steps: score.steps, score: score.mean, values: last?.values ?? {} }))

@@ -12,7 +12,7 @@ export function namesIn({ peer, peerName, peers, launched = [] }: PeerStatus): N
 }
 
 /** A candidate's label such as "atlas/2": its peer, and its number on that peer. */
-export function memberLabel(peer: string, member: number, nameOf: NameOf): string {
+export function candidateLabel(peer: string, member: number, nameOf: NameOf): string {
   return harmless(`${peerLabel({ id: peer, name: nameOf(peer) })}/${member}`)
 }
 
@@ -40,10 +40,10 @@ export function latestScore({ scores }: SearchStatus['members'][number]): number
 }
 
 /** A row of headings, then one row per candidate, best first. */
-export function memberRows({ space, members }: SearchStatus, nameOf: NameOf): string[][] {
+export function candidateRows({ space, members }: SearchStatus, nameOf: NameOf): string[][] {
   const names = Object.keys(space)
   const rows = bestFirst(members, latestScore).map((one) => [
-    memberLabel(one.peer, one.member, nameOf),
+    candidateLabel(one.peer, one.member, nameOf),
     mean(latestScore(one)),
     count(one.steps),
     ...names.map((name) => valueText(one.values[name])),
@@ -65,7 +65,7 @@ function valuesText(values: SearchValues): string {
 }
 
 export function copyText(copy: Copy, nameOf: NameOf): string {
-  const [to, from] = [memberLabel(copy.peer, copy.member, nameOf), memberLabel(copy.fromPeer, copy.fromMember, nameOf)]
+  const [to, from] = [candidateLabel(copy.peer, copy.member, nameOf), candidateLabel(copy.fromPeer, copy.fromMember, nameOf)]
   const source = from === to ? 'its own earlier state' : from
   return `member ${to} copied ${source} at ${plural(copy.fromSteps, 'step')} (${reasonText(copy)}); now ${valuesText(copy.values)}`
 }

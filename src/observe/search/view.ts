@@ -6,9 +6,9 @@ import type { SearchRange } from '../../ports/search-space.ts'
 import { count, duration, mean } from '../format.ts'
 import { type Chart, chartOf, lineStyle, pointsOf } from '../reports/charts.ts'
 import { type Cell, number, tableMarkup } from '../reports/table-markup.ts'
-import type { MemberCurve, MemberPoint, SearchNews } from './history.ts'
+import type { CandidateCurve, CandidatePoint, SearchNews } from './history.ts'
 import { lineage } from './lineage.ts'
-import { bestFirst, memberLabel, type NameOf, reasonText, valueText } from './text.ts'
+import { bestFirst, candidateLabel, type NameOf, reasonText, valueText } from './text.ts'
 
 export interface SearchCard {
   readonly title: string
@@ -30,8 +30,8 @@ export function searchView(heard: SearchNews): SearchView {
   const history = { ...heard, members }
   const { space } = history
   const nameOf: NameOf = (id) => heard.members.find(({ peer }) => peer === id)?.name
-  const labels = members.map(({ peer, member, active }) => `${memberLabel(peer, member, nameOf)}${active ? '' : ' (gone)'}`)
-  const lines = (pick: (point: MemberPoint) => number | null | undefined) =>
+  const labels = members.map(({ peer, member, active }) => `${candidateLabel(peer, member, nameOf)}${active ? '' : ' (gone)'}`)
+  const lines = (pick: (point: CandidatePoint) => number | null | undefined) =>
     members.map(({ points }, i) => ({ label: labels[i]!, ...lineStyle(i), points: pointsOf(points, pick) }))
   const valueChart = ([name, range]: [string, SearchRange]) => {
     const drawn = lines(({ values }) => values[name])
@@ -47,17 +47,17 @@ export function searchView(heard: SearchNews): SearchView {
     }),
     values: Object.entries(space).flatMap(valueChart),
     cards: [
-      memberCard(history, labels),
+      candidateCard(history, labels),
       ...(history.copies.length === 0 ? [] : [{ title: 'Who copied whom', markup: lineage(history, labels) }, copyCard(history, nameOf)]),
     ],
   }
 }
 
-function lastScored({ points }: MemberCurve): MemberPoint | undefined {
+function lastScored({ points }: CandidateCurve): CandidatePoint | undefined {
   return points.findLast(({ score }) => score !== null)
 }
 
-function memberCard({ space, members }: SearchNews, labels: readonly string[]): SearchCard {
+function candidateCard({ space, members }: SearchNews, labels: readonly string[]): SearchCard {
   const names = Object.keys(space)
   const rows = bestFirst(members, (member) => lastScored(member)?.score ?? null).map((member): Cell[] => {
     const [line, scored, last] = [members.indexOf(member), lastScored(member), member.points.at(-1)]
@@ -79,8 +79,8 @@ function copyCard({ space, copies }: SearchNews, nameOf: NameOf): SearchCard {
     .toReversed()
     .map((copy) => [
       number(duration(copy.seconds)),
-      memberLabel(copy.peer, copy.member, nameOf),
-      memberLabel(copy.fromPeer, copy.fromMember, nameOf),
+      candidateLabel(copy.peer, copy.member, nameOf),
+      candidateLabel(copy.fromPeer, copy.fromMember, nameOf),
       number(count(copy.fromSteps)),
       number(reasonText(copy)),
       ...names.map((name) => number(valueText(copy.values[name]))),

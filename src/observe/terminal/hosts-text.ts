@@ -2,7 +2,7 @@
 import type { HostRow } from '../../ports/hosts.ts'
 import type { PeerStatus } from '../events.ts'
 import { count, harmless, mean, peerLabel } from '../format.ts'
-import { memberTable, moreText, table } from './status-text.ts'
+import { candidateTable, moreText, table } from './status-text.ts'
 
 /**
  * Shows at most `most` rows of peers and search candidates. A running peer's state comes from its heartbeats, which show whether it really
@@ -29,7 +29,7 @@ export function hostsText(status: PeerStatus, launched: readonly HostRow[], most
     ...others.map((heard) => row(peerLabel(heard), stateOf(heard), heard)),
   ]
   const ofPeers = status.search === undefined ? most : Math.min(rows.length, Math.floor(most / 2))
-  const members = memberTable(status, most - ofPeers - MEMBER_TABLE_FRAME)
+  const members = candidateTable(status, most - ofPeers - CANDIDATE_TABLE_FRAME)
   return [
     ...table([['PEER', 'STATE', 'STEPS', 'RETURN'], ...rows.slice(0, ofPeers)], [false, false, true, true]),
     ...moreText(rows.length, ofPeers),
@@ -38,6 +38,6 @@ export function hostsText(status: PeerStatus, launched: readonly HostRow[], most
 }
 
 /** The lines of the candidates' table besides its rows: the headings, and the note on how many more there are. */
-const MEMBER_TABLE_FRAME = 2
+const CANDIDATE_TABLE_FRAME = 2
 
 const HEARD = { alive: 'running', silent: 'silent', left: 'left', banned: 'banned' } as const

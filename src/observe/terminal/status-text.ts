@@ -2,7 +2,7 @@
 
 import type { PeerStatus, SwarmTotals, TrustScope } from '../events.ts'
 import { count, distance, duration, harmless, mean, percent, plural } from '../format.ts'
-import { memberRows, namesIn, spaceText } from '../search/text.ts'
+import { candidateRows, namesIn, spaceText } from '../search/text.ts'
 import { addressLines } from './addresses-text.ts'
 import { infoTexts } from './info-text.ts'
 
@@ -54,14 +54,14 @@ export function statusText(status: PeerStatus): string[] {
     ['others', `${count(alive)} alive of ${count(status.peers.length)} known`],
   ]
   const lines = rows.map(([name, value]) => `${name.padEnd(12)} ${value}`)
-  const tables = [memberTable(status), status.peers.length === 0 ? [] : peerTable(status)]
+  const tables = [candidateTable(status), status.peers.length === 0 ? [] : peerTable(status)]
   return [...lines, ...tables.flatMap((rows) => (rows.length === 0 ? [] : ['', ...rows]))]
 }
 
 /** The table of a search's best `most` candidates with their values. Empty if the run is not a search. */
-export function memberTable(status: PeerStatus, most = Number.POSITIVE_INFINITY): string[] {
+export function candidateTable(status: PeerStatus, most = Number.POSITIVE_INFINITY): string[] {
   if (status.search === undefined) return []
-  const [head = [], ...rows] = memberRows(status.search, namesIn(status))
+  const [head = [], ...rows] = candidateRows(status.search, namesIn(status))
   const right = head.map((_, column) => column > 0)
   return [...table([head, ...rows.slice(0, most)], right), ...moreText(rows.length, most)]
 }

@@ -133,8 +133,8 @@ function partnerCount({ peers }: Pick<PeerStatus, 'peers'>): number {
 }
 
 /** The line that a terminal keeps updating, at most `columns` wide. */
-export function liveLine(standing: LiveStatus, curve: string, columns: number): string {
-  const { steps, stepsPerSecond, returnMean, successRate, peers, consensusDistance } = standing
+export function liveLine(progress: LiveStatus, curve: string, columns: number): string {
+  const { steps, stepsPerSecond, returnMean, successRate, peers, consensusDistance } = progress
   const learned = [
     `${compact(steps)} steps`,
     ...(stepsPerSecond === null ? [] : [`${compact(stepsPerSecond)}/s`]),
@@ -142,17 +142,17 @@ export function liveLine(standing: LiveStatus, curve: string, columns: number): 
     ...(successRate === undefined ? [] : [`success ${percent(successRate)}`]),
   ]
   const parts = [
-    ...(standing.observing === true ? ['following'] : learned),
-    ...searchText(standing),
+    ...(progress.observing === true ? ['following'] : learned),
+    ...searchText(progress),
     plural(peers, 'peer'),
-    ...swarmText(standing, (total, rate) => `swarm ${compact(total)}${rate === null ? '' : ` ${compact(rate)}/s`}`),
+    ...swarmText(progress, (total, rate) => `swarm ${compact(total)}${rate === null ? '' : ` ${compact(rate)}/s`}`),
     ...(consensusDistance === null ? [] : [`distance ${distance(consensusDistance)}`]),
-    ...namesText(standing),
+    ...namesText(progress),
   ]
   let line = parts.join('  ').slice(0, Math.max(0, columns))
   // Add each metric only if it fits completely. A non-ASCII character may take two columns.
   let room = columns - line.length
-  for (const text of infoTexts(standing, MAX_INFOS_IN_LINE)) {
+  for (const text of infoTexts(progress, MAX_INFOS_IN_LINE)) {
     room -= 2 + text.length + text.replace(/[ -~]/g, '').length
     if (room >= 0) line += `  ${text}`
   }
@@ -160,15 +160,15 @@ export function liveLine(standing: LiveStatus, curve: string, columns: number): 
 }
 
 /** The progress line for a file or a pipe, with unabbreviated numbers and no curve. */
-export function plainLine(standing: LiveStatus): string {
-  const { steps, stepsPerSecond, returnMean, episodes, peers, consensusDistance } = standing
+export function plainLine(progress: LiveStatus): string {
+  const { steps, stepsPerSecond, returnMean, episodes, peers, consensusDistance } = progress
   const rate = stepsPerSecond === null ? '' : ` (${count(stepsPerSecond)}/s)`
   const apart = consensusDistance === null ? '' : `, consensus distance ${distance(consensusDistance)}`
-  const learned = [`mean return ${mean(returnMean)}`, ...successText(standing), ...infoTexts(standing, MAX_INFOS_IN_LINE)]
+  const learned = [`mean return ${mean(returnMean)}`, ...successText(progress), ...infoTexts(progress, MAX_INFOS_IN_LINE)]
   const own =
-    standing.observing === true ? 'following' : `${plural(steps, 'step')}${rate}, ${plural(episodes, 'episode')}, ${learned.join(', ')},`
-  const swarm = swarmText(standing, (total, rate) => `swarm ${plural(total, 'step')}${rate === null ? '' : ` (${count(rate)}/s)`}`)
-  return [`${own} ${plural(peers, 'peer')}${apart}`, ...searchText(standing), ...swarm, ...namesText(standing)].join('; ')
+    progress.observing === true ? 'following' : `${plural(steps, 'step')}${rate}, ${plural(episodes, 'episode')}, ${learned.join(', ')},`
+  const swarm = swarmText(progress, (total, rate) => `swarm ${plural(total, 'step')}${rate === null ? '' : ` (${count(rate)}/s)`}`)
+  return [`${own} ${plural(peers, 'peer')}${apart}`, ...searchText(progress), ...swarm, ...namesText(progress)].join('; ')
 }
 
 /** The swarm's totals, or an empty list if this peer made all the steps. */

@@ -4,7 +4,7 @@
 import type { PeerStatus } from '../events.ts'
 import { compact, count, distance, duration, harmless, mean, peerLabel, percent } from '../format.ts'
 import { Sparkline } from './sparkline.ts'
-import { memberTable, stateOf, table, unlessSearch } from './status-text.ts'
+import { candidateTable, stateOf, table, unlessSearch } from './status-text.ts'
 
 const CURVE_WIDTH = 24
 const PEER_CURVE_WIDTH = 12
@@ -31,7 +31,7 @@ export class Watch {
       ...(swarm === undefined ? [] : [`swarm     ${compact(swarm.steps).padStart(8)}${rateOf(swarm)}`]),
       `peers     ${String(alive).padStart(8)}  alive of ${status.peers.length} known`,
     ]
-    const tables = [memberTable(status), status.peers.length === 0 ? [] : this.#table(status)]
+    const tables = [candidateTable(status), status.peers.length === 0 ? [] : this.#table(status)]
     const lines = [...head, ...tables.flatMap((rows) => (rows.length === 0 ? [] : ['', ...rows]))]
     return lines.map((line) => line.slice(0, Math.max(0, columns)))
   }

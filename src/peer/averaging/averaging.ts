@@ -101,7 +101,7 @@ export class Averaging {
     const isPooled = pooling(run.manifest) === 'adaptive' && run.learner.describe().experience?.kind === 'rollout'
     const [frames, consensus, gate, scaler] = [this.#frames, this.#consensus, this.#gate, this.scaler]
     const mixing = new Mixing({ ...this.#context, consensus, scaler, peers: () => this.view().length, beside })
-    const mates = () => beside()?.mates() ?? []
+    const otherMembers = () => beside()?.otherMembers() ?? []
     this.#strategy = strategyNamed(averaging.strategy).start({
       ...this.#context,
       clip: this.#clip ?? NO_CLIP,
@@ -109,7 +109,7 @@ export class Averaging {
       rule: averaging.partner,
       keepDeltas,
       view: () => this.view(),
-      isMate: (id) => mates().includes(id),
+      isMate: (id) => otherMembers().includes(id),
       poolsWith: (id) => isPooled && !collectsAlone() && authors.get(id)?.experience != null,
       epoch: () => this.epoch,
       partner: () => this.#partner(),
@@ -135,7 +135,7 @@ export class Averaging {
       inCompany: () => this.view().length > 1,
       isCovered: () => {
         mixing.periodEnded()
-        return this.view().every((id) => id === network.id || mates().includes(id))
+        return this.view().every((id) => id === network.id || otherMembers().includes(id))
       },
       onAlone: () => scaler.mixed([]),
       ahead: () => (driven ? [] : authors.sample().flatMap((author) => author.ahead ?? [])),

@@ -1,6 +1,6 @@
 /**
  * Parameter averaging alongside synchronous cooperation (peer/gradients and peer/rounds). A peer does not average with the other members of
- * its synchronous group ("mates"), which already have the same parameters. It averages with outside peers between two synchronous rounds,
+ * its synchronous group, which already have the same parameters. It averages with outside peers between two synchronous rounds,
  * so their contribution becomes part of the next round's start and is never multiplied by the step factor.
  *
  * Synchronous steps weaken clipping in two ways. They move a replica further than its own updates do, which widens the clip radius, and the
@@ -14,7 +14,7 @@ import type { PeerId } from '../../ports/network.ts'
 /** What parameter averaging needs from the synchronous cooperation that runs alongside it. */
 export interface Beside {
   /** The other members of this peer's synchronous group. */
-  mates(): readonly PeerId[]
+  otherMembers(): readonly PeerId[]
   /** Waits until no synchronous round is in progress. It then either calls `add`, or keeps `delta` for all members to add together. */
   mix(delta: Float32Array, add: () => Promise<void>): Promise<void>
   /** The distance that this peer's own updates covered in synchronous rounds since the last call. */
@@ -22,11 +22,11 @@ export interface Beside {
 }
 
 /**
- * The largest allowed norm of an averaging step with outside peers whose differences have these `norms`. `mates` is the number of other
+ * The largest allowed norm of an averaging step with outside peers whose differences have these `norms`. `otherMembers` is the number of other
  * group members, and `ownMove` is the distance that this peer's own updates cover in one period.
  */
-export function mostBeside(norms: readonly number[], mates: number, ownMove: number): number {
-  const crowd = Array.from({ length: mates }, () => ownMove)
+export function mostBeside(norms: readonly number[], otherMembers: number, ownMove: number): number {
+  const crowd = Array.from({ length: otherMembers }, () => ownMove)
   const bounded = (norm: number) => norm * Math.min(clipFactor(norm, CLIP_FACTOR * ownMove), crowdFactor(norm, crowd, ownMove))
-  return norms.reduce((sum, norm) => sum + bounded(norm), 0) / (norms.length + mates + 1)
+  return norms.reduce((sum, norm) => sum + bounded(norm), 0) / (norms.length + otherMembers + 1)
 }

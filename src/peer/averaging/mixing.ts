@@ -64,9 +64,10 @@ export class Mixing {
     const { learner, moves, consensus, scaler, peers, run } = this.#options
     const own = frame.snapshot
     const beside = this.#options.beside()
-    const mates = beside?.mates().length ?? 0
+    const otherMembers = beside?.otherMembers().length ?? 0
     const norms = mixed.map(({ distance }) => (distance ?? 0) * frame.norm)
-    const whole = mates === 0 ? await this.#withOuterStep(delta, own) : noLongerThan(delta, mostBeside(norms, mates, this.#ownMove))
+    const whole =
+      otherMembers === 0 ? await this.#withOuterStep(delta, own) : noLongerThan(delta, mostBeside(norms, otherMembers, this.#ownMove))
     const moments = await this.#momentMix(own, mixed)
     const mix = () => learner.mix(whole, moments)
     await (beside?.mix(whole, mix) ?? mix())
@@ -76,7 +77,7 @@ export class Mixing {
       peers(),
     )
     // The members of a synchronous group agree on their normalisers in every iteration, so outside statistics are not merged into them.
-    if (mates === 0 && !beside?.mates().length) await this.#mergeNormalisers(own.ownNormalisers, mixed)
+    if (otherMembers === 0 && !beside?.otherMembers().length) await this.#mergeNormalisers(own.ownNormalisers, mixed)
     await scaler.mixed(
       mixed.map(({ author }) => author.id),
       within,

@@ -54,12 +54,12 @@ export class GroupChoice {
   }
 
   /**
-   * Call after an iteration with the same other members (`mates`) as the previous one. This peer leaves the group if it has not been
+   * Call after an iteration with the same other members (`otherMembers`) as the previous one. This peer leaves the group if it has not been
    * worthwhile for long enough.
    */
-  judge(mates: readonly PeerId[]): void {
+  judge(otherMembers: readonly PeerId[]): void {
     const nowMs = this.#options.clock.now()
-    const facts = this.factsWith(mates)
+    const facts = this.factsWith(otherMembers)
     const reason = facts && this.against({ ...facts, measuredMs: this.#times.groupMs, beforeMs: this.#times.aloneMs })
     this.#poor = reason === null ? null : (this.#poor ?? { sinceMs: nowMs, iterations: 0 })
     if (this.#poor === null || ++this.#poor.iterations < POOR.iterations || nowMs - this.#poor.sinceMs < POOR.ms) return

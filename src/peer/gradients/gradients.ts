@@ -6,7 +6,7 @@ import { groupMs, soonerWithOneMore, speedupOf } from '../../cooperation/group-t
 import { staysOutWarning } from '../../cooperation/texts.ts'
 import type { Facts, Reason } from '../../cooperation/types.ts'
 import type { PeerStatus } from '../../observe/events.ts'
-import type { Standing } from '../../ports/group.ts'
+import type { StateDigest } from '../../ports/group.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { MAX_GROUP_PEERS } from '../../wire/group/messages.ts'
 import type { Exchange } from '../group/exchange.ts'
@@ -14,7 +14,7 @@ import { Group, type StateSummary } from '../group/group.ts'
 import { DEADLINE, MAX_PARAMETERS, PATIENCE } from '../group/limits.ts'
 import type { Way, WayContext } from '../way.ts'
 import { GroupChoice } from './choice.ts'
-import { agreeOnState, learnTogether, mixOutsiders } from './iteration.ts'
+import { agreeOnState, learnInGroup, mixOutsiders } from './iteration.ts'
 import { Times } from './times.ts'
 
 export function gradientsOf(context: WayContext): Way | null {
@@ -37,7 +37,7 @@ export class GradientAveraging extends Group {
     groupLaterMs: 0,
   }
   /** The learner's state summary between iterations. Null while the learner trains on its own. */
-  #standing: Standing | null = null
+  #stateDigest: StateDigest | null = null
   #beganAtMs = 0
   #hasWarned = false
 
@@ -51,7 +51,7 @@ export class GradientAveraging extends Group {
 
   override async run(): Promise<void> {
     const { learner, clock } = this.options
-    const release = learner.onProgress((progress) => this.#standing === null && this.#times.alone(progress, clock.now()))
+    const release = learner.onProgress((progress) => this.#stateDigest === null && this.#times.alone(progress, clock.now()))
     await super.run().finally(release)
   }
 
@@ -59,7 +59,7 @@ export class GradientAveraging extends Group {
   override once(): Promise<boolean> {
     const others = this.#others()
     if (this.isWilling()) this.#choice.measure(others)
-    if (!this.#hasWarned && this.#standing === null && others.length >= 2 && this.#whyAlone() !== 'none_ready') {
+    if (!this.#hasWarned && this.#stateDigest === null && others.length >= 2 && this.#whyAlone() !== 'none_ready') {
       this.#hasWarned = true
       this.options.emit(staysOutWarning(this.#whyAlone()))
     }
@@ -67,27 +67,27 @@ export class GradientAveraging extends Group {
   }
 
   override leave(): Promise<void> {
-    this.#standing = null
+    this.#stateDigest = null
     this.#times.restart()
     return super.leave()
   }
 
   facts(): Facts {
-    return { gradients: this.mates().length > 0 ? 'member' : this.#whyAlone() }
+    return { gradients: this.otherMembers().length > 0 ? 'member' : this.#whyAlone() }
   }
 
   status(): Pick<PeerStatus, 'group'> {
-    const [{ spent, groupMs: measuredMs }, mates] = [this.#times, this.mates()]
-    if (mates.length === 0) return { group: null }
-    const facts = this.#choice.factsWith(mates)
+    const [{ spent, groupMs: measuredMs }, otherMembers] = [this.#times, this.otherMembers()]
+    if (otherMembers.length === 0) return { group: null }
+    const facts = this.#choice.factsWith(otherMembers)
     const times = spent &&
       facts &&
       measuredMs && {
         ...{ collecting: spent.collecting / measuredMs, updating: spent.updating / measuredMs, waiting: spent.waiting / measuredMs },
-        soonerWithOneMore: mates.length + 1 < MAX_GROUP_PEERS ? soonerWithOneMore(facts, spent.waiting) : 1,
+        soonerWithOneMore: otherMembers.length + 1 < MAX_GROUP_PEERS ? soonerWithOneMore(facts, spent.waiting) : 1,
       }
     return {
-      group: { peers: 1 + mates.length, share: this.share, ...(times ? { times, speedup: speedupOf(this.cards, measuredMs) } : {}) },
+      group: { peers: 1 + otherMembers.length, share: this.share, ...(times ? { times, speedup: speedupOf(this.cards, measuredMs) } : {}) },
     }
   }
 
@@ -98,7 +98,7 @@ export class GradientAveraging extends Group {
 
   /** The other members of this peer's group, or else those of the group that it could join. */
   #others(): readonly PeerId[] {
-    return this.mates().length > 0 ? this.mates() : (this.presence.otherGroup([this.options.network.id]) ?? [])
+    return this.otherMembers().length > 0 ? this.otherMembers() : (this.presence.otherGroup([this.options.network.id]) ?? [])
   }
 
   #whyAlone(): Reason {
@@ -124,11 +124,11 @@ export class GradientAveraging extends Group {
   protected async prepare(): Promise<StateSummary | null> {
     const { learner, clock, driven } = this.options
     this.#beganAtMs = clock.now()
-    if (this.#standing === null || driven) {
+    if (this.#stateDigest === null || driven) {
       const answer = await learner.inGroup!({ kind: 'stand' })
-      this.#standing = answer !== null && 'standing' in answer ? answer.standing : null
+      this.#stateDigest = answer !== null && 'stateDigest' in answer ? answer.stateDigest : null
     }
-    return this.#standing && { ...this.#standing, aloneMs: Math.min(this.#times.aloneMs, this.iterationMs) }
+    return this.#stateDigest && { ...this.#stateDigest, aloneMs: Math.min(this.#times.aloneMs, this.iterationMs) }
   }
 
   protected async iterate(exchange: Exchange): Promise<boolean> {
@@ -137,25 +137,25 @@ export class GradientAveraging extends Group {
     const longestMs = Math.max(this.#times.groupMs ?? 0, ...cards.map(({ share, iterationMs }) => share * iterationMs))
     exchange.deadlineMs = DEADLINE.iterations * longestMs + (isNew ? DEADLINE.firstMs : DEADLINE.leastMs)
     if (isNew) this.#times.restart()
-    if (this.#standing!.digest !== tag.digest) this.#counts.groupCopies++
+    if (this.#stateDigest!.digest !== tag.digest) this.#counts.groupCopies++
     if (!(await agreeOnState(this.options, exchange, this.mailbox))) return false
     await mixOutsiders(this.options, exchange, this.takeOutside())
-    const made = await learnTogether(this.options, exchange, PATIENCE.iterations * longestMs + PATIENCE.leastMs)
+    const made = await learnInGroup(this.options, exchange, PATIENCE.iterations * longestMs + PATIENCE.leastMs)
     if (made === null) return false
 
-    const { standing, allReduceMs } = made
-    const { collecting, updating, ahead } = standing.worked!
+    const { stateDigest, allReduceMs } = made
+    const { collecting, updating, ahead } = stateDigest.worked!
     const waiting = Math.max(0, clock.now() - this.#beganAtMs - collecting - updating)
-    this.#standing = standing
+    this.#stateDigest = stateDigest
     this.#counts.groupIterations++
     this.#counts.groupWaitMs += waiting
     this.#counts.groupAheadMs += ahead
     this.#counts.groupAllReduces += allReduceMs.length
     for (const [i, ms] of allReduceMs.entries()) this.#counts[i === 0 ? 'groupFirstMs' : 'groupLaterMs'] += ms
-    turns.moved(standing.movedSquares * this.share)
+    turns.moved(stateDigest.movedSquares * this.share)
     if (exchange.isSteady && !driven) {
-      this.#times.together({ collecting, updating, waiting }, standing.ownSteps)
-      this.#choice.judge(exchange.mates)
+      this.#times.together({ collecting, updating, waiting }, stateDigest.ownSteps)
+      this.#choice.judge(exchange.otherMembers)
     }
     this.report(exchange, () => 0)
     return true

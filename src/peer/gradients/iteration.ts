@@ -2,7 +2,7 @@
  * One member's side of a group's iteration. It first synchronises its state with the other members, and then runs the learner's iteration,
  * which calls the all-reduces.
  */
-import type { Standing } from '../../ports/group.ts'
+import type { StateDigest } from '../../ports/group.ts'
 import type { Exchange } from '../group/exchange.ts'
 import type { Mailbox } from '../group/mailbox.ts'
 import { decodePayload, encodePayload } from '../group/payload.ts'
@@ -43,11 +43,11 @@ export async function mixOutsiders({ learner, run }: Context, exchange: Exchange
  * Runs the learner's iteration, and returns its state summary with the milliseconds that each all-reduce took. Returns null if the learner
  * was paused or the peer is stopping. If most members have waited `patienceMs` for this member's rollout, it gives what it has.
  */
-export async function learnTogether(
+export async function learnInGroup(
   { learner, network, clock, signal }: Context,
   exchange: Exchange,
   patienceMs: number,
-): Promise<{ readonly standing: Standing; readonly allReduceMs: readonly number[] } | null> {
+): Promise<{ readonly stateDigest: StateDigest; readonly allReduceMs: readonly number[] } | null> {
   const { cards } = exchange.plan
   const rank = cards.findIndex(({ id }) => id === network.id)
   const scheduleAt = Math.max(...cards.map((card) => card.scheduleAt))
@@ -60,5 +60,5 @@ export async function learnTogether(
     allReduceMs.push(clock.now() - beganAtMs)
     return total
   })
-  return answer !== null && 'standing' in answer && !signal.aborted ? { ...answer, allReduceMs } : null
+  return answer !== null && 'stateDigest' in answer && !signal.aborted ? { ...answer, allReduceMs } : null
 }

@@ -31,7 +31,7 @@ const NO_SUMS = new Float64Array(0)
 export class Exchange {
   readonly plan: Plan
   /** The other members that have not been dropped. */
-  mates: readonly PeerId[]
+  otherMembers: readonly PeerId[]
   /** The bytes that each other member has sent in this iteration. */
   readonly bytes = new Map<PeerId, number>()
   /** How long this peer waits for a member's next message. */
@@ -46,15 +46,15 @@ export class Exchange {
     this.#options = options
     this.plan = options.plan
     this.#members = options.plan.cards.map(({ id }) => id)
-    this.mates = this.#members.filter((id) => id !== options.self)
+    this.otherMembers = this.#members.filter((id) => id !== options.self)
     const worst = (of: keyof Link) => Math.max(...options.plan.cards.map(({ link }) => link?.[of] ?? 0))
     this.#link = { latencyMs: worst('latencyMs'), msPerByte: worst('msPerByte') }
-    for (const id of this.mates) options.mailbox.of(id)
+    for (const id of this.otherMembers) options.mailbox.of(id)
   }
 
   /** The members that have been dropped. */
   get lost(): PeerId[] {
-    return this.#members.filter((id) => id !== this.#options.self && !this.mates.includes(id))
+    return this.#members.filter((id) => id !== this.#options.self && !this.otherMembers.includes(id))
   }
 
   /** Whether the members are still those of the previous iteration. */
@@ -65,7 +65,7 @@ export class Exchange {
   /** Drops the members that have already continued without this peer, and returns whether there were any. */
   dropParted(): boolean {
     const isParting = (message: Message) => message.kind === 'parted' && sameTag(message.tag, this.plan.tag)
-    const parted = this.mates.filter((id) => this.#options.mailbox.of(id).messages.some(isParting))
+    const parted = this.otherMembers.filter((id) => this.#options.mailbox.of(id).messages.some(isParting))
     this.drop(parted)
     return parted.length > 0
   }
@@ -75,7 +75,7 @@ export class Exchange {
     const [{ mailbox }, number] = [this.#options, this.#number]
     const isSent = () => this.#number !== number
     const isNext = (message: Message) => message.kind === 'part' && message.exchange === number && sameTag(message.tag, this.plan.tag)
-    const mostWait = () => 2 * this.mates.filter((id) => mailbox.of(id).messages.some(isNext)).length > this.mates.length
+    const mostWait = () => 2 * this.otherMembers.filter((id) => mailbox.of(id).messages.some(isNext)).length > this.otherMembers.length
     if (!(await mailbox.until(() => isSent() || mostWait(), this.deadlineMs))) return false
     await mailbox.until(isSent, ms)
     return !isSent()
@@ -142,8 +142,8 @@ export class Exchange {
       if (!encoded.has(part)) encoded.set(part, encodePayload({ ...head, weight: part.weight }, part, inHalves))
       return encoded.get(part)!
     }
-    for (const id of this.mates) mailbox.send([id], encode(partFor(id)))
-    const messages = await this.gather('part', this.mates, ({ exchange }) => exchange === head.exchange)
+    for (const id of this.otherMembers) mailbox.send([id], encode(partFor(id)))
+    const messages = await this.gather('part', this.otherMembers, ({ exchange }) => exchange === head.exchange)
     const own = partFor(self)
     // In float16, our own contribution must be rounded exactly as the other members receive it.
     if (inHalves) messages.set(self, decodeMessage(encode(own)) as Message<'part'>)
@@ -166,7 +166,7 @@ export class Exchange {
   /** Waits for this iteration's next message of this kind from each of `peers`. A peer that sends none in time is dropped. */
   async gather<Of extends 'part' | 'state' | 'roll'>(
     kind: Of,
-    peers = this.mates,
+    peers = this.otherMembers,
     is = (_: Message<Of>) => true,
   ): Promise<Map<PeerId, Message<Of>>> {
     const { mailbox, clock } = this.#options
@@ -186,17 +186,17 @@ export class Exchange {
     // Send `waiting` every half deadline, so that members waiting for us do not drop us for a third peer's delay. A peer that sent
     // `waiting` gets a second deadline.
     for (let halves = 1; halves <= 4 && !(await mailbox.until(isDone, this.deadlineMs / 2)); halves++) {
-      mailbox.send(this.mates, { kind: 'waiting' })
+      mailbox.send(this.otherMembers, { kind: 'waiting' })
       if (halves === 2) missing = missing.filter((id) => mailbox.of(id).waitingAtMs > beganAtMs)
     }
     this.drop(peers.filter((id) => !found.has(id)))
     return found
   }
 
-  drop(peers = this.mates): void {
+  drop(peers = this.otherMembers): void {
     if (peers.length === 0) return
     this.#options.mailbox.send(peers, { kind: 'parted', tag: this.plan.tag })
-    this.mates = this.mates.filter((id) => !peers.includes(id))
+    this.otherMembers = this.otherMembers.filter((id) => !peers.includes(id))
   }
 
   /**

@@ -2,8 +2,8 @@
  * A group of trusted peers that train in step. This class keeps its members together; a subclass says what they reduce in an iteration:
  * every gradient (peer/gradients), or one parameter change (peer/rounds). Before each iteration:
  *
- * 1. A peer that is in no group, or hears of a larger one (presence.ts), sends a join request ("knock") to that group's members and waits.
- * 2. The members exchange their statuses (the "roll call"): state digests, speeds, and the join requests that they have received.
+ * 1. A peer that is in no group, or hears of a larger one (presence.ts), sends a join request to that group's members and waits.
+ * 2. The members exchange their statuses: state digests, speeds, and the join requests that they have received.
  * 3. From these, each member computes the same plan (plan.ts) and welcomes the newcomers.
  *
  * There is no leader. If members disagree about who is present, they split into separate groups, which merge again by step 1. A peer that
@@ -12,18 +12,18 @@
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import { seededRandom } from '../../util/random.ts'
-import { type Card, MAX_GROUP_PEERS, type Message, type Plan } from '../../wire/group/messages.ts'
+import { MAX_GROUP_PEERS, type MemberStatus, type Message, type Plan } from '../../wire/group/messages.ts'
 import type { GroupWay } from '../../wire/protocol.ts'
 import { tellMixed } from '../averaging/mixing.ts'
 import type { TurnTaker } from '../turns.ts'
 import type { Way, WayContext } from '../way.ts'
 import { Exchange } from './exchange.ts'
-import { DEADLINE, KNOCK_AGAIN_MS, LOOK_PERIOD_MS } from './limits.ts'
+import { DEADLINE, JOIN_REQUEST_AGAIN_MS, LOOK_PERIOD_MS } from './limits.ts'
 import { Mailbox } from './mailbox.ts'
 import { nextPlan } from './plan.ts'
 import { outranks, Presence } from './presence.ts'
 
-export type StateSummary = Pick<Card, 'digest' | 'steps' | 'scheduleAt' | 'aloneMs'>
+export type StateSummary = Pick<MemberStatus, 'digest' | 'steps' | 'scheduleAt' | 'aloneMs'>
 
 export abstract class Group implements Way, TurnTaker {
   protected readonly options: WayContext
@@ -39,8 +39,8 @@ export abstract class Group implements Way, TurnTaker {
   #state: StateSummary | null = null
   /** The sum of the deltas from averaging with peers outside the group, since the last iteration began. */
   #outside: Float32Array | null = null
-  #knockAtMs = Number.NEGATIVE_INFINITY
-  #knockAgainMs = KNOCK_AGAIN_MS.first
+  #requestAtMs = Number.NEGATIVE_INFINITY
+  #requestAgainMs = JOIN_REQUEST_AGAIN_MS.first
   #reportedAtMs = Number.NEGATIVE_INFINITY
 
   /** Only peers with the same `way` and `engine` form a group. */
@@ -65,7 +65,7 @@ export abstract class Group implements Way, TurnTaker {
   protected abstract iterate(exchange: Exchange): Promise<boolean>
 
   start(): void {
-    this.mailbox.open((peer) => this.mates().includes(peer))
+    this.mailbox.open((peer) => this.otherMembers().includes(peer))
     this.presence.listen()
   }
 
@@ -106,8 +106,8 @@ export abstract class Group implements Way, TurnTaker {
     if (outside !== null) await learner.mix(outside)
   }
 
-  mates(): readonly PeerId[] {
-    return this.#exchange?.mates ?? []
+  otherMembers(): readonly PeerId[] {
+    return this.#exchange?.otherMembers ?? []
   }
 
   absorb(delta: Float32Array): void {
@@ -121,7 +121,7 @@ export abstract class Group implements Way, TurnTaker {
   }
 
   /** The members' statuses in the current iteration. */
-  protected get cards(): readonly Card[] {
+  protected get cards(): readonly MemberStatus[] {
     return this.#exchange?.plan.cards ?? []
   }
 
@@ -130,12 +130,12 @@ export abstract class Group implements Way, TurnTaker {
   }
 
   /** Emits one `mix` event per other member, no more often than parameter averaging would. */
-  protected report({ mates, bytes }: Exchange, distanceTo: (peer: PeerId) => number | null): void {
+  protected report({ otherMembers, bytes }: Exchange, distanceTo: (peer: PeerId) => number | null): void {
     const { clock, authors, minPeriodMs } = this.options
     const receivedAtMs = clock.now()
     if (receivedAtMs - this.#reportedAtMs < minPeriodMs) return
     this.#reportedAtMs = receivedAtMs
-    for (const id of mates) {
+    for (const id of otherMembers) {
       const author = authors.hear(id, receivedAtMs)
       const mixed = { author, version: author.beacon?.version ?? 0, distance: distanceTo(id), bytes: bytes.get(id) ?? 0, receivedAtMs }
       tellMixed(mixed, this.#way, this.options)
@@ -143,33 +143,33 @@ export abstract class Group implements Way, TurnTaker {
   }
 
   get #members(): PeerId[] {
-    return [this.#self, ...this.mates()].sort()
+    return [this.#self, ...this.otherMembers()].sort()
   }
 
   #isCalled(): boolean {
-    return this.isWilling() && (this.mates().length > 0 || this.mailbox.knocks.size > 0 || this.#target() !== null)
+    return this.isWilling() && (this.otherMembers().length > 0 || this.mailbox.joinRequests.size > 0 || this.#target() !== null)
   }
 
   /** The group that this peer should move to, or null if there is none. */
   #target(): readonly PeerId[] | null {
     const other = this.presence.otherGroup(this.#members)
     const isBetter = other !== null && outranks(other, this.#members)
-    return isBetter && this.options.clock.now() >= this.#knockAtMs && this.isWilling(other) ? other : null
+    return isBetter && this.options.clock.now() >= this.#requestAtMs && this.isWilling(other) ? other : null
   }
 
   /** Delays the next join request, with exponential backoff, after one went unanswered or the group was lost. */
   #failed(): void {
-    this.#knockAtMs = this.options.clock.now() + this.#knockAgainMs - KNOCK_AGAIN_MS.first
-    this.#knockAgainMs = Math.min(KNOCK_AGAIN_MS.last, 2 * this.#knockAgainMs)
+    this.#requestAtMs = this.options.clock.now() + this.#requestAgainMs - JOIN_REQUEST_AGAIN_MS.first
+    this.#requestAgainMs = Math.min(JOIN_REQUEST_AGAIN_MS.last, 2 * this.#requestAgainMs)
   }
 
   /** Runs one iteration. Returns false if this peer turns out not to be in a group. */
   async #make(): Promise<boolean> {
     this.#state = await this.prepare()
     if (this.#state === null) return false
-    const [target, asked] = [this.#target(), this.mates()]
-    const plan = target === null ? await this.#callRoll() : await this.#knock(target)
-    if (target === null) this.missed += asked.length - this.mates().length
+    const [target, asked] = [this.#target(), this.otherMembers()]
+    const plan = target === null ? await this.#exchangeStatuses() : await this.#requestToJoin(target)
+    if (target === null) this.missed += asked.length - this.otherMembers().length
     if (plan === null) return false
 
     const before = this.#exchange?.plan.tag ?? null
@@ -179,12 +179,12 @@ export abstract class Group implements Way, TurnTaker {
     const isMade = await this.iterate(exchange)
     this.presence.forget(exchange.lost)
     this.missed += exchange.lost.length
-    if (!isMade || exchange.mates.length === 0) this.#failed()
-    else if (exchange.isSteady) this.#knockAgainMs = Math.max(KNOCK_AGAIN_MS.first, this.#knockAgainMs / 2)
+    if (!isMade || exchange.otherMembers.length === 0) this.#failed()
+    else if (exchange.isSteady) this.#requestAgainMs = Math.max(JOIN_REQUEST_AGAIN_MS.first, this.#requestAgainMs / 2)
     return isMade
   }
 
-  #card(reaches: PeerId[]): Card {
+  #card(reaches: PeerId[]): MemberStatus {
     const { digest, steps, scheduleAt, aloneMs } = this.#state!
     const own = { id: this.#self, serial: this.#random.uint32(), iterationMs: this.iterationMs, share: this.share }
     const { link: probed } = this.presence
@@ -201,23 +201,27 @@ export abstract class Group implements Way, TurnTaker {
     }
   }
 
-  async #callRoll(): Promise<Plan | null> {
+  async #exchangeStatuses(): Promise<Plan | null> {
     const [last, mailbox] = [this.#exchange, this.mailbox]
     // Drop join requests that are already fulfilled. A newcomer may have been admitted through another member.
-    for (const { id, serial } of last?.plan.cards ?? []) if (mailbox.knocks.get(id)?.serial === serial) mailbox.knocks.delete(id)
-    mailbox.keep(this.mates())
-    const knocking = [...mailbox.knocks.keys()]
-      .filter((id) => !this.mates().includes(id))
+    for (const { id, serial } of last?.plan.cards ?? [])
+      if (mailbox.joinRequests.get(id)?.serial === serial) mailbox.joinRequests.delete(id)
+    mailbox.keep(this.otherMembers())
+    const requesters = [...mailbox.joinRequests.keys()]
+      .filter((id) => !this.otherMembers().includes(id))
       .sort()
       .slice(0, MAX_GROUP_PEERS - this.#members.length)
-    const own = { card: this.#card([...this.mates(), ...knocking]), newcomers: knocking.map((id) => mailbox.knocks.get(id)!) }
-    if (last !== null) mailbox.send(last.mates, { kind: 'roll', tag: last.plan.tag, ...own })
+    const own = {
+      card: this.#card([...this.otherMembers(), ...requesters]),
+      newcomers: requesters.map((id) => mailbox.joinRequests.get(id)!),
+    }
+    if (last !== null) mailbox.send(last.otherMembers, { kind: 'roll', tag: last.plan.tag, ...own })
     const plan = nextPlan([own, ...((await last?.gather('roll'))?.values() ?? [])], last?.plan ?? null)
     const has = (peer: PeerId) => plan.cards.some(({ id }) => id === peer)
-    last?.drop(last.mates.filter((id) => !has(id)))
-    for (const id of knocking) if (has(id) || last === null) mailbox.knocks.delete(id)
+    last?.drop(last.otherMembers.filter((id) => !has(id)))
+    for (const id of requesters) if (has(id) || last === null) mailbox.joinRequests.delete(id)
     if (!has(this.#self) || plan.cards.length < 2) return null
-    mailbox.send(knocking.filter(has), { kind: 'welcome', plan })
+    mailbox.send(requesters.filter(has), { kind: 'welcome', plan })
     return plan
   }
 
@@ -225,7 +229,7 @@ export abstract class Group implements Way, TurnTaker {
    * Asks to join `group`, and returns the plan from its welcome. Returns null if no welcome arrives in time, or the group changes
    * meanwhile.
    */
-  async #knock(group: readonly PeerId[]): Promise<Plan | null> {
+  async #requestToJoin(group: readonly PeerId[]): Promise<Plan | null> {
     const mailbox = this.mailbox
     this.#part()
     // A peer whose presence has not arrived yet may be admitted first, so the request names every connected peer that it has room for.

@@ -34,7 +34,7 @@ export const PATIENCE = { iterations: 0.25, leastMs: 20 }
  * The backoff after an unanswered join request, in milliseconds; it doubles from `first` to `last`. It is needed because a peer does not
  * train while it waits for a reply.
  */
-export const KNOCK_AGAIN_MS = { first: 500, last: 120_000 }
+export const JOIN_REQUEST_AGAIN_MS = { first: 500, last: 120_000 }
 
 /**
  * `least` is a member's smallest share of the rollout, as a fraction of an equal share. Shares change only if one is off by the fraction

@@ -5,12 +5,12 @@
 import type { Channel, PeerId } from '../../ports/network.ts'
 import { within } from '../../util/deadline.ts'
 import {
-  type Card,
   decodeMessage,
   encodeMessage,
   type Header,
   MAX_GROUP_PEERS,
   MAX_HEADER_BYTES,
+  type MemberStatus,
   type Message,
 } from '../../wire/group/messages.ts'
 import { normaliserBytes } from '../../wire/normaliser.ts'
@@ -31,7 +31,7 @@ interface Box {
 
 export class Mailbox {
   /** The pending join requests, with each requester's status. */
-  readonly knocks = new Map<PeerId, Card>()
+  readonly joinRequests = new Map<PeerId, MemberStatus>()
   /** The number of messages and contributions that were rejected. */
   refused = 0
   readonly #options: MailboxOptions
@@ -52,7 +52,7 @@ export class Mailbox {
     this.#channel = network.channel!(groupProtocol(run.id, this.#way), {
       maxBytes: MAX_HEADER_BYTES + SUMS_BYTES + normaliserBytes(run.normaliserSizes) + 12 * run.parameterCount,
       admits: (peer) => trusted.may(peer, 'give', 'group'),
-      needs: (peer) => isMember(peer) || this.knocks.has(peer),
+      needs: (peer) => isMember(peer) || this.joinRequests.has(peer),
       onMessage: (peer, bytes) => this.#receive(peer, bytes),
     })
     const release = network.onPeer(({ id, state }) => state === 'disconnected' && this.#broke(id))
@@ -120,7 +120,7 @@ export class Mailbox {
     } else if (message.kind === 'probe') this.send([peer], { kind: 'echo', serial: message.serial })
     else if (message.kind === 'echo') {
       if (this.#echoes.get(peer) === message.serial) this.#echoes.delete(peer)
-    } else if (message.kind === 'knock') this.#knocked(peer, message.card)
+    } else if (message.kind === 'knock') this.#takeJoinRequest(peer, message.card)
     else if (this.#boxes.has(peer) || this.#boxes.size < 2 * MAX_GROUP_PEERS) {
       const box = this.of(peer)
       if (message.kind === 'waiting') box.waitingAtMs = this.#options.clock.now()
@@ -129,13 +129,13 @@ export class Mailbox {
     this.wake()
   }
 
-  #knocked(peer: PeerId, card: Card | null): void {
-    if (card === null) this.knocks.delete(peer)
-    else this.knocks.set(peer, card)
+  #takeJoinRequest(peer: PeerId, card: MemberStatus | null): void {
+    if (card === null) this.joinRequests.delete(peer)
+    else this.joinRequests.set(peer, card)
   }
 
   #broke(peer: PeerId): void {
-    this.knocks.delete(peer)
+    this.joinRequests.delete(peer)
     if (this.#boxes.has(peer)) this.of(peer).isBroken = true
     this.wake()
   }

@@ -3,23 +3,23 @@
  * members that received the same statuses compute the same plan.
  */
 import { digestOf } from '../../util/digest.ts'
-import { type Card, MAX_GROUP_PEERS, type Plan } from '../../wire/group/messages.ts'
+import { MAX_GROUP_PEERS, type MemberStatus, type Plan } from '../../wire/group/messages.ts'
 import { SHARE } from './limits.ts'
 
 /** What a member reports between iterations: its own status, and the statuses of the peers that asked it to join. */
-export interface Roll {
-  readonly card: Card
-  readonly newcomers: readonly Card[]
+export interface StatusReport {
+  readonly card: MemberStatus
+  readonly newcomers: readonly MemberStatus[]
 }
 
 /**
  * `last` is the plan of the iteration that has just ended. It is null for a peer that was in no group, and `rolls` then holds only that
  * peer's report.
  */
-export function nextPlan(rolls: readonly Roll[], last: Plan | null): Plan {
+export function nextPlan(rolls: readonly StatusReport[], last: Plan | null): Plan {
   const members = connected([], byId(rolls.map(({ card }) => card)))
   const heard = rolls.filter(({ card }) => members.includes(card))
-  const isKnownToAll = ({ id, serial }: Card) =>
+  const isKnownToAll = ({ id, serial }: MemberStatus) =>
     heard.every(({ newcomers }) => newcomers.some((card) => card.id === id && card.serial === serial))
   const all = byId(connected(members, byId(heard[0]!.newcomers.filter(isKnownToAll))))
   const isNew = all.length > members.length || all.length !== last?.cards.length
@@ -33,7 +33,7 @@ export function nextPlan(rolls: readonly Roll[], last: Plan | null): Plan {
   return { tag, source: source.id, isNew, cards: all.map((card, i) => ({ ...card, reaches: [], share: shares[i]! })) }
 }
 
-function byId(cards: readonly Card[]): Card[] {
+function byId(cards: readonly MemberStatus[]): MemberStatus[] {
   return cards.toSorted((a, b) => (a.id < b.id ? -1 : 1))
 }
 
@@ -41,7 +41,7 @@ function byId(cards: readonly Card[]): Card[] {
  * Extends `taken` with each peer of `more`, in order, that can reach and be reached by all peers taken so far, up to the group's size
  * limit.
  */
-function connected(taken: readonly Card[], more: readonly Card[]): Card[] {
+function connected(taken: readonly MemberStatus[], more: readonly MemberStatus[]): MemberStatus[] {
   const all = [...taken]
   for (const card of more) {
     const fits = all.every(({ id, reaches }) => id !== card.id && reaches.includes(card.id) && card.reaches.includes(id))
@@ -53,14 +53,14 @@ function connected(taken: readonly Card[], more: readonly Card[]): Card[] {
 /**
  * The peer whose state the group uses: the first member that has the most common state, unless a newcomer's state has more training steps.
  */
-function sourceOf(members: readonly Card[], all: readonly Card[]): Card {
-  const holders = (card: Card) => members.filter(({ digest }) => digest === card.digest).length
+function sourceOf(members: readonly MemberStatus[], all: readonly MemberStatus[]): MemberStatus {
+  const holders = (card: MemberStatus) => members.filter(({ digest }) => digest === card.digest).length
   const usual = members.reduce((best, card) => (holders(card) > holders(best) ? card : best))
   return all.reduce((best, card) => (!members.includes(card) && card.steps > best.steps ? card : best), usual)
 }
 
 /** The members' shares of the rollout, in proportion to their speeds. */
-function sharesOf(cards: readonly Card[], isNew: boolean): number[] {
+function sharesOf(cards: readonly MemberStatus[], isNew: boolean): number[] {
   const inProportion = (values: number[]) => values.map((value) => value / values.reduce((sum, each) => sum + each))
   const bySpeed = inProportion(cards.map(({ iterationMs }) => 1 / iterationMs))
   const wanted = inProportion(bySpeed.map((share) => Math.max(share, SHARE.least / cards.length)))

@@ -30,7 +30,7 @@ export interface Adopted {
   /** SHA-256 (hex) of the parameters that the learner now holds. */
   readonly digest: string
   /** The snapshot's sketch. `judged` is true if there were other peers' heartbeats to compare it with. */
-  readonly standing: SketchedSnapshot & { readonly judged: boolean }
+  readonly source: SketchedSnapshot & { readonly judged: boolean }
   /** The latest heartbeat from each peer that was heard during the download. */
   readonly heard: ReadonlyMap<PeerId, Uint8Array>
 }
@@ -153,7 +153,7 @@ export async function adopt(snapshot: Downloaded, run: Run, ports: PeerPorts, ch
   await run.learner.adopt(replica)
   const digest = await ports.workers.compute.digest((await run.learner.snapshot()).parameters)
   const judged = check.judge(snapshot) !== 'unknown'
-  return { from, version, digest: encodeText(digest, 'base16'), standing: { from, version, sketch, judged }, heard: check.heard() }
+  return { from, version, digest: encodeText(digest, 'base16'), source: { from, version, sketch, judged }, heard: check.heard() }
 }
 
 /** The largest valid snapshot size: parameters, target parameters and normalisers. */

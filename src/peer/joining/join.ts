@@ -27,7 +27,6 @@ import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
 import { type Adopted, adopt, adoptFrom, download, maxBodyBytes, notTrusted, requireSameRun, type Warn } from './adopt.ts'
 import { checkCompatible } from './compatible.ts'
 import { downloadManifest, freezeMs, requestOffer } from './download.ts'
-import { isAnswer, knock } from './knock.ts'
 import {
   ANSWER_TIMEOUT_MS,
   CATCH_UP_TIMEOUT_MS,
@@ -39,6 +38,7 @@ import {
 } from './limits.ts'
 import { replicaRule } from './own-trust.ts'
 import { programRun } from './program-run.ts'
+import { isAnswer, retryJoin } from './retry.ts'
 import { invitedSecret } from './secret.ts'
 import { FAR_SOURCE, farSource, SourceCheck } from './source-check.ts'
 
@@ -180,7 +180,7 @@ async function findRun(addresses: readonly string[], wanted: string | null, port
       throw error
     })
   try {
-    return await firstOf(addresses, signal, (address, others) => knock(() => attempt(address, others), ports, others))
+    return await firstOf(addresses, signal, (address, others) => retryJoin(() => attempt(address, others), ports, others))
   } catch (error) {
     signal.throwIfAborted()
     const failures = error instanceof AggregateError ? error.errors : [error]

@@ -16,8 +16,8 @@ export const ANSWER_TIMEOUT_MS = 8_000
  * How often a joiner tries a peer that closes the connection immediately, and the milliseconds between tries. A full peer frees slots
  * within seconds.
  */
-export const KNOCKS = 5
-export const KNOCK_AGAIN_MS = 1_500
+export const JOIN_ATTEMPTS = 5
+export const JOIN_RETRY_MS = 1_500
 
 /** Milliseconds to wait for a peer that is itself still joining, and the pause between requests to it. */
 export const NO_RUN_MS = 5_000

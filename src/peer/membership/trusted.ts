@@ -58,15 +58,15 @@ export const RIGHTS = {
 export type MessageKind = keyof typeof RIGHTS
 
 /** A peer's decoded credential. `proved` is true if it proved that the peer has the run's secret. */
-type Standing = Credential & { readonly proved: boolean }
+type KnownCredential = Credential & { readonly proved: boolean }
 
 export class TrustedPeers {
   readonly scope: TrustScope
   readonly #authors: Authors
   readonly #loopbackOf: Pick<Network, 'peers'> | null
   /** Proved and unproved credentials are bounded separately, so that fake peers cannot evict trusted ones. */
-  readonly #proved = new Map<PeerId, Standing>()
-  readonly #unproved = new Map<PeerId, Standing>()
+  readonly #proved = new Map<PeerId, KnownCredential>()
+  readonly #unproved = new Map<PeerId, KnownCredential>()
   readonly #listeners = new Set<() => void>()
 
   /** If `loopbackOf` is given, the scope `all` excludes the peers that this network reaches on other machines. */
@@ -111,16 +111,16 @@ export class TrustedPeers {
 
   /** The peer's display name, or null if it is untrusted or has not sent one. Names need not be unique. */
   nameOf(peer: PeerId): string | null {
-    return this.may(peer, 'give', 'name') ? (this.#standingOf(peer)?.name ?? null) : null
+    return this.may(peer, 'give', 'name') ? (this.#trustOf(peer)?.name ?? null) : null
   }
 
   /** Records a peer's credential, unless one from the same or a later incarnation is known. Returns whether it was new. */
-  note(peer: PeerId, standing: Standing): boolean {
-    if (standing.incarnation <= (this.#standingOf(peer)?.incarnation ?? -1)) return false
+  note(peer: PeerId, credentialState: KnownCredential): boolean {
+    if (credentialState.incarnation <= (this.#trustOf(peer)?.incarnation ?? -1)) return false
     this.#proved.delete(peer)
     this.#unproved.delete(peer)
-    const known = standing.proved ? this.#proved : this.#unproved
-    known.set(peer, standing)
+    const known = credentialState.proved ? this.#proved : this.#unproved
+    known.set(peer, credentialState)
     if (known.size > MAX_AUTHORS) known.delete(known.keys().next().value!)
     this.changed()
     return true
@@ -142,7 +142,7 @@ export class TrustedPeers {
     return relayed === true || (observed !== undefined && !isLoopback(observed))
   }
 
-  #standingOf(peer: PeerId): Standing | undefined {
+  #trustOf(peer: PeerId): KnownCredential | undefined {
     return this.#proved.get(peer) ?? this.#unproved.get(peer)
   }
 }

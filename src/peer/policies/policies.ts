@@ -3,11 +3,11 @@
  * fetches them soon after a peer joins, every minute, on request, and when either peer stops. Its data folder therefore has them after all
  * peers have stopped, in whatever order.
  */
-import { savedMembers } from '../../learn/search/saved.ts'
+import { savedCandidates } from '../../learn/search/saved.ts'
 import type { PeerId } from '../../ports/network.ts'
+import { candidateFields } from '../../store/candidate-policies.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
 import { bestName, isBetter, readCheckpoint } from '../../store/checkpoints.ts'
-import { memberFields } from '../../store/member-policies.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import type { Roster } from '../../store/swarm-policies.ts'
 import { within } from '../../util/deadline.ts'
@@ -124,7 +124,7 @@ export class SwarmPolicies {
     const now = keeper.ofReplica(replica, peer.run.learner.progress().steps, null)
     const best = stored !== null && isBetter(stored.facts, now.facts) ? stored : now
     if (!('search' in peer.run.manifest)) return best
-    const members = savedMembers(await peer.run.learner.saveState({ replay: false }))
-    return { ...best, state: { ...best.state, ...memberFields(members) } }
+    const members = savedCandidates(await peer.run.learner.saveState({ replay: false }))
+    return { ...best, state: { ...best.state, ...candidateFields(members) } }
   }
 }

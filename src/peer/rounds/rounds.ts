@@ -71,7 +71,7 @@ export class CommonRounds extends Group {
   }
 
   status(): Pick<PeerStatus, 'rounds'> {
-    const [step, pace, peers] = [this.#step, this.#pace, 1 + this.mates().length]
+    const [step, pace, peers] = [this.#step, this.#pace, 1 + this.otherMembers().length]
     if (step === null || pace === null || peers === 1) return { rounds: null }
     // r is a mean over past rounds, which may have had more peers.
     return { rounds: { peers, r: Math.min(this.#backoff.r ?? step.r, peers), factor: step.factor, waiting: pace.waiting } }
@@ -196,7 +196,7 @@ export class CommonRounds extends Group {
     // First the number of peers sets the size of an iteration, then the pace says how many of those fit.
     const resize = (peers: number | null) => scaler.stepped(peers, this.#period === null ? pace.work : 1)
     const { split } = scaler.now()
-    await resize(step && 1 + this.mates().length)
+    await resize(step && 1 + this.otherMembers().length)
     pace.plan(split / scaler.now().split)
     const iterations = await resize(null)
     this.#iterations = this.#period === null ? iterations : Math.max(1, Math.round(pace.work * this.#period))

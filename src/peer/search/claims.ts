@@ -4,7 +4,7 @@
  */
 import { withinSpace } from '../../learn/search/space.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'
-import type { Copy, MemberStanding, SearchStatus } from '../../ports/search.ts'
+import type { CandidateStatus, Copy, SearchStatus } from '../../ports/search.ts'
 import type { SearchSpace } from '../../ports/search-space.ts'
 import { KeyedGcra } from '../../util/gcra.ts'
 import { CLAIMED_COPIES, type Claim, claimTopic, decodeClaim, encodeClaim, MAX_CLAIM_BYTES } from '../../wire/search/messages.ts'
@@ -37,7 +37,7 @@ export class Claims {
     })
   }
 
-  async publish(members: readonly MemberStanding[]): Promise<void> {
+  async publish(members: readonly CandidateStatus[]): Promise<void> {
     const { network, run, incarnation } = this.#context
     await network.publish(claimTopic(run.id), encodeClaim({ incarnation, sequence: this.#sequence++, members, copies: this.#ownCopies }))
   }

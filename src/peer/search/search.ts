@@ -5,13 +5,13 @@
  */
 
 import type { PeerId } from '../../ports/network.ts'
-import type { Copy, MemberState, SearchProgress, SearchStatus } from '../../ports/search.ts'
+import type { CandidateState, Copy, SearchProgress, SearchStatus } from '../../ports/search.ts'
 import type { SearchSpace } from '../../ports/search-space.ts'
 import type { Way, WayContext } from '../way.ts'
 import { Claims } from './claims.ts'
 import { CLAIM_GAP_MS, CLAIM_REPEATS, LOOK_MS, LOOKS_PER_CLAIM } from './limits.ts'
 import { Selection } from './selection.ts'
-import { MemberServer } from './transfer.ts'
+import { CandidateServer } from './transfer.ts'
 
 /** Returns null if the run is not a search. */
 export function searchOf(context: WayContext): Search | null {
@@ -23,7 +23,7 @@ export class Search implements Way {
   readonly #context: WayContext
   readonly #space: SearchSpace
   readonly #claims: Claims
-  readonly #server: MemberServer
+  readonly #server: CandidateServer
   readonly #selection: Selection
   readonly #share: () => void
   readonly #select: () => void
@@ -39,7 +39,7 @@ export class Search implements Way {
     this.#context = context
     this.#space = space
     this.#claims = new Claims(context, space)
-    this.#server = new MemberServer(context)
+    this.#server = new CandidateServer(context)
     this.#selection = new Selection(context, this.#claims, horizonSteps)
     this.#share = oneAtATime(() => this.#offerAndClaim(), context.onFailure)
     this.#select = oneAtATime(() => this.#selection.run(), context.onFailure)
@@ -126,7 +126,7 @@ export class Search implements Way {
       const member = members.find((own) => own.member === number)
       const version = JSON.stringify([member?.scores.at(-1), member?.values])
       if (version === this.#offered.get(number)) continue
-      await this.#server.hold(number, (await learner.search({ kind: 'give', member: number })) as MemberState | null)
+      await this.#server.hold(number, (await learner.search({ kind: 'give', member: number })) as CandidateState | null)
       this.#offered.set(number, version)
     }
     await this.#claims.publish(members)

@@ -5,12 +5,12 @@
  */
 import { nominees, turnSteps } from '../../learn/search/rule.ts'
 import type { PeerId } from '../../ports/network.ts'
-import type { MemberState } from '../../ports/search.ts'
+import type { CandidateState } from '../../ports/search.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import type { PeerContext } from '../membership/context.ts'
 import type { Claims } from './claims.ts'
 import { BARRED_SELECTIONS, CHECKS_PER_SCORE, MAX_CLAIMANTS, MOST_DOUBLINGS } from './limits.ts'
-import { downloadMember } from './transfer.ts'
+import { downloadCandidate } from './transfer.ts'
 
 /** The download errors that are not held against the other peer. */
 const MISHAPS = ['gone', 'timeout', 'reset', 'closed', 'relayed', 'refused']
@@ -66,9 +66,9 @@ export class Selection {
     return null
   }
 
-  async #download(peer: PeerId, member: number): Promise<MemberState | null> {
+  async #download(peer: PeerId, member: number): Promise<CandidateState | null> {
     try {
-      return await downloadMember(this.#context, peer, member)
+      return await downloadCandidate(this.#context, peer, member)
     } catch (error) {
       this.counters.searchDownloadsFailed++
       this.#context.log.info('a member of another peer could not be downloaded', { peer, reason: messageOf(error) })

@@ -3,10 +3,10 @@
  * of joining. A candidate is serialised before its score is published, so no request waits for the learner.
  */
 import type { PeerId } from '../../ports/network.ts'
-import type { MemberState } from '../../ports/search.ts'
+import type { CandidateState } from '../../ports/search.ts'
 import { MAX_REQUEST_BYTES } from '../../wire/limits.ts'
 import { normaliserBytes } from '../../wire/normaliser.ts'
-import { decodeMember, encodeMember, MEMBER, PLACE, SEARCH_PROTOCOL } from '../../wire/search/messages.ts'
+import { decodeCandidate, encodeCandidate, MEMBER, PLACE, SEARCH_PROTOCOL } from '../../wire/search/messages.ts'
 import { decodeStateRequest, encodeStateResponse, type StateResponse } from '../../wire/state.ts'
 import { maxBodyBytes, notTrusted } from '../joining/adopt.ts'
 import { askForOffer, downloadBody } from '../joining/download.ts'
@@ -15,7 +15,7 @@ import type { PeerContext } from '../membership/context.ts'
 import { reachPeer } from '../membership/reach-peer.ts'
 import { LAST_PLACE, PLACE_TIMEOUT_MS } from './limits.ts'
 
-export class MemberServer {
+export class CandidateServer {
   readonly #context: PeerContext
   /** For each candidate: its latest serialised state, and the previous one for downloads still in progress. */
   readonly #held = new Map<number, readonly Offered[]>()
@@ -54,9 +54,9 @@ export class MemberServer {
   }
 
   /** Serialises a candidate for download. A null `state` means that the candidate no longer exists. */
-  async hold(member: number, state: MemberState | null): Promise<void> {
+  async hold(member: number, state: CandidateState | null): Promise<void> {
     if (state === null) return void this.#held.delete(member)
-    const latest = await offered(this.#context.compute, encodeMember(state), { ...state, version: 0 })
+    const latest = await offered(this.#context.compute, encodeCandidate(state), { ...state, version: 0 })
     this.#held.set(member, [latest, ...(this.#held.get(member) ?? []).slice(0, 1)])
   }
 
@@ -68,8 +68,8 @@ export class MemberServer {
   }
 }
 
-/** Fails within a deadline, with the codes of download.ts and of `decodeMember`. */
-export async function downloadMember(context: PeerContext, peer: PeerId, member: number): Promise<MemberState> {
+/** Fails within a deadline, with the codes of download.ts and of `decodeCandidate`. */
+export async function downloadCandidate(context: PeerContext, peer: PeerId, member: number): Promise<CandidateState> {
   const { network, clock, authors, trusted, run, signal } = context
   if (!network.peers().some(({ id }) => id === peer)) await reachPeer(context, authors.get(peer)?.beacon?.addresses ?? [])
   // Trust is checked after connecting, because only a connection shows whether the peer is on this machine.
@@ -78,5 +78,5 @@ export async function downloadMember(context: PeerContext, peer: PeerId, member:
   // The factor 2 allows for two optimiser moments, which are as large as the parameters and the target parameters together.
   const maxBytes = 2 * maxBodyBytes(run) + normaliserBytes(run.normaliserSizes)
   const offer = await askForOffer(over, peer, Uint8Array.of(MEMBER, member), maxBytes, signal)
-  return decodeMember(await downloadBody(over, peer, offer, signal), run.parameterCount)
+  return decodeCandidate(await downloadBody(over, peer, offer, signal), run.parameterCount)
 }

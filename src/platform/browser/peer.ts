@@ -175,7 +175,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   const page = { size: 0, send: (name: string, data: unknown) => tell({ stream: 'peer', name, data }) }
   const recorder = new Recorder(observed, page)
   const reads: Readonly<Record<string, () => unknown>> = {
-    '/api/status': () => recorder.standing(),
+    '/api/status': () => recorder.linkedStatus(),
     '/api/curves': () => recorder.curves.points,
     '/api/returns': () => recorder.returns.points(),
     '/api/events': () => recorder.journal.latest(),

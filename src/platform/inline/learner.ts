@@ -16,7 +16,7 @@ import {
   type CallName,
   type PacedCore,
 } from '../../learn/calls.ts'
-import { Leash } from '../../learn/leash.ts'
+import { IterationControl } from '../../learn/iteration-control.ts'
 import { PROGRESS_INTERVAL_MS, USUAL_COLLECTING } from '../../learn/limits.ts'
 import type { StepPace } from '../../learn/step-pace.ts'
 import { WorkTime } from '../../learn/work-time.ts'
@@ -41,7 +41,7 @@ export class InlineLearner extends CalledByName implements Learner {
   readonly failed: Promise<never>
   readonly #core: PacedCore
   readonly #answers: Answers
-  readonly #leash: Leash
+  readonly #control: IterationControl
   readonly #clock: Clock
   readonly #pace: Pace
   readonly #fail: (error: unknown) => void
@@ -69,7 +69,7 @@ export class InlineLearner extends CalledByName implements Learner {
     this.#clock = clock
     this.#pace = pace
     const pacer = { holding: () => !this.#running, run: () => this.#begin(), hold: () => this.#halt(), release: () => this.#release() }
-    this.#leash = new Leash(core)
+    this.#control = new IterationControl(core)
     this.#answers = answersOf(core, pacer, (length) => new Float32Array(length))
   }
 
@@ -103,7 +103,7 @@ export class InlineLearner extends CalledByName implements Learner {
     this.#requireAlive()
     if (!this.#running) return null
     this.#cancel()
-    const work = new Promise<RoundWork | null>((settle) => this.#leash.order(iterations, settle))
+    const work = new Promise<RoundWork | null>((settle) => this.#control.order(iterations, settle))
     this.#next()
     return work
   }
@@ -119,11 +119,11 @@ export class InlineLearner extends CalledByName implements Learner {
     if (!this.#running) return null
     this.#cancel()
     const orderedAtMs = this.#clock.now()
-    const overlaps = order.kind === 'begin' && this.#leash.isOn && this.#core.description.group?.collectsAhead
+    const overlaps = order.kind === 'begin' && this.#control.isOn && this.#core.description.group?.collectsAhead
     this.#ahead.ms = overlaps ? Math.min(orderedAtMs - this.#ahead.sinceMs, USUAL_COLLECTING * order.share * this.#pace.updateMs) : 0
     this.#work.collected(this.#ahead.ms, true)
     const answer = new Promise<GroupAnswer | null>((settle) =>
-      this.#leash.orderStage(order, (answered) => {
+      this.#control.orderStage(order, (answered) => {
         if (order.kind !== 'continue') this.#ahead.sinceMs = this.#clock.now()
         settle(this.#work.staged(order, this.#clock.now() - orderedAtMs, answered))
       }),
@@ -164,14 +164,14 @@ export class InlineLearner extends CalledByName implements Learner {
   }
 
   #release(): void {
-    const { stands } = this.#leash
-    this.#leash.release()
+    const { stands } = this.#control
+    this.#control.release()
     if (stands) this.#next()
   }
 
   #next(): void {
     const nowMs = this.#clock.now()
-    this.#schedule(nowMs + (this.#leash.collectsNext ? (this.#pace.steps?.waitMs(nowMs, this.#core.steps) ?? 0) : 0))
+    this.#schedule(nowMs + (this.#control.collectsNext ? (this.#pace.steps?.waitMs(nowMs, this.#core.steps) ?? 0) : 0))
   }
 
   /**
@@ -179,8 +179,8 @@ export class InlineLearner extends CalledByName implements Learner {
    * for. That early end never cuts off updates whose time has already passed.
    */
   #schedule(startMs: number): void {
-    if (this.#leash.stands) return
-    const { isOn, stage } = this.#leash
+    if (this.#control.stands) return
+    const { isOn, stage } = this.#control
     const share = stage?.kind === 'begin' ? stage.share : 0
     const updateMs = stage === null ? this.#pace.updateMs / (isOn ? this.#shrink : 1) : share * this.#pace.updateMs - this.#ahead.ms
     let updates = isOn ? 1 : this.#pace.sliceUpdates
@@ -192,14 +192,14 @@ export class InlineLearner extends CalledByName implements Learner {
 
   #slice(updates: number): void {
     try {
-      if (this.#leash.stage !== null) this.#leash.makeStage()
+      if (this.#control.stage !== null) this.#control.makeStage()
       else for (let i = 0; i < updates && !this.#core.exhausted; i++) this.#core.update()
     } catch (error) {
       this.#halt()
       this.#fail(error)
       return
     }
-    this.#leash.iterated()
+    this.#control.iterated()
     if (this.#core.exhausted) {
       this.#halt()
       return
@@ -211,7 +211,7 @@ export class InlineLearner extends CalledByName implements Learner {
 
   #halt(): void {
     this.#cancel()
-    this.#leash.release()
+    this.#control.release()
     if (!this.#running) return
     this.#running = false
     for (const waiter of [...this.#waiters]) waiter.settle()

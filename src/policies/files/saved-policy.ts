@@ -9,7 +9,7 @@ import { layout } from '../../engines/layout/layout.ts'
 import { RunningMoments } from '../../envs/wrappers/moments.ts'
 import { trainedInstances } from '../../learn/collect/instances.ts'
 import { savedCriticStatistics } from '../../learn/networks/critic-statistics.ts'
-import { savedMembers } from '../../learn/search/saved.ts'
+import { savedCandidates } from '../../learn/search/saved.ts'
 import { withinSpace } from '../../learn/search/space.ts'
 import { replicaState } from '../../learn/state.ts'
 import { readTensorFile } from '../../platform/node/bounded-file.ts'
@@ -17,12 +17,12 @@ import { folderStorage } from '../../platform/node/storage.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import type { LearnerState, Normaliser } from '../../ports/replica.ts'
 import type { Storage } from '../../ports/storage.ts'
+import { type CandidatePolicy, candidatesIn } from '../../store/candidate-policies.ts'
 import { type Checkpoint, decodeCheckpoint } from '../../store/checkpoint-file.ts'
 import { isBetter, type LoadedCheckpoint, listCheckpoints, loadBest, loadCheckpoint } from '../../store/checkpoints.ts'
 import { decodeSafetensors } from '../../store/formats/safetensors.ts'
 import { sealIn } from '../../store/formats/seal.ts'
 import { fetchedName, launchedPeers, leadingFetched } from '../../store/hosts.ts'
-import { type MemberPolicy, membersIn } from '../../store/member-policies.ts'
 import { decodePolicy, isPolicy, requireDigest } from '../../store/policy-file.ts'
 import { actingState, checkedPolicy, type KnownPeer, loadRoster, policyName, shapeOf } from '../../store/swarm-policies.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -47,7 +47,7 @@ export interface SavedPolicy extends PolicyFile {
   /** Newer checkpoints of a data folder that cannot be used, newest first. */
   readonly damaged: LoadedCheckpoint['damaged']
   /** Set if the policy is a candidate of a hyperparameter search. */
-  readonly searchMember?: Pick<MemberPolicy, 'member' | 'steps' | 'values'>
+  readonly searchCandidate?: Pick<CandidatePolicy, 'member' | 'steps' | 'values'>
 }
 
 /**
@@ -93,11 +93,11 @@ export async function loadSwarmPolicies(path: string, choice: EnvironmentChoice,
   const own = await loadCheckpoint(storage, path, run)
   const manifest = requireOwn(decodeManifest(own.manifestBytes))
   const { search: space = {} } = manifest
-  const ofMembers = (checkpoint: Checkpoint, from: string, members: readonly MemberPolicy[]) =>
+  const ofCandidates = (checkpoint: Checkpoint, from: string, members: readonly CandidatePolicy[]) =>
     members.map(({ member, steps, values, ...acting }) => {
       const state = replicaState({ ...acting, target: null, version: checkpoint.facts.version, steps })
       const policy = fromCheckpoint({ ...checkpoint, facts: { ...checkpoint.facts, steps }, state }, from, choice)
-      return { ...policy, searchMember: { member, steps, values: withinSpace(space, values) } }
+      return { ...policy, searchCandidate: { member, steps, values: withinSpace(space, values) } }
     })
   const roster = await loadRoster(storage, own.facts.run)
   const peers: KeptPeer[] = []
@@ -108,7 +108,7 @@ export async function loadSwarmPolicies(path: string, choice: EnvironmentChoice,
       const policies = kept.flatMap((one) =>
         manifest.search === undefined
           ? fromCheckpoint(one, name, choice)
-          : ofMembers(one, name, membersIn(one.state, { ...shapeOf(own), space })),
+          : ofCandidates(one, name, candidatesIn(one.state, { ...shapeOf(own), space })),
       )
       peers.push({ ...peer, policies, problem: null })
     } catch (error) {
@@ -116,7 +116,7 @@ export async function loadSwarmPolicies(path: string, choice: EnvironmentChoice,
       peers.push({ ...peer, policies: [], problem: `${name} cannot be used: ${error.data.problem}` })
     }
   }
-  return { manifest, name: roster.name, members: ofMembers(own, own.name, savedMembers(own.state)), peers }
+  return { manifest, name: roster.name, members: ofCandidates(own, own.name, savedCandidates(own.state)), peers }
 }
 
 /** Lists each peer with its policy file: either the file that the peer sent or the one fetched from its host, whichever is newer. */

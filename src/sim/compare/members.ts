@@ -1,11 +1,11 @@
 /** The candidates of a simulated search, which a comparison evaluates instead of the peers' replicas. */
-import { type SavedMember, savedMembers } from '../../learn/search/saved.ts'
+import { type SavedCandidate, savedCandidates } from '../../learn/search/saved.ts'
 import type { SimulatedNode } from '../node.ts'
 
 /** The candidates of all simulated peers, highest latest score first. Empty if the run is not a search. */
-export function membersOf(peers: readonly SimulatedNode[]): SavedMember[] {
-  const score = ({ scores }: SavedMember) => scores.at(-1)?.mean ?? -Number.MAX_VALUE
+export function membersOf(peers: readonly SimulatedNode[]): SavedCandidate[] {
+  const score = ({ scores }: SavedCandidate) => scores.at(-1)?.mean ?? -Number.MAX_VALUE
   return peers
-    .flatMap(({ core }) => (core === null ? [] : savedMembers(core.saveState({ replay: false }))))
+    .flatMap(({ core }) => (core === null ? [] : savedCandidates(core.saveState({ replay: false }))))
     .sort((a, b) => score(b) - score(a))
 }

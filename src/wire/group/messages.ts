@@ -64,7 +64,7 @@ const header = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('echo'), serial: count }),
 ])
 
-export type Card = z.infer<typeof card>
+export type MemberStatus = z.infer<typeof card>
 export type Tag = z.infer<typeof tag>
 export type Plan = z.infer<typeof plan>
 

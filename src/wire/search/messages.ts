@@ -10,7 +10,7 @@
  * (4), those values as float32, and a replica (replica.ts).
  */
 import * as z from 'zod/mini'
-import type { Copy, MemberStanding, MemberState } from '../../ports/search.ts'
+import type { CandidateState, CandidateStatus, Copy } from '../../ports/search.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { Reader, Writer } from '../binary.ts'
 import { readFloats, writeFloats } from '../floats.ts'
@@ -53,7 +53,7 @@ export interface Claim {
   /** A peer's claims are ordered by `incarnation`, then by `sequence`. */
   readonly incarnation: number
   readonly sequence: number
-  readonly members: readonly MemberStanding[]
+  readonly members: readonly CandidateStatus[]
   readonly copies: readonly Omit<Copy, 'peer'>[]
 }
 
@@ -87,7 +87,7 @@ export function decodeClaim(bytes: Uint8Array): Claim {
   return parsed(claim, bytes)
 }
 
-export function encodeMember({ values, scheduleSteps, moments, ...replica }: MemberState): Uint8Array {
+export function encodeCandidate({ values, scheduleSteps, moments, ...replica }: CandidateState): Uint8Array {
   const text = new TextEncoder().encode(JSON.stringify({ values, scheduleSteps, optimiserSteps: moments.steps }))
   const rest = encodeReplica({ ...replica, version: 0 })
   const writer = new Writer(8 + text.length + moments.values.byteLength + rest.length)
@@ -100,7 +100,7 @@ export function encodeMember({ values, scheduleSteps, moments, ...replica }: Mem
 }
 
 /** Throws `bad_search` or `bad_replica`. The learner checks whether the moments, target parameters and normalisers fit its model. */
-export function decodeMember(bytes: Uint8Array, parameterCount: number): MemberState {
+export function decodeCandidate(bytes: Uint8Array, parameterCount: number): CandidateState {
   const reader = new Reader(bytes, bad)
   const { values, scheduleSteps, optimiserSteps } = parsed(header, reader.bytes(reader.u32()))
   const floats = reader.bytes(4 * reader.u32())

@@ -72,7 +72,7 @@ function recordOf(evil: string): RunRecord {
     connected: true,
     relayed: false,
   } as const
-  record.stand(
+  record.takeStatus(
     { ...status, name: evil, steps: 5_000, peers: [{ ...peer, heardSecondsAgo: 1, mixedSecondsAgo: null, causes: { not_finite: 3 } }] },
     110,
   )

@@ -51,7 +51,7 @@ test('a data folder becomes a policy that is loaded and evaluated alike', async 
 test('an evaluation says whether actions were sampled', async () => {
   for (const [flags, words, name] of [
     [[], 'sampled actions', 'sampled'],
-    [['--deterministic'], 'greedy actions', 'likeliest'],
+    [['--deterministic'], 'greedy actions', 'greedy'],
   ] as const) {
     const text = await grapevine('eval', data, '--episodes', '2', ...flags)
     assert.ok(text.out.endsWith(`over 2 episodes with ${words}\n`), text.out)

@@ -294,24 +294,24 @@ test('a thread saves its state and another goes on from it bit for bit', async (
   })
 })
 
-/** A learner in the middle of its third rollout of 20 steps; `goOn` lets it come to the middle of the fourth. */
-async function inTheMiddle(): Promise<{ readonly learner: Learner; readonly goOn: () => Promise<void> }> {
+/** A learner in the middle of its third rollout of 20 steps; `resume` lets it come to the middle of the fourth. */
+async function inTheMiddle(): Promise<{ readonly learner: Learner; readonly resume: () => Promise<void> }> {
   const steps = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT))
   steps[0] = 50
   const learner = await startLearnerThread(faultySettings('a2c', { steps }))
   await learner.run()
   await learner.reach(2)
   while (Atomics.load(steps, 1) <= 50) await sleep(1)
-  const goOn = async () => {
+  const resume = async () => {
     Atomics.store(steps, 0, 70)
     Atomics.notify(steps, 0)
     while (Atomics.load(steps, 1) <= 70) await sleep(1)
   }
-  return { learner, goOn }
+  return { learner, resume }
 }
 
 test('in the middle of a rollout a learner is had as of its last update; a mix waits for the next; stopping ends its thread', async () => {
-  const { learner, goOn } = await inTheMiddle()
+  const { learner, resume } = await inTheMiddle()
   const before = structuredClone(await learner.snapshot())
   assert.deepEqual([before.version, before.steps], [2, 40])
   const mixed = learner.mix(before.parameters.map(() => 1)).then(() => 'mixed')
@@ -322,7 +322,7 @@ test('in the middle of a rollout a learner is had as of its last update; a mix w
   const hurry = AbortSignal.abort()
   assert.deepEqual(await learner.saveState({ replay: true }, hurry), state)
   assert.equal(await Promise.race([mixed, 'waiting']), 'waiting')
-  await goOn()
+  await resume()
   await mixed
   const { parameters } = await learner.snapshot()
   assert.ok(parameters.every((value, i) => value - before.parameters[i]! > 0.5))

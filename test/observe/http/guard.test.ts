@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Door, judge, type Knock } from '../../../src/observe/dashboard/guard.ts'
+import { type Door, type HttpRequest, judge } from '../../../src/observe/dashboard/guard.ts'
 
 const door: Door = { open: false, token: 'secret' }
 const openDoor: Door = { ...door, open: true }
-const get: Knock = {
+const get: HttpRequest = {
   method: 'GET',
   path: '/api/status',
   host: '127.0.0.1:8080',
@@ -14,7 +14,7 @@ const get: Knock = {
   fetchSite: undefined,
   fetchMode: undefined,
 }
-const post: Knock = {
+const post: HttpRequest = {
   ...get,
   method: 'POST',
   path: '/api/stop',
@@ -23,10 +23,10 @@ const post: Knock = {
   authorization: 'Bearer secret',
 }
 const basic = (password: string) => `Basic ${Buffer.from(`me:${password}`).toString('base64')}`
-const verdict = (knock: Knock, at = door) => judge(knock, at)?.code ?? 'in'
+const verdict = (request: HttpRequest, at = door) => judge(request, at)?.code ?? 'in'
 
 test('who may read', () => {
-  const cases: [Partial<Knock>, string][] = [
+  const cases: [Partial<HttpRequest>, string][] = [
     [{}, 'in'],
     [{ host: '[::1]:8080' }, 'in'],
     // Forwarded ports have other numbers, and people type names.
@@ -65,7 +65,7 @@ test('who may read', () => {
 })
 
 test('who may command', () => {
-  const cases: [Partial<Knock>, string][] = [
+  const cases: [Partial<HttpRequest>, string][] = [
     [{}, 'in'],
     [{ origin: undefined }, 'origin'],
     [{ origin: 'http://evil.example' }, 'origin'],
@@ -82,7 +82,7 @@ test('who may command', () => {
 })
 
 test('open to other machines, everything needs the token', () => {
-  const cases: [Partial<Knock>, string][] = [
+  const cases: [Partial<HttpRequest>, string][] = [
     [{}, 'token'],
     [{ path: '/metrics' }, 'token'],
     [{ path: '/metrics', authorization: 'Bearer secret' }, 'in'],
@@ -94,7 +94,7 @@ test('open to other machines, everything needs the token', () => {
 })
 
 test('a refusal says what to do', () => {
-  const cases: [Knock, Door, string][] = [
+  const cases: [HttpRequest, Door, string][] = [
     [{ ...get, host: undefined }, door, 'A request needs the header Host.'],
     [{ ...get, method: 'PUT' }, door, 'Only GET and POST are answered here.'],
     [{ ...get, origin: 'null' }, door, 'Pages of other origins may not ask here.'],
@@ -103,7 +103,7 @@ test('a refusal says what to do', () => {
     [{ ...post, origin: undefined }, door, 'A command needs the header Origin: http://127.0.0.1:8080.'],
     [{ ...post, contentType: 'text/plain' }, door, 'A command is JSON: send it with Content-Type: application/json.'],
   ]
-  for (const [knock, at, message] of cases) assert.equal(judge(knock, at)?.message, message)
+  for (const [request, at, message] of cases) assert.equal(judge(request, at)?.message, message)
   assert.equal(
     judge({ ...get, host: 'evil' }, door)?.message,
     'evil is no name of this machine for itself, so it needs the token that the daemon printed on start.',

@@ -13,7 +13,7 @@ const idOf = (posted: readonly LearnerMessage[], name: string) => {
 test('calls are posted in their order and answered by their ids; a refused one keeps no other back', async () => {
   const calls = new OpenCalls()
   const posted: LearnerMessage[] = []
-  calls.goOn((message) => posted.push(message), [])
+  calls.resume((message) => posted.push(message), [])
   const reached = calls.make('reach', [100])
   const [first, second] = [calls.make('setRateFactor', [0]), calls.make('offerExperience', [10])]
   assert.deepEqual(names(posted), ['reach', 'setRateFactor', 'offerExperience'])
@@ -28,14 +28,14 @@ test('calls are posted in their order and answered by their ids; a refused one k
 test('another thread is first brought to where the old one was, then gets what that one did not answer', async () => {
   const calls = new OpenCalls()
   const [old, next]: [LearnerMessage[], LearnerMessage[]] = [[], []]
-  calls.goOn((message) => old.push(message), [{ name: 'run', args: [] }])
+  calls.resume((message) => old.push(message), [{ name: 'run', args: [] }])
   const mixed = calls.make('mix', [Float32Array.of(1)])
   const held = calls.make('hold', [])
   calls.answered(idOf(old, 'hold'), undefined)
   await held
   calls.hold()
   const rated = calls.make('setRateFactor', [3])
-  calls.goOn((message) => next.push(message), [{ name: 'setRateFactor', args: [2] }])
+  calls.resume((message) => next.push(message), [{ name: 'setRateFactor', args: [2] }])
   assert.deepEqual(
     [names(old), names(next)],
     [
@@ -68,6 +68,6 @@ test('a call whose signal aborts is forgotten', async () => {
   controller.abort()
   await assert.rejects(waiting, { name: 'AbortError' })
   await assert.rejects(calls.make('reach', [1], controller.signal), { name: 'AbortError' })
-  calls.goOn((message) => posted.push(message), [])
+  calls.resume((message) => posted.push(message), [])
   assert.deepEqual(posted, [])
 })

@@ -184,7 +184,7 @@ test('a peer that pauses, leaves or crashes costs one deadline at most, and the 
   const { steps } = learner.progress()
   await swarm.clock.run(10 * ITERATION_MS)
   assert.equal(learner.progress().steps - steps, 10 * 32)
-  assert.deepEqual(first!.peer.way(CommonRounds)!.mates(), [])
+  assert.deepEqual(first!.peer.way(CommonRounds)!.otherMembers(), [])
 })
 
 test('a peer that is cut off in silence costs one deadline, and catches up without pulling the others back', async () => {

@@ -17,8 +17,8 @@ import { SharedRollouts } from '../../sharing/shared-rollouts.ts'
 import type { StateFields } from '../../state.ts'
 import { ActorCriticWorker, actorCriticRows } from '../actor-critic-worker.ts'
 import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
+import type { GroupAlgorithm, Reducing } from '../reducing.ts'
 import { withDefaults } from '../rules.ts'
-import type { GroupAlgorithm, Together } from '../together.ts'
 import type { Iteration, UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS } from './hyperparameters.ts'
 
@@ -63,15 +63,15 @@ export class A2C implements Algorithm {
     this.#rollouts = this.sharing ? null : new SizedRollouts({ ...sized, policy, actor: this.actor }, own.environments, remaking)
     this.#worker = new ActorCriticWorker({ ...acting, settings: own, rollout: this.#rollouts?.next(1) ?? this.sharing })
     const description = { steps: rows, updates: 1, exchanges: own.normaliseAdvantages ? 2 : 1 }
-    this.group = this.#rollouts && { description, iterate: (steps, share) => this.#iterateTogether(steps, share) }
+    this.group = this.#rollouts && { description, iterate: (steps, share) => this.#iterateInGroup(steps, share) }
   }
 
-  *#iterateTogether(steps: number, share: Share): Together<Iteration> {
+  *#iterateInGroup(steps: number, share: Share): Reducing<Iteration> {
     this.#worker.use(this.#rollouts!.next(1 / share.share, share))
     const iteration = this.update.begin(steps, 1)
     const { rollout, gradient, loss } = this.#worker
     rollout.collect(this.parameters, steps)
-    if (!(yield* this.#worker.differentiateTogether(this.parameters))) this.update.skip(loss.badTerms())
+    if (!(yield* this.#worker.differentiateInGroup(this.parameters))) this.update.skip(loss.badTerms())
     // If the loss is not finite, the all-reduce leaves this member's gradient out of the total.
     const { weight, sums } = yield* this.update.averaged(
       gradient,

@@ -5,7 +5,7 @@
 import type { Episodes } from '../../collect/episodes.ts'
 import type { RolloutSource } from '../../collect/rollout.ts'
 import type { StateFields } from '../../state.ts'
-import { powerSums, standardiseBy, summed, type Together } from '../together.ts'
+import { powerSums, type Reducing, standardiseBy, summed } from '../reducing.ts'
 import type { Adaptation, Observed } from './adaptation.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 import { Novelty, rarityOfRewards } from './novelty.ts'
@@ -42,7 +42,7 @@ export class Advantages {
     { rollout, samples }: PpoSamples<RolloutSource>,
     rateShare: number,
     inGroup: boolean,
-  ): Together<Pick<Observed, 'steps' | 'terminated' | 'isUnrewarded' | 'gains'>> {
+  ): Reducing<Pick<Observed, 'steps' | 'terminated' | 'isUnrewarded' | 'gains'>> {
     const [adaptation, popArt, novelty] = [this.#adaptation, this.#popArt, this.#novelty]
     const { trace } = adaptation
     const { advantages, returns, tails, absent = null } = samples

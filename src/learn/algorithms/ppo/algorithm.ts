@@ -24,8 +24,8 @@ import { SharedRollouts } from '../../sharing/shared-rollouts.ts'
 import type { StateFields } from '../../state.ts'
 import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
 import type { Samples } from '../minibatches.ts'
+import { alone, type GroupAlgorithm, powerSums, type Reducing, standardiseBy, summed } from '../reducing.ts'
 import { withDefaults } from '../rules.ts'
-import { alone, type GroupAlgorithm, powerSums, standardiseBy, summed, type Together } from '../together.ts'
 import type { Iteration, UpdateStep } from '../update.ts'
 import { Adaptation } from './adaptation.ts'
 import { Advantages } from './advantages.ts'
@@ -149,7 +149,7 @@ export class PPO implements Algorithm {
     return alone(this.#iterate(steps, rateFactor, null))
   }
 
-  *#iterate(steps: number, rateFactor: number, share: Share | null): Together<Iteration> {
+  *#iterate(steps: number, rateFactor: number, share: Share | null): Reducing<Iteration> {
     const { clipRange, finalClipRange, learningRate, entropyCoefficient, targetKl } = this.#settings
     const adaptation = this.#adaptation
     this.#warmth = adaptation.warmth(steps)
@@ -276,7 +276,7 @@ export class PPO implements Algorithm {
     return sum / Math.max(1, count)
   }
 
-  *#learn(inGroup: boolean): Together<void> {
+  *#learn(inGroup: boolean): Reducing<void> {
     const { minibatches, normalise } = this.#at
     this.#sums.clear()
     for (let epoch = 0; epoch < this.#settings.epochs; epoch++) {
@@ -289,7 +289,7 @@ export class PPO implements Algorithm {
       } else if (normalise) for (const { advantages, absent = null } of minibatches.all) standardisePresent(advantages, absent)
       for (let i = 0; i < minibatches.count; i++) {
         const batch = minibatches.take(i)
-        const terms = inGroup ? yield* this.#differentiateTogether(batch) : this.#differentiate(batch)
+        const terms = inGroup ? yield* this.#differentiateInGroup(batch) : this.#differentiate(batch)
         if (terms !== null && !this.#descend(terms)) return
       }
     }
@@ -313,7 +313,7 @@ export class PPO implements Algorithm {
   }
 
   /** Like `#differentiate`, but averaged over the minibatches of all group members. */
-  *#differentiateTogether(batch: Samples): Together<PpoTerms | null> {
+  *#differentiateInGroup(batch: Samples): Reducing<PpoTerms | null> {
     const own = this.#differentiate(batch)
     const samples = ofPresent(batch.advantages, batch.absent ?? null).length
     if (own !== null && !Number.isFinite(own.loss)) this.update.skip(badTerms(own))

@@ -1,6 +1,6 @@
 /** A categorical distribution over discrete actions, from the output `logits`. */
 import type { Random } from '../../../ports/random.ts'
-import { likeliestCategorical, sampleCategorical } from '../../maths/distributions.ts'
+import { greedyCategorical, sampleCategorical } from '../../maths/distributions.ts'
 import { categoricalGradient, categoricalLogProbs } from '../../maths/log-probs.ts'
 import { type Actions, type Outputs, type PolicyHead, prefix } from './head.ts'
 
@@ -27,8 +27,8 @@ export class CategoricalHead implements PolicyHead {
     sampleCategorical(this.#outputs.output('logits'), this.#classes, random, actions as Int32Array)
   }
 
-  likeliest(actions: Actions): void {
-    likeliestCategorical(this.#outputs.output('logits'), this.#classes, actions as Int32Array)
+  greedy(actions: Actions): void {
+    greedyCategorical(this.#outputs.output('logits'), this.#classes, actions as Int32Array)
   }
 
   executable(actions: Actions): Actions {

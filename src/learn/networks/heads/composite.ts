@@ -41,8 +41,8 @@ export class CompositeHead implements PolicyHead {
     for (const part of this.#parts) part.write(actions, (own) => part.head.sample(random, own))
   }
 
-  likeliest(actions: Actions): void {
-    for (const part of this.#parts) part.write(actions, (own) => part.head.likeliest(own))
+  greedy(actions: Actions): void {
+    for (const part of this.#parts) part.write(actions, (own) => part.head.greedy(own))
   }
 
   executable(actions: Actions): Actions {

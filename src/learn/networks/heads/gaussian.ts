@@ -27,7 +27,7 @@ export class GaussianHead implements PolicyHead {
     gaussianActions(this.#outputs.output('mean'), this.#outputs.output('logStd'), random, actions as Float32Array)
   }
 
-  likeliest(actions: Actions): void {
+  greedy(actions: Actions): void {
     actions.set(this.#outputs.output('mean'))
   }
 

@@ -17,7 +17,7 @@ export interface PolicyHead {
   /** One action per row of the last forward into `actions`. */
   sample(random: Random, actions: Actions): void
   /** The most probable action per row of the last forward into `actions`. */
-  likeliest(actions: Actions): void
+  greedy(actions: Actions): void
   /**
    * The actions that the environment receives: `actions` itself, or a copy with continuous values clipped to their bounds, which the next
    * call overwrites.
@@ -34,7 +34,7 @@ export interface PolicyHead {
 }
 
 /** The part of a head that acting needs. */
-export interface ActingHead extends Pick<PolicyHead, 'allocate' | 'sample' | 'likeliest' | 'executable'> {
+export interface ActingHead extends Pick<PolicyHead, 'allocate' | 'sample' | 'greedy' | 'executable'> {
   /** Whether its samples are the policy that was learned, and not just a way to explore. */
   readonly samples: boolean
 }

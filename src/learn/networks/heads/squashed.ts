@@ -30,7 +30,7 @@ export class SquashedHead implements ActingHead {
   }
 
   /** Writes the deterministic action, tanh(mean). */
-  likeliest(actions: Actions): void {
+  greedy(actions: Actions): void {
     const mean = this.#outputs.output('mean')
     for (let i = 0; i < actions.length; i++) actions[i] = tanh(mean[i]!)
   }

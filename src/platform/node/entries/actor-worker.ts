@@ -11,7 +11,7 @@ import type { ActorLife } from '../../../learn/collect/actors.ts'
 import { type ActorFault, type ActorThreadData, beatsWord, restsWord, STOP } from '../learner/actor-protocol.ts'
 import { ACTOR_PAUSE_MS, LEARNER_NICENESS, MAX_ACTOR_PAUSE_MS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
-import { standBehind } from '../priority.ts'
+import { lowerPriority } from '../priority.ts'
 import { inheritKernelRanking } from '../threads/kernel-ranking.ts'
 import { plainError } from '../threads/thread-errors.ts'
 
@@ -35,7 +35,7 @@ const life: ActorLife = {
 }
 
 watchCalls(life.beat)
-standBehind(LEARNER_NICENESS)
+lowerPriority(LEARNER_NICENESS)
 inheritKernelRanking()
 await registerOwn(job.settings)
 const engine = createWasmEngine({ deterministic: job.settings.deterministic, memory: job.memory })

@@ -27,7 +27,7 @@ import {
   STEPS,
   type WorkerData,
 } from '../modules/threaded/protocol.ts'
-import { standBehind } from '../priority.ts'
+import { lowerPriority } from '../priority.ts'
 import { plainError } from '../threads/thread-errors.ts'
 
 const { module, masked, options, first, words, pulse, port } = workerData as WorkerData
@@ -48,7 +48,7 @@ process.on('exit', () => publish(LIFE, ENDED))
 publish(LIFE, RUNNING)
 passPrintsOn((text) => say({ kind: 'printed', text }))
 watchCalls(() => Atomics.add(words, CALLS, 1))
-standBehind(LEARNER_NICENESS)
+lowerPriority(LEARNER_NICENESS)
 
 const faults: FaultTeller | undefined =
   first === null ? undefined : { first, tell: (message) => say({ kind: 'fault', message }), stepped: () => Atomics.add(words, STEPS, 1) }

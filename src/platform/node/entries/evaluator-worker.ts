@@ -10,7 +10,7 @@ import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { Replica } from '../../../ports/replica.ts'
 import { LEARNER_NICENESS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
-import { standBehind } from '../priority.ts'
+import { lowerPriority } from '../priority.ts'
 import { inheritKernelRanking } from '../threads/kernel-ranking.ts'
 import { serveCalls } from '../threads/serve-calls.ts'
 
@@ -23,7 +23,7 @@ export interface EvaluatorData {
 export type EvaluatorCalls = Awaited<ReturnType<typeof prepare>>
 
 async function prepare({ settings, beats }: EvaluatorData) {
-  standBehind(LEARNER_NICENESS)
+  lowerPriority(LEARNER_NICENESS)
   watchCalls(() => Atomics.add(beats, 0, 1))
   inheritKernelRanking()
   await registerOwn(settings)

@@ -15,10 +15,10 @@ import { watchCalls } from '../../../envs/python/life/instances.ts'
 import { inheritDescriptions } from '../../../envs/python/tasks/description.ts'
 import { type Answers, answer, answersOf } from '../../../learn/calls.ts'
 import { CollectingTime } from '../../../learn/collecting-time.ts'
+import { IterationControl } from '../../../learn/iteration-control.ts'
 import { createLearner, type LearnerCore } from '../../../learn/learner.ts'
-import { Leash } from '../../../learn/leash.ts'
 import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
-import { isCollectedTogether } from '../../../learn/sharing/sharing.ts'
+import { sharesRollouts } from '../../../learn/sharing/sharing.ts'
 import { StepPace } from '../../../learn/step-pace.ts'
 import { WorkTime } from '../../../learn/work-time.ts'
 import type { GroupAnswer, GroupOrder } from '../../../ports/group.ts'
@@ -42,7 +42,7 @@ import { readPart, writePart } from '../learner/shared-part.ts'
 import { SharedStateWriter } from '../learner/shared-state.ts'
 import { LEARNER_NICENESS, LEAVE_EVERY_MS, LEFT_BYTES_PER_MS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
-import { standBehind } from '../priority.ts'
+import { lowerPriority } from '../priority.ts'
 import { inheritKernelRanking, shareKernelRanking } from '../threads/kernel-ranking.ts'
 import { threadCpuMs } from '../threads/thread-cpu.ts'
 import { plainError } from '../threads/thread-errors.ts'
@@ -64,7 +64,7 @@ const TELLING: readonly ThreadCallName[] = ['snapshot', 'saveState']
 class LearnerThread {
   readonly #core: LearnerCore
   readonly #answers: Answers
-  readonly #leash: Leash
+  readonly #control: IterationControl
   readonly #pace: StepPace
   readonly #watch: RolloutWatch
   readonly #agents: LearningSide | null
@@ -95,9 +95,9 @@ class LearnerThread {
     this.#watch = watch
     watch.onProgress = (steps) => this.#report(steps)
     const { experience } = core.description
-    this.#together = experience !== undefined && isCollectedTogether(experience)
-    const pacer = { holding: () => this.#holding, run: () => this.#run(), hold: () => this.#hold(), release: () => this.#leash.release() }
-    this.#leash = new Leash(core)
+    this.#together = experience !== undefined && sharesRollouts(experience)
+    const pacer = { holding: () => this.#holding, run: () => this.#run(), hold: () => this.#hold(), release: () => this.#control.release() }
+    this.#control = new IterationControl(core)
     this.#answers = answersOf(core, pacer, sharedVector)
   }
 
@@ -110,18 +110,18 @@ class LearnerThread {
       kernels: shareKernelRanking(),
       progress: this.#progress(),
     })
-    standBehind(LEARNER_NICENESS)
+    lowerPriority(LEARNER_NICENESS)
     while (!this.#stopping) {
       if (Atomics.load(mailbox, MESSAGES) !== this.#handled) this.#drain()
       else if (this.#holding) this.#rest()
-      else if (this.#leash.stands) this.#awaitGroup()
-      else if (!this.#leash.collectsNext || !this.#early()) {
+      else if (this.#control.stands) this.#awaitGroup()
+      else if (!this.#control.collectsNext || !this.#early()) {
         this.#agents?.tell()
-        if (this.#leash.stage !== null) this.#leash.makeStage()
+        if (this.#control.stage !== null) this.#control.makeStage()
         else if (this.#together) this.#timedUpdate()
         else core.update()
         this.#changed = true
-        this.#leash.iterated()
+        this.#control.iterated()
         if (core.exhausted) this.#hold()
         else if (!core.member?.isIterating) await this.#afterUpdate()
       }
@@ -233,7 +233,7 @@ class LearnerThread {
       } else post({ kind: 'answer', id, value, progress: this.#core.member?.isIterating ? null : this.#progress() })
     }
     if (this.#holding) settle(null)
-    else this.#leash.orderStage(order, settle)
+    else this.#control.orderStage(order, settle)
   }
 
   #iterate(id: number, iterations: number): void {
@@ -242,7 +242,7 @@ class LearnerThread {
       post({ kind: 'answer', id, value, progress: this.#progress() }, handedOver)
     }
     if (this.#holding) settle(null)
-    else this.#leash.order(iterations, settle)
+    else this.#control.order(iterations, settle)
   }
 
   #stop(): void {
@@ -260,7 +260,7 @@ class LearnerThread {
   #hold(): void {
     if (this.#holding) return
     this.#holding = true
-    this.#leash.release()
+    this.#control.release()
     this.#leave()
     this.#settleWaiters(Number.POSITIVE_INFINITY)
     this.#report()

@@ -13,7 +13,7 @@ import type { Replica } from '../../../ports/replica.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { PLAY_NICENESS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
-import { standBehind } from '../priority.ts'
+import { lowerPriority } from '../priority.ts'
 import { FeatureImportance } from '../threads/feature-importance.ts'
 import { inheritKernelRanking } from '../threads/kernel-ranking.ts'
 import { forPage } from '../threads/png.ts'
@@ -22,7 +22,7 @@ import { serveCalls } from '../threads/serve-calls.ts'
 export type PlayCalls = Awaited<ReturnType<typeof prepare>>
 
 async function prepare(settings: LearnerSettings) {
-  standBehind(PLAY_NICENESS)
+  lowerPriority(PLAY_NICENESS)
   inheritKernelRanking()
   await registerOwn(settings)
   const engine = await createEngine(settings.engine, { backend: settings.backend, deterministic: settings.deterministic })

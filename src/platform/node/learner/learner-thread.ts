@@ -12,7 +12,7 @@ import { ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../../../en
 import { isEnvironmentGivenUp } from '../../../envs/singles/patience.ts'
 import { stepPatienceMs } from '../../../envs/source.ts'
 import { type CallAnswer, type CallArguments, CalledByName, type CallName } from '../../../learn/calls.ts'
-import { begunAnew } from '../../../learn/state.ts'
+import { withNewEpisodes } from '../../../learn/state.ts'
 import type { AllReduce, GroupCall, GroupResult } from '../../../ports/group.ts'
 import type { Learner, LearnerDescription, Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
@@ -107,7 +107,7 @@ class ThreadLearner extends CalledByName implements Learner {
     this.#state.saveState(options, hurry).catch((error: unknown) => {
       const left = isEnvironmentGivenUp(error) ? this.#state.last() : null
       if (left === null) throw error
-      return begunAnew(left, this.#restarts + 1)
+      return withNewEpisodes(left, this.#restarts + 1)
     })
 
   reach(updates: number, signal?: AbortSignal): Promise<Progress> {
@@ -218,12 +218,12 @@ class ThreadLearner extends CalledByName implements Learner {
     shareKernelRanking(ready.kernels)
     const first: ThreadCall[] = []
     const left = this.#state.last()
-    if (left !== null) first.push({ name: 'restoreState', args: [begunAnew(left, this.#restarts)] })
+    if (left !== null) first.push({ name: 'restoreState', args: [withNewEpisodes(left, this.#restarts)] })
     if (this.#rateFactor !== null) first.push({ name: 'setRateFactor', args: this.#rateFactor })
     if (this.#shrink !== null) first.push({ name: 'setShrink', args: this.#shrink })
     if (this.#running) first.push({ name: 'run', args: [] })
     const thread = this.#thread
-    this.#calls.goOn((message) => thread.post(message), first)
+    this.#calls.resume((message) => thread.post(message), first)
     this.#built.resolve()
   }
 

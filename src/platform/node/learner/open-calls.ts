@@ -53,7 +53,7 @@ export class OpenCalls {
    * Resumes posting to a new thread. The calls in `first` restore the previous thread's state; they go out first and their answers are
    * ignored.
    */
-  goOn(post: (message: LearnerMessage) => void, first: readonly ThreadCall[]): void {
+  resume(post: (message: LearnerMessage) => void, first: readonly ThreadCall[]): void {
     this.#post = post
     for (const call of first) post({ kind: 'call', id: this.#nextId++, call })
     for (const [id, { call }] of this.#open) post({ kind: 'call', id, call })

@@ -126,7 +126,7 @@ function stepped(id: string, { options, enter }: Trying, rows: number, steps: nu
   try {
     enter('reset')
     const inTime = forMs(PREFLIGHT_STEPS_MS, nowMs)
-    const goOn = () => {
+    const continues = () => {
       enter('step')
       return inTime()
     }
@@ -137,7 +137,7 @@ function stepped(id: string, { options, enter }: Trying, rows: number, steps: nu
       random: seededRandom(SEED, 'trial'),
       steps,
       nowMs,
-      goOn,
+      continues,
       hear: (out) => bounds.hear(out),
     })
     const { actionSpace, observationSpace, actionMasks, count } = vector
@@ -167,7 +167,7 @@ function untilAnEnd(id: string, options: Trying['options']): Sample {
     }
     const inTime = forMs(LONG_EPISODE_MS, nowMs)
     const random = seededRandom(SEED, 'trial')
-    return sampleVector(vector, { seed: SEED, random, steps: LONG_EPISODE_STEPS, nowMs, goOn: () => !ended && inTime(), hear })
+    return sampleVector(vector, { seed: SEED, random, steps: LONG_EPISODE_STEPS, nowMs, continues: () => !ended && inTime(), hear })
   } finally {
     vector.close()
   }

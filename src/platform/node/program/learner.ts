@@ -10,7 +10,7 @@ import { infoStatistics } from '../../../envs/infos/metrics.ts'
 import { readInfo } from '../../../envs/infos/read.ts'
 import { RunningMoments } from '../../../envs/wrappers/moments.ts'
 import { Episodes } from '../../../learn/collect/episodes.ts'
-import type { LeashedCore } from '../../../learn/leash.ts'
+import type { ControlledCore } from '../../../learn/iteration-control.ts'
 import { restoreFields, type StateFields, saveFields } from '../../../learn/state.ts'
 import type { Learner, LearnerDescription, Progress, RoundStart, RoundWork } from '../../../ports/learner.ts'
 import type { Slice } from '../../../ports/model.ts'
@@ -96,7 +96,7 @@ export class ProgramLearner implements Learner {
     this.#lent = allocateFloats(this.#replica.length)
     this.#normalisers = offer.spec.normalisers.map((values) => new RunningMoments(values))
     this.#episodes = new Episodes(0, threshold)
-    this.#rounds = new ProgramRounds(this.#leashed(), (waits, waited) => this.#answer(waits, waited))
+    this.#rounds = new ProgramRounds(this.#controlled(), (waits, waited) => this.#answer(waits, waited))
     link.onLine((line) => this.#take(line))
   }
 
@@ -269,7 +269,7 @@ export class ProgramLearner implements Learner {
     this.#listeners.clear()
   }
 
-  #leashed(): LeashedCore {
+  #controlled(): ControlledCore {
     const [episodes, adoptedSteps] = [this.#episodes, () => this.#adopted.steps]
     return {
       description: this.describe(),

@@ -3,7 +3,7 @@
  * iteration. The answer to the boundary that ends a round is withheld until the next round begins; the previous answer has told the loop to
  * wait for it.
  */
-import { Leash, type LeashedCore } from '../../../learn/leash.ts'
+import { type ControlledCore, IterationControl } from '../../../learn/iteration-control.ts'
 import type { RoundWork } from '../../../ports/learner.ts'
 
 /**
@@ -13,32 +13,32 @@ import type { RoundWork } from '../../../ports/learner.ts'
 type Answer = (waits: boolean, waited: boolean) => void
 
 export class ProgramRounds {
-  readonly #leash: Leash
+  readonly #control: IterationControl
   readonly #answer: Answer
   #isOwed = false
   #waits = false
 
-  constructor(core: LeashedCore, answer: Answer) {
-    this.#leash = new Leash(core)
+  constructor(core: ControlledCore, answer: Answer) {
+    this.#control = new IterationControl(core)
     this.#answer = answer
   }
 
   async iterate(iterations: number): Promise<RoundWork | null> {
-    const work = new Promise<RoundWork | null>((settle) => this.#leash.order(iterations, settle))
+    const work = new Promise<RoundWork | null>((settle) => this.#control.order(iterations, settle))
     this.#answerOwed()
     return work
   }
 
   /** Handles a boundary. It is answered at once, unless it ends a round; then the answer waits for the next round. */
   boundary(endsIteration: boolean): void {
-    if (endsIteration) this.#leash.iterated()
-    else this.#leash.release()
-    if (this.#leash.stands) this.#isOwed = true
+    if (endsIteration) this.#control.iterated()
+    else this.#control.release()
+    if (this.#control.stands) this.#isOwed = true
     else this.#say(false)
   }
 
   release(): void {
-    this.#leash.release()
+    this.#control.release()
     this.#answerOwed()
   }
 
@@ -48,7 +48,7 @@ export class ProgramRounds {
 
   #say(waited: boolean): void {
     this.#isOwed = false
-    this.#waits = this.#leash.isOn
+    this.#waits = this.#control.isOn
     this.#answer(this.#waits, waited)
   }
 }

@@ -40,7 +40,7 @@ export class FeatureImportance {
   /** Works for up to EXPLAIN_SLICE_MS. `stepMs` is the time that the player's last step took. */
   think(stepMs: number): void {
     try {
-      this.#goOn(stepMs)
+      this.#resume(stepMs)
     } catch {
       // An environment may fail occasionally. The learner reports such faults, and `eval --explain` shows this error.
       this.#explaining = null
@@ -48,7 +48,7 @@ export class FeatureImportance {
     }
   }
 
-  #goOn(stepMs: number): void {
+  #resume(stepMs: number): void {
     const beganMs = performance.now()
     if (this.#explaining === null) {
       if (this.replica === null || stepMs > EXPLAIN_SLICE_MS || beganMs < this.#againAtMs) return

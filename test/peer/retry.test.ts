@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { knock } from '../../src/peer/joining/knock.ts'
-import { KNOCK_AGAIN_MS, KNOCKS } from '../../src/peer/joining/limits.ts'
+import { JOIN_ATTEMPTS, JOIN_RETRY_MS } from '../../src/peer/joining/limits.ts'
+import { retryJoin } from '../../src/peer/joining/retry.ts'
 import type { PeerPorts } from '../../src/peer/run/run.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
@@ -20,7 +20,7 @@ async function tried(failures: readonly GrapevineError[]) {
     return 'in'
   }
   let endedMs = 0
-  const ended = knock(attempt, ports, forever)
+  const ended = retryJoin(attempt, ports, forever)
     .catch((error: GrapevineError) => error.code)
     .finally(() => {
       endedMs = clock.now()
@@ -33,12 +33,12 @@ test('a peer that is full is asked again until it has a place', async () => {
   const full = [new GrapevineError('refused', 'network', '', { heardBytes: 0 }), new GrapevineError('not_admitted', 'network', '')]
   const { ended, tries, endedMs } = await tried(full)
   assert.deepEqual([ended, tries], ['in', 3])
-  assert.ok(endedMs >= KNOCK_AGAIN_MS && endedMs <= 3 * KNOCK_AGAIN_MS, `${endedMs}`)
+  assert.ok(endedMs >= JOIN_RETRY_MS && endedMs <= 3 * JOIN_RETRY_MS, `${endedMs}`)
 })
 
 test('one that never has a place is given up, and any other failure counts at once', async () => {
   const never = Array.from({ length: 9 }, () => new GrapevineError('not_admitted', 'network', ''))
   const { ended, tries } = await tried(never)
-  assert.deepEqual([ended, tries], ['not_admitted', KNOCKS])
+  assert.deepEqual([ended, tries], ['not_admitted', JOIN_ATTEMPTS])
   assert.deepEqual(await tried([new GrapevineError('refused', 'network', '')]), { ended: 'refused', tries: 1, endedMs: 0 })
 })

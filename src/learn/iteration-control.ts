@@ -7,21 +7,24 @@ import type { GroupAnswer, GroupOrder } from '../ports/group.ts'
 import type { RoundWork } from '../ports/learner.ts'
 import type { PacedCore } from './calls.ts'
 
-export type LeashedCore = Pick<PacedCore, 'description' | 'steps' | 'scheduleSteps' | 'exhausted' | 'snapshot' | 'normalisers' | 'member'>
+export type ControlledCore = Pick<
+  PacedCore,
+  'description' | 'steps' | 'scheduleSteps' | 'exhausted' | 'snapshot' | 'normalisers' | 'member'
+>
 
 interface Order extends Pick<RoundWork, 'start' | 'scheduleSteps'> {
   readonly stepsBefore: number
   readonly settle: (work: RoundWork | null) => void
 }
 
-export class Leash {
-  readonly #core: LeashedCore
+export class IterationControl {
+  readonly #core: ControlledCore
   /** The iterations left in this round, or null if the learner runs at its own pace. */
   #left: number | null = null
   #order: Order | null = null
   #stage: { readonly order: GroupOrder; readonly settle: (answer: GroupAnswer | null) => void } | null = null
 
-  constructor(core: LeashedCore) {
+  constructor(core: ControlledCore) {
     this.#core = core
   }
 

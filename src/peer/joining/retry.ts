@@ -1,22 +1,22 @@
 /** Retries a join that was turned away. A peer that many others join at once has no free connection slots until some of them move on. */
 import { GrapevineError } from '../../util/errors.ts'
 import type { PeerPorts } from '../run/run.ts'
-import { KNOCK_AGAIN_MS, KNOCKS } from './limits.ts'
+import { JOIN_ATTEMPTS, JOIN_RETRY_MS } from './limits.ts'
 
 /**
- * Calls `attempt` up to KNOCKS times while the remote peer turns it away. Throws the last error, any other error immediately, or the reason
+ * Calls `attempt` up to JOIN_ATTEMPTS times while the remote peer turns it away. Throws the last error, any other error immediately, or the reason
  * of `signal`.
  */
-export async function knock<T>(attempt: () => Promise<T>, { clock, random, log }: PeerPorts, signal: AbortSignal): Promise<T> {
-  for (let left = KNOCKS - 1; ; left--) {
+export async function retryJoin<T>(attempt: () => Promise<T>, { clock, random, log }: PeerPorts, signal: AbortSignal): Promise<T> {
+  for (let left = JOIN_ATTEMPTS - 1; ; left--) {
     try {
       return await attempt()
     } catch (error) {
       signal.throwIfAborted()
       if (left === 0 || !wasTurnedAway(error)) throw error
-      if (left === KNOCKS - 1)
+      if (left === JOIN_ATTEMPTS - 1)
         log.info('the peer to join through has no free slot at the moment, or refuses this peer; retrying for a few seconds')
-      await clock.sleep(KNOCK_AGAIN_MS * (0.5 + random.uniform()), signal)
+      await clock.sleep(JOIN_RETRY_MS * (0.5 + random.uniform()), signal)
     }
   }
 }

@@ -6,7 +6,7 @@
 import type { LearnerState, Normaliser } from '../ports/replica.ts'
 import type { SearchSpace, SearchValues } from '../ports/search-space.ts'
 
-export interface MemberPolicy {
+export interface CandidatePolicy {
   readonly member: number
   /** The environment steps that the candidate's weights were trained for. */
   readonly steps: number
@@ -16,7 +16,7 @@ export interface MemberPolicy {
   readonly normalisers: readonly Normaliser[]
 }
 
-interface MemberShape {
+interface CandidateShape {
   readonly space: SearchSpace
   readonly parameterCount: number
   readonly normaliserSizes: readonly number[]
@@ -25,12 +25,12 @@ interface MemberShape {
 /** Matches a candidate's tensor names. A peer has at most four candidates. */
 const FIELD = /^member\/([0-3])\/(parameters|numbers)$/
 
-export function isMemberField(name: string): boolean {
+export function isCandidateField(name: string): boolean {
   return FIELD.test(name)
 }
 
 /** Encodes candidates as tensors. One with a non-finite value is left out, because receivers would reject the whole policy. */
-export function memberFields(members: readonly MemberPolicy[]): LearnerState {
+export function candidateFields(members: readonly CandidatePolicy[]): LearnerState {
   return Object.fromEntries(
     members.flatMap(({ member, steps, values, parameters, normalisers }) => {
       const named = Object.keys(values)
@@ -44,7 +44,7 @@ export function memberFields(members: readonly MemberPolicy[]): LearnerState {
 }
 
 /** The required length of each candidate's tensors in `state`. */
-export function memberLengths(state: LearnerState, { space, parameterCount, normaliserSizes }: MemberShape): [string, number][] {
+export function candidateLengths(state: LearnerState, { space, parameterCount, normaliserSizes }: CandidateShape): [string, number][] {
   const numbers = normaliserSizes.reduce((sum, size) => sum + 1 + 2 * size, 1 + Object.keys(space).length)
   return numbersIn(state).flatMap((member): [string, number][] => [
     [`member/${member}/parameters`, parameterCount],
@@ -53,7 +53,7 @@ export function memberLengths(state: LearnerState, { space, parameterCount, norm
 }
 
 /** Decodes the candidates in `state`, whose tensor lengths must already have been checked. */
-export function membersIn(state: LearnerState, { space, normaliserSizes }: MemberShape): MemberPolicy[] {
+export function candidatesIn(state: LearnerState, { space, normaliserSizes }: CandidateShape): CandidatePolicy[] {
   return numbersIn(state).map((member) => {
     const numbers = Float64Array.from(state[`member/${member}/numbers`]!)
     let at = 0

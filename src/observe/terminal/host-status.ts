@@ -1,10 +1,10 @@
 /** Terminal text about a run's hosts: a table of their peers, what went wrong, and what a result is missing. */
-import type { HostStanding } from '../../ports/hosts.ts'
+import type { HostStatus } from '../../ports/hosts.ts'
 import { listed } from '../../util/listed.ts'
 import { count, duration, harmless, mean } from '../format.ts'
 import { table } from './status-text.ts'
 
-export function standingsText(hosts: readonly HostStanding[]): string[] {
+export function hostStatusText(hosts: readonly HostStatus[]): string[] {
   const rows = hosts.flatMap(({ host, peers, failure, problem }) => {
     if (peers.length === 0) return [[host, problem !== null ? 'unknown' : failure !== null ? 'failed' : 'not started', '-', '-']]
     return peers.map(({ name, state, steps, returnMean, cause }) => {
@@ -16,7 +16,7 @@ export function standingsText(hosts: readonly HostStanding[]): string[] {
   return [...lines, ...troubleLines(hosts)]
 }
 
-export function troubleLines(hosts: readonly HostStanding[]): string[] {
+export function troubleLines(hosts: readonly HostStatus[]): string[] {
   const lines = hosts.flatMap(({ host, peers, failure }) => [
     ...(failure === null ? [] : [`host ${host} failed: ${failure}`]),
     ...peers.flatMap(({ name, state, cause, exceptions }) =>
@@ -33,12 +33,12 @@ export function idleText(hosts: readonly string[]): string {
   return `No steps came from ${listed(hosts)}: the run ended before the peers there trained, or they had failed or reached their goal. A host takes some seconds to start, so it helps only longer runs.`
 }
 
-export function missingOf(hosts: readonly HostStanding[]): HostStanding[] {
+export function missingOf(hosts: readonly HostStatus[]): HostStatus[] {
   return hosts.filter(({ problem }) => problem !== null)
 }
 
 /** The closing line of an incomplete result. Empty if every host answered. */
-export function missingLines(hosts: readonly HostStanding[]): string[] {
+export function missingLines(hosts: readonly HostStatus[]): string[] {
   const age = (seconds: number | null) => (seconds === null ? 'nothing of it is here' : `what is here of it is ${duration(seconds)} old`)
   const clauses = missingOf(hosts).map(({ host, ageSeconds }) => `host ${harmless(host)} could not be asked, and ${age(ageSeconds)}`)
   return clauses.length === 0 ? [] : [`Incomplete: ${clauses.join('; ')}.`]

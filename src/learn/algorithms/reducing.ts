@@ -6,7 +6,7 @@ import type { GroupDescription, Part, Share } from '../../ports/group.ts'
 import { ofPresent } from '../maths/absent.ts'
 import type { Iteration } from './update.ts'
 
-export type Together<Result> = Generator<Part, Result, Part>
+export type Reducing<Result> = Generator<Part, Result, Part>
 
 /** The interface of an algorithm that can average gradients in a group. */
 export interface GroupAlgorithm {
@@ -15,14 +15,14 @@ export interface GroupAlgorithm {
    * Like `Algorithm.iterate`. The rollout is collected before the first yield. Whether it yields again depends only on the totals, so all
    * members yield equally often.
    */
-  iterate(steps: number, share: Share): Together<Iteration>
+  iterate(steps: number, share: Share): Reducing<Iteration>
   /** Adaptive state, other than the optimiser's, that must be equal on all members. */
   readonly adapted?: { numbers: readonly number[] }
 }
 
 const NO_VALUES = new Float32Array(0)
 
-export function* summed(numbers: readonly number[]): Together<readonly number[]> {
+export function* summed(numbers: readonly number[]): Reducing<readonly number[]> {
   return [...(yield { weight: 0, sums: Float64Array.from(numbers), values: NO_VALUES }).sums]
 }
 
@@ -30,7 +30,7 @@ export function* summed(numbers: readonly number[]): Together<readonly number[]>
  * Runs the rest of `work` without other members: each total is its own contribution. `last` is the contribution that it has already
  * yielded.
  */
-export function alone<Result>(work: Together<Result>, last?: Part): Result {
+export function alone<Result>(work: Reducing<Result>, last?: Part): Result {
   let next = work.next(last!)
   while (!next.done) next = work.next(next.value)
   return next.value
