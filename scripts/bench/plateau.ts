@@ -9,7 +9,7 @@ import { measure, type SummaryRun, TASKS } from './summary/measure.ts'
 export const study: Study<SummaryRun> = {
   setup: { python: 'python3' },
   tasks: Object.fromEntries(Object.entries(TASKS).map(([name, task]) => [name, { ...task, steps: 10 * task.steps }])),
-  defaultTasks: ['Pendulum', 'Taxi', 'CliffWalking', 'FrozenLake', 'Stock', 'Farm'],
+  defaultTasks: ['Pendulum', 'Taxi', 'CliffWalking', 'FrozenLake', 'InvertedDoublePendulum', 'Stock'],
   sides: { whole: {}, plateau: { keywords: { until: 'plateau' } } },
   seeds: { first: 1, count: 1 },
   figure: { name: 'steps', better: 'lower' },

@@ -124,7 +124,7 @@ function buildProgram(context: Context, finish: (code: number) => void): Command
   program.configureHelp({
     subcommandTerm: (command) => command.name(),
     visibleOptions: () => [],
-    formatHelp: (command, help) => Help.prototype.formatHelp.call(help, command, help).replace('\n\n', '\n'),
+    formatHelp: (command, help) => Help.prototype.formatHelp.call(help, command, help).replace('\n\nCommands:', ''),
   })
   return program
 }

@@ -126,8 +126,9 @@ function againstRound({ step, heard, waiting, isAtLeast }: RoundOutcome): Reason
 }
 
 /**
- * Whether a new run uses its preset's `shrink`. That happens only if the user asks for adaptive sharing or expects several peers, because
- * the first release cannot join such a run. Runs with rounds choose their own rollout sizes.
+ * Whether a new run shortens its rollouts as peers join, by its preset's `shrink` factor. Peers of the first release cannot join a run that
+ * has this setting, so it is used only if the user asks for adaptive sharing or expects several peers. Runs with rounds choose their own
+ * rollout sizes.
  */
 export function takesPresetShrink(request: CooperationRequest, { way }: Cooperation): boolean {
   if (request.share === 'adaptive' && way === 'rollouts') return true

@@ -45,6 +45,8 @@ export const ENDLESS_STEPS = 10_000
 export const NOT_LEARNING = {
   /** With fewer episodes, equal returns may be chance. */
   leastEpisodes: 8,
+  /** Few tasks are learned in fewer steps, so only the summary compares a shorter run with the baselines. */
+  leastSteps: 4_000,
   /** A run is judged once it has used this share of its step budget, or `mostSteps` steps if that comes first. */
   budgetShare: 0.5,
   mostSteps: 200_000,

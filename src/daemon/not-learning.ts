@@ -44,7 +44,7 @@ export function diagnose(progress: Progress, situation: Situation): LearningWarn
     const text = `${what}: all ${counted(episodes)} episodes in ${counted(steps)} steps had a return of ${mean(signs.onlyReturn)}, so there is nothing to learn from. Check that the reward depends on the actions. If the goal is hard to reach, reward progress towards it, or explore more`
     return { code: 'no_reward', text, set: moreExploration(hyperparameters) }
   }
-  if (unlearned === null) return null
+  if (unlearned === null || steps < NOT_LEARNING.leastSteps) return null
   const flat = `After ${counted(steps)} steps the policy is no better than random or constant actions (${unlearned})`
   const learningRate = Number(Math.min(Number(hyperparameters.learningRate) / 3, NOT_LEARNING.safeLearningRate).toPrecision(1))
   if (signs.atBounds > NOT_LEARNING.atBounds) {

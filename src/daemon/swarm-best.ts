@@ -52,7 +52,7 @@ export interface Playing {
 export function playSwarm(own: SavedPolicy, kept: SwarmPolicies, fetched: Fetched, { environment, engine, how }: Playing): SwarmBest {
   const ofOwn = { peer: own.checkpoint!.peer, name: kept.name, source: 'own' as const, ageSeconds: null, problem: null }
   // A launcher that only observed may still hold the untrained network.
-  const isUntrained = own.facts.version === 0 && kept.peers.some(({ policies }) => policies.length > 0)
+  const isUntrained = kept.isLauncher && own.facts.version === 0 && kept.peers.some(({ policies }) => policies.length > 0)
   const entries = [
     ...(kept.members.length > 0 ? kept.members : isUntrained ? [] : [own]).map((policy) => ({ policy, ...ofOwn })),
     ...kept.peers.flatMap(({ id, name, policies, problem, fetchedAtUnixSeconds }) => {

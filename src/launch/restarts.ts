@@ -12,7 +12,8 @@ export class Restarts {
   readonly #signal: AbortSignal
   readonly #steps: Steps
   readonly #counts = new Map<string, number>()
-  readonly #underWay = new Map<string, Promise<void>>()
+  /** By the host that went down, not by name, because its replacement may die before its start is complete. */
+  readonly #underWay = new Map<LaunchedHost, Promise<void>>()
 
   /** A host that is reached again replaces its entry in `hosts`. */
   constructor(hosts: LaunchedHost[], context: HostContext, signal: AbortSignal, steps: Steps) {
@@ -25,15 +26,15 @@ export class Restarts {
   /** Returns whether the host will be restarted. */
   ask(down: LaunchedHost): boolean {
     const { name } = down.host
-    if (this.#underWay.has(name)) return true
+    if (this.#underWay.has(down)) return true
     const count = this.#counts.get(name) ?? 0
     if (count === RESTARTS.most) return false
     this.#counts.set(name, count + 1)
     // The wait rejects if the launcher stops, which is not an error.
     const restart = this.#restart(down).catch(() => undefined)
     this.#underWay.set(
-      name,
-      restart.finally(() => this.#underWay.delete(name)),
+      down,
+      restart.finally(() => this.#underWay.delete(down)),
     )
     return true
   }

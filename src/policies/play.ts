@@ -55,8 +55,8 @@ export function* playPictures(
     let ended: PlayedEpisode | null = null
     // A vector environment resets within the step that ends an episode, so the frame is rendered inside that step, before the reset.
     const filmed = afterEachStep(single, () => (picture = single.render!()))
-    // Without a mask in `info`, all discrete actions are allowed. Outside trials the environment is wrapped as a team, so that losing a
-    // life does not end the episode, as in evaluation.
+    // Without a mask in `info`, all discrete actions are allowed. Except in meta-learning trials, the vector has the interface for
+    // several agents, which reports the end of a whole game. So losing a life in Atari does not end the episode, as in evaluation.
     const episodes = vectorOfSingles([filmed], () => choicesOf(single.actionSpace) > 0, !hasTrials(options))
     const vector = inTrials(episodes, id, options)
     runner = new EpisodeRunner(playedVector(policy.facts, vector, opponent), network, engine, (_, episodeReturn, steps) => {

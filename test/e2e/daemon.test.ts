@@ -68,9 +68,9 @@ test('three lives in one process leave no handle', async () => {
     await each.daemon.start()
     assert.deepEqual(await each.daemon.finished, { reason: 'reached 2000 steps' })
     await each.daemon.stop()
-    // A checkpoint at the start and one at the end.
-    const names = each.events.map(({ event }) => event).filter((name) => name !== 'solved')
-    assert.match(names.join(' '), /^listening (checkpoint ){1,2}stats (checkpoint ){1,2}stopped$/)
+    // A checkpoint at the start and one at the end. Evaluations add more, and may last until the next report.
+    const names = each.events.map(({ event }) => event).filter((name) => name !== 'solved' && name !== 'evaluation')
+    assert.match(names.join(' '), /^listening checkpoint (checkpoint |stats )*stats summary (checkpoint |stats )*checkpoint (stats )?stopped$/)
     await assertNothingLeft(before, each)
   }
 })

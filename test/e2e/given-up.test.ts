@@ -14,8 +14,8 @@ test('a run that its environment ended is not said to go on', async (context) =>
   const told = daemon.events.slice(daemon.events.indexOf(error) + 1)
   assert.deepEqual(
     told.filter(({ event }) => event !== 'stopped' && event !== 'stats').map(({ event }) => event),
-    ['checkpoint'],
-    'only the last checkpoint follows',
+    ['summary', 'checkpoint'],
+    'only the summary and the last checkpoint follow',
   )
   assert.doesNotMatch(daemon.log.join('\n'), /goes on|continues/)
 })

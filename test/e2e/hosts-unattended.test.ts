@@ -130,7 +130,7 @@ test('the data folder speaks for hosts that train on and finish after the launch
     cpSync(join(dataDir, 'checkpoints'), join(old, 'checkpoints'), { recursive: true })
     const { id } = JSON.parse(readFileSync(join(dataDir, 'hosts.json'), 'utf8'))
     writeFileSync(join(old, 'hosts.json'), JSON.stringify({ id, hosts: [{ name: 'a', peers: 1 }] }))
-    assert.equal((await grapevine('stop', '--all', '--data-dir', old)).out, 'stopped the peers on a\n')
+    assert.match((await grapevine('stop', '--all', '--data-dir', old)).out, /^nothing that .* launched is running\n$/)
     assert.deepEqual((await readInitialWeights(old)).tensors, (await readInitialWeights(there)).tensors)
   })
 

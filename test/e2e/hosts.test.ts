@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { run } from '../../src/cli/main.ts'
 import { createPeer } from '../../src/index.ts'
+import { RESTARTS } from '../../src/launch/limits.ts'
 import type { HostEvent } from '../../src/observe/events.ts'
 import { fakeIo } from '../cli/fake.ts'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
@@ -75,8 +76,15 @@ test('a module with its files trains on hosts, which fail one by one, outlive th
   // Without a word of what is to become of the run, its folder is in use.
   assert.equal((await start(...command).event('error', DEADLINE_MS)).code, 'data_dir_in_use')
 
-  process.kill(there!.pid, 'SIGKILL')
-  assert.match((await told(first, odd, 'failed')).message, /was killed by SIGKILL.*--continue restarts it/)
+  const messages = (state: string) =>
+    first.all('host').flatMap((event) => (event.host === odd && event.state === state ? event.message : []))
+  for (let restarts = 0; restarts <= RESTARTS.most; restarts++) {
+    await eventually('the peer runs', DEADLINE_MS, () => messages('running').length > restarts)
+    process.kill(peersIn(home)[0]!.pid, 'SIGKILL')
+    await eventually('the launcher notices', DEADLINE_MS, () => messages('failed').length > restarts)
+    const who = restarts < RESTARTS.most ? 'this launcher' : '--continue'
+    assert.match(messages('failed').at(-1)!, new RegExp(`was killed by SIGKILL.*${who} restarts it`))
+  }
   const second = start(...command, '--continue')
   assert.deepEqual(await told(second, odd, 'running'), { ...remote, message: 'started 1 peer' })
   assert.deepEqual(await told(second, 'localhost', 'running'), { ...local, message: '1 peer already running' })

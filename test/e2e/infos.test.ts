@@ -54,7 +54,10 @@ test('an environment in Python trains until a success rate, which CSV and eval t
   const until = ['--until', 'success=0.9,steps=200k']
   const run = await grapevine(['start', '--env', env, ...until, '--metrics', 'csv', '--seed', '1', '--no-http', '--data-dir', folder], home)
   assert.equal(run.code, 0, run.out + run.err)
-  assert.match(run.out, /success rate [\d.]+%, profit [\d.]+, 0 peers\nstopped after [\d,]+ steps \(success\)\n$/)
+  assert.match(
+    run.out,
+    /success rate [\d.]+%, profit [\d.]+, 0 peers\nThe policy has learned.*\n.*reached the success rate.*\nNext: .*\nstopped after [\d,]+ steps \(success\)\n$/,
+  )
   const [csv] = readdirSync(join(folder, 'metrics'))
   const [header, ...rows] = readFileSync(join(folder, 'metrics', csv!), 'utf8')
     .trim()

@@ -50,8 +50,10 @@ function sharing(algorithm: string): LearnerSettings {
   return { ...base, algorithm: { ...base.algorithm, hyperparameters }, experienceShare: ['a2c', 'ppo'].includes(algorithm) ? 1 : 0.1 }
 }
 
-/** No Python runs here, no environment has an info (infos.test.ts), and none is a game (opponents.test.ts). */
+/** No Python runs here, nothing is evaluated, no environment has an info (infos.test.ts), and none is a game (opponents.test.ts). */
 const ELSEWHERE = [
+  'eval/mean_reward',
+  'eval/success_rate',
   'environment/restarts',
   'environment/absurd_values',
   'rollout/success_rate',

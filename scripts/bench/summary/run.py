@@ -39,9 +39,9 @@ def make(name: str) -> Env:
 def returns(env: Env, act: Any, episodes: int) -> Any:
     totals = []
     for episode in range(episodes):
-        observation, total = env.reset(seed=TRUTH_SEED + episode)[0], 0.0
+        (observation, info), total = env.reset(seed=TRUTH_SEED + episode), 0.0
         for _ in range(MOST_STEPS):
-            observation, reward, terminated, truncated, _ = env.step(act(observation))
+            observation, reward, terminated, truncated, info = env.step(act(observation, info.get("action_mask")))
             total += float(reward)
             if terminated or truncated:
                 break
@@ -59,10 +59,10 @@ def main(run: dict[str, Any]) -> dict[str, float]:
     env = make(run["env"])
     policy = grapevine.train(env, run["steps"], seed=run["seed"], data_dir="run", verbose=False, **run.get("keywords", {}))
     summary, episodes = policy.summary, run["episodes"]
-    own = returns(env, lambda seen: policy.predict(seen, deterministic=True)[0], episodes)
+    own = returns(env, lambda seen, mask: policy.predict(seen, deterministic=True, action_masks=mask)[0], episodes)
     figures = {"steps": summary.steps, "plateau": summary.reason == "plateau", "finalReturn": own.mean(), "summaryMean": summary.mean}
     if run.get("baselines"):
-        acts = [lambda _: env.action_space.sample(), *(lambda _, action=action: action for action in constants(env.action_space))]
+        acts = [lambda *_: env.action_space.sample(), *(lambda *_, action=action: action for action in constants(env.action_space))]
         baselines = [returns(env, act, episodes) for act in acts]
         truth = all((own - other).mean() > 3 * (own - other).std(ddof=1) / episodes**0.5 for other in baselines)
         figures |= {"baseline": max(other.mean() for other in baselines), "truth": truth, "right": summary.learned == truth}

@@ -20,8 +20,9 @@ export const addJoin: AddCommand = (program, context, finish) => {
 }
 
 /**
- * Whether the learner thread can start before the settings are resolved. It cannot with `nice` or `env`, because a thread inherits its
- * priority and the Python template process at its start. A training loop needs no such thread, and a settings file may set any of these.
+ * Whether the learner thread can start before the settings are resolved. With `nice` it must wait for the lower priority, which it
+ * inherits. With `env` it may have to be given the process from which Python workers are forked. With `program` the user's own training
+ * loop learns, so there is no such thread. A settings file may set any of these.
  */
 function mayStartLearner({ dryRun, config, settings: { nice, env, program } }: PeerFlags): boolean {
   return !dryRun && config === null && (nice ?? env ?? program) === undefined && availableCores() > 1

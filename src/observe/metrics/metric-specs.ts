@@ -73,16 +73,18 @@ export const METRICS = {
     'Counters of the averaging, by name, as `grapevine status --json` shows them: rounds, published, undelivered, roundsFailed, framesDropped, messagesLate, snapshotsServed and more by strategy. Of gradient averaging: groupIterations, groupMissed (members lost), groupCopies (times that this peer needed a copy of the state), groupWaitMs (idle), groupAheadMs (collecting during all-reduces), groupAllReduces, groupFirstMs (in the first all-reduce of each iteration, which waits for the slowest rollout), groupLaterMs (in the others), groupRefused (messages).',
     ['name'],
   ),
-  grapevine_search_score: spec('gauge', "In a search, the latest mean return on fresh episodes of each of this peer's members.", [
+  grapevine_search_score: spec('gauge', "In a search, the latest mean return on fresh episodes of each of this peer's candidates.", [
     'member',
   ]),
-  grapevine_search_value: spec('gauge', "In a search, the value of each searched hyperparameter for each of this peer's members.", [
+  grapevine_search_value: spec('gauge', "In a search, the value of each searched hyperparameter for each of this peer's candidates.", [
     'member',
     'name',
   ]),
-  grapevine_search_copies_total: spec('counter', "In a search, copies that this peer's members made, by reason: behind, diverged, added.", [
-    'reason',
-  ]),
+  grapevine_search_copies_total: spec(
+    'counter',
+    "In a search, copies that this peer's candidates made, by reason: behind, diverged, added.",
+    ['reason'],
+  ),
   grapevine_training: spec('gauge', 'Statistics of the last update, by name, as the algorithm reports them.', ['name']),
   grapevine_learner_cpu_seconds_total: spec('counter', "CPU time of the learner's thread; absent where the system does not report it."),
   grapevine_process_cpu_seconds_total: spec('counter', 'CPU time of the whole process, user and system.'),

@@ -12,6 +12,8 @@ export class EvaluationBudget {
   #spentMs = 0
   /** The run's time at which the last evaluation began. */
   #lastAtMs = 0
+  /** The measured time of one episode in the last evaluation. Greedy episodes may be far longer than those of training. */
+  #episodeMs: number | null = null
 
   constructor(clock: Clock, learner: Learner, share: number) {
     this.#clock = clock
@@ -46,9 +48,15 @@ export class EvaluationBudget {
   plan(wantedMs: number, mostMs: number): EvaluationPlan | null {
     const { lengthMean } = this.#learner.progress()
     if (lengthMean === null) return null
-    const episodeMs = lengthMean * (ACTING_MS + (this.#learner.describe().machine?.step?.stepMs ?? 0))
-    const episodes = Math.min(EPISODES.most, Math.max(EPISODES.least, Math.floor(wantedMs / episodeMs)))
+    const episodeMs = this.#episodeMs ?? lengthMean * (ACTING_MS + (this.#learner.describe().machine?.step?.stepMs ?? 0))
+    const most = this.#episodeMs === null ? EPISODES.first : EPISODES.most
+    const episodes = Math.min(most, Math.max(EPISODES.least, Math.floor(wantedMs / episodeMs)))
     return episodes * episodeMs > mostMs ? null : { episodes, mostLength: Math.max(CUT.least, Math.ceil(CUT.times * lengthMean)) }
+  }
+
+  /** Reports that `episodes` took `ms`, without the start of the evaluator. */
+  timed(episodes: number, ms: number): void {
+    this.#episodeMs = Math.max(ACTING_MS, ms / episodes)
   }
 
   async spend(work: () => Promise<void>): Promise<void> {

@@ -21,8 +21,8 @@ export const START_MS = 400
 /** The expected time of the policy's forward pass and of the bookkeeping for one step, in milliseconds. */
 export const ACTING_MS = 0.02
 
-/** The episodes of one evaluation. Fewer give no estimate of the noise, and more gain little. */
-export const EPISODES = { least: 4, most: 100 }
+/** The episodes of one evaluation. Fewer give no estimate of the noise, and more gain little. `first` is the most until one was timed. */
+export const EPISODES = { least: 4, first: 20, most: 100 }
 
 /** An episode without a time limit is cut after `times` the mean length of the training episodes, or after `least` steps if that is more. */
 export const CUT = { times: 4, least: 1_000 }

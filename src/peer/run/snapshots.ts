@@ -1,6 +1,6 @@
 /**
  * Takes snapshots of the learner one at a time. The learner's buffer is valid only until the next snapshot, so averaging rounds, heartbeats
- * and downloads all take theirs here in turn, and each gets its own copy.
+ * and downloads all take theirs here in turn.
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { Learner } from '../../ports/learner.ts'

@@ -148,7 +148,7 @@ export class PooledSharing implements Way {
    */
   #judge(backoff: SharingBackoff): void {
     const { learner, clock, authors, emit } = this.#options
-    // `collecting` defaults to 1, because simulated updates take no time.
+    // `collecting` is the share of the learner's time that it spends collecting. A learner in the simulator does not report it.
     const { steps, updates, holding, collecting = 1, lateSteps = 0 } = learner.progress()
     const [taken, given] = [this.#pulls.counts.experienceIn - lateSteps, this.#offers.counts.experienceOut]
     const now = { atMs: clock.now(), steps, updates, taken, given }

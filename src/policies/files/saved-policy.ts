@@ -81,6 +81,8 @@ interface KeptPeer extends KnownPeer {
 
 export interface SwarmPolicies {
   readonly manifest: Manifest
+  /** Whether the folder's peer has launched others with `--hosts`. */
+  readonly isLauncher: boolean
   /** The name of the folder's own peer. If the run is a search, `members` holds that peer's candidates. */
   readonly name: string | null
   readonly members: readonly SavedPolicy[]
@@ -116,7 +118,8 @@ export async function loadSwarmPolicies(path: string, choice: EnvironmentChoice,
       peers.push({ ...peer, policies: [], problem: `${name} cannot be used: ${error.data.problem}` })
     }
   }
-  return { manifest, name: roster.name, members: ofCandidates(own, own.name, savedCandidates(own.state)), peers }
+  const isLauncher = (await launchedPeers(storage, own.facts.run)).length > 0
+  return { manifest, isLauncher, name: roster.name, members: ofCandidates(own, own.name, savedCandidates(own.state)), peers }
 }
 
 /** Lists each peer with its policy file: either the file that the peer sent or the one fetched from its host, whichever is newer. */

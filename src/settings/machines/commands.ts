@@ -156,7 +156,7 @@ function accessFlags({ listen, mdns, swarmKey, allow, trust, trustGiven }: Comma
 }
 
 /** Like `accessFlags`, for a command on this same machine, where the typed addresses are still valid. */
-export function ownAccessFlags(settings: CommandSettings): Flags {
+function ownAccessFlags(settings: CommandSettings): Flags {
   const { listen, announce, lan, 'no-mdns': noMdns } = settings.typed ?? {}
   return { ...accessFlags(settings), ...(listen === undefined ? {} : { listen, lan, 'no-mdns': noMdns }), announce }
 }

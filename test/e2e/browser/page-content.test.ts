@@ -119,8 +119,8 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
     ])
     assert.deepEqual(await texts(page, '#swarm-way, #swarm-line'), ['Rounds with a common start', 'The reason.'])
     assert.match((await texts(page, '#swarm-r'))[0]!, /3 peers learn is worth r = 2\.5 independent changes/)
-    const first = ['Exploitability', 'Elo rating', 'Episode length', 'Approximate KL divergence', 'Explained variance']
-    assert.deepEqual((await texts(page, '#training h3')).slice(0, 5), first)
+    const first = ['Evaluation', 'Exploitability', 'Elo rating', 'Episode length', 'Approximate KL divergence', 'Explained variance']
+    assert.deepEqual((await texts(page, '#training h3')).slice(0, 6), first)
     const known = await page.evaluate(async (path) => (await import(path)).TRAINING.map(({ key }: { key: string }) => key), '/panels.js')
     assert.deepEqual(await texts(page, '#training code'), known, 'every chart is of a statistic that learners report')
     assert.deepEqual(await texts(page, '#info h3'), info.toSorted())

@@ -10,9 +10,9 @@ const skip = process.platform === 'linux' ? false : 'priorities of threads are o
 /** The niceness of a thread that stands `niceness` behind, twice. */
 async function behind(niceness: number): Promise<number> {
   const worker = new Worker(
-    `import(${JSON.stringify(PRIORITY)}).then(({ standBehind }) => {
-      standBehind(${niceness})
-      standBehind(${niceness})
+    `import(${JSON.stringify(PRIORITY)}).then(({ lowerPriority }) => {
+      lowerPriority(${niceness})
+      lowerPriority(${niceness})
       require('node:worker_threads').parentPort.postMessage(require('node:os').getPriority())
     })`,
     { eval: true },

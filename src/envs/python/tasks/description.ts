@@ -105,7 +105,8 @@ export function knownDescriptions(): Readonly<Record<string, Description>> {
 }
 
 function keyOf(task: PythonTask, { python, arguments: given }: BridgeOptions): string {
-  return JSON.stringify([python, task, given])
+  // A manifest lists the arguments in another order than the user did, and a miss would create a further instance.
+  return JSON.stringify([python, task, Object.entries(given).sort(([a], [b]) => (a < b ? -1 : 1))])
 }
 
 let timed = false

@@ -10,7 +10,8 @@ from typing import Any
 import gymnasium
 import numpy
 
-from ..attributes import METHOD, set_attribute, set_or_call, settable_names
+from ..attributes import METHOD as CALLED
+from ..attributes import set_attribute, set_or_call, settable_names
 from ..mask_sources import MASK, METHOD
 from ..refusal import Refusal
 from ..unsaved import statistics_in
@@ -133,15 +134,15 @@ class Driver:
     def set_attr(self, name: str, value: Callable[[], Any]) -> None:
         """`value` returns a new copy each time."""
         has_singles = self._has_instances or self._has_processes
-        holder = next((layer for layer in self.layers[: -1 if has_singles else None] if name.removesuffix(METHOD) in dir(layer)), None)
+        holder = next((layer for layer in self.layers[: -1 if has_singles else None] if name.removesuffix(CALLED) in dir(layer)), None)
         if holder is not None or not has_singles:
             set_or_call(self.layers[-1] if holder is None else holder, name, value())
         elif self._has_instances:
             for env in self.instances():
                 set_attribute(env, name, value())
-        elif name.endswith(METHOD):
+        elif name.endswith(CALLED):
             args, kwargs = value()
-            self._call(name.removesuffix(METHOD), *args, **kwargs)
+            self._call(name.removesuffix(CALLED), *args, **kwargs)
         elif all(self._call("has_wrapper_attr", name)):
             self._call("set_wrapper_attr", name, value())
         else:
