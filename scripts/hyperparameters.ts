@@ -3,7 +3,6 @@
 import type { Conversions } from '../src/learn/algorithms/conversions.ts'
 import type { AlgorithmDefinition } from '../src/learn/algorithms/definition.ts'
 import { ALGORITHMS, algorithmNamed } from '../src/learn/algorithms/registry.ts'
-import type { DefaultRange } from '../src/learn/algorithms/rules.ts'
 import { rangeOf } from '../src/learn/hyperparameters.ts'
 import { COMMON_CONVERSIONS } from '../src/settings/sb3/conversions.ts'
 
@@ -12,6 +11,7 @@ const row = (...cells: readonly string[]) => `| ${cells.join(' | ')} |`
 const table = (header: readonly string[], rows: readonly string[]) => [row(...header), `|${'---|'.repeat(header.length)}`, ...rows, '']
 const yes = (ability: unknown) => (ability === undefined ? 'no' : 'yes')
 
+const HEADER = ["name, and Stable-Baselines3's or CleanRL's", 'base', 'values', 'meaning']
 const ACTIONS = { any: 'any', discrete: 'discrete', bounded: 'continuous, with finite bounds' }
 const NORMALISED = {
   running: 'observations and rewards',
@@ -62,12 +62,12 @@ export function hyperparameterReference(): string {
     '',
     "Set a hyperparameter with `--set NAME=VALUE`, or under `set` in a settings file or in the library. Stable-Baselines3's and CleanRL's names, and ours in snake_case, are accepted wherever ours are, so `--set learning_rate=3e-4` is `--set learningRate=3e-4`. The manifest and `--dry-run` show our names.",
     '',
-    '- A preset overrides the defaults below. `grapevine start --env ID --algo NAME --dry-run` prints the values that a run would use.',
+    '- The base values below apply where nothing else sets one. A preset overrides them, and so do the general defaults of [PPO](algorithms.md#ppo-without-a-preset), [SAC](algorithms.md#sac) and [Ape-X](algorithms.md#ape-x). `grapevine start --env ID --algo NAME --dry-run` prints the values that a run would use.',
     '- `learningRate` and `clipRange` move linearly to their final values over `horizonSteps` steps ([whose steps count](algorithms.md#schedules-and-the-end-of-a-run)). If you set only the first value, the final one keeps its ratio to it. For a constant learning rate, set both.',
     '- Two names of one hyperparameter with different values are an error. A flag overrides a settings file under any name.',
     "- Where the two libraries use one name differently, Stable-Baselines3's meaning holds. In CleanRL's PPO, `batch_size` is the whole rollout, `vf_coef` weighs half the squared error, and `target_kl` has no factor of 1.5.",
     '- Hyperparameters belong to the run: `join` and `--resume` cannot change them.',
-    '- [`--search`](search.md) can vary those with an entry in its column. A range there is its default one, widened to hold the given value.',
+    '- [`--search`](search.md) can vary those that are marked "searched". The range is its default one, widened to hold the given value.',
     '',
     ...table(
       [
@@ -92,34 +92,52 @@ export function hyperparameterReference(): string {
     SB3,
     ...converted(COMMON_CONVERSIONS),
     DIFFERENCES,
-    ...definitions.flatMap(section),
+    ...sharedSection(definitions),
+    ...definitions.flatMap((definition) => section(definition, sharedNames(definitions))),
   ].join('\n')
 }
 
-function section({ id, about, hyperparameters, conversions = [], search }: AlgorithmDefinition): readonly string[] {
-  return [
-    `## ${id}`,
-    '',
-    about,
-    '',
-    ...table(
-      ['name', 'Stable-Baselines3', 'CleanRL', 'default', 'values', 'meaning', ...(search === undefined ? [] : ['`--search`'])],
-      Object.entries(hyperparameters).map(([name, rule]) => {
-        const values = Object.entries(rule.theirValues ?? {}).map(([theirs, ours]) => `their ${code(theirs)} is ${code(ours)}`)
-        const searched = search === undefined ? [] : [rule.mutable ? searchedBy(search[name]) : '-']
-        return row(
-          code(name),
-          code(rule.sb3),
-          code(rule.cleanRl),
-          code(rule.initial),
-          [rangeOf(rule), ...values].join('; '),
-          rule.about,
-          ...searched,
-        )
-      }),
-    ),
-    ...converted(conversions),
-  ]
+type Rule = AlgorithmDefinition['hyperparameters'][string]
+
+/** What a rule says apart from its base value: other libraries' names, the valid values and the meaning. */
+function described(name: string, rule: Rule): readonly [names: string, values: string, about: string] {
+  const theirs = [...new Set([rule.sb3, rule.cleanRl])].filter((other) => other !== undefined && other !== name)
+  const values = Object.entries(rule.theirValues ?? {}).map(([their, ours]) => `their ${code(their)} is ${code(ours)}`)
+  const range = rangeOf(rule).replace('a whole number from', 'integer,').replace('a number from ', '')
+  return [[name, ...theirs].map(code).join(', '), [range, ...values].join('; '), rule.about]
+}
+
+/** The hyperparameters that three or more algorithms have, and that all of these describe alike. */
+function sharedNames(definitions: readonly AlgorithmDefinition[]): readonly string[] {
+  const all = definitions.flatMap(({ hyperparameters }) => Object.entries(hyperparameters))
+  return [...Map.groupBy(all, ([name]) => name)]
+    .filter(([name, rules]) => rules.length >= 3 && new Set(rules.map(([, rule]) => described(name, rule).join())).size === 1)
+    .map(([name]) => name)
+}
+
+function sharedSection(definitions: readonly AlgorithmDefinition[]): readonly string[] {
+  const rows = sharedNames(definitions).map((name) => {
+    const having = definitions.filter(({ hyperparameters }) => name in hyperparameters)
+    const perAlgorithm = (textOf: (definition: AlgorithmDefinition) => string) => {
+      const groups = [...Map.groupBy(having, textOf)].filter(([text]) => text !== '')
+      return groups.map(([text, some]) => (some.length === definitions.length ? text : `${text} (${some.map(({ id }) => id).join(', ')})`))
+    }
+    const [names, values, about] = described(name, having[0]!.hyperparameters[name]!)
+    const bases = perAlgorithm(({ hyperparameters }) => code(hyperparameters[name]!.initial))
+    return row(names, bases.join(', '), values, [about, ...perAlgorithm((definition) => searched(definition, name))].join('; '))
+  })
+  return ['## Shared hyperparameters', '', ...table(HEADER, rows)]
+}
+
+function section(definition: AlgorithmDefinition, shared: readonly string[]): readonly string[] {
+  const { id, about, hyperparameters, conversions = [] } = definition
+  const rows = Object.entries(hyperparameters)
+    .filter(([name]) => !shared.includes(name))
+    .map(([name, rule]) => {
+      const [names, values, meaning] = described(name, rule)
+      return row(names, code(rule.initial), values, [meaning, searched(definition, name)].filter(Boolean).join('; '))
+    })
+  return [`## ${id}`, '', about, '', ...table(HEADER, rows), ...converted(conversions)]
 }
 
 function converted(conversions: Conversions): readonly string[] {
@@ -131,9 +149,12 @@ function converted(conversions: Conversions): readonly string[] {
   )
 }
 
-function searchedBy(range: DefaultRange | undefined): string {
-  if (range === undefined) return 'if named'
-  return 'ends' in range ? range.ends.join('..') : `a factor of ${range.factor} around it`
+/** Empty if `--search` cannot vary the hyperparameter. */
+function searched({ hyperparameters, search }: AlgorithmDefinition, name: string): string {
+  if (search === undefined || !hyperparameters[name]!.mutable) return ''
+  const range = search[name]
+  if (range === undefined) return 'searched if named'
+  return `searched over ${'ends' in range ? range.ends.join('..') : `a factor of ${range.factor}`}`
 }
 
 if (import.meta.main) process.stdout.write(hyperparameterReference())

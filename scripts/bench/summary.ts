@@ -13,7 +13,10 @@ export const study: Study<SummaryRun> = {
     ...TASKS,
     'short-sighted-Stock': { ...TASKS.Stock, keywords: { gamma: 0.9 } },
     ...Object.fromEntries(
-      ['CartPole-v1', 'Pendulum-v1', 'FrozenLake-v1', 'Reacher-v5', 'Blackjack-v1', 'stock:Stock', 'dial:Dial'].map((env) => [`deaf-${env}`, deaf(env)]),
+      ['CartPole-v1', 'Pendulum-v1', 'FrozenLake-v1', 'Reacher-v5', 'Blackjack-v1', 'stock:Stock', 'dial:Dial'].map((env) => [
+        `deaf-${env}`,
+        deaf(env),
+      ]),
     ),
   },
   seeds: { first: 1, count: 1 },
