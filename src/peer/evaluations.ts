@@ -154,16 +154,16 @@ export class Evaluations {
   }
 
   async #evaluate(plan?: EvaluationPlan): Promise<void> {
-    const { learner, snapshots, evaluator, everySteps, seed, emit, budget, clock } = this.#options
+    const { learner, snapshots, evaluator, everySteps, seed, emit, budget } = this.#options
     const replica = await snapshots.take()
     const { steps } = learner.progress()
     this.#nextSteps = everySteps === null ? steps + 1 : (Math.floor(steps / everySteps) + 1) * everySteps
     const turn = this.#made++
     // The first play includes the evaluator's start, but is always followed by a confirming one, whose time then counts.
     const play = async (stream: string) => {
-      const beganAtMs = clock.now()
+      const beganAtMs = budget?.elapsedMs ?? 0
       const played = await evaluator.evaluate(replica, seededRandom(seed, stream, turn).uint32(), plan)
-      budget?.timed(plan?.episodes ?? 2 * played.episodes, clock.now() - beganAtMs)
+      budget?.timed(plan?.episodes ?? 2 * played.episodes, budget.elapsedMs - beganAtMs)
       return played
     }
     const returns = await play('evaluation')
