@@ -34,6 +34,7 @@ import type { Storage } from '../ports/storage.ts'
 import { resumeCommand, takingAdvice } from '../settings/machines/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadAddresses } from '../store/addresses.ts'
+import { loadDeadline } from '../store/deadline.ts'
 import { launchedRows } from '../store/hosts.ts'
 import { nextIncarnation } from '../store/incarnation.ts'
 import { loadSteps } from '../store/steps.ts'
@@ -310,13 +311,14 @@ class Daemon implements PeerDaemon {
     // Save before anyone can join, so that the creator can resume the run after a power cut.
     if (!run.joined) await keeper.checkpoint()
     this.#life.closers.push(await keepSnapshots(peer, keeper, ports))
+    const deadline = await loadDeadline(storage, run.id, systemClock)
     signal.throwIfAborted()
     await peer.start()
     keeper.start()
     watchSwarm(running, knownAddresses.length)
     this.#life.closers.push(peer.onEvaluated((evaluated) => keeper.evaluated(evaluated)))
     const ends = { stop: (reason: string) => this.#end(reason, true), fail: (error: unknown) => this.#fail(error, 'failed') }
-    this.#life.closers.push(watchUntil(settings.until, systemClock, peer, keeper, { ...ends, warn: this.#warn }))
+    this.#life.closers.push(watchUntil(settings.until, systemClock, peer, keeper, { ...ends, warn: this.#warn }, deadline))
   }
 
   /** Lets browsers join. Returns the link for the `listening` event, without a private swarm's key. */

@@ -9,9 +9,11 @@ import { POSIX_PYTHON } from '../envs/python/command.ts'
 import type { HostEvent } from '../observe/events.ts'
 import { compact, plural } from '../observe/format.ts'
 import { systemClock } from '../platform/node/clock.ts'
+import { folderStorage } from '../platform/node/storage.ts'
 import { type HostRow, hasEnded } from '../ports/hosts.ts'
 import { MAX_NAME_LENGTH } from '../settings/limits.ts'
 import { coresOfEach, type Host, isLocal } from '../settings/machines/hosts.ts'
+import { loadDeadline } from '../store/deadline.ts'
 import { isLoopback, peerOf } from '../util/addresses/address.ts'
 import { byCaller } from '../util/advice.ts'
 import { within } from '../util/deadline.ts'
@@ -51,7 +53,7 @@ export interface HostContext {
 
 /** The run that peers are to join. */
 export interface Joining {
-  readonly admission: Omit<Admission, 'address'>
+  readonly admission: Omit<Admission, 'address' | 'deadline'>
   /** The launcher's addresses. */
   readonly addresses: readonly string[]
   /** The name of the file in a data folder that holds the values of `set_attr`. */
@@ -145,7 +147,7 @@ export class LaunchedHost {
   start(task: Task, joining: Joining): Promise<boolean> {
     return this.#attempt(async () => {
       const { host } = this
-      const { record } = this.#context
+      const { folder, record } = this.#context
       const link = this.#link!
       this.#setAll('starting')
       const { address, tunnelled } = await this.#wayToLauncher(link, joining.addresses)
@@ -153,12 +155,13 @@ export class LaunchedHost {
       await record.add(host)
       await this.#context.watch?.starting(host)
       await this.#followAttributes(link, joining)
+      const deadline = await loadDeadline(folderStorage(folder), joining.admission.run, systemClock)
       this.#leaving.signal.throwIfAborted()
       const settings = this.#peers.map((_, i) => this.#flags(task, i))
       const { peers, replaced } = await link.call(
         'start',
         record.ownerOn(host),
-        { ...joining.admission, address },
+        { ...joining.admission, address, deadline },
         settings,
         this.#scripts(task),
       )

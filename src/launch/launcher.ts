@@ -18,6 +18,7 @@ import { Listeners } from '../daemon/listeners.ts'
 import { requireStartable } from '../daemon/refusals.ts'
 import { fetchSwarmPolicies } from '../daemon/swarm-policies.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
+import { systemClock } from '../platform/node/clock.ts'
 import { askDaemon, stopDaemon } from '../platform/node/control.ts'
 import type { DataFolder } from '../platform/node/data-folder.ts'
 import { lockHolder } from '../platform/node/lock.ts'
@@ -29,6 +30,7 @@ import type { ProgramOffer } from '../ports/program.ts'
 import { restartAdvice } from '../settings/machines/commands.ts'
 import type { Host } from '../settings/machines/hosts.ts'
 import type { PeerSettings } from '../settings/settings.ts'
+import { beginDeadline, saveDeadline } from '../store/deadline.ts'
 import { saveRestartAdvice } from '../store/hosts.ts'
 import { loadRunSecret } from '../store/run-secret.ts'
 import { loadSteps } from '../store/steps.ts'
@@ -66,6 +68,7 @@ export class Launcher implements PeerDaemon {
   /** The hosts of an earlier launcher that are not in this launcher's settings. */
   #former: readonly LaunchedHost[] = []
   #daemon: PeerDaemon | null = null
+  #run: string | null = null
   /** The connection to the user's training loop, which gets host events before there is a daemon. When it closes, the hosts are stopped. */
   #link: ProgramLink | undefined
   /** Whether this launcher must stop the folder's peers when it ends. True once it has a usable host, until it detaches. */
@@ -295,6 +298,9 @@ export class Launcher implements PeerDaemon {
     await daemon.start(signal)
     await this.#warnOfSource(folder)
     const { run, addresses } = daemon.status()
+    const { until } = this.#settings
+    await beginDeadline(folderStorage(folder), run, systemClock, 'minutes' in until ? until.minutes : undefined)
+    this.#run = run
     const meet = (address: string) => askDaemon(folder, 'meet', { address })
     const secret = await loadRunSecret(folderStorage(folder), run)
     const steps = { known: await loadSteps(folderStorage(folder), run), more: this.#overrides.moreSteps ?? null }
@@ -305,6 +311,9 @@ export class Launcher implements PeerDaemon {
   async #stop(reason: string): Promise<void> {
     // Peers send their best policies as they stop, except large ones, so fetch those now. Ctrl-C skips this.
     if (this.#ownsPeers && this.dataDir !== null && reason !== 'interrupted') await fetchSwarmPolicies(this.dataDir)
+    // A run that is stopped everywhere gets all its minutes again when it is continued.
+    if (this.#ownsPeers && this.#run !== null)
+      await saveDeadline(folderStorage(this.#context!.folder), this.#run, systemClock, null).catch(() => undefined)
     await this.#leaveHosts()
     await this.#daemon?.stop(reason)
     this.#link?.close(reason)

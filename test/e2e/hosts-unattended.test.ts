@@ -9,8 +9,12 @@ import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { run } from '../../src/cli/main.ts'
 import type { ReturnPoint } from '../../src/observe/dashboard/history.ts'
+import type { PeerStatus } from '../../src/observe/events.ts'
+import { systemClock } from '../../src/platform/node/clock.ts'
 import { askDaemon } from '../../src/platform/node/control.ts'
+import { folderStorage } from '../../src/platform/node/storage.ts'
 import { readInitialWeights } from '../../src/policies/files/initial-weights.ts'
+import { loadDeadline, saveDeadline } from '../../src/store/deadline.ts'
 import { fakeIo } from '../cli/fake.ts'
 import { TestDaemon } from '../support/daemon.ts'
 import { eventually, FakeHosts, peersIn } from '../support/hosts.ts'
@@ -175,4 +179,26 @@ test('two starts at once get two folders; an observer ends with its host, and a 
   assert.doesNotMatch(observer.stdout, /No steps came/)
   assert.match(trainer.stdout, /warning: No steps came from a:/)
   await eventually('no peer is left', 10_000, () => peersIn(hosts.root).length === 0)
+})
+
+test('where schedules count steps, a host that is restarted later still ends at the first deadline', { skip }, async (context) => {
+  const hosts = new FakeHosts(context)
+  const [home, cwd] = [hosts.add('a'), hosts.add('laptop')]
+  const env = { ...process.env, HOME: cwd, GRAPEVINE_SSH: hosts.ssh }
+  const line =
+    'start --hosts a --listen 127.0.0.1:0 --preset classic --set maxStepsPerSecond=200 --until minutes=60 --detach --data-dir night'
+  const start = (...more: readonly string[]) => promisify(execFile)(process.execPath, [PROGRAM, ...line.split(' '), ...more], { cwd, env })
+  await start()
+  const [{ pid, dataDir }] = peersIn(home) as [ReturnType<typeof peersIn>[number]]
+  const { run: id } = (await askDaemon(dataDir, 'status')) as PeerStatus
+  const storage = folderStorage(join(cwd, 'night'))
+  assert.ok((await loadDeadline(storage, id, systemClock))!.leftMs > 50 * 60_000)
+  process.kill(pid, 'SIGKILL')
+  // Most of the hour passes.
+  await saveDeadline(storage, id, systemClock, { minutes: 60, leftMs: 20_000 })
+  await start('--continue')
+  await eventually('no peer is left', DEADLINE_MS, () => peersIn(home).length === 0)
+  const io = fakeIo({ env })
+  await run(['status', '--data-dir', join(cwd, 'night')], io)
+  assert.match(io.written.out, /^a +stopped \(reached 60 minutes\)/m)
 })

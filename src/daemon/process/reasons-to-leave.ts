@@ -6,6 +6,7 @@ import type { Peer } from '../../peer/peer.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { secondsOf } from '../../settings/horizon.ts'
 import type { Until } from '../../settings/settings.ts'
+import type { Deadline } from '../../store/deadline.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type Ends, successWatch } from './success-goal.ts'
@@ -45,7 +46,14 @@ export function isFolderLost(error: unknown): boolean {
  * Calls `stop` when the first condition of `until` is met: solved, a plateau, a success rate, a number of minutes, or a number of steps of this peer
  * or of all peers. The returned function stops the watch.
  */
-export function watchUntil(until: Until, clock: Clock, peer: Peer, keeper: Keeper, { stop: leave, ...others }: Ends): () => void {
+export function watchUntil(
+  until: Until,
+  clock: Clock,
+  peer: Peer,
+  keeper: Keeper,
+  { stop: leave, ...others }: Ends,
+  deadline: Deadline | null = null,
+): () => void {
   const { learner } = peer.run
   let isLeaving = false
   const stop = async (reason: string, isAtLimit = false) => {
@@ -68,7 +76,7 @@ export function watchUntil(until: Until, clock: Clock, peer: Peer, keeper: Keepe
       () => stop('plateau'),
       () => undefined,
     )
-  if (minutes !== undefined) ends.push(watchMinutes(minutes, clock, peer, { stop, ...others }))
+  if (minutes !== undefined) ends.push(watchMinutes(minutes, deadline, clock, peer, { stop, ...others }))
   const watchLimit = (isReached: () => boolean, reason: string) => {
     // Wait until the learner has paused, because the last rollout reaches the step limit before its update is made.
     const reached = () => learner.progress().holding && isReached()
@@ -84,10 +92,18 @@ export function watchUntil(until: Until, clock: Clock, peer: Peer, keeper: Keepe
 
 /**
  * Watches `--until minutes`. If the run's schedules follow the clock, the minutes count the run's time. They count from now otherwise, for
- * an observer, and if they are fewer than the schedules' duration.
+ * an observer, and if they are fewer than the schedules' duration. Where schedules count steps, a launcher's `deadline` for the same
+ * minutes takes the place of the run's time.
  */
-function watchMinutes(minutes: number, clock: Clock, { run, runClock, observing }: Peer, { stop, warn }: Ends): () => void {
+function watchMinutes(
+  minutes: number,
+  deadline: Deadline | null,
+  clock: Clock,
+  { run, runClock, observing }: Peer,
+  { stop, warn }: Ends,
+): () => void {
   const [limitMs, reason] = [minutes * 60_000, `reached ${minutes} minutes`]
+  if (runClock === null && deadline?.minutes === minutes) return clock.after(deadline.leftMs, () => stop(reason))
   if (runClock === null || observing || secondsOf(minutes) < run.manifest.algorithm!.horizonSeconds!)
     return clock.after(limitMs, () => stop(reason))
   if (limitMs - runClock.elapsedMs < Math.min(CLOCK_LOOK_MS, limitMs / 2))

@@ -12,6 +12,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { PeerStatus } from '../../observe/events.ts'
+import { systemClock } from '../../platform/node/clock.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { LOCK_MAX_MS } from '../../platform/node/limits.ts'
 import { lockHolder } from '../../platform/node/lock.ts'
@@ -19,6 +20,7 @@ import { NOTES_VARIABLE, notesIn } from '../../platform/node/notes.ts'
 import { isRunning, nameOf, type ProcessName } from '../../platform/node/processes.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { remove } from '../../platform/node/system/busy-files.ts'
+import { type Deadline, saveDeadline } from '../../store/deadline.ts'
 import { saveRunSecret } from '../../store/run-secret.ts'
 import { KEPT_OUTPUT_CHARACTERS, PEER_STOP_MS, POLL_MS, SCRIPT_DAEMON_STOP_MS, WATCH_MS } from '../limits.ts'
 import { type ScriptPeer, scriptVariables } from '../script/variables.ts'
@@ -44,6 +46,7 @@ export interface Admission {
   /** The run's secret in hex, or null if it has none. */
   readonly secret: string | null
   readonly steps: RunSteps
+  readonly deadline: Deadline | null
 }
 
 interface Launched extends ProcessName {
@@ -90,6 +93,7 @@ export async function ensurePeer(
     JSON.stringify({ ...(await withOwnLimit(folder, flags, job.steps)), ...key }, null, 2),
   )
   await keepKnownSteps(folder, job.run, job.steps)
+  await saveDeadline(folderStorage(folder), job.run, systemClock, job.deadline)
   if (job.secret !== null) await saveRunSecret(folderStorage(folder), job.run, Buffer.from(job.secret, 'hex'))
   await remove(notesIn(folder), { recursive: true })
   mkdirSync(notesIn(folder))
