@@ -7,8 +7,9 @@
  * 3. Each host that is ready stops this folder's peers of other runs, and starts the peers that are missing.
  * 4. It restarts the peers of a host that died or rebooted (restarts.ts).
  *
- * The method `stop`, the command `stop --all` and reaching the goal also stop the launched peers. They keep running after `detach`, a plain
- * `stop` command or a failure. A launcher that only observes ends when all launched peers have ended.
+ * The launched peers are stopped along with the launcher by the method `stop`, by the command `stop --all`, and when the run reaches its
+ * goal. They keep running after `detach`, a plain `stop` command or a failure. A launcher that does not train itself (`--observe`) ends
+ * when all launched peers have ended.
  */
 
 import { resolve } from 'node:path'
@@ -69,7 +70,10 @@ export class Launcher implements PeerDaemon {
   #former: readonly LaunchedHost[] = []
   #daemon: PeerDaemon | null = null
   #run: string | null = null
-  /** The connection to the user's training loop, which gets host events before there is a daemon. When it closes, the hosts are stopped. */
+  /**
+   * The connection to the user's training loop, which gets host events before there is a daemon. When the connection closes, the peers on
+   * the hosts are stopped.
+   */
   #link: ProgramLink | undefined
   /** Whether this launcher must stop the folder's peers when it ends. True once it has a usable host, until it detaches. */
   #ownsPeers = false
@@ -208,7 +212,8 @@ export class Launcher implements PeerDaemon {
     const prepared = this.#hosts.map(prepare)
     const warnings = await fetchSources(this.#settings, folder, this.#ssh, signal)
     const isAnyUsable = await Promise.any(prepared.map(async (usable) => (await usable) || Promise.reject())).catch(() => false)
-    // A script waits for all hosts, so wait here too, or the first host could finish its steps before the script begins.
+    // The user's training script does not begin until all hosts have started. So wait for all of them here too, or the first host could
+    // finish its steps before the script begins.
     if (program !== null) await Promise.all(prepared)
     await this.#ssh.questions
     signal.throwIfAborted()
@@ -225,9 +230,10 @@ export class Launcher implements PeerDaemon {
       this.#hosts.map(({ host }) => host),
     )
     await saveRestartAdvice(folderStorage(folder), joining.admission.run, restartAdvice(this.#settings, folder, process.cwd()))
-    // A script would begin again from its first line, so it is not restarted.
+    // Peers that run the user's training script are not restarted, because the script would begin again from its first line.
     if (task.script === undefined) {
-      // A restarted peer has the launcher's limit of steps, and not `more` steps from wherever it was.
+      // `more` tells a peer to make that many steps beyond its checkpoint. It is cleared here, so that a restarted peer stops at the
+      // launcher's step limit instead of making those steps once more.
       const again = { ...joining, admission: { ...joining.admission, steps: { ...joining.admission.steps, more: null } } }
       this.#restarts = new Restarts(this.#hosts, { ...context, ssh: this.#silentSsh }, signal, {
         prepare,
@@ -362,7 +368,10 @@ export class Launcher implements PeerDaemon {
   }
 }
 
-/** Gives the host the launcher's Python if it names none. The login needs it, because a Python installation may include Node. */
+/**
+ * Gives the host the launcher's Python if it names none. The login needs that path to find Node, which may be installed as a package of
+ * that Python.
+ */
 function withPython(host: Host, { python }: Task): Host {
   return host.python === undefined && python !== null ? { ...host, python } : host
 }

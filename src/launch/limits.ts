@@ -3,7 +3,10 @@
 /** The seconds in which a host must accept the connection and send its banner: ssh's ConnectTimeout. */
 export const CONNECT_SECONDS = 10
 
-/** Milliseconds from starting ssh until Node runs on the host. With the launcher's own start, a failure is reported within 20 s. */
+/**
+ * Milliseconds from starting ssh until Node must be running on the host. Even with the launcher's own start-up time added, a failed login
+ * is then reported within 20 s.
+ */
 export const LOGIN_MS = 13_000
 
 /** The number of logins that may start at once. Beyond 10, a jump host drops logins at random (sshd's MaxStartups). */
@@ -53,8 +56,8 @@ export const WATCH_MS = 1_000
 export const PEER_STOP_MS = 5_000
 
 /**
- * The time to wait for a script's daemon after the script has exited, in milliseconds. It covers the daemon's 2 s to shut down, and fits in
- * HOST_STOP_MS.
+ * A user's training script runs a Grapevine daemon as a separate process. This is the time to wait for that daemon after the script has
+ * exited, in milliseconds. It covers the daemon's 2 s to shut down, and fits in HOST_STOP_MS.
  */
 export const SCRIPT_DAEMON_STOP_MS = 2_500
 
@@ -68,8 +71,8 @@ export const HOSTS_STOP_MS = LOGIN_MS + 2 * HOST_STOP_MS
 export const HANG_UP_MS = 2_000
 
 /**
- * How often the launcher tries to dial a peer after closing the tunnel to it. The first attempt may find the tunnelled connection still
- * open.
+ * The attempts that the launcher makes to dial a peer directly, after closing the ssh tunnel through which that peer joined. The first
+ * attempt may find the tunnelled connection still open.
  */
 export const MEET_ATTEMPTS = 3
 
@@ -77,13 +80,14 @@ export const MEET_ATTEMPTS = 3
 export const BUILD_KEPT_MS = 3_600_000
 
 /**
- * The amount added to N in `{index+N}` for each further peer on a host, so that their environments use different ports. A peer rarely has
- * this many instances.
+ * In an environment's options, `{index+N}` stands for N plus the instance's number, for example to give each instance its own port. This
+ * amount is added to N for each further peer on a host, so that the peers' numbers do not overlap. A peer rarely has this many instances.
  */
 export const INDEX_STRIDE = 200
 
 /**
- * A launcher restarts a host at `most` this often, because a peer that is killed again and again has a cause, such as too little memory.
- * For each restart it makes `attempts` logins, after waits that double from `firstMs` to `lastMs`. They cover a reboot of 15 minutes.
+ * A launcher restarts a host's peers up to `most` times. Peers that die more often have a lasting problem, such as too little memory. For
+ * each restart the launcher tries up to `attempts` logins, after waits that double from `firstMs` to `lastMs`. Together the waits cover a
+ * reboot of 15 minutes.
  */
 export const RESTARTS = { most: 3, attempts: 20, firstMs: 2_000, lastMs: 60_000 }

@@ -1,4 +1,7 @@
-/** The link to `localhost`, whose agent runs in this process. */
+/**
+ * The launcher's link to the host `localhost`. The `HostAgent`, which starts and stops a host's peers, runs in this process and needs no
+ * ssh.
+ */
 import { join } from 'node:path'
 import type { Calls } from './channel.ts'
 import { HostAgent, type HostNews } from './host/host.ts'

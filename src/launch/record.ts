@@ -30,8 +30,8 @@ export async function launchingFolders(): Promise<{ readonly folder: string; rea
 export class HostRecord {
   readonly #storage: Storage
   /**
-   * Distinguishes this folder's peers from others on a host. It is stored, so it survives moving the folder. It is derived from the path,
-   * so it is the same after the folder is deleted and recreated.
+   * Distinguishes this folder's peers from others on a host. The id is first derived from this machine's name and the folder's path, so a
+   * folder that is deleted and recreated gets the same one. It is then stored in the file, so a folder that is moved keeps it.
    */
   readonly #id: string
   readonly #hosts: Map<string, Host>

@@ -12,10 +12,13 @@ export class Restarts {
   readonly #signal: AbortSignal
   readonly #steps: Steps
   readonly #counts = new Map<string, number>()
-  /** By the host that went down, not by name, because its replacement may die before its start is complete. */
+  /**
+   * The restarts in progress. The key is the `LaunchedHost` that went down and not the host's name, because its replacement, which has the
+   * same name, may die before the restart is complete and then needs a restart of its own.
+   */
   readonly #underWay = new Map<LaunchedHost, Promise<void>>()
 
-  /** A host that is reached again replaces its entry in `hosts`. */
+  /** `hosts` is modified: when a host is reached again, a new `LaunchedHost` replaces its entry. */
   constructor(hosts: LaunchedHost[], context: HostContext, signal: AbortSignal, steps: Steps) {
     this.#hosts = hosts
     this.#context = context

@@ -1,8 +1,8 @@
 /**
- * Connects to the agent on a host. It uses the system's ssh with the user's config, ssh-agent and known hosts, or the command in
- * GRAPEVINE_SSH. All hosts are first tried without prompts, with retries if the server drops the connection. In a terminal, hosts that need
- * a password or a host key confirmation are then tried one at a time. ssh ignores Ctrl-C, because the connection is needed to stop the
- * peers. Fails with `host_failed`.
+ * Connects to the agent on a host, which is our program that starts and stops peers there. The connection uses the system's ssh with the
+ * user's config, ssh-agent and known hosts, or the command in GRAPEVINE_SSH. All hosts are first tried without prompts, with retries if the
+ * server drops the connection. In a terminal, hosts that need a password or a host key confirmation are then tried one at a time. Except on
+ * Windows, ssh is made to ignore Ctrl-C, because the connection is needed to stop the peers. Fails with `host_failed`.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -170,7 +170,10 @@ class Session implements Link {
     return this.#channel.drained()
   }
 
-  /** `limitMs` applies only until Node or the installer is running, because a clone may need longer to build the agent. */
+  /**
+   * `limitMs` applies only until Node or the installer is running, because a launcher that runs from a git clone may then have to build the
+   * agent's code, which takes longer.
+   */
   async login(host: Host, own: () => Promise<Package>, limitMs: number | null, signal: AbortSignal): Promise<Link | FailedLogin> {
     // Close gently during an installation, so that the installer can stop pip and remove its files.
     const giveUp = () => (this.#stages.at(-1) === 'installing' ? void this.close() : this.#kill())

@@ -23,7 +23,7 @@ export interface StoppedAll {
   readonly daemon: boolean
   /** The names of the hosts whose peers are now stopped. */
   readonly hosts: readonly string[]
-  /** Those of them on which a peer was still running. */
+  /** The names in `hosts` on which a peer was still running. */
   readonly running: readonly string[]
   readonly results: readonly HostStatus[]
 }

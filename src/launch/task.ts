@@ -90,7 +90,8 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
   }
   const nameOf = (path: string) => slashed(relative(root, path))
   const local = localOf({ ...settings, environmentOptions: {} }, false)
-  // Tell the peers if the user fixed the number of environments. The manifest cannot show that if the number equals the preset's.
+  // A peer may run more environments than the run's manifest says, unless the user fixed their number. Peers infer that from a number that
+  // differs from the preset's, which fails if the user chose the same number, so they are told explicitly.
   const sizes = 'newRun' in settings.run ? changedByWidening(settings.run.newRun.algorithm) : (['environments'] as const)
   const kept = sizes.some((name) => settings.chosen.includes(name)) ? { addEnvironments: false } : {}
   const shared = {
@@ -114,9 +115,11 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
     requirements: settings.requirements === undefined ? null : await readRequirements(settings.requirements),
     flags(number, python, isCopy) {
       const moved = withOffset(passed, number * INDEX_STRIDE)
-      // For an environment that is not in Python, a joiner takes all other options from the manifest.
+      // For an environment that is not in Python, only the options that differ for this peer are passed. The peer takes the others from the
+      // run's manifest when it joins.
       const own = inPython ? { ...moved, ...(python === undefined ? {} : { python }) } : differing(moved, passed)
-      // Local peers need the original path, because a pickled environment's file is in the environment's folder only in a copy.
+      // Peers on this machine get no copy of the files, so they need the file's original path. The file of a pickled environment lies
+      // elsewhere, and is placed in the environment's folder only when it is copied.
       const original = byId || isCopy ? {} : { env: fromCwd(listing!.paths.get(listing!.named!)!) }
       return { ...shared, ...original, set: { ...local.set, ...kept, ...environmentSet(own, inPython) } }
     },

@@ -42,7 +42,10 @@ export function treeId(files: readonly TreeFile[]): string {
   return shortDigest(JSON.stringify(files.map(({ name, digest, executable }) => [name, digest, executable])))
 }
 
-/** A digest of 48 bits, which is enough to distinguish one user's folders and keeps socket paths short. */
+/**
+ * A digest of 48 bits, which is enough to distinguish one user's folders. It is short because it becomes part of the paths of Unix sockets,
+ * whose length is limited.
+ */
 export function shortDigest(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 12)
 }

@@ -8,7 +8,10 @@ import { GrapevineError } from '../util/errors.ts'
 import { requireLength } from '../util/shapes.ts'
 import type { LearnerCore, SnapshotTarget } from './learner.ts'
 
-/** The part of LearnerCore that calls and the update loop use. A simulation without learning substitutes its own implementation. */
+/**
+ * The part of LearnerCore that calls and the update loop use. The simulator substitutes a core that does not learn when it benchmarks
+ * averaging alone.
+ */
 export type PacedCore = Pick<
   LearnerCore,
   | Exclude<keyof LearnerCalls, keyof Pacer>

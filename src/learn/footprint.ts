@@ -57,7 +57,10 @@ interface Misfit {
   readonly isOfPeer: boolean
 }
 
-/** Checks a new run. Throws `too_much_memory` with the size, the limit and the settings to lower, and the errors of `whyTooLarge`. */
+/**
+ * Checks a new run. Throws `too_much_memory` with the size, the limit and the settings to lower. Also passes on the errors of
+ * `whyTooLarge`.
+ */
 export function requireFits(learner: Sized, holder: Holder, machineBytes?: number): void {
   refuse(whyTooLarge(learner, holder, machineBytes))
 }
@@ -94,7 +97,7 @@ function whyTooLong(learner: Pick<Sized, 'algorithm'>): Misfit | null {
   return { reason, smaller: 'environments or rolloutLength', isOfPeer: false }
 }
 
-/** The uses of memory inside the engine's memory, and outside it. */
+/** Lists what takes memory: `inEngine` within the neural network engine, whose address space may be limited, and `beside` outside it. */
 export function footprint(
   learner: Sized,
   { actors, until }: Holder,

@@ -1,3 +1,7 @@
+/**
+ * The learner's side of a group: peers that average their gradients at every update, and so keep identical parameters. The peer sends
+ * orders to begin or continue an iteration, or to save or load the state. An iteration pauses at each all-reduce until its total arrives.
+ */
 import type { Moments, RunningMoments } from '../envs/wrappers/moments.ts'
 import type { GroupAnswer, GroupOrder, GroupState, Part, Share, StateDigest } from '../ports/group.ts'
 import { digestOf } from '../util/digest.ts'
@@ -6,7 +10,7 @@ import type { Algorithm } from './algorithms/algorithm.ts'
 import { alone, type GroupAlgorithm, type Reducing } from './algorithms/reducing.ts'
 import type { Iteration } from './algorithms/update.ts'
 
-/** The learner's counters. */
+/** The learner's counts of updates (`version`) and of steps learned from. `place` sets both, and `count` adds an iteration to them. */
 export interface Counters {
   readonly version: number
   readonly scheduleSteps: number
@@ -87,7 +91,10 @@ export class GroupMember {
     return { ...this.#stateDigest(end), ownSteps, movedSquares }
   }
 
-  /** The digest leaves out the optimiser's moments, because a difference in them shows in the parameters one iteration later. */
+  /**
+   * Members compare this digest to check that their states are equal. It leaves out the optimiser's moments, because a difference in them
+   * shows in the parameters one iteration later.
+   */
   #stateDigest(parameters: Float32Array): StateDigest {
     const { scheduleSteps: steps } = this.#counters
     const digest = digestOf(parameters, this.#numbers())
@@ -142,7 +149,10 @@ function reading<T extends Float32Array | Float64Array>(array: T): (length: numb
   }
 }
 
-/** Returns all statistics of `moments`, and moves them to its part for other peers, so that its own part collects only new samples. */
+/**
+ * A normaliser keeps this peer's statistics apart from those of other peers. This returns all its statistics and moves them to the part for
+ * other peers, so that the own part collects only new samples.
+ */
 function setAside(moments: RunningMoments): Moments {
   const known = moments.all()
   moments.setOthers([known])

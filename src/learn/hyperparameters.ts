@@ -1,6 +1,7 @@
 /**
- * Validates hyperparameters against the rules in their algorithm's definition. The manifest holds them as flat values. Whether they come
- * from a flag or from a peer, they pass `resolveHyperparameters` before anything is built from them.
+ * Validates hyperparameters against the rules in their algorithm's definition. A run's manifest (the settings that all its peers share)
+ * holds them as flat values. Whether they come from a flag or from a peer, they pass `resolveHyperparameters` before anything is built from
+ * them.
  */
 
 import { momentKinds } from '../engines/optimisers.ts'
@@ -44,8 +45,8 @@ export function resolveHyperparameters(algorithm: string, given: Readonly<Record
 }
 
 /**
- * The hyperparameters for a manifest: `given` over `preset` over the defaults. Those marked `added` are left out if they have their
- * default.
+ * The hyperparameters for a manifest: `given` over `preset` over the defaults. Those marked `added`, which older releases do not know, are
+ * left out if they have their default, so that peers of those releases can join.
  */
 export function overPreset(algorithm: string, preset: Values, given: Values): Values {
   const rules = algorithmNamed(algorithm).hyperparameters

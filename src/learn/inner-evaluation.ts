@@ -1,4 +1,7 @@
-/** Evaluation inside a learner's thread, between its iterations. It is used for the candidates of a search, and for games. */
+/**
+ * Evaluation inside a learner's thread, between its iterations. It is used for the candidates of a hyperparameter search, and for self-play
+ * in games.
+ */
 import type { Engine } from '../engines/engine.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { RoundStart } from '../ports/learner.ts'
@@ -21,7 +24,7 @@ export interface LearnerParts {
   }
   readonly algorithm: Algorithm
   readonly engine: Engine
-  /** The training environments, and each of their lanes. */
+  /** The training environments, and each of their lanes (sets of rows that a worker steps at its own pace). */
   readonly environments: readonly WrappedVector[]
   readonly watch: StepWatch | undefined
   /** Receives a message when an environment was recreated. */

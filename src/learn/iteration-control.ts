@@ -1,7 +1,9 @@
 /**
- * Paces a learner by its peer's rounds (`Learner.iterate`): the learner makes the requested iterations, reports its work, and waits until
- * it is asked again or released. The update loop checks `stands` before each iteration, and calls `iterated` after it. If a `stage` of a
- * group iteration is pending (`Learner.inGroup`), the loop calls `makeStage` instead of making an iteration.
+ * Paces a learner whose peer trains in rounds with the other peers (`Learner.iterate`). In each round the learner makes the requested
+ * iterations, reports its work, and waits until it is asked again or released. Before each iteration the update loop checks `stands`, which
+ * is true while the learner must wait, and afterwards it calls `iterated`. If peers average their gradients in a group (`Learner.inGroup`),
+ * an iteration is cut into stages at its all-reduces. While a `stage` is pending, the loop calls `makeStage` instead of making an
+ * iteration.
  */
 import type { GroupAnswer, GroupOrder } from '../ports/group.ts'
 import type { RoundWork } from '../ports/learner.ts'

@@ -1,6 +1,8 @@
 /**
- * The synchronous core of a learner: one algorithm on one replica, its counters, and the operations between updates (snapshot, mix, adopt).
- * The learner thread and the simulator wrap it; it uses neither clocks nor messages. All parameter vectors here are in canonical order.
+ * The synchronous core of a learner: one algorithm on one replica (this peer's copy of the model), its counters, and the operations between
+ * updates: copying the replica (snapshot), averaging it with others (mix), and replacing it by another peer's (adopt). The learner thread
+ * and the simulator wrap it; it uses neither clocks nor messages. All parameter vectors here are in canonical order, which is the same for
+ * every engine.
  */
 
 import { createEngine } from '../engines/create.ts'
@@ -50,7 +52,10 @@ export class LearnerCore {
   population: Population | null = null
   /** Null unless the environment is a game. */
   selfPlay: SelfPlay | null = null
-  /** The absurd values that the environments returned. `createLearner` keeps this record up to date. */
+  /**
+   * The count of values from the environments that were far outside their usual range, and a description of the last one. `createLearner`
+   * keeps this record up to date.
+   */
   absurd: NonNullable<Progress['absurd']> = { count: 0, last: '' }
   /** Null if the algorithm cannot average gradients. */
   readonly member: GroupMember | null
@@ -81,7 +86,7 @@ export class LearnerCore {
   #totalAtUpdate: number | null = null
   /** The run's elapsed time, as the peer last reported it. */
   #runMs = 0
-  /** The share of the schedules' remainder that is skipped. */
+  /** The share of the schedules' remainder that is skipped. The peer raises it to anneal early when learning has reached a plateau. */
   #shortened = 0
   #rateFactor = 1
   /** The statistics from the last `progress` call that fell between two updates. */
@@ -161,8 +166,8 @@ export class LearnerCore {
   }
 
   /**
-   * The steps of all trusted peers. Heartbeats are seconds old, so if the replica learns from all peers' steps, its own count is more
-   * recent.
+   * The steps of all trusted peers. The counts in their heartbeats are seconds old. If the replica learns from all peers' steps, its own
+   * count is more recent, so the larger of the two is taken.
    */
   get #totalSteps(): number {
     return Math.max(this.steps + this.#others.sum, this.scheduleSteps)
@@ -181,7 +186,7 @@ export class LearnerCore {
   }
 
   restartEpisodeWindow(): void {
-    // A rollout may have been collected ahead, before the change.
+    // The next rollout may have been collected already, before the change that empties the window, so its episodes are kept out too.
     this.#algorithm.episodes.restart(this.#rolloutLength)
   }
 
@@ -267,7 +272,7 @@ export class LearnerCore {
     const { goalWarning } = this.#algorithm
     const lateSteps = this.#algorithm.sharing?.lateSteps
     return {
-      // With a policy lag, `within` includes steps of the next rollout, which do not count yet.
+      // If the next rollout is collected during the update, `within` includes its steps, which do not count yet.
       steps: within === null || this.#algorithm.actor ? this.steps : Math.max(this.steps, this.#stepsBefore + within),
       updates: this.#updates,
       episodes: episodes.finished,

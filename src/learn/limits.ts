@@ -25,8 +25,8 @@ export const MAX_REPLAY_BYTES = 2_048 * 1_048_576
 export const MAX_PRIORITY_RATIO = 100
 
 /**
- * The observation bytes of one rollout, and below of a replay buffer, for an environment with large observations and no preset. A peer may
- * use 2 GiB in total.
+ * The most observation bytes in one rollout (MAX_ROLLOUT_BYTES) and in a replay buffer (DEFAULT_REPLAY_BYTES) when their sizes are chosen
+ * for an environment without a preset. A peer may use 2 GiB in total.
  */
 export const MAX_ROLLOUT_BYTES = 256 * 1_048_576
 export const DEFAULT_REPLAY_BYTES = 1_024 * 1_048_576
@@ -41,8 +41,8 @@ export const MAX_ROLLOUT_STEPS = 67_108_864
 export const EPISODE_WINDOW = 100
 
 /**
- * The most returns among the last EPISODE_WINDOW that may be discarded as outliers from one absurd reward each. More would be no accident.
- * Discarded returns do not count towards `solved`.
+ * The most returns among the last EPISODE_WINDOW that may be discarded as outliers, each caused by one absurd (erroneously huge) reward.
+ * More would be no accident. Discarded returns do not count towards `solved`.
  */
 export const MAX_ABSURD_RETURNS = 5
 
@@ -62,7 +62,10 @@ export const ABSURD_THRESHOLD_RATIO = 100
  */
 export const MAX_BAD_UPDATES = 10
 
-/** The half-life of the measured share of a learner's time that goes into stepping environments. It adapts to a new peer in half a minute. */
+/**
+ * The half-life of old measurements in the share of a learner's time that goes into stepping environments. The share then adapts within
+ * half a minute after a peer joins.
+ */
 export const COLLECTING_MEMORY_MS = 10_000
 
 /** Milliseconds between two progress reports, so that a fast learner does not flood its listeners. */
@@ -100,15 +103,18 @@ export const THREAD_ROLLOUT_STEPS = 16
  */
 export const EPISODES_AHEAD = 4_096
 
-/** The reads of a shared word before a thread sleeps on it. They take a few microseconds, about as long as waking the thread would. */
+/**
+ * The reads of a word (a 32-bit integer) in shared memory before a thread sleeps on it. They take a few microseconds, about as long as
+ * waking the thread would.
+ */
 export const SPINS_BEFORE_SLEEP = 200
 
 /** The longest sleep on a shared word. An actor then checks whether it should stop, and the learner checks for other work. */
 export const SLEEP_MS = 20
 
 /**
- * A thread that stays inside a gate for this many sleeps (half a second) counts as dead. Inside, it only copies parameters and applies an
- * update, which takes a millisecond.
+ * A3C's threads pass a gate to reach the shared parameters. A thread that stays inside for this many sleeps (half a second) counts as dead.
+ * Inside, it only copies parameters and applies an update, which takes a millisecond.
  */
 export const GATE_PATIENCE_SLEEPS = 25
 
@@ -122,46 +128,49 @@ export const MAX_ACTORS = 256
 export const MAX_EVALUATION_ROWS = 20
 
 /**
- * The most observation parts that are shuffled separately to measure their importance; beyond this, neighbours are grouped. Each part costs
- * a whole evaluation.
+ * The most observation parts that are shuffled separately to measure how much a policy relies on each; beyond this, neighbours are grouped.
+ * Each part costs a whole evaluation.
  */
 export const MAX_EXPLAINED_PARTS = 64
 
 /**
- * The most observations recorded as the source of shuffled values when measuring importance: enough for any distribution of one part. Large
- * images are limited to 16 MiB instead.
+ * To measure how much a policy relies on an observation part, that part is replaced by values from recorded observations. This is the most
+ * that are recorded: enough for any distribution of one part. Large images are limited to 16 MiB instead.
  */
 export const MAX_REMEMBERED_ROWS = 4_096
 export const MAX_REMEMBERED_BYTES = 16 * 1_048_576
 
 /**
- * The largest share of a learner's samples that may come from other peers, and below from any one peer. A dishonest peer controls at most
- * one sample in twenty.
+ * With an experience share below 1, the largest share of a learner's samples that may come from all other peers (MAX_FOREIGN_SHARE) and
+ * from any one of them (MAX_AUTHOR_SHARE). A dishonest peer controls at most one sample in twenty.
  */
 export const MAX_FOREIGN_SHARE = 0.2
 export const MAX_AUTHOR_SHARE = 0.05
 
-/** The most parts of a shared rollout. Eight peers then contribute four each, and few parts are in transit when the rollout is complete. */
+/**
+ * The most parts into which a shared rollout, which several peers collect together, is divided. Eight peers then contribute four each, and
+ * few parts are in transit when the rollout is complete.
+ */
 export const PARTS_OF_ROLLOUT = 32
 
 /** The fewest environment steps in a part of a shared rollout. Sending fewer costs more than collecting them. */
 export const PART_ROWS = 16
 
 /**
- * How many rollouts' worth of parts may wait beyond an algorithm's MAX_PART_LAG. This holds what other peers collect during a long update,
- * and bounds the memory.
+ * How many rollouts' worth of parts may wait to be learned from, in addition to one for each iteration that a part may lag (an algorithm's
+ * MAX_PART_LAG). This room holds what other peers collect during a long update, and bounds the memory.
  */
 export const SPARE_WAITING_ROLLOUTS = 2
 
 /**
- * The most peers whose experience is kept; the one heard from least recently is dropped. Four peers fill MAX_FOREIGN_SHARE, so the peers
- * take turns.
+ * The most peers whose experience is kept; the one heard from least recently is dropped. Four peers at MAX_AUTHOR_SHARE already fill
+ * MAX_FOREIGN_SHARE, so more peers take turns.
  */
 export const MAX_FOREIGN_AUTHORS = 16
 
 /**
- * The most updates between two own rollouts that other peers' steps can add. A learner that is slower than all environments together then
- * makes fewer updates per step.
+ * In an off-policy algorithm, other peers' steps earn updates as a peer's own do. This is the most updates that they can add between two of
+ * the peer's own rollouts. A learner that is slower than all environments together then makes fewer updates per step.
  */
 export const MAX_UPDATES_DUE = 64
 
@@ -181,7 +190,10 @@ export const OFFERED_TRANSITIONS = 64
  */
 export const MAX_REWARD_RATIO = 1_000
 
-/** The longest delay that a learner with a steps-per-second limit still catches up on: a hiccup, but not a pause. */
+/**
+ * A learner with a steps-per-second limit runs faster after a delay to make up for it, but for no more than this much lost time. So a
+ * hiccup is made up for, and a pause is not.
+ */
 export const MAX_CATCH_UP_MS = 1_000
 
 /** The exclusive upper bound for environment seeds. Seeds are 32-bit words, and each environment adds its index. */
@@ -196,5 +208,8 @@ export const AHEAD_STEPS = 64
 /** The most bytes of the later rollouts that fast workers fill while a slow one finishes. This bounds them if observations are images. */
 export const AHEAD_BYTES = 64 * 1_048_576
 
-/** The fraction of an iteration that is taken to be collecting where that is not measured: before a peer joins a group, and in a simulation. */
+/**
+ * The fraction of an iteration's time that is assumed to go into collecting where it is not measured: before a peer joins a group, and in a
+ * simulation.
+ */
 export const USUAL_COLLECTING = 0.5

@@ -4,7 +4,7 @@
  */
 import { ALGORITHMS, algorithmNamed } from './algorithms/registry.ts'
 
-/** Short forms and spellings that are no library's name, by bare name. */
+/** Short forms and spellings that no library uses. The keys are normalised as by `bareName`. */
 const INFORMAL: Readonly<Record<string, string>> = { batch: 'batchSize', lr: 'learningRate', optimizer: 'optimiser' }
 
 /** Normalises a name for comparison: lower case, without hyphens and underscores. */

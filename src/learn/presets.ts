@@ -16,15 +16,21 @@ import type { NetworkPlan } from './networks/networks.ts'
 export const DEFAULT_PRESET = 'default'
 
 /**
- * The defaults of version 0.2.0, including its tuned presets. For SAC, 0.2.0 already used this name, for the general settings that preceded
- * it.
+ * The defaults of version 0.2.0, including its tuned presets. SAC is an exception: version 0.2.0 already had a preset of this name for it,
+ * with the untuned settings of an even earlier version, and the name keeps that meaning.
  */
 export const CLASSIC_PRESET = 'classic'
 
-/** The general preset, which can be chosen even if another one is the default. */
+/**
+ * The name of the current general preset (the one for environments without a tuned preset), which can be chosen even if another one is the
+ * default.
+ */
 export const MODERN_PRESET = 'modern'
 
-/** Used in place of the environment's id if a run has trials, because no tuned preset suits trials. */
+/**
+ * Used in place of the environment's id if a run has trials (`trialEpisodes`): several episodes that count as one, so that a recurrent
+ * policy learns to adapt across them. No tuned preset suits such a run.
+ */
 export const TRIALS = 'trials'
 
 /** Whether `algorithm` has a tuned preset called `name` for `environment`. Throws `algorithm`. */
@@ -40,14 +46,15 @@ function entryOf(algorithm: string, environment: string, name: string): string {
 }
 
 /**
- * The general presets by name. A built-in environment defaults to `classic`, so that released peers can join unless the run's creator
- * chooses otherwise.
+ * The general presets by name. A built-in environment defaults to `classic`, so that peers of older releases can join unless the run's
+ * creator chooses otherwise.
  */
 function generalPresets(algorithm: string, environment: string, game = false): Readonly<Record<string, Preset>> {
   const { '*': modern, '* classic': classic, '* game': ofGames } = algorithmNamed(algorithm).presets
   if (game && ofGames !== undefined) return { [DEFAULT_PRESET]: ofGames, classic: ofGames }
   if (classic === undefined) return { [DEFAULT_PRESET]: modern, classic: modern }
-  // Trials choose their own rollout size, so they do not use the adaptive preset.
+  // A run with trials sizes its rollouts to hold whole trials (trial-plan.ts), so it does not use `modern`, which would choose the size
+  // itself.
   if (environment === TRIALS) return { [DEFAULT_PRESET]: classic, classic }
   return { [DEFAULT_PRESET]: sourceOf(environment).kind === 'builtin' ? classic : modern, classic, modern }
 }
@@ -85,7 +92,10 @@ export function forHindsight(algorithm: string, usual: Preset, hindsight: unknow
   return hindsight === true && isGeneral ? ofGoals : usual
 }
 
-/** Adapts a preset to external agents, which are one row for their learner. The rollout keeps its total number of steps. */
+/**
+ * Adapts a preset to external agents, which act in the user's own program and which the learner sees as a single environment. The rollout
+ * keeps its total number of steps.
+ */
 function inOneRow({ hyperparameters, ...rest }: Preset): Preset {
   const { environments, rolloutLength, workers } = hyperparameters
   const one = {

@@ -9,8 +9,8 @@ const REQUIRED_HYPERPARAMETERS = ['environments', 'rolloutLength', 'learningRate
 
 /**
  * Makes a custom algorithm known in this thread, for `algo` of `createPeer` and `simulate`; every peer of such a run must register it
- * before it joins. Its learner runs in this thread too, so it has no actor threads. Throws `usage` for an id that is taken and for an
- * incomplete definition.
+ * before it joins. Other threads do not know the algorithm, so its learner runs in this thread too, and it has no actor threads. Throws
+ * `usage` for an id that is taken and for an incomplete definition.
  */
 export function registerAlgorithm<Values>(definition: Omit<AlgorithmDefinition<Values>, 'loadActor'>): void {
   const { id, aliases = [] } = definition ?? {}

@@ -8,8 +8,8 @@ export interface HostWarning {
 }
 
 /**
- * `versions` describes how the host's package versions differ. `remedy` says how to stop systemd from killing the peers at logout. Each is
- * null if there is no problem.
+ * The warnings about the host `name`. `versions` describes how the host's package versions differ. `remedy` says how to stop systemd from
+ * killing the peers at logout. Each is null if there is no problem.
  */
 export function hostWarnings(name: string, versions: string | null, remedy: string | null): HostWarning[] {
   const differs = `Host ${name} has other versions, so its environment may behave differently: ${harmless(versions ?? '')}. Pin packages in ${flag('requirements', 'FILE')}, or name another Python with python= in a hosts file.`

@@ -56,7 +56,8 @@ export class ActorCriticLoss {
 
   /**
    * Writes the gradients of the network's outputs for the actions last passed to `score`. Returns false if a loss term is not finite. All
-   * arrays are [rows]. Rows whose flag in `absent` is 1 are left out.
+   * arrays are [rows]. Rows whose flag in `absent` is 1 (an agent of a multi-agent environment that did not take part in the step) are left
+   * out.
    */
   differentiate(actions: Actions, advantages: Float32Array, targets: Float32Array, absent: Uint8Array | null = null): boolean {
     if (absent?.includes(1)) this.#differentiatePresent(actions, advantages, targets, absent)

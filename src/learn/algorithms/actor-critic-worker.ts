@@ -18,7 +18,7 @@ import type { Hyperparameters } from './a2c/hyperparameters.ts'
 import { ActorCriticLoss } from './actor-critic-loss.ts'
 import { powerSums, type Reducing, standardiseBy, summed } from './reducing.ts'
 
-/** The hyper-parameters that a rollout and its gradient need. */
+/** The hyperparameters that a rollout and its gradient need. */
 type GradientSettings = Pick<
   Hyperparameters,
   'rolloutLength' | 'gamma' | 'lambda' | 'normaliseAdvantages' | 'valueCoefficient' | 'entropyCoefficient'
@@ -77,7 +77,7 @@ export class ActorCriticWorker {
     return this.#backward(parameters)
   }
 
-  /** Like `differentiate`, but advantages are standardised over the rollouts of all group members. */
+  /** Like `differentiate`, but advantages are standardised over the rollouts of all peers in the group that averages its gradients. */
   *differentiateInGroup(parameters: Arena): Reducing<boolean> {
     this.#score(parameters)
     if (this.#settings.normaliseAdvantages) standardiseBy(this.#advantages, yield* summed(powerSums(this.#advantages, this.rollout.absent)))

@@ -1,7 +1,7 @@
 /**
- * The interface between the learner and an algorithm. An algorithm owns a replica (parameters, target network, optimiser) and its
- * environments, and turns experience into updates of that replica. Between two calls of `iterate`, the learner may read and change its
- * parameter arenas.
+ * The interface between the learner and an algorithm. An algorithm owns a replica, which is this peer's copy of the model (parameters,
+ * target network, optimiser), and its environments, and turns experience into updates of that replica. Between two calls of `iterate`, the
+ * learner may read and change the buffers (arenas) that hold the parameters.
  *
  *     const iteration = algorithm.iterate(scheduleSteps, rateFactor)
  *     version += iteration.updates
@@ -29,7 +29,10 @@ export interface AlgorithmContext {
   readonly threads: ActorThreads | null
   /** `count` environments of the run, wrapped, as one vector of `count` rows per agent. */
   makeEnvironments(count: number): WrappedVector
-  /** Reports an absurd value from an actor thread's environment. `finding` continues a sentence whose subject is the environment. */
+  /**
+   * Reports a value from an actor thread's environment that is far outside its usual range. `finding` continues a sentence whose subject is
+   * the environment.
+   */
   readonly warn: (finding: string) => void
   /** Recreates the environments, for an algorithm that changes their number. */
   readonly remaking: Remaking
@@ -49,9 +52,9 @@ export interface Algorithm {
   readonly episodes: Episodes
   /** How the algorithm uses other peers' experience. Absent or null if it does not. */
   readonly sharing?: Sharing | null
-  /** How the algorithm averages gradients in a group. Absent or null if it cannot. */
+  /** How the algorithm averages gradients with a group of peers at every update. Absent or null if it cannot. */
   readonly group?: GroupAlgorithm | null
-  /** Collects the next rollout during the update. Absent or null without a policy lag. */
+  /** Collects the next rollout during the update. Absent or null unless the hyperparameter `policyLag` is 1. */
   readonly actor?: LaggingActor | null
   /** Crashes and hangs of its actor threads; null without threads. */
   readonly actors?: Progress['actors']

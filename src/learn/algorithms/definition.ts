@@ -16,7 +16,7 @@ import type { Conversions } from './conversions.ts'
 import type { DefaultRanges, HyperparameterRules } from './rules.ts'
 
 export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue>>> {
-  /** The algorithm's name in `--algo` and in manifests: one lower-case word. */
+  /** The algorithm's name in `--algo` and in a run's manifest (the settings that all its peers share): one lower-case word. */
   readonly id: string
   /** Other names that `--algo` accepts. */
   readonly aliases?: readonly string[]
@@ -30,7 +30,8 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   readonly search?: DefaultRanges
   readonly presets: Presets
   /**
-   * Set if `--preset classic` means "* classic" even for an environment with a tuned preset, as it has in every release of this algorithm.
+   * Set if `--preset classic` selects the general preset "* classic" even for an environment with a tuned preset, which it would otherwise
+   * select. This keeps the meaning that the flag has for this algorithm in older releases.
    */
   readonly classicIsGeneral?: true
   /** Builds the network's specification. Throws `action_space` for an unsupported action space. */
@@ -40,19 +41,23 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   readonly actions: 'any' | 'discrete' | 'bounded'
   /** How the algorithm can learn from other peers' experience. Absent if it cannot. */
   readonly sharing?: {
-    /** How an experience share below 1 is used: as rows of each replay batch, or as whole rollouts with an off-policy correction. */
+    /**
+     * How a share of other peers' experience below 1 (`--share-experience`) is used: as rows of each replay batch, or as whole rollouts
+     * with an off-policy correction.
+     */
     readonly sampled?: 'replay' | 'rollouts'
     /** Set if an experience share of 1 is supported, with which all peers learn from all experience. */
     readonly pooled?: true
     /**
-     * Set if a new run measures whether pooling experience pays, unless its creator has chosen. `modern` makes exceptions for `--preset
-     * classic` and built-in environments, whose runs stay open to every release, and for external agents, which cannot be timed.
+     * Set if a new run measures whether pooling experience pays, unless its creator has chosen. With `modern`, it does not for
+     * `--preset classic` and built-in environments, so that peers of older releases can join those runs. Nor does it for external agents
+     * (the user's program steps the environment), whose steps cannot be timed.
      */
     readonly automatic?: 'always' | 'modern'
   }
   /**
-   * Whether peers that start from the same parameters make similar updates. If they `differ`, peers average in rounds with a common start.
-   * Absent if this was not measured.
+   * Whether peers that start from the same parameters make similar updates. If they `differ`, peers work in rounds: all start from the same
+   * parameters, train separately, and then combine their changes. Absent if this was not measured.
    */
   readonly changes?: 'differ' | 'agree'
   /** Set if the algorithm implements `Algorithm.group`. */
@@ -78,7 +83,10 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   readonly normalisation?: 'running' | 'deferred'
   /** The boolean hyperparameter that turns `normalisation` on. If absent, every run has it. */
   readonly normalisesWith?: string
-  /** How far apart replicas may be. If this was not measured, it is absent and cautious default levels apply. */
+  /**
+   * How far apart the peers' parameters may drift before learning suffers. If this was not measured, it is absent and cautious default
+   * levels apply.
+   */
   readonly consensus?: ConsensusLevels
   /** The statistics from learn/statistics.ts that the algorithm reports in addition to the common ones. */
   readonly statistics?: readonly string[]
@@ -108,7 +116,7 @@ export interface Counterpart {
 
 /**
  * An algorithm's presets by name. A preset is named after its environment, and `*` serves all other environments. Further presets for an
- * environment are named "ENVIRONMENT NAME". If `*` uses abilities that released peers lack, "* classic" does without them. "* game"
+ * environment are named "ENVIRONMENT NAME". If `*` uses features that peers of older releases lack, "* classic" does without them. "* game"
  * replaces `*` for turn-based games, and "* goals" replaces it with hindsight replay. "* large goals" replaces "* goals" if observations
  * are large (learn/defaults/goals.ts).
  */

@@ -2,8 +2,9 @@
  * Adds demonstrations to an off-policy learner. They are kept in a separate replay buffer that is never overwritten, and fill the last rows
  * of every batch. On those rows an extra imitation gradient pulls the policy towards the demonstrated actions, because Q values alone say
  * nothing about actions that were never taken. That gradient is scaled by the learner's own, so the scale of rewards does not matter, and
- * it fades out over the first half of the schedules, or over `imitationUpdates` if those take longer. Demonstrations without rewards enter
- * the actor's batch and not the critics'. [After DQfD, arXiv 1704.03732, and TD3+BC, arXiv 2106.06860]
+ * it fades out over the first half of `horizonSteps` (the length of the learning rate schedule), or over `imitationUpdates` updates if
+ * those take longer. Demonstrations without rewards give no TD targets, so only SAC's actor learns from them, not its critics. [After DQfD,
+ * arXiv 1704.03732, and TD3+BC, arXiv 2106.06860]
  */
 import type { Scaling } from '../../envs/wrappers/layer.ts'
 import type { Demonstration } from '../../ports/demonstrations.ts'
@@ -16,7 +17,7 @@ import { NStepTransitions } from '../replay/n-step.ts'
 import { PrioritisedReplay, type ReplayBatch } from '../replay/replay.ts'
 import { rowsOfBatch } from '../sharing/transitions.ts'
 
-/** Share of the schedules over which imitation fades. */
+/** The share of `horizonSteps` over which imitation fades. */
 const IMITATED_SHARE = 0.5
 
 /** The imitation gradient for a continuous action that is off by 1, as a multiple of the mean magnitude of the critics' gradient. */
@@ -31,7 +32,7 @@ interface Options {
   readonly nStep: number
   /** The discount factor with which n-step transitions are stored. */
   readonly gamma: number
-  /** See `RewardUnits.countsSteps`. */
+  /** True if a terminating step must be stored as a one-step transition. `RewardUnits.countsSteps` gives the reason. */
   readonly countsSteps?: boolean
 }
 

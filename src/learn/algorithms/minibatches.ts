@@ -18,18 +18,21 @@ export interface Samples {
   readonly actions: Actions
   /** The action masks, or null if all actions are always allowed. */
   readonly masks: Uint8Array | null
-  /** 1 for the step of an absent agent, from which nothing is learned. Null or missing if there are no such steps. */
+  /**
+   * 1 for a row that no loss counts, such as that of an agent that did not take part in the step. Null or missing if there are no such
+   * steps.
+   */
   readonly absent?: Uint8Array | null
   /** Log-probabilities of the actions under the policy that the update is clipped against. */
   readonly logProbs: Float32Array
-  /** Importance weights for the policy loss. Null or missing without a policy lag. */
+  /** Importance weights for the policy loss. Null or missing unless older parameters collected the samples (`policyLag`). */
   readonly weights?: Float32Array | null
   /** The critic's values when the samples were collected. */
   readonly values: Float32Array
   readonly advantages: Float32Array
   /** Value targets. */
   readonly returns: Float32Array
-  /** What a longer trace would add to the advantages. Null or missing if lambda is not adapted. */
+  /** What GAE with a higher lambda would add to the advantages. Null or missing if lambda is not adapted. */
   readonly tails?: Float32Array | null
   /** Null if the network is not recurrent. */
   readonly memory: RolloutMemory | null
@@ -43,7 +46,10 @@ const LONG_ROW = 64
 
 const COLUMNS = ['observations', 'actions', 'masks', 'absent', 'logProbs', 'values', 'advantages', 'returns', 'tails', 'weights'] as const
 
-/** Asks for exactly `count` minibatches of nearly equal size, which may be empty. `rank` shifts which of them get the remainder. */
+/**
+ * Asks for exactly `count` minibatches of nearly equal size, which may be empty. `rank` is this peer's index in its group. It shifts which
+ * minibatches get the leftover samples, so that they are not the same ones on every peer.
+ */
 export interface Dealing {
   readonly count: number
   readonly rank: number
@@ -115,8 +121,8 @@ export class Minibatches {
 
   state(fields: StateFields): void {
     randomField(fields, 'random', this.#random)
-    // The saved order may have another length: a shrunk rollout is rounded to whole steps of all environments, whose number differs between
-    // machines.
+    // A saved order of another length is ignored. That can happen because rollouts shrink as peers join, their size is rounded to a
+    // multiple of the number of environments, and that number differs between machines.
     if (!fields.restoring || fields.has('order', this.#order.length)) fields.array('order', this.#order)
   }
 

@@ -1,7 +1,7 @@
 /**
- * The last forward pass of an actor-critic network, narrowed to the rows of agents that were present. A loss can treat it like a network
- * whose batch has only those rows. `spread` then copies the gradients to where the network's backward pass reads them, with zeros for
- * absent agents.
+ * The last forward pass of an actor-critic network, narrowed to the rows of agents that were present. (In a multi-agent environment, an
+ * agent keeps its row while it takes no part in the episode.) A loss can treat it like a network whose batch has only those rows. `spread`
+ * then copies the gradients to where the network's backward pass reads them, with zeros for absent agents.
  */
 import type { EngineNetwork } from '../../engines/engine.ts'
 import type { Actions, Outputs, PolicyHead } from '../networks/heads/head.ts'

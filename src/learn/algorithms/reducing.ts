@@ -1,6 +1,6 @@
 /**
- * Helpers for an iteration that a group makes together. The algorithm is a generator: it yields its contribution to an all-reduce, and
- * resumes with the total.
+ * Helpers for an iteration that a group of peers makes together, averaging their gradients at every update. The algorithm is a generator:
+ * it yields its contribution to an all-reduce, and resumes with the total.
  */
 import type { GroupDescription, Part, Share } from '../../ports/group.ts'
 import { ofPresent } from '../maths/absent.ts'
@@ -36,7 +36,7 @@ export function alone<Result>(work: Reducing<Result>, last?: Part): Result {
   return next.value
 }
 
-/** Count, sum and sum of squares over the rows of present agents. */
+/** Count, sum and sum of squares over the rows that are not flagged `absent`. */
 export function powerSums(values: Float32Array, absent: Uint8Array | null = null): readonly [number, number, number] {
   const present = ofPresent(values, absent)
   let [sum, squares] = [0, 0]
@@ -48,8 +48,8 @@ export function powerSums(values: Float32Array, absent: Uint8Array | null = null
 }
 
 /**
- * Like `standardise`, but with the summed `powerSums` of all members. `widen` may raise their variance. `unit` is the scale of the values,
- * which multiplies the epsilon.
+ * Scales `values` in place to mean 0 and standard deviation 1, using the summed `powerSums` of all members. `widen` may raise their
+ * variance. `unit` is the scale of the values, and multiplies the 1e-8 that prevents a division by 0.
  */
 export function standardiseBy(
   values: Float32Array,

@@ -29,7 +29,10 @@ export const DEFAULT_ALGORITHM = ppo.id
 /** The algorithm that needs the fewest steps, for slow environments with continuous actions. */
 export const FEWEST_STEPS_ALGORITHM = sac.id
 
-/** The default algorithm of release 3afa0c7 for every environment. Command lines of that release still select it. */
+/**
+ * The default algorithm of the first release (commit 3afa0c7). It is chosen if the user's settings fit it and not the usual algorithm, so
+ * that command lines written for that release still work.
+ */
 export const FIRST_DEFAULT_ALGORITHM = a2c.id
 
 /** Undefined for an id that this thread does not know, such as one from another peer's manifest. */

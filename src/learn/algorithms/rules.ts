@@ -16,15 +16,15 @@ interface Described {
   /** Set if the value may change during a run, so that `--search` may vary it. */
   readonly mutable?: true
   /**
-   * Set if released peers do not know this hyperparameter. A manifest then lists it only if it differs from `initial`, and it needs an
-   * entry in wire/abilities.ts.
+   * Set if peers of older releases do not know this hyperparameter. A run's manifest (its shared settings) then lists it only if it differs
+   * from `initial`, so that those peers can still join a run that does not use it. It also needs an entry in wire/abilities.ts.
    */
   readonly added?: true
   /** This hyperparameter has no effect if any of the listed ones is not null. */
   readonly replacedBy?: readonly string[]
   /**
-   * Set if the hyperparameter describes a schedule over the whole run. Giving it makes the schedules end with the run, even if the preset
-   * has its own horizon.
+   * Set if the hyperparameter describes a schedule over the whole run. If the user sets it, all schedules are stretched to the run's
+   * length, even if the preset has its own `horizonSteps`.
    */
   readonly endsWithRun?: true
 }

@@ -1,6 +1,6 @@
 /**
- * The only path from a gradient to the parameters: the learning rate schedule, gradient clipping, the optimiser, and the count of updates.
- * An update whose loss or gradient is not finite changes nothing, and is reported in the iteration.
+ * Applies an algorithm's gradient to the parameters: the learning rate schedule, gradient clipping, the optimiser, and the count of
+ * updates. An update whose loss or gradient is not finite changes nothing, and is reported in the iteration.
  *
  *     const iteration = update.begin(steps, rateFactor)
  *     if (update.accepts(loss)) { network.backward(parameters, observations, rows, gradient); update.apply(gradient) }
@@ -43,11 +43,14 @@ export class UpdateStep {
   /** The norm of the last gradient, before clipping. */
   gradientNorm = 0
   /**
-   * Returns the schedules' position if the run's horizon is not simply `horizonSteps` own steps. If null, the position is the `steps` given
-   * to `begin`.
+   * Returns the schedules' position in environment steps. The learner sets this, because a run's schedules may follow the clock or all
+   * peers' steps. If null, the position is the `steps` given to `begin`.
    */
   countedSteps: (() => number) | null = null
-  /** The schedules' position that the group has agreed on, or null outside a group iteration. */
+  /**
+   * The schedules' position that a group of peers has agreed on for an iteration in which they average their gradients. Null outside such
+   * an iteration.
+   */
   agreedSteps: number | null = null
   /** The schedules' position in this iteration, in environment steps. */
   scheduleSteps = 0

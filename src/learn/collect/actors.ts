@@ -12,7 +12,10 @@ import { GrapevineError } from '../../util/errors.ts'
 /** The job that all actor threads of one learner get. Each thread also gets its own index. */
 export interface ActorJob {
   readonly settings: LearnerSettings
-  /** The learner's WebAssembly memory, so that arenas have the same addresses in all threads. */
+  /**
+   * The learner's WebAssembly memory, so that arenas (the engine's buffers for parameters and the like) have the same addresses in all
+   * threads.
+   */
   readonly memory: WebAssembly.Memory
   /** The addresses of arenas. Their order, like that of `buffers`, is up to the algorithm. */
   readonly addresses: readonly number[]

@@ -1,11 +1,11 @@
 /**
- * The only loop that steps environments for training. It fills an `Experience` with T steps under a `RolloutPolicy`, and handles action
- * masks, recurrent state, absent agents, turns and final observations for every algorithm. Episodes continue across rollouts. Nothing is
- * allocated per step.
+ * The only loop that steps environments for training. It fills an `Experience` with T steps of each environment under a `RolloutPolicy`,
+ * and handles action masks, recurrent state, agents that sit out a step (`absent`), the turns of two-player games, and final observations
+ * for every algorithm. Episodes continue across rollouts. Nothing is allocated per step.
  *
- * If the environments are split into lanes (one or two per worker), each lane makes its T steps at its own pace, and the policy acts for one lane
- * while the others step. While a slow lane finishes, the others may continue into the next rollouts, as far as the caller allows. The order
- * of random draws then depends on timing.
+ * The environments may be split into lanes: sets of adjacent rows that one worker process or thread steps together (one or two lanes per
+ * worker). Each lane then makes its T steps at its own pace, and the policy acts for one lane while the others step. While a slow lane
+ * finishes, the others may continue into the next rollouts, as far as the caller allows. The order of random draws then depends on timing.
  *
  * A learner that collects during its update calls `open`, then `advance` as often as it can, and `collect` when it needs the rollout.
  */
@@ -38,8 +38,8 @@ export interface EpisodeRecord {
 /** A second policy that plays one side in some rows of a game. */
 export interface OtherPlayer {
   /**
-   * Called after the policy has acted in `step`. Replaces the actions of this player's moves, and flags those rows absent. May overwrite
-   * the outputs of `network`.
+   * Called after the policy has acted in `step`. Replaces the actions of this player's moves, and flags those rows absent, so that nothing
+   * is learned from them. May overwrite the outputs of `network`.
    */
   reply(step: ExperienceStep, turn: Turn, network: EngineNetwork, random: SeededRandom): void
 }
@@ -69,7 +69,8 @@ export interface Turn {
 /** What differs between algorithms while they collect. */
 export interface RolloutPolicy {
   /**
-   * Writes the actions of a step whose observations and masks are set. If the environment has `taken`, its actions replace the policy's.
+   * Writes the actions of a step whose observations and masks are set. If external agents have already acted, the environment's `taken`
+   * replaces the policy's actions with theirs.
    */
   act(step: ExperienceStep, turn: Turn): void
   /** Converts sampled `actions` to those that the environments receive. */
@@ -136,8 +137,8 @@ export class Collector {
 
   /**
    * Lets `advance` make up to `length` steps of the next rollout, which `collect` must then complete with the same `into`. Returns false,
-   * and does nothing, unless workers step the environments. It also returns false if a checkpoint holds the environments' state, or a
-   * game's rival may change, since either would then depend on timing.
+   * and does nothing, unless workers step the environments. It also returns false if a checkpoint holds the environments' state, or the
+   * earlier snapshot that plays one side of a game (`rival`) may be replaced, since either would then depend on timing.
    */
   open(parameters: Arena, version: number, into: Experience, length = into.shape.steps): boolean {
     const { environment, random } = this.#options

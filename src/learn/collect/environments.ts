@@ -13,8 +13,8 @@ import { splitOf, type TrainingVector } from './lanes.ts'
 
 /**
  * Creates `count` environments as one vector. With `faults`, instances that throw are recreated. If several workers step the vector, it is
- * split into lanes, unless the run is deterministic or the environments save their state. Throws the errors of the registry and the
- * wrappers, and `network_mismatch`.
+ * split into lanes (sets of rows that step at their own pace), unless the run is deterministic or the environments save their state. Throws
+ * the errors of the registry and the wrappers, and `network_mismatch`.
  */
 export function makeEnvironments(
   settings: LearnerSettings,
@@ -33,7 +33,8 @@ export function makeEnvironments(
     // Hindsight replay reads each step's infos from the whole vector, which is therefore not split into lanes.
     if (settings.algorithm.hyperparameters.hindsight === true)
       return { ...made, goalInfo: (row) => inner.goalInfo?.(row), keepsTerminal: true }
-    // A lane cannot restart single rows, which timeLimit needs, and lanes have no common step at which their state could be saved.
+    // A lane cannot reset single rows, which the wrapper timeLimit needs, and lanes have no common step at which their state could be
+    // saved.
     const inLockStep =
       deterministic || made.begin === undefined || made.saveState !== undefined || wrappers.some((use) => use.id === 'timeLimit')
     if (inner.lanes === undefined || inLockStep) return made
@@ -102,7 +103,8 @@ export function watchedEnvironments(environment: TrainingVector, watch: Omit<Ste
       watch.end((all - before) * count)
     }
   }
-  // `next` may return an overdue lane that is not done yet, so the wait in `step` is watched too.
+  // `next` may return a lane that is overdue and has not finished its step. The lane's `step` then waits for it, so that wait is watched
+  // too.
   const vectors = split.vectors.map(
     (lane): WrappedVector => ({ ...lane, step: (actions, out) => watched(() => lane.step(actions, out), 0) }),
   )

@@ -1,7 +1,7 @@
 /**
- * Counts one peer's environment steps and training episodes. It keeps the raw returns, lengths and infos of the last 100 episodes, and when
- * they first reached the threshold. With several agents, an episode is that of their environment, and each agent's row counts as a step.
- * Nothing is allocated per step.
+ * Counts one peer's environment steps and training episodes. It keeps the raw returns, lengths and infos of the last 100 episodes (the
+ * window), and when their mean first reached the reward threshold. With several agents, an episode is that of their environment, and each
+ * agent's row counts as a step. Nothing is allocated per step.
  */
 
 import { type FinalInfo, RunningEpisodes } from '../../envs/agents/running-episodes.ts'
@@ -19,7 +19,7 @@ export class Episodes {
   steps = 0
   /** Episodes finished. */
   finished = 0
-  /** When the mean of a full window first reached the threshold, not counting returns inflated by absurd rewards. Null until then. */
+  /** When the mean of a full window first reached the threshold, not counting outliers (see `soundMean`). Null until then. */
   solved: { readonly steps: number; readonly returnMean: number } | null = null
   /** True in self-play, whose returns say nothing about progress. Only `recordFinished` then adds episodes to the window. */
   isSelfPlay = false
@@ -214,7 +214,9 @@ function soundMean(returns: Float64Array, threshold: number | null): number {
   return sum / (returns.length - absurd)
 }
 
-/** The mean return of a saved learner's last episodes, without outliers from absurd rewards. Null until the window is full. */
+/**
+ * The mean return of a saved learner's last episodes, without the outliers that a single huge reward causes. Null until the window is full.
+ */
 export function savedReturnMean(state: LearnerState, threshold: number | null): number | null {
   const returns = savedReturns(state)
   return returns && soundMean(returns, threshold)

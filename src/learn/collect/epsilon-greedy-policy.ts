@@ -16,7 +16,10 @@ export function epsilonGreedyPolicy({ environment: all, network, random }: Colle
   const room = new Float32Array(all.count * width)
   const scaling = all.scaling?.deferred ? all.scaling : null
   const scaledRoom = new Float32Array(scaling === null ? 0 : all.count * all.observationSpace.low.length)
-  /** With deferred scaling, the rollout keeps raw observations, and the network reads a normalised copy. */
+  /**
+   * If normalisation is deferred until a batch is learned from, the rollout keeps raw observations, and the network reads a normalised
+   * copy.
+   */
   const scaled = (observations: Float32Array): Float32Array => {
     if (scaling === null) return observations
     const copy = prefix(scaledRoom, observations.length)

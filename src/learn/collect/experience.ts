@@ -1,7 +1,7 @@
 /**
  * A rollout on its way from an actor to a learner: T steps of B environments under one policy, with everything that off-policy correction
- * needs. A rollout occupies one buffer, which may be shared between threads. Step t of environment b is row t * B + b. Values are stored
- * only if the shape asks for them.
+ * needs. A rollout occupies one buffer, which may be shared between threads. Step t of environment b is row t * B + b. The critic's values
+ * and Q values are stored only if the shape asks for them.
  */
 
 import type { Arena } from '../../engines/engine.ts'
@@ -88,7 +88,8 @@ export class Experience {
   /** [T * B], 0 or 1 */
   readonly truncated: Uint8Array
   /**
-   * 1 for a step that no loss counts: that of an absent agent, or another policy's move in a game [T * B]. Null without agents or players.
+   * 1 for a step that no loss counts: that of an agent that took no part in the step, or another policy's move in a game [T * B]. Null
+   * without agents or players.
    */
   readonly absent: Uint8Array | null
   /** 1 if the next observation (or the final one of a truncated game) is the other player's view [T * B]. Null unless this is a game. */
@@ -112,7 +113,7 @@ export class Experience {
   /** The row of each final observation. Valid only while the rollout is being written. */
   finalRows: number[] = []
   readonly #head: Float64Array
-  /** The `over` flags of TeamStep [T * B]. */
+  /** With several agents: 1 in all rows of an environment whose episode ended in that step [T * B]. */
   readonly #over: Uint8Array | null
   readonly #goalInfos: Uint8Array
   /** The arrays of which steps take views: observations [(T + 1) * B, d], Q values, and a scratch buffer for final observations [B, d]. */
@@ -164,7 +165,10 @@ export class Experience {
     this.#views = { observations, bestQ, actionQ, finalObservations: new Float32Array(count * width) }
   }
 
-  /** The step buffers for all environments. They are created at the first use, because their views can outweigh the rollout. */
+  /**
+   * The step buffers for all environments. They are created at the first use, because their many array views can take more memory than the
+   * rollout's data.
+   */
   get steps(): readonly ExperienceStep[] {
     this.#steps ??= this.rows(0, this.shape.environments)
     return this.#steps
@@ -233,7 +237,7 @@ export class Experience {
     for (const [row, info] of other.finalInfos) this.finalInfos.set(row, info)
   }
 
-  /** Sorts the final observations, which lanes write in any order, by row. */
+  /** Sorts the final observations by row. Workers that step at their own pace write them in any order. */
   sortFinals(): void {
     const { finalRows: rows, shape } = this
     const order = [...rows.keys()].sort((one, other) => rows[one]! - rows[other]!)

@@ -6,7 +6,10 @@
 import { sourceOf } from '../../envs/source.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 
-/** The `instances` field for a policy's facts. Empty for a built-in environment, which can have any number of instances. */
+/**
+ * The number of instances used in training, as the `instances` field of a saved policy's metadata. Empty for a built-in environment, which
+ * can have any number of instances.
+ */
 export function trainedInstances(id: string, { hyperparameters }: LearnerSettings['algorithm']): { readonly instances?: number } {
   const { environments } = hyperparameters
   return typeof environments === 'number' && sourceOf(id).kind !== 'builtin' ? { instances: environments } : {}

@@ -1,8 +1,9 @@
 /**
  * The actor of an on-policy algorithm with a policy lag of one: rollout k + 1 is collected with the weights from before update k. If
- * workers step the environments, that happens during update k, whose passes pause for `advance`. Otherwise it happens after the update.
- * Both orders give the same bits, because the actor has its own network, and nothing of a rollout is counted (steps, episodes, normaliser
- * statistics) before the learner asks for that rollout. So a checkpoint holds the actor's weights, but no rollout.
+ * workers step the environments, that happens during update k, whose forward and backward passes pause now and then to call `advance`.
+ * Otherwise it happens after the update. Both orders give bit-identical results, because the actor has its own network, and nothing of a
+ * rollout is counted (steps, episodes, normaliser statistics) before the learner asks for that rollout. So a checkpoint holds the actor's
+ * weights, but no rollout.
  */
 import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
@@ -26,7 +27,7 @@ export class LaggingActor {
   readonly #network: EngineNetwork
   readonly #parameters: Arena
   readonly #overlap: Overlap
-  /** A buffer for the learner's parameters in canonical order. */
+  /** A buffer for the learner's parameters in canonical (engine-independent) order. */
   readonly #canonical: Float32Array
   #collector!: Collector
   #experience!: Experience
@@ -36,7 +37,8 @@ export class LaggingActor {
 
   constructor(engine: Engine, { network, environment }: CollectorOptions, overlap: Overlap) {
     const { spec } = network
-    // The learner computes all values, so the actor leaves out the critic. A custom model and a game's rival need whole networks.
+    // The learner computes all values, so the actor leaves out the critic. It keeps the whole network for a custom model, which cannot be
+    // taken apart, and for a game, whose earlier snapshot (`rival`) loads all its weights into the same network.
     const isWhole = spec.own !== undefined || environment.rival !== undefined
     this.#learning = network
     this.#network = engine.build({ ...spec, heads: spec.heads.filter(({ name }) => isWhole || name !== 'value') }, environment.count)
@@ -123,7 +125,8 @@ export class LaggingActor {
   #copy(parameters: Arena): void {
     const canonical = this.#canonical
     this.#learning.read(parameters, canonical)
-    // The actor's slices are among the learner's and in the same order, so each moves only towards the front.
+    // The actor's weight tensors (slices) are a subset of the learner's, in the same order. So each moves only towards the front, and
+    // copying in place overwrites nothing that is still needed.
     for (const { name, offset, length } of this.#network.slices) {
       const from = this.#learning.slices.find((slice) => slice.name === name)!.offset
       canonical.copyWithin(offset, from, from + length)

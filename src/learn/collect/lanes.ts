@@ -1,6 +1,6 @@
 /**
- * Turns each lane (the adjacent rows that one worker steps) into a wrapped vector, so that the collector can step it at its own pace.
- * Wrappers keep their per-row state in the lane; normalisers update the statistics of the whole vector.
+ * Turns each lane (adjacent rows of a vector environment that one worker steps together) into a wrapped vector, so that the collector can
+ * step it at its own pace. Wrappers keep their per-row state in the lane; normalisers update the statistics of the whole vector.
  */
 import type { ActionMasks, Lanes, Movers, VectorEnvironment } from '../../envs/types.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
@@ -10,14 +10,14 @@ export interface Split {
   readonly vectors: readonly WrappedVector[]
   /** Begins new episodes in all lanes at once. Environment i is seeded with `seed` + i. */
   reset(seed: number): void
-  /** See `Lanes.next`. */
+  /** The index of the lane whose step should be finished next. See `Lanes.next`. */
   next(): number
 }
 
 /** The environment that a collector steps. If it has `split`, only those lanes are stepped, never the vector itself. */
 export interface TrainingVector extends WrappedVector {
   readonly split?: Split
-  /** See `ExperienceShape.keepsTerminal`. */
+  /** Set for hindsight replay, which also needs the final observations of terminated episodes, and each step's info. */
   readonly keepsTerminal?: true
 }
 

@@ -1,3 +1,4 @@
+/** Statistics of the policy lag: the number of updates between the policy that collected a rollout and the one that learns from it. */
 import type { StateFields } from '../state.ts'
 
 /** The number of recent rollouts over which the mean and maximum policy lag, in updates, are taken. */

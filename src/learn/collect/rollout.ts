@@ -1,7 +1,8 @@
 /**
  * On-policy rollouts: T steps of B environments under one set of parameters, with the values that advantages need. Step t of environment b
  * is row t * B + b. The next rollout reuses the arrays. The final observation of a truncated episode is valued at once, while its recurrent
- * state is still available. With a policy lag, a `LaggingActor` collects, and the newest critic computes all values afterwards.
+ * state is still available. With a policy lag, a `LaggingActor` collects with the parameters from before the last update, and the newest
+ * critic computes all values afterwards.
  */
 
 import type { Arena, EngineNetwork, Memory } from '../../engines/engine.ts'
@@ -36,7 +37,7 @@ export interface RolloutSource {
   readonly actions: Actions
   /** The action masks [rows, m], or null if all actions are always allowed. */
   readonly masks: Uint8Array | null
-  /** 1 for a step that no loss counts, as in Experience [rows]. Null without agents or players. */
+  /** 1 for a step that no loss counts, such as that of an agent that took no part in it [rows]. Null for a single-agent environment. */
   readonly absent: Uint8Array | null
   /** The values of the observations under the current parameters [rows]. */
   readonly values: Float32Array
@@ -79,9 +80,9 @@ export interface RolloutOptions {
 }
 
 /**
- * A long rollout with small observations is collected in pieces of this many steps, which are then copied into place. Each step has a dozen
- * array views. Those of one piece stay in the CPU cache, whereas fetching those of 1,024 steps of four Pendulums takes as long as stepping
- * them.
+ * A long rollout with small observations is collected in pieces of this many steps, which are then copied into place. The reason is that
+ * each step has a dozen typed-array view objects. The views of one piece stay in the CPU cache. Fetching the views of 1,024 steps from
+ * memory takes as long as making those steps in four Pendulum environments.
  */
 const PIECE_STEPS = 32
 /**
@@ -133,7 +134,7 @@ export class Rollout implements RolloutSource {
     this.#options = options
     this.gamma = options.gamma
     this.#experience = experience
-    // Lanes would wait for each other at the end of every piece.
+    // Pieces are not used if workers step at their own pace (`split`), because they would wait for each other at the end of every piece.
     const inPieces = !lagging && !environment.split && length % PIECE_STEPS === 0 && experience.lastObservations.length <= SMALL_STEP
     this.#piece = inPieces && length > PIECE_STEPS ? new Experience({ ...experience.shape, steps: PIECE_STEPS }) : experience
     this.#collector =

@@ -1,7 +1,7 @@
 /**
- * Rollouts that are smaller than the hyperparameters say, by a factor that may change. A group member uses fewer environments rather than
- * very short rollouts. Changing their number recreates the environments and restarts their episodes, so the number changes only by halving
- * or doubling, and rises only after a delay.
+ * Rollouts that are smaller than the hyperparameters say, by a factor that may change. A member of a group (peers that collect one rollout
+ * together and average their gradients) uses fewer environments rather than very short rollouts. Changing their number recreates the
+ * environments and restarts their episodes, so the number changes only by halving or doubling, and rises only after a delay.
  */
 import type { Share } from '../../ports/group.ts'
 import { MAX_ENVIRONMENT_SEED } from '../limits.ts'
@@ -14,12 +14,15 @@ import { Rollout, type RolloutOptions } from './rollout.ts'
 /** The rollout length beyond which advantages gain nothing, whereas more environments step faster. */
 const LONG_STRETCH = 128
 /**
- * Bounds on the rollout length, as multiples of the wanted length. Below `least`, the environments are halved. Above `most` for more than
- * `patience` rollouts, environments are added.
+ * Bounds on the rollout length, as multiples of the configured length. Below `least` (of at most LONG_STRETCH, unless the network is
+ * recurrent), the environments are halved. Above `most` for more than `patience` rollouts, environments are added.
  */
 const STRETCH = { least: 0.625, most: 1.6, patience: 20 }
 
-/** The least part of its share that a late member collects, as in DD-PPO (arXiv 1911.00357). Shorter rollouts have biased advantages. */
+/**
+ * The smallest fraction of its rollout that a member collects even if the others are already waiting for it, as in DD-PPO (arXiv
+ * 1911.00357). Shorter rollouts have biased advantages.
+ */
 const LEAST_GIVEN = 0.25
 
 export interface Remaking {
@@ -50,7 +53,7 @@ export class SizedRollouts {
 
   /**
    * A rollout `times` times smaller than configured. The same object is returned while the size stays the same. `member` is null outside a
-   * group. A member that collects ahead and is late gets a rollout of the steps that it has.
+   * group. If a member collects during its updates and the others are waiting for it, its rollout is cut to the steps made so far.
    */
   next(times: number, member: Pick<Share, 'isLate'> | null = null): Rollout {
     const inGroup = member !== null

@@ -25,7 +25,7 @@ import { waitWhile } from './threads/waiting.ts'
 interface Shared extends Pick<ActorJob, 'exploration'> {
   /** The learner's normalisers, to which the actors' samples are added. */
   readonly moments: WrappedVector['moments']
-  /** Receives reports of absurd values from the actors' environments. */
+  /** Receives reports of values from the actors' environments that are far outside their usual range. */
   readonly warn: (finding: string) => void
 }
 

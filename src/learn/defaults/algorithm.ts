@@ -17,8 +17,8 @@ export type AlgorithmReason = 'given' | 'best_result' | 'general' | 'classic' | 
 const TIED_WITHIN = 0.05
 
 /**
- * Step time from which SAC's fewer steps outweigh its updates, even with eight environments in parallel (docs/measurements.md, "PPO or
- * SAC").
+ * The time of one environment step from which SAC is faster than PPO: the steps that SAC saves then outweigh its slower updates, even with
+ * eight environments in parallel (docs/measurements.md, "PPO or SAC").
  */
 export const SLOW_STEP_MS = 20
 
@@ -28,8 +28,8 @@ export function classicAlgorithm(environment: string): string {
 }
 
 /**
- * The algorithm whose preset reached the highest return; ties go to the preferred one. Greedy returns are not compared with training
- * returns.
+ * The algorithm whose preset reached the highest return; ties go to the preferred one. Epsilon-greedy algorithms report the returns of
+ * greedy evaluations, and the others those of training, so only algorithms of the same kind as the first are compared.
  */
 export function bestAlgorithm(environment: string): string {
   const tuned = PREFERRED_ALGORITHMS.filter((algorithm) => hasPreset(algorithm, environment))

@@ -5,8 +5,8 @@ import { hyperparameterRules, overPreset } from '../hyperparameters.ts'
 type Values = Readonly<Record<string, HyperValue>>
 
 /**
- * The critics' warm-up lasts this share of the budget, capped at these steps. The off-policy cap is lower because each step brings an
- * update.
+ * The warm-up, in which only the critics learn, lasts this share of the run's steps, capped at these numbers. The off-policy cap is lower
+ * because each step brings an update.
  */
 const WARM_UP = { share: 0.1, onPolicySteps: 50_000, offPolicySteps: 3_000 }
 
@@ -17,8 +17,8 @@ const DEMONSTRATION_SHARE = 0.25
 const IMITATION_UPDATES = 10_000
 
 /**
- * The share of the usual `adaptiveKl` target that is used after cloning. With the full target, a policy cloned on MountainCar temporarily
- * lost up to a quarter of its score.
+ * The share of PPO's usual KL divergence per iteration (`adaptiveKl`) that is used after cloning. With the full target, a policy cloned on
+ * MountainCar temporarily lost up to a quarter of its score.
  */
 const KL_SHARE = 0.25
 

@@ -1,7 +1,7 @@
 /**
- * The stand-in for a preset in a run from an rl-zoo3 entry: Stable-Baselines3's networks, and only the wrappers that it would apply.
- * Nothing here reads a preset or the adaptive defaults. A hyperparameter that the algorithm's `sb3` does not name keeps its rule's initial
- * value.
+ * The stand-in for a preset in a run from an rl-zoo3 entry (one environment's block in a hyperparameter file): Stable-Baselines3's
+ * networks, and only the wrappers that Stable-Baselines3 would apply. Nothing here reads a preset or the adaptive defaults. A
+ * hyperparameter keeps Grapevine's default unless the `sb3` field of the algorithm's definition names it.
  */
 import type { BoxSpace } from '../../envs/types.ts'
 import { brightnesses } from '../../envs/wrappers/pictures.ts'
@@ -20,7 +20,9 @@ const dense = (units: number, activation: Activation): LayerSpec => ({ kind: 'de
  */
 const NATURE_CNN = { layers: [conv(32, 8, 4), conv(64, 4, 2), conv(64, 3, 1)], leastSide: 36, features: 512, featuresInDict: 256 }
 
-/** The algorithm must have `sb3`. The horizon is a placeholder, which the entry's `n_timesteps` replaces. */
+/**
+ * The algorithm must have a counterpart in Stable-Baselines3. `horizonSteps` is a placeholder, which the entry's `n_timesteps` replaces.
+ */
 export function entryPreset(algorithm: string): Preset {
   const { hyperparameters, period, layers, activation, critic } = algorithmNamed(algorithm).sb3!
   const hidden = layers.map((units) => dense(units, activation))

@@ -1,7 +1,7 @@
 /**
- * The defaults of hindsight replay for large observations. Published runs on the Fetch tasks with an object replay 102 to 2,048 samples per
- * step through three hidden layers (OpenAI Baselines' HER; rl-zoo3's TQC). Small tasks are learned with a sixth of that, in far less CPU
- * time.
+ * The defaults of hindsight replay for large observations. On the Fetch robot tasks that have an object to move, published runs use three
+ * hidden layers, and train on 102 to 2,048 replayed samples per environment step (OpenAI Baselines' HER; rl-zoo3's TQC). Small tasks are
+ * learned with a sixth of that, in far less CPU time.
  */
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { Preset } from '../algorithms/definition.ts'

@@ -108,8 +108,8 @@ function textOf(layer: LayerSpec | undefined): string {
 }
 
 /**
- * Adapts the initial weights to a run with `wrappers`. Normalisers are matched by wrapper, since only one of the two runs may happen to
- * normalise rewards. A given `logStdInit` replaces the learned value.
+ * Adapts the initial weights to a run with `wrappers`. Normalisers are matched by wrapper and not by position, because one run may
+ * normalise rewards while the other does not. A given `logStdInit` replaces the learned value.
  */
 export function inheritedWeights(weights: InitialWeights, wrappers: readonly WrapperUse[], logStdInit: number | undefined): InitialWeights {
   const { tensors, normalisers, architecture } = weights

@@ -1,9 +1,15 @@
-/** Decides whether a new run with the general preset collects while it learns, and refuses a policy lag that the run cannot have. */
+/**
+ * Decides whether a new run without a tuned preset collects its next rollout during the update (`policyLag` 1), and refuses that setting in
+ * a run that cannot have it.
+ */
 import { sourceOf } from '../../envs/source.ts'
 import { assignment, flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
-/** A module whose step takes this many milliseconds is surely stepped in worker threads. The learner's own thread steps a fast one. */
+/**
+ * A JavaScript environment whose step takes this many milliseconds is surely stepped in worker threads. A faster one may be stepped in the
+ * learner's own thread, where a lag saves no time.
+ */
 const LAGGING_MODULE_STEP_MS = 0.5
 
 export interface LagFacts {

@@ -1,6 +1,6 @@
 /**
- * Fits the general preset of PPO to an environment's spaces and a run's budget. Pure, and blind to the environment's name. The numbers were
- * chosen on the development tasks of `npm run bench -- suite`.
+ * Fits PPO's general preset, which serves environments without a tuned one, to an environment's spaces and a run's budget of steps. Pure,
+ * and blind to the environment's name. The numbers were chosen on the development tasks of `npm run bench -- suite`.
  */
 
 import type { BoxSpace, Space } from '../../envs/types.ts'
@@ -50,22 +50,26 @@ const LEAST_BATCH = 64
  */
 const FIRST_LOG_STD = [0, 0.4, 0, -0.2, -0.4, -0.8, -1.2, -1.4, -1.6]
 
-/** The entropy floor lasts for this share of the budget, but at most `mostSteps` steps. */
+/**
+ * PPO keeps the policy's entropy above a falling floor (`explorationSteps`) for this share of the budget, but at most `mostSteps` steps.
+ */
 const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
 
 /** Dense layers are twice as wide if the budget and the observation's size both reach these values. */
 const WIDE_FROM = { budget: 5_000_000, values: 16 }
 
 /**
- * The lowest lambda of games on grids, and of environments with so many continuous actions that their noise adds up in a long trace. Other
- * environments keep the preset's: a slow effect can be too weak for the rollouts to show it, and still decide the policy.
+ * PPO raises GAE's lambda above its configured value while the rollouts show that actions have delayed effects. This lower value is
+ * configured for games on grids, and for environments with so many continuous actions that their noise adds up over a long trace. Other
+ * environments keep the preset's higher value, because a delayed effect can be too weak to show in the rollouts and still decide which
+ * policy is best.
  */
 const SHORT_LAMBDA = 0.8
 const MANY_ACTIONS = 6
 
 /**
- * A grid of at most this many flags, most of which are 0, tolerates a higher learning rate than an image or a grid of codes. Games on such
- * grids need more entropy.
+ * A grid of at most this many flags (0 or 1), most of which are 0, tolerates a higher learning rate than an image or a grid of integer
+ * codes. Games on such grids need more entropy.
  */
 const GRID_VALUES = 2_500
 const GRID = {
@@ -78,10 +82,16 @@ const GRID = {
 }
 const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, maxGradientNorm: 0.5, optimiserMomentum: 0.9 }
 
-/** The gamma used while all episodes are equally long. Rewards are then centred, so a discount near 1 adds little variance. */
+/**
+ * The gamma used while all episodes are equally long. The mean reward is then subtracted from each reward, so a discount near 1 adds little
+ * variance.
+ */
 const FIXED_LENGTH_GAMMA = 0.9999
 
-/** The novelty bonus for observations that can repeat exactly. Normalised observations do not. */
+/**
+ * The exploration bonus for the first visit of an observation in an episode. It needs observations that can repeat exactly, which
+ * normalised ones do not, because the normaliser's statistics keep changing.
+ */
 const NOVELTY_BONUS = 0.15
 
 /** For each hyperparameter that can be adapted, the setting that turns its adaptation off when the user chooses or searches its value. */

@@ -11,7 +11,7 @@ import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import { SUMMARY } from '../networks/pictures.ts'
 
-/** The survey's findings for each observation part. Empty without a survey. */
+/** What the survey (a few random steps before the run starts) found in each observation part. Empty without a survey. */
 type Seen = readonly (Contents | null)[]
 
 /** The smallest side of a grid, in cells. On a smaller one, a 3 x 3 kernel has nowhere to move. */
@@ -33,7 +33,7 @@ const CAMERA_CHANNELS = 3
 export interface Grids {
   /** The grid wrappers with a known scale. They come before all other wrappers. */
   readonly scaled: readonly WrapperUse[]
-  /** The other grid wrappers. Their values are normalised as vectors first. */
+  /** The other grid wrappers. No scale is known for their values, so they come after the observation normaliser. */
   readonly normalised: readonly WrapperUse[]
 }
 

@@ -1,7 +1,7 @@
 /**
  * Behaviour cloning: fits a run's policy to demonstrated actions. Trial fits train on four fifths of the episodes. Their loss on the rest
- * decides how many updates to make, and whether shuffling items (items.ts) helps. The final fit uses all episodes. The same seed gives
- * bit-identical results.
+ * decides how many updates to make, and whether it helps to add copies of the episodes in which the items that an action picks from, such
+ * as jobs, are reordered (items.ts). The final fit uses all episodes. The same seed gives bit-identical results.
  */
 import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
 import type { Space } from '../../envs/types.ts'
@@ -39,7 +39,7 @@ export interface Cloning {
   readonly spaces: Spaces
   readonly settings: Pick<LearnerSettings, 'wrappers' | 'network' | 'weightsSeed'>
   readonly engine: Engine
-  /** The initial parameters, in canonical order. */
+  /** The initial parameters, in canonical (engine-independent) order. */
   readonly initial: Float32Array
   /** True if the user chose the standard deviation of continuous actions, which cloning then keeps. */
   readonly keepsLogStd?: boolean

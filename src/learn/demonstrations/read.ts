@@ -30,7 +30,7 @@ const MASKS = ['action_masks', 'observations/action_mask']
 const ROUNDING = 1e-6
 
 export interface ReadOptions {
-  /** Receives a clause about anything that may have been misread. */
+  /** Receives a warning, as part of a sentence, about anything that may have been misread. */
   readonly warn?: (text: string) => void
   /** True if rewards and terminations are learned from, not only the actions. */
   readonly isReplayed?: boolean

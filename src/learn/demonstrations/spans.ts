@@ -18,7 +18,10 @@ export interface SpanOptions {
   /** The environment's time limit in steps, or null if none is known. */
   readonly timeLimit: number | null
   readonly maxEpisodes: number
-  /** If the arrays were stacked, the length of each recording; `unstack` has concatenated them. Otherwise null. */
+  /**
+   * If the file's arrays had two leading axes, such as [episodes, steps], the length of each recording (an episode, or all steps of one
+   * parallel environment) that `unstack` has concatenated. Otherwise null.
+   */
   readonly stacked: readonly number[] | null
   /** Whether terminations are learned from. */
   readonly isReplayed: boolean
@@ -119,7 +122,8 @@ function markBounds(marks: Uint8Array, arrays: FileArrays, { stacked, warn }: Sp
 const BOUNDS = {
   starts(marks, values) {
     if (values.length !== marks.length || !values.every(isFlag)) return markRows(marks, values)
-    // The step before a recording's first belongs to another recording, and is marked already.
+    // A step that is already marked keeps its mark. It is the last of another recording, so the start that follows says nothing about how
+    // its episode ended.
     for (let row = 1; row < marks.length; row++) if (values[row] === 1 && marks[row - 1] === 0) marks[row - 1] = RESTARTED
     return true
   },

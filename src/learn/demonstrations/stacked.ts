@@ -126,7 +126,8 @@ function filledSteps(stack: Stack, actions: NumericArray, most: number, rowOf: (
   let steps = most
   while (steps > 0 && [observations, next, actions, rewards].every((array) => isUnused(steps - 1, array))) steps--
   const hasFinals = observations.shape[0] !== actions.shape[0] || observations.shape[1] !== actions.shape[1]
-  // In that case the last filled observation is the final one, which has no action.
+  // If the observations have one more step than the actions, the last filled observation may be the final one, which has no action and is
+  // not a step.
   return hasFinals && steps > 0 && isUnused(steps, observations) && isUnused(steps - 1, actions) ? steps - 1 : steps
 }
 

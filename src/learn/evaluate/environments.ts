@@ -1,4 +1,4 @@
-/** The environments in which a learner's replicas are evaluated. */
+/** The environments in which a learner's policy is evaluated. */
 import { makeVectorEnv } from '../../envs/registry.ts'
 import type { FaultTeller } from '../../envs/types.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'

@@ -1,8 +1,8 @@
 /**
- * The only loop that plays episodes outside training, for evaluation, the dashboard and animations. A replica acts with frozen parameters
- * and normalisers in separate environments. The runner handles action masks and recurrent state, and adds up raw returns (with several
- * agents, their mean). In a game the replica plays one side against an opponent: a step is one move of either player, and returns are those
- * of the replica's side.
+ * Plays episodes outside training, for evaluation, the dashboard and animations. A replica (a peer's copy of the model) acts with frozen
+ * parameters and normalisers in separate environments. The runner handles action masks and recurrent state, and adds up raw returns (with
+ * several agents, their mean). In a game the replica plays one side against an opponent: a step is one move of either player, and returns
+ * are those of the replica's side.
  *
  *     runner.load(replica)
  *     runner.reset(seed)
@@ -33,7 +33,7 @@ import type { PlayedVector } from './match.ts'
 
 /** The part of a replica that acts. */
 export interface ActingReplica {
-  /** The parameters in canonical order. The critics' parameters, which come last, may be left out. */
+  /** The parameters in canonical (engine-independent) order. The critics' parameters, which come last, may be left out. */
   readonly parameters: Float32Array
   /** The statistics of the normalising wrappers, innermost first. Empty without such wrappers. */
   readonly normalisers: readonly Moments[]
@@ -47,7 +47,7 @@ export class EpisodeRunner {
   readonly actions: Actions
   readonly running: RunningEpisodes
   readonly #parameters: Arena
-  /** Buffers for the parameters and actions of a snapshot opponent, allocated when one first plays. */
+  /** Buffers for the parameters and actions of an opponent that is an earlier snapshot of the policy, allocated when one first plays. */
   #snapshot: { readonly parameters: Arena; readonly actions: Actions } | null = null
   #hasSnapshot = false
   readonly #remembered: Remembered | null

@@ -1,6 +1,6 @@
 /**
- * Evaluates a replica over whole episodes with frozen parameters and normalisers. The evaluator has its own environments and random
- * streams, so training is not affected. Returns are raw, before any wrapper changed the rewards.
+ * Evaluates a replica (a peer's copy of the model) over whole episodes with frozen parameters and normalisers. The evaluator has its own
+ * environments and random streams, so training is not affected. Returns are raw, before any wrapper changed the rewards.
  *
  *     const evaluator = new Evaluator(wrapVector(makeVectorEnv(id, 20), wrappers), spec, engine)
  *     const { returns } = evaluator.evaluate(replica, { episodes: 100, deterministic: true, seed: 7 })
@@ -42,8 +42,8 @@ export interface EvaluationOptions extends Partial<Pick<EvaluationPlan, 'mostLen
   /** Called for each episode that counts towards the result. */
   readonly ended?: EpisodeEnd
   /**
-   * If true and all environments played the same few episodes, they play extra, uncounted episodes until it is clear whether they repeat
-   * each other.
+   * Environments that ignore their seed all play the same episodes, which causes a warning. If this is true and too few episodes were
+   * played to tell, environments that look alike play extra, uncounted episodes until it is clear.
    */
   readonly probes?: boolean
   /** Called after each step. */
@@ -135,8 +135,9 @@ export class Evaluator {
     let cut = 0
     const now = { played: 0, episodes, steps: 0 }
     const distinct = new Set<number>()
-    // Repeats are detected by starts and by outcomes: sampled actions make equal problems end differently, and some problems differ only in
-    // how they end. Games use `distinct` instead.
+    // Environments that repeat each other's episodes are detected in two ways: by first observations alone, because sampled actions make
+    // equal episodes end differently, and together with return and length, because some environments always start alike and differ only
+    // later. Games count `distinct` games instead.
     const [starts, outcomes] = [new Repeats(count), new Repeats(count)]
     const isProbing = (i: number) => probes === true && match === undefined && (outcomes.needsMore(i) || starts.needsMore(i))
     const began = new Int32Array(count)

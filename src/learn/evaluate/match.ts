@@ -1,7 +1,7 @@
 /**
- * Plays a policy against an opponent in the rows of a game: tracks the seats, makes the opponent's moves, and converts rewards to the
- * policy's side. In each row the policy changes seats after every game. The opponent sees unwrapped observations, and has one random stream
- * per row.
+ * Plays a policy against an opponent in the rows of a game: tracks which player the policy is (its seat), makes the opponent's moves, and
+ * converts rewards to the policy's side. In each row the policy changes seats after every game. The opponent sees unwrapped observations,
+ * and has one random stream per row.
  */
 import { allocateActions } from '../../envs/buffers.ts'
 import { hashed } from '../../envs/module/repeats.ts'

@@ -20,7 +20,7 @@ export async function evaluatorFor(settings: LearnerSettings): Promise<Evaluator
   return new Evaluator(evaluationEnvironments(settings), network, await createEngine(engine, { backend, deterministic, threads: 1 }))
 }
 
-/** Runs the greedy and the sampled evaluation, or the one of `plan`, yielding after each vector step. */
+/** Runs the greedy and the sampled evaluation, or only a greedy one as `plan` describes it, yielding after each vector step. */
 export function* playBoth(
   evaluator: Evaluator,
   replica: ActingReplica,
@@ -47,7 +47,10 @@ export function* playBoth(
   }
 }
 
-/** Evaluates in the caller's thread, in slices between which other tasks can run. Its pauses have zero length on the clock. */
+/**
+ * Evaluates in the caller's thread, in slices between which other tasks can run. Between slices it sleeps for 0 ms, so an evaluation takes
+ * no time on a simulated clock.
+ */
 export class InlineEvaluator implements ReplicaEvaluator {
   readonly #settings: LearnerSettings
   readonly #clock: Clock

@@ -10,7 +10,10 @@ export function cutWarning(cut: number, played: number, wanted: number, mostLeng
   return { code: 'evaluation_cut', message }
 }
 
-/** Warns if episodes reached `steps`, the time limit of training, in an environment that differs from that of training. Otherwise empty. */
+/**
+ * Warns if episodes were cut at the time limit of training. `steps` is that limit, and is given only if it still applies although the
+ * policy is evaluated in a different environment. Otherwise the result is empty.
+ */
 export function keptLimitWarnings(lengths: Int32Array, steps: number | undefined): EvaluationWarning[] {
   const cut = lengths.filter((length) => length === steps).length
   const message = `${cut} of ${lengths.length} episodes were cut at the time limit of training, ${steps} steps; set another with ${assignment('env.maxEpisodeSteps', 'N')}.`

@@ -1,4 +1,4 @@
-/** Elo ratings: a player who is d points ahead scores 1 / (1 + 10^(-d / 400)) on average, where a win is 1 and a draw is half of it. */
+/** Elo ratings: a player who is d points ahead scores 1 / (1 + 10^(-d / 400)) on average, where a win is 1 and a draw is 0.5. */
 import { exp } from '../../util/maths.ts'
 
 const POINTS_PER_NAT = 400 / Math.LN10

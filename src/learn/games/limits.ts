@@ -1,4 +1,8 @@
 /**
+ * Limits of self-play in two-player games. Progress is measured in extra games: against a fixed opponent, such as a random player, and
+ * against earlier snapshots of the policy, which give an Elo rating.
+ */
+/**
  * The moves played against the fixed opponent per move of self-play. They need no backward pass, so they take a few per cent of the time.
  */
 export const SCORED_SHARE = 1 / 16
@@ -21,10 +25,16 @@ export const MAX_POOL_BYTES = 32 * 1_048_576
 /** The games against each snapshot. With 16 snapshots, a rating has a standard error of about 15 points. */
 export const RATING_GAMES = 40
 
-/** The games of a rematch against the snapshot that did best, to rule out luck. That is enough to detect a score of 42 %. */
+/**
+ * The games of a rematch against the snapshot that did best against the policy, to rule out luck. That many games can tell a score of 42 %
+ * from an even one.
+ */
 export const REMATCH_GAMES = 160
 
-/** The standard errors by which a policy must lose a rematch. An equally strong policy loses by that much once in 40 times. */
+/**
+ * A rematch counts as lost if the policy's mean return is this many standard errors below 0. An equally strong policy loses by that much
+ * once in 40 times.
+ */
 export const LOST_BY_ERRORS = 2
 
 /** One in this many environments plays against a snapshot that beats the policy. [OpenAI Five, arXiv 1912.06680] */

@@ -8,11 +8,11 @@ import { createPolicyHead, forbidChoices } from '../networks/policy-head.ts'
 import { RIVAL_EVERY_ROWS } from './limits.ts'
 
 export class Rival implements OtherPlayer {
-  /** The rival's parameters in canonical order. Null if the policy plays itself in all games. */
+  /** The rival's parameters in canonical (engine-independent) order. Null if the policy plays itself in all games. */
   parameters: Float32Array | null = null
   /** Which player the rival is in the first of its environments. Its seat alternates from one of its environments to the next. */
   seat = 0
-  /** The parameters that were last written to the arena. */
+  /** The parameters that were last written to the engine's buffer in `#acting`. */
   #written: Float32Array | null = null
   #acting: { readonly arena: Arena; readonly head: PolicyHead; readonly actions: Actions } | null = null
 

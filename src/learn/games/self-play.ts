@@ -1,7 +1,8 @@
 /**
  * Measures the progress of self-play, whose own mean return is 0 whatever is learned. Between iterations, the learner plays a bounded
- * number of games in separate environments. Games against the fixed opponent fill the window of episode returns, and games against earlier
- * snapshots give the Elo rating. Everything follows from the seeds and the step count, so a resumed learner continues bit-identically.
+ * number of games in separate environments. Games against a fixed opponent, such as a random player, supply the recent episode returns that
+ * are reported, and games against earlier snapshots give the Elo rating. Everything follows from the seeds and the step count, so a resumed
+ * learner continues bit-identically.
  */
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
 import { seededRandom } from '../../util/random.ts'
@@ -16,7 +17,10 @@ import { MOST_SCORED_MOVES, RATED_SHARE, RATING_GAMES, SCORED_SHARE } from './li
 import { Pool } from './pool.ts'
 import { Rival } from './rival.ts'
 
-/** Sets up self-play in two stages, because the training environments need the `rival` before the learner is built. */
+/**
+ * Sets up self-play in two stages, because the training environments need the `rival` (an earlier snapshot that plays one side in some
+ * games) before the learner is built.
+ */
 export function selfPlay(): { readonly rival: Rival; begin(parts: LearnerParts): SelfPlay } {
   const rival = new Rival()
   return { rival, begin: (parts) => new SelfPlay(parts, rival) }
@@ -50,7 +54,7 @@ export class SelfPlay {
   afterIteration(): void {
     const { episodes } = this.#algorithm
     for (let played = 0; this.#dueSteps < episodes.steps && played < EPISODE_WINDOW; ) played += this.#score(played)
-    // Drop any backlog: more games of the same policy would only push these out of the window.
+    // Drop any backlog: more games of the same policy would only push these out of the last EPISODE_WINDOW returns.
     this.#dueSteps = Math.max(this.#dueSteps, episodes.steps)
     // With long games the first rating is delayed, because it would otherwise take longer than all training before it.
     if (episodes.steps * RATED_SHARE < RATING_GAMES * episodes.lengthMean!) return
@@ -91,8 +95,8 @@ export class SelfPlay {
 
   #seatRival(): void {
     this.#rival.parameters = this.#pool.rival
-    // The rating serves as an arbitrary number that is constant between two ratings. So even with few environments, the rival gets both
-    // seats over time.
+    // The rating serves as an arbitrary number that is constant between two ratings. So even with few environments, the rival plays both
+    // sides over time.
     this.#rival.seat = Math.abs(Math.round(this.#pool.rating)) % 2
   }
 

@@ -1,6 +1,9 @@
 /** Limits of the plan by which a peer uses its machine, each with its unit and reason. */
 
-/** Workers pay off for steps of at least this duration, which is about the cost of one round trip to a worker. */
+/**
+ * Workers (processes or threads that step environments) pay off for steps of at least this duration, which is about the cost of one round
+ * trip to a worker.
+ */
 export const WORKER_STEP_MS = 0.1
 
 /** The CPU time of one round trip to a worker, on both sides and including the policy's forward pass. */
@@ -16,8 +19,8 @@ export const WORKER_SHARE_MS = 0.2
 export const MAX_WORKERS = 128
 
 /**
- * The factors by which a peer may multiply the manifest's number of environments. With more, few episodes would end early in a run, and a
- * replay buffer would hold only their beginnings.
+ * The factors by which a peer may multiply the number of environments in the run's manifest (its shared settings). With more, each would
+ * advance so slowly that few episodes would end early in a run, and a replay buffer would hold only their beginnings.
  */
 export const WIDENINGS = [1, 2, 4, 8]
 
@@ -27,7 +30,7 @@ export const WIDENINGS = [1, 2, 4, 8]
  */
 export const MIN_STRETCH_STEPS = 32
 
-/** The fewest steps per environment if rollouts also shrink because the swarm has grown: the usual 128 divided among eight peers. */
+/** The fewest steps per environment if rollouts also shrink because the swarm has grown: the usual 128 steps divided among eight peers. */
 export const MIN_SHRUNK_STRETCH_STEPS = 16
 
 /** The speed-up of an iteration that more environments must bring to be worth their memory and start-up time. */

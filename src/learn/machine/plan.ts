@@ -1,7 +1,7 @@
 /**
- * Plans how many environment workers, environments and kernel threads a peer runs. The plan is a pure function of measurements, and the
- * same for Python environments and modules. Workers and kernel threads may each use all `cores`, because both sleep while they have no
- * work. A worker that mostly waits counts as only the fraction of a core that it keeps busy.
+ * Plans how many environment workers, environments and kernel threads (which compute the network's passes) a peer runs. The plan is a pure
+ * function of measurements, and the same for Python environments and JavaScript ones (modules). Workers and kernel threads may each use all
+ * `cores`, because both sleep while they have no work. A worker that mostly waits counts as only the fraction of a core that it keeps busy.
  */
 import { usefulThreads } from '../../engines/capabilities.ts'
 import type { MachinePlan, MachineReason, StepCost } from '../../ports/machine.ts'
@@ -56,7 +56,8 @@ export function planMachine(workload: Workload): MachinePlan {
   const limit = isPaced ? 'pace' : paysForWorkers(step) && updateMs > collectMs ? 'updates' : reason
   const waits = step !== null && mostlyWaits(step)
   const overlaps = collectsAhead && (inPython || workers > 1) && (cores > 1 || waits)
-  // Halves double the policy's forward passes. That pays only if the policy has a core to itself, and is quicker than half a worker's step.
+  // With `halves`, each worker steps half of its environments while the policy acts on the other half. That doubles the policy's forward
+  // passes, so it pays only if the policy has a core to itself, and a pass is quicker than stepping one half.
   const halfMs = Math.floor((widening * environments) / workers / 2) * (step?.stepMs ?? 0)
   const halves = inPython && (workers < cores || waits) && parameters !== undefined && halfMs > parameters * FORWARD_MS_PER_PARAMETER
   const overlap = { ...(overlaps && { overlaps }), ...(halves && { halves }) }
@@ -84,7 +85,8 @@ function planWorkers(workload: Workload): Workers {
   }
   if (step === null) return { workers: 1, widening: 1, reason: 'unmeasured' }
   if (step.stepMs < WORKER_STEP_MS) {
-    // Python pays for a round trip anyway. If it steps beside the learner, a second worker pays once each has WORKER_SHARE_MS of work.
+    // Python environments run in another process, so even one worker costs a round trip per step. If they step during the learner's update,
+    // a second worker pays off once each has WORKER_SHARE_MS of work.
     const shared = workload.inPython && workload.collectsAhead ? spread(workload, step, 1) : null
     return shared !== null && shared.workers > 1 ? shared : { workers: 1, widening: 1, reason: 'fast_steps' }
   }

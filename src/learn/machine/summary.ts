@@ -1,4 +1,4 @@
-/** A plan in one sentence: what a peer uses, and what limits its speed. */
+/** Describes in one sentence how a peer uses its machine: its environments, workers and threads, and what limits its speed. */
 
 import { sourceOf } from '../../envs/source.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'

@@ -1,6 +1,6 @@
 /**
- * Widening: a peer may run a multiple of the manifest's number of environments. This module finds the allowed factors, and adjusts the
- * hyperparameters.
+ * Widening: a peer may run a multiple of the number of environments in the run's manifest (its shared settings), to keep more cores busy.
+ * This module finds the allowed factors, and adjusts the hyperparameters.
  */
 
 import { hasIndex } from '../../envs/indexed.ts'
@@ -41,8 +41,8 @@ function defaultsOf(
   return presetNames(id, environment.id).flatMap((each) => {
     const { adapts, hyperparameters: values } = forHindsight(id, preset(id, environment.id, each), hyperparameters.hindsight)
     if (!adapts) return Number(resolveHyperparameters(id, values)[name])
-    // Skip an adaptive preset if the run has none of the hyperparameters that were introduced with it, because the run then used another
-    // preset.
+    // A preset that adapts to the environment always sets some hyperparameters that older releases lack (`added`). If the run has none of
+    // those, it was not created from this preset, which is therefore skipped.
     if (!Object.keys(values).some((key) => rules[key]?.added && key in hyperparameters)) return []
     if (name !== 'rolloutLength') return Number(values[name])
     const layers = [...network.torso, ...(network.parts ?? []).flatMap((part) => part.layers)]

@@ -1,6 +1,7 @@
 /**
- * Helpers for batches in which some rows are steps of absent agents. `absent` [n] has a 1 for each such row, or is null if there are none.
- * Those rows keep their position, so that shapes and recurrent sequences stay intact, but add nothing to a loss, a gradient or a statistic.
+ * Helpers for batches in which some rows are steps of absent agents: agents of a multi-agent environment that have not entered the episode
+ * yet, or have left it. `absent` [n] has a 1 for each such row, or is null if there are none. Those rows keep their position, so that
+ * shapes and recurrent sequences stay intact, but add nothing to a loss, a gradient or a statistic.
  */
 import { standardise } from './returns.ts'
 

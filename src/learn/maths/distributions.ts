@@ -1,7 +1,7 @@
 /**
- * Chooses actions from a network's outputs, as pure functions over a batch. They need no kernels, because the policy loader has none; see
- * also log-probs.ts. The distributions are categorical over `classes` logits, and diagonal Gaussian with a mean per sample and one log
- * standard deviation per action dimension.
+ * Chooses actions from a network's outputs, as pure functions over a batch. They use none of the engine's WebAssembly kernels, because
+ * saved policies run without them; learners also use log-probs.ts. The distributions are categorical over `classes` logits, and diagonal
+ * Gaussian with a mean per sample and one log standard deviation per action dimension.
  *
  * All maths functions are our own, so equal inputs and an equal random stream give equal actions on every machine. Nothing is allocated. A
  * logit of minus infinity marks a forbidden action (masks.ts), which has probability 0 and is never taken.

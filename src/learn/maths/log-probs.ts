@@ -1,7 +1,7 @@
 /**
- * The action distributions for learners, computed by the kernels: log-probabilities, entropies, their derivatives with respect to the
- * network's outputs, and Gaussian samples. These are pure functions over a batch; a wrong length throws the GrapevineError `shape`. A logit
- * of minus infinity marks a forbidden action (masks.ts), whose probability and gradient are 0.
+ * The action distributions for learners, computed by the engine's WebAssembly kernels: log-probabilities, entropies, their derivatives with
+ * respect to the network's outputs, and Gaussian samples. These are pure functions over a batch; a wrong length throws the GrapevineError
+ * `shape`. A logit of minus infinity marks a forbidden action (masks.ts), whose probability and gradient are 0.
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import type { Random } from '../../ports/random.ts'

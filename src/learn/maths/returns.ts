@@ -1,8 +1,8 @@
 /**
- * Returns and advantages of a trajectory, as pure functions over [T, B] arrays (row t * B + b), each one a single backward scan.
- * Terminated steps carry a discount of 0 and bootstrap from nothing; truncated steps keep their discount, bootstrap from the value of the
- * final observation (`nextValues`), and cut the trace: nothing of the next episode flows into them.
- * A wrong length throws GrapevineError `shape`. Sums run in double precision; results are stored as float32.
+ * Returns and advantages of a trajectory, as pure functions over [T, B] arrays (row t * B + b). Terminated steps carry a discount of 0 and
+ * bootstrap from nothing; truncated steps keep their discount, bootstrap from the value of the final observation (`nextValues`), and cut
+ * the trace: nothing of the next episode flows into them. A wrong length throws GrapevineError `shape`. Sums run in double precision;
+ * results are stored as float32.
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import { RAW_UNITS, type ValueUnits } from '../../envs/wrappers/value-units.ts'
@@ -90,7 +90,8 @@ export function nStepReturns(trajectory: Trajectory, n: number, returns: Float32
  * d_t v_t - v_tm1; A_t = delta_t + d_t lambda A_{t+1}, where the sum stops after a truncated step. [Schulman et al. 2016, arXiv 1506.02438]
  *
  * On entry, `ahead` [B] holds the advantages of the step after the last one, or zeros if they are unknown. On return it holds those of the
- * first step. The trajectory's values are in the critic's units, which the last argument describes; the results are in the rewards' units.
+ * first step. The last argument undoes value normalisation: each value v is read as deviation * v + mean, and `centre` is subtracted from
+ * each reward. So the results are in the rewards' units.
  */
 export function generalisedAdvantages(
   trajectory: Trajectory,

@@ -1,6 +1,6 @@
 /**
- * Samples of a tanh-squashed Gaussian (squashed.ts) for learners, computed by the kernels, with their log-densities and reparameterised
- * gradients. Mean, log standard deviation and noise are [n, width]. A wrong length throws the GrapevineError `shape`.
+ * Samples of a tanh-squashed Gaussian (squashed.ts) for learners, computed by the engine's WebAssembly kernels, with their log-densities
+ * and reparameterised gradients. Mean, log standard deviation and noise are [n, width]. A wrong length throws the GrapevineError `shape`.
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import type { Random } from '../../ports/random.ts'

@@ -1,6 +1,6 @@
 /**
- * Samples actions from a Gaussian that tanh squashes into [-1, 1]: a = tanh(mean + std noise). This needs no kernels, because saved
- * policies run without them; learners use squashed-samples.ts. [Haarnoja et al. 2018, arXiv 1801.01290, appendix C]
+ * Samples actions from a Gaussian that tanh squashes into [-1, 1]: a = tanh(mean + std noise). This uses none of the engine's WebAssembly
+ * kernels, because saved policies run without them; learners use squashed-samples.ts. [Haarnoja et al. 2018, arXiv 1801.01290, appendix C]
  */
 import type { Random } from '../../ports/random.ts'
 import { exp, tanh } from '../../util/maths.ts'

@@ -10,13 +10,13 @@ const MOST_SIDE = 32
 const KERNEL = 4
 
 /**
- * The target for filters times output positions, which is the dense layer's input. It gives Connect Four 64 filters. The next two constants
- * bound the filters.
+ * The wanted size of the dense layer's input, which is filters times output positions. The number of filters is chosen to match, between
+ * LEAST_FILTERS and MOST_FILTERS. Connect Four gets 64.
  */
 const FEATURES = 768
 const LEAST_FILTERS = 32
 const MOST_FILTERS = 128
-/** The number of filters is a multiple of this, to fill whole tiles of the engine's kernels. */
+/** The number of filters is a multiple of this, because the engine's matrix routines work on blocks of columns, which should be full. */
 const FILTER_STEP = 16
 
 const UNITS = 128

@@ -1,4 +1,4 @@
-/** Compares two networks by their parameter slices, to tell a user why a run cannot be joined. */
+/** Compares two networks by their slices (named weight tensors), to tell a user why a run cannot be joined. */
 import type { Slice } from '../../ports/model.ts'
 
 /** The first mismatch of two lists of slices in words ("network dense2 is 64x4 there and 64x2 here"), or null when they are the same. */

@@ -26,8 +26,8 @@ export class ForwardPass {
   readonly #vectors = new Map<string, Float32Array>()
 
   /**
-   * `parameters` [parameterCount] are in canonical order. `needed` names the outputs to compute; null means all. Throws `bad_network` and
-   * `shape`.
+   * `parameters` [parameterCount] are in canonical (engine-independent) order. `needed` names the outputs to compute; null means all.
+   * Throws `bad_network` and `shape`.
    */
   constructor(policy: Pick<PolicyFacts, 'network' | 'graph'>, parameters: Float32Array, needed: readonly string[] | null = null) {
     const { slices, vectors, parameterCount, inputSize } = layout(policy.network)

@@ -1,19 +1,19 @@
 /**
- * Initialises a new run with an earlier run's weights. Slices with the same name and shape are copied; the others keep their initial
- * values.
+ * Initialises a new run with an earlier run's weights. Slices (named weight tensors) with the same name and shape are copied; the others
+ * keep their initial values.
  */
 import type { Slice } from '../../ports/model.ts'
 import type { Tensor } from '../../ports/tensors.ts'
 
 export interface TakenOver {
-  /** A new array, in canonical order. */
+  /** A new array with all parameters, laid out like `initial`. */
   readonly parameters: Float32Array
   readonly taken: readonly string[]
   /** Slices of the network that keep their initial values, each with the reason. */
   readonly left: readonly string[]
 }
 
-/** `initial`: canonical parameters of a network with these `slices`. */
+/** `initial` holds the new network's initial parameters, at the offsets that `slices` give. `tensors` are the earlier run's. */
 export function takeOver(slices: readonly Slice[], initial: Float32Array, tensors: Readonly<Record<string, Tensor>>): TakenOver {
   const parameters = initial.slice()
   const taken: string[] = []

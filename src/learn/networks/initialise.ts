@@ -1,10 +1,11 @@
 /**
  * Initial weights that are bit-identical on every machine for the same spec and seed: they use our own logarithm and cosine, sums in a
- * fixed order, and one random stream per slice.
+ * fixed order, and one random stream per layer.
  *
  * In the orthogonal scheme [Saxe et al. 2013, arXiv 1312.6120], kernels have gain sqrt(2) before tanh, ReLU and SiLU, 1 in a linear hidden
  * layer, and the head's own gain in its output layer; biases are 0. In the uniform scheme, kernels and biases lie within +-1 /
- * sqrt(inputs), as in PyTorch's Linear and Conv2d. Layer normalisation gains are 1, and free vectors start at their `initial` value.
+ * sqrt(inputs), as in PyTorch's Linear and Conv2d. Layer normalisation gains are 1, and parameter vectors outside any layer, such as
+ * `logStd`, start at their `initial` value.
  */
 
 import type { Layer } from '../../engines/layout/layers.ts'
@@ -16,7 +17,7 @@ import { MAX_ORTHOGONAL_WORK } from '../limits.ts'
 
 export type InitialScheme = 'orthogonal' | 'uniform'
 
-/** Canonical parameters [parameterCount]. */
+/** All initial parameters [parameterCount], in canonical (engine-independent) order. */
 export function initialParameters(spec: NetworkSpec, seed: number, scheme: InitialScheme = 'orthogonal'): Float32Array {
   const whole = layout(spec)
   const parameters = new Float32Array(whole.parameterCount)

@@ -8,7 +8,7 @@ import { momentKinds } from '../../engines/optimisers.ts'
 import type { MomentMix } from '../../ports/replica.ts'
 import { log, pow } from '../../util/maths.ts'
 
-/** Writes the k moments, one after the other and each in canonical order, into `into` [k * parameterCount]. */
+/** Writes the k moments, one after the other and each in canonical (engine-independent) order, into `into` [k * parameterCount]. */
 export function readMoments(network: EngineNetwork, { moments }: OptimiserState, into: Float32Array): void {
   for (const [i, moment] of moments.entries()) network.read(moment, part(into, i, network.parameterCount))
 }

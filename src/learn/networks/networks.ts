@@ -1,4 +1,7 @@
-/** Builds a network spec (input shape, heads, free vectors) from a plan of layers, for one algorithm and one environment's spaces. */
+/**
+ * Builds a network spec (input shape, heads, and parameter vectors such as `logStd`) from a plan of layers, for one algorithm and one
+ * environment's spaces.
+ */
 
 import type { Critics, EngineNetwork } from '../../engines/engine.ts'
 import { layout } from '../../engines/layout/layout.ts'

@@ -1,7 +1,7 @@
 /**
- * Infers whether a reward means that reaching the goal ended the episode, for environments without `compute_terminated`. It does if the
- * reward is higher than every reward after which a real episode continued, provided that a real episode has terminated with such a reward,
- * or that all rewards so far were equal.
+ * For hindsight replay in environments without `compute_terminated`: infers from a recomputed reward whether the step would have ended the
+ * episode by reaching its goal. It would if the reward is higher than every reward after which a real episode continued, provided that a
+ * real episode has terminated with such a reward, or that all rewards so far were equal.
  */
 import type { StateFields } from '../state.ts'
 

@@ -1,4 +1,7 @@
-/** Collects the goal pairs for one call of `compute_reward` from a replay buffer's observations, each with its step's info. */
+/**
+ * For hindsight replay: collects the pairs of achieved and desired goals for one call of `compute_reward` from a replay buffer's
+ * observations, each with its step's info.
+ */
 import type { GoalLayout } from '../../envs/goals/layout.ts'
 import type { ComputeRewards, GoalRewards } from '../../envs/types.ts'
 

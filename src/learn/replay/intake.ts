@@ -25,7 +25,10 @@ export interface IntakeOptions {
   readonly rows: number
   readonly nStep: number
   readonly gamma: number
-  /** Converts the TD errors that give the initial priorities. Absent if the actors compute none. */
+  /**
+   * Converts the actors' TD errors, which give the initial priorities, to the network's normalised units. Absent if the actors compute
+   * none.
+   */
   readonly units?: RewardUnits
   /** Environment steps before the first update. */
   readonly learningStarts: number
@@ -45,7 +48,7 @@ export class Intake {
   #due = 0
   /** The updates that other peers' steps have earned since this peer's last rollout. */
   #paidByOthers = 0
-  /** The step count at which the replay buffer began to fill. Other peers' steps lower it. */
+  /** The step count at which the replay buffer began to fill. Other peers' steps lower it, so that they count towards `learningStarts`. */
   #emptyAtSteps = 0
   #badRewards = 0
   #tuned: Pick<IntakeOptions, 'updatesPerStep'>

@@ -16,7 +16,9 @@ import { StepInfos } from './step-infos.ts'
 /** Steps whose real rewards are compared in one call of the environment: enough to make the call cheap, and a tiny part of a buffer. */
 const COMPARED_AT_ONCE = 64
 
-/** The steps that a training instance may take before it applies a `set_attr`: twice PATIENCE_STEPS in the bridge's attributes.py. */
+/**
+ * The steps that a training instance may take before it applies a `set_attr`: twice PATIENCE_STEPS in the Python bridge's attributes.py.
+ */
 const ATTRIBUTE_DELAY_STEPS = 2_000
 
 /**
@@ -58,7 +60,10 @@ export class RealSteps {
   #computeRewards: ComputeRewards | string | undefined
   #waiting: Waiting[] = []
   #newest = 0
-  /** Steps before this observation number may come from instances that had not yet applied the last `set_attr`. */
+  /**
+   * Steps before this observation number may come from instances that had not yet applied the last `set_attr`, which can change the
+   * rewards. A reward difference in such a step is not trusted.
+   */
   #attributesSettleAt = 0
 
   constructor(options: RealStepsOptions, questions: GoalQuestions, capacity: number) {

@@ -1,6 +1,7 @@
 /**
  * Feeds actors' rollouts into the replay buffer as n-step transitions, and counts their steps and episodes. Initial priorities come from
- * the actors' own Q values; actors without Q values must use uniform replay. Steps of absent agents are left out.
+ * the actors' own Q values; actors without Q values must use uniform replay. In a multi-agent environment, the rows of agents that took no
+ * part in a step are left out.
  */
 import { readGoalInfo } from '../../envs/goals/infos.ts'
 import { boxSpace } from '../../envs/spaces.ts'

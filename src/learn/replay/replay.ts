@@ -1,8 +1,8 @@
 /**
  * Prioritised replay in flat arrays in shared memory. The size is fixed, and checked before anything is allocated. Every observation is
  * stored once, and a transition refers to the slots of its observation and its next observation. Slots are used in order and the oldest is
- * overwritten, so a transition is overwritten before the later observation that it needs. A slot without a complete transition has priority
- * 0 and is never drawn.
+ * overwritten, so a transition never outlives its next observation, which was stored later. A slot without a complete transition has
+ * priority 0 and is never drawn.
  *
  * P(i) = p_i / sum p with p = (|td error| + 1e-6)^alpha. Importance weights are (p_i / min_j p_j)^-beta over the batch, which is (N
  * P(i))^-beta divided by the largest in the batch. [Schaul et al. 2016, arXiv 1511.05952, 3.3 and 3.4]
@@ -275,7 +275,7 @@ export class PrioritisedReplay implements TransitionSink {
 
   /**
    * The priority for a TD error. A non-finite error, which comes from diverged values and not from a reward, gets the largest priority so
-   * far. Priorities are capped at MAX_PRIORITY_RATIO times the mean priority (or 1, if that is larger), so that one absurd reward cannot
+   * far. Priorities are capped at MAX_PRIORITY_RATIO times the mean priority (or 1, if that is larger), so that one huge reward cannot
    * dominate the buffer.
    */
   #priority(tdError: number): number {

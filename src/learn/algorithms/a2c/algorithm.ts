@@ -23,8 +23,8 @@ import type { Iteration, UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS } from './hyperparameters.ts'
 
 /**
- * A part of a shared rollout is dropped once it is this many iterations old. A2C's updates are small, and about thirty of them pass while a
- * lost message is requested again.
+ * With shared rollouts, each peer collects parts of a rollout and sends them to the others. A part is dropped once it is this many
+ * iterations old. A2C's updates are small, and about thirty of them pass while a lost message is requested again.
  */
 const MAX_PART_LAG = 32
 
@@ -72,7 +72,7 @@ export class A2C implements Algorithm {
     const { rollout, gradient, loss } = this.#worker
     rollout.collect(this.parameters, steps)
     if (!(yield* this.#worker.differentiateInGroup(this.parameters))) this.update.skip(loss.badTerms())
-    // If the loss is not finite, the all-reduce leaves this member's gradient out of the total.
+    // The peers of the group now average their gradients. If this peer's loss is not finite, its gradient is left out of the average.
     const { weight, sums } = yield* this.update.averaged(
       gradient,
       ofPresent(rollout.values, rollout.absent).length,

@@ -20,7 +20,8 @@ export const a2c: AlgorithmDefinition<Hyperparameters> = {
   averagesGradients: true,
   recurrent: true,
   normalisation: 'running',
-  // Measured with 8 peers on CartPole: A2C is about five times as sensitive as PPO to differences between replicas.
+  // Levels of the relative distance between the peers' parameters: one to aim for, and one at which learning suffers. Measured with 8 peers
+  // on CartPole, A2C is about five times as sensitive to this distance as PPO.
   consensus: { target: 0.03, danger: 0.1 },
   widens: 'rollouts',
   statistics: [

@@ -1,4 +1,6 @@
-/** A2C's hyperparameters, with Stable-Baselines3's defaults where it has a counterpart. */
+/**
+ * A2C's hyperparameters, with Stable-Baselines3's defaults where it has a counterpart, except that there are 8 environments instead of 1.
+ */
 import type { Conversions } from '../conversions.ts'
 import type { Counterpart } from '../definition.ts'
 import { COMMON, type DefaultRanges, type HyperparameterRules, SEARCHED, type ValuesOf } from '../rules.ts'

@@ -1,4 +1,6 @@
-/** A3C's hyperparameters: A2C's, for each worker. The optimiser is always RMSprop. */
+/**
+ * A3C's hyperparameters: the number of workers, and A2C's for each worker. There is no `policyLag`, and the optimiser is always RMSprop.
+ */
 import { HYPERPARAMETERS as A2C } from '../a2c/hyperparameters.ts'
 import type { HyperparameterRules, ValuesOf } from '../rules.ts'
 

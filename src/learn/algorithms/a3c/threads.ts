@@ -1,7 +1,7 @@
 /**
- * Runs A3C's workers in their own threads, directly on the learner's parameters. The learner opens a gate for FREE_RUN_MS at a time. While
- * the gate is closed, no worker touches the shared parameters, so the learner can copy, average and replace them. Each thread runs
- * `workFreely`.
+ * Runs A3C's workers in their own threads, directly on the learner's parameters. The learner opens a gate (a flag in shared memory) for
+ * FREE_RUN_MS at a time. While the gate is closed, no worker touches the shared parameters, so the learner can copy, average and replace
+ * them. Each thread runs `workFreely`.
  */
 
 import type { OptimiserState } from '../../../engines/engine.ts'
@@ -49,7 +49,7 @@ export class ThreadedWorkers implements A3CWorkers {
   readonly #gate: Gate
   readonly #learningRate: Float64Array
   readonly #reports: readonly WorkerReport[]
-  /** A word that never changes, so that waiting on it is a plain sleep. */
+  /** A shared integer that never changes, so that waiting on it is a plain sleep. */
   readonly #still = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
   #running: RunningActors | null = null
   /** The steps counted before the run was resumed. */

@@ -63,7 +63,10 @@ export class ApeX implements Algorithm {
   readonly #demonstrated: DemonstratedRows | null
   /** The rows of the batch that come from replay buffers, as opposed to demonstrations. */
   readonly #replayed: ReplayBatch<Actions>
-  /** The current epsilon of each environment. `#ladder` computes them from the hyperparameters. */
+  /**
+   * The current epsilon of each environment. `#ladder` computes Ape-X's fixed epsilons from the hyperparameters; DQN's schedule, if it is
+   * set, overwrites them.
+   */
   readonly #epsilons: Float64Array
   readonly #ladder: () => Float64Array
   readonly #horizonSteps: number
@@ -268,7 +271,7 @@ export class ApeX implements Algorithm {
 
   /**
    * Called after a skipped update. Zeroes the TD errors whose square overflows, so that their transitions are hardly drawn again and one
-   * absurd reward cannot end the run.
+   * huge reward cannot end the run.
    */
   #forgetAbsurd(): void {
     const errors = this.#tdErrors

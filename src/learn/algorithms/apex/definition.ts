@@ -20,7 +20,8 @@ export const apex: AlgorithmDefinition<Hyperparameters> = {
   sharing: { sampled: 'replay', pooled: true, automatic: 'modern' },
   normalisation: 'deferred',
   normalisesWith: 'normaliseBatches',
-  // Assumed to be the same as PPO's.
+  // Levels of the relative distance between the peers' parameters: one to aim for, and one at which learning suffers. They were not
+  // measured for Ape-X, and are assumed to be the same as PPO's.
   consensus: { target: 0.15, danger: 0.5 },
   widens: 'replay',
   statistics: [

@@ -1,7 +1,8 @@
 /**
  * IMPALA [Espeholt et al. 2018, arXiv 1802.01561]. Actors collect rollouts with policies that are a few updates old, and V-trace corrects
  * for that lag. Each rollout gives one optimiser step on policy loss + value loss - entropy bonus. The paper sums its losses over the
- * rollout, whereas these are means; the paper's learning rate must be multiplied by the number of samples to match.
+ * rollout, whereas these are means. Gradients here are therefore smaller by a factor of the number of samples, so the paper's learning
+ * rate, optimiser epsilon and gradient clipping do not carry over unchanged.
  *
  * The network needs the outputs `logits` (or `mean` and `logStd`) and `value`. A rollout more than `maxPolicyLag` updates old is dropped
  * and counted. An update whose loss or gradient is not finite is skipped and reported.

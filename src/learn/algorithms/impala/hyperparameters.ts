@@ -1,4 +1,7 @@
-/** IMPALA's hyperparameters: A2C's and those of V-trace. Losses are means, so learning rates compare with A2C's. */
+/**
+ * IMPALA's hyperparameters: A2C's (without `policyLag`), those of V-trace, and those of the actors' lag. Losses are means over the rollout,
+ * as in A2C, so learning rates are comparable with A2C's.
+ */
 import { HYPERPARAMETERS as A2C } from '../a2c/hyperparameters.ts'
 import type { HyperparameterRules, ValuesOf } from '../rules.ts'
 

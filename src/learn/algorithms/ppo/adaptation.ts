@@ -1,7 +1,7 @@
 /**
  * What PPO adapts between iterations instead of needing tuning: the policy's learning rate, the entropy and novelty bonuses, gamma and
- * lambda. Each is off unless its hyperparameter is set. The adaptation reads only sums over the whole group, so all members adapt
- * identically.
+ * lambda. Each is off unless its hyperparameter is set. In a group of peers that average their gradients, the adaptation reads only sums
+ * over the whole group, so all members adapt identically.
  */
 import type { StateFields } from '../../state.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
@@ -15,7 +15,10 @@ const RATE_CHANGE = { least: 0.6, most: 1.15 }
 /** The decay per iteration of the advantages' running variance. */
 const VARIANCE_DECAY = 0.9
 
-/** A discrete policy's entropy floor starts at this share of its initial entropy. */
+/**
+ * During the first `explorationSteps` steps, an entropy bonus is added while the policy's entropy is below a falling floor. For a discrete
+ * policy, that floor starts at this share of the initial entropy.
+ */
 const DISCRETE_FLOOR = 0.7
 /** The nats per action dimension by which a continuous policy's entropy floor falls during exploration. */
 const CONTINUOUS_FALL = 1
@@ -32,8 +35,8 @@ export interface Observed {
   readonly entropy: number
   readonly steps: number
   /**
-   * Whether an episode terminated, as opposed to being truncated. With normaliseValues, termination at a fixed last step counts as
-   * truncation.
+   * Whether an episode terminated, as opposed to being truncated. With the wrapper normaliseValues, which tracks episode lengths,
+   * termination counts as truncation as long as it always comes at the same step.
    */
   readonly terminated: boolean
   /**
@@ -41,8 +44,8 @@ export interface Observed {
    */
   readonly isUnrewarded: boolean
   /**
-   * Whether the mean return is positive. With negative returns, continuous policies tend to collapse to doing nothing. False while episodes
-   * have a fixed length, because the sign then depends only on the rewards' offset.
+   * Whether the mean return is positive. With negative returns, continuous policies tend to collapse to doing nothing, so they keep their
+   * entropy floor while this is false. False while episodes have a fixed length, because the sign then depends only on the rewards' offset.
    */
   readonly gains: boolean
 }
@@ -100,8 +103,8 @@ export class Adaptation {
   }
 
   /**
-   * The factor of the policy's updates after the replica's first `steps` steps: 0 during the critic's warm-up, then rising to 1 over the
-   * same number of steps.
+   * The factor of the policy's updates after `steps` environment steps: 0 while only the critic learns (`criticWarmupSteps`), then rising
+   * to 1 over the same number of steps.
    */
   warmth(steps: number): number {
     const { criticWarmupSteps: warmUp } = this.#settings
@@ -122,7 +125,7 @@ export class Adaptation {
     this.noveltyWeight = this.#settings.noveltyBonus * rarity * Math.min(1, rateShare)
   }
 
-  /** Adapts after an iteration. `stepsBefore` is the replica's step count when that iteration began. */
+  /** Adapts after an iteration. `stepsBefore` is the number of environment steps that had been learned from when that iteration began. */
   observe({ kl, rateShare, entropy, steps, terminated, isUnrewarded, gains }: Observed, stepsBefore: number): void {
     const { adaptiveKl, explorationSteps } = this.#settings
     this.#hasTerminated ||= terminated

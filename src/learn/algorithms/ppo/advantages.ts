@@ -1,6 +1,6 @@
 /**
- * Computes PPO's advantages and value targets from a collected rollout. Statistics over the whole rollout are summed across a group's
- * members in one all-reduce, so all members normalise and adapt identically.
+ * Computes PPO's advantages and value targets from a collected rollout. In a group of peers that average their gradients, the rollouts'
+ * statistics are summed in one all-reduce, so all members normalise and adapt identically.
  */
 import type { Episodes } from '../../collect/episodes.ts'
 import type { RolloutSource } from '../../collect/rollout.ts'
@@ -36,7 +36,8 @@ export class Advantages {
   }
 
   /**
-   * Fills in the samples' advantages and targets, and returns the measurements over all members' rollouts. `rateShare` is as in `Observed`.
+   * Fills in the samples' advantages and targets, and returns the measurements over all members' rollouts. `rateShare` is the scheduled
+   * learning rate divided by the initial one.
    */
   *estimate(
     { rollout, samples }: PpoSamples<RolloutSource>,
@@ -53,7 +54,8 @@ export class Advantages {
 
     const { returnMean, haveOneReturn } = this.#episodes
     const flags = [rollout.terminates, returnMean !== null, haveOneReturn].map(Number)
-    // Version 0.3.0 sums only the first eight numbers, so a run that it can join must have no further ones.
+    // Peers of version 0.3.0 sum exactly eight numbers here. So further numbers are appended only for features that this version lacks,
+    // whose runs it cannot join anyway.
     const added = [...(novelty ? [rollout.rows * rarityOfRewards(this.#episodes)] : []), ...(trace?.pending ?? [])]
     const own = [rollout.rows, returnMean ?? 0, ...flags, ...powerSums(advantages, absent), ...added]
     const [steps = 0, gain = 0, terminated = 0, ended = 0, unrewarded = 0, ...rest] = inGroup ? yield* summed(own) : own
@@ -63,7 +65,8 @@ export class Advantages {
     trace?.observe(rest)
 
     const unit = popArt?.normalise(samples, steps, rarity > 0) || 1
-    // A rollout without a reward has only the critic's noise for advantages, which must not drown the novelty bonus.
+    // In a rollout without a reward, the advantages are only the critic's noise. Standardising would scale that noise up until it drowns
+    // the novelty bonus, so the variance gets this lower bound while rewards are rare.
     const least = rarity * rarity * unit * unit
     if (this.#settings.normaliseAdvantages === 'running')
       standardiseBy(advantages, spread, (variance) => Math.max(least, adaptation.atLeastRecent(variance)), unit)

@@ -40,7 +40,10 @@ import { TraceLength } from './trace-length.ts'
 /** The updates on a rollout stop early at this multiple of `targetKl`, so the policy may overshoot a little. [Stable-Baselines3] */
 const KL_TOLERANCE = 1.5
 
-/** A part of a shared rollout is dropped once it is this many iterations old. After two, the clip leaves little of its gradient. */
+/**
+ * With shared rollouts, each peer collects parts of a rollout and sends them to the others. A part is dropped once it is this many
+ * iterations old, because by then the policy has moved so far that PPO's clipping leaves little of the part's gradient.
+ */
 const MAX_PART_LAG = 2
 
 /** The factors by which rollouts and minibatches are smaller than configured. */
@@ -63,7 +66,10 @@ export class PPO implements Algorithm {
   readonly #commonSeed: number
   readonly #gradient: Arena
   readonly #policy: PolicyHead
-  /** Returns the sample buffers for rollouts and minibatches shrunk by `shrink`, or for this member's `share` of a group's rollout. */
+  /**
+   * Returns the sample buffers for rollouts and minibatches shrunk by `shrink`, or for this peer's `share` of the rollout of a group that
+   * averages its gradients.
+   */
   readonly #sized: (shrink: Shrink, share: Share | null) => PpoSamples<RolloutSource>
   #at: PpoSamples<RolloutSource>
   /** The shrink factors of the current rollout and of the next one. */
@@ -71,7 +77,7 @@ export class PPO implements Algorithm {
   readonly #loss: PpoLoss
   readonly #coefficients: PpoCoefficients
   readonly #adaptation: Adaptation
-  /** This iteration's `Adaptation.warmth`. */
+  /** This iteration's factor for the policy's updates: 0 while only the critic learns (`criticWarmupSteps`), then rising to 1. */
   #warmth = 1
   /** Null if the policy has the same learning rate as the critic. */
   readonly #policyRate: PolicyRate | null
@@ -110,8 +116,8 @@ export class PPO implements Algorithm {
     this.sharing = SharedRollouts.of(settings, { ...acting, clipped, maxRows: Math.max(batchSize, count), maxLag: MAX_PART_LAG })
     this.actor = own.policyLag === 1 ? new LaggingActor(engine, acting, overlap) : null
     const random = seededRandom(settings.actorSeed, 'minibatches')
-    // With one environment, log-probabilities are computed later in batches, because the kernels round a single row differently and the
-    // first ratios should be exactly 1.
+    // With one environment, log-probabilities are computed later in batches, because the engine rounds differently for a single row than
+    // for a batch, and PPO's probability ratios should be exactly 1 before the first update.
     const source =
       this.sharing ??
       new SizedRollouts({ ...acting, policy: this.#policy, scores: count > 1, actor: this.actor }, own.environments, remaking)
@@ -217,7 +223,8 @@ export class PPO implements Algorithm {
 
   state(fields: StateFields): void {
     const [rollouts, batches] = this.#shrink.now
-    // The field `shrink` has one factor for both rollouts and batches, as earlier releases wrote it. `shrinks` has two.
+    // If rollouts and batches shrink by the same factor, it is saved as `shrink`, the field that earlier releases use. Two different
+    // factors are saved as `shrinks`.
     const name = (fields.restoring ? fields.has('shrink') : rollouts === batches) ? 'shrink' : 'shrinks'
     if (fields.restoring ? fields.has(name) : rollouts !== 1 || batches !== 1) {
       fields.numbers(
@@ -256,8 +263,8 @@ export class PPO implements Algorithm {
   }
 
   /**
-   * The approximate KL from the behaviour policies to this policy, before any update. It is added to the `targetKl` limit, which would
-   * otherwise stop a lagging replica for good.
+   * The approximate KL from the behaviour policies to this policy, before any update. It is added to the `targetKl` limit. Otherwise a peer
+   * whose policy is already that far from the other peers' would stop before every first update, and never catch up.
    */
   #klOfActors(): number {
     let sum = 0
@@ -295,7 +302,10 @@ export class PPO implements Algorithm {
     }
   }
 
-  /** Writes the loss's gradient to `#gradient`, and returns the loss terms. Null if the minibatch has no present agent. */
+  /**
+   * Writes the loss's gradient to `#gradient`, and returns the loss terms. Null if the minibatch is empty, or all its rows are flagged
+   * `absent`.
+   */
   #differentiate(batch: Samples): PpoTerms | null {
     const { network, parameters } = this
     const { observations, masks, memory, advantages, weights, absent = null } = batch

@@ -22,7 +22,8 @@ export const ppo: AlgorithmDefinition<Hyperparameters> = {
   recurrent: true,
   shrinks: true,
   normalisation: 'running',
-  // Measured with 8 peers on CartPole: unaffected up to 0.15, worse beyond 0.25 to 0.3, and no better than one peer from 0.7.
+  // Levels of the relative distance between the peers' parameters: one to aim for, and one at which learning suffers. Measured with 8 peers
+  // on CartPole, learning is unaffected up to 0.15, worse beyond 0.25 to 0.3, and no better than one peer from 0.7.
   consensus: { target: 0.15, danger: 0.5 },
   widens: 'rollouts',
   statistics: [

@@ -1,4 +1,4 @@
-/** PPO's hyperparameters, with Stable-Baselines3's defaults where it has a counterpart. */
+/** PPO's hyperparameters, mostly with Stable-Baselines3's defaults. A rollout's 2,048 steps come from 8 environments instead of 1. */
 import type { Conversions } from '../conversions.ts'
 import type { Counterpart } from '../definition.ts'
 import { COMMON, type DefaultRanges, type HyperparameterRules, SEARCHED, type ValuesOf } from '../rules.ts'

@@ -1,7 +1,7 @@
 /**
  * PPO's whole loss on one minibatch: clipped surrogate + value coefficient * value loss - entropy coefficient * entropy, averaged over the
- * samples of present agents. Its derivatives are written to the network's output gradients, ready for `backward`. [Schulman et al. 2017,
- * arXiv 1707.06347]
+ * samples. Rows flagged `absent`, such as those of an agent that did not take part in the step, are left out. Its derivatives are written
+ * to the network's output gradients, ready for `backward`. [Schulman et al. 2017, arXiv 1707.06347]
  */
 
 import type { EngineNetwork } from '../../../engines/engine.ts'
@@ -48,8 +48,8 @@ export class PpoLoss {
   }
 
   /**
-   * Call this after the network's forward pass over the minibatch, which must have at least one present agent. Writes the output gradients
-   * for the backward pass.
+   * Call this after the network's forward pass over the minibatch, which must have at least one row that is not `absent`. Writes the output
+   * gradients for the backward pass.
    */
   evaluate(batch: Samples, coefficients: PpoCoefficients): PpoTerms {
     if (!batch.absent?.includes(1)) return this.#evaluate(this.#network, this.#policy, batch, coefficients)

@@ -22,8 +22,8 @@ const MOST_STALE_STEPS = 100
 const CREDIT_DECAY = 0.8
 
 /**
- * Rewards count as rare while at least `failedShare` of the episodes have the lowest return, and the other episodes are at least
- * `stepsApart` steps apart.
+ * Rewards count as rare while at least `failedShare` of the episodes have the lowest return, and an episode with a higher return comes on
+ * average at most once in `stepsApart` steps.
  */
 const RARE = { failedShare: 0.5, stepsApart: 1_000 }
 

@@ -7,7 +7,10 @@ import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
  */
 const LOG_STD_RATE = 2
 
-/** The part of the network to which a parameter belongs. An arena's padding reads as 0, so like the value head it is not scaled. */
+/**
+ * The part of the network to which a parameter belongs. VALUE is 0 because the padding between parameters in the engine's buffer (arena)
+ * reads as 0, and must stay unscaled like the value head.
+ */
 const [VALUE, POLICY, LOG_STD] = [0, 1, 2]
 
 export class PolicyRate {
@@ -35,8 +38,8 @@ export class PolicyRate {
   }
 
   /**
-   * Runs `step`, and scales its change to the policy by `warmth` and by the `adapted` factor, if that is not null. Returns the result of
-   * `step`.
+   * Runs `step`, and scales its change to the policy by `warmth` (below 1 during the critic's warm-up). If `adapted` is not null, the
+   * change is also scaled by that factor, or by LOG_STD_RATE for the log standard deviation. Returns the result of `step`.
    */
   scaled(adapted: number | null, warmth: number, step: () => boolean): boolean {
     const factorOf = (owner: number) => (owner === VALUE ? 1 : warmth * (adapted === null ? 1 : owner === LOG_STD ? LOG_STD_RATE : adapted))

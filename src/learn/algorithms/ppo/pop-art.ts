@@ -6,8 +6,8 @@
  *     popArt.count(targets, absent)  // a group pools its normalisers here
  *     popArt.normalise(samples, steps, false)
  *
- * Without the wrapper's option `popArt`, as for a custom model whose last layer is unknown, the wrapper's own statistics are used and no
- * layer changes.
+ * The statistics are kept by the environment wrapper normaliseValues. Without its option `popArt`, as for a custom model whose last layer
+ * is unknown, the wrapper gathers them from the rewards by itself, and no layer changes.
  */
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { ValueNormaliser } from '../../../envs/wrappers/value-normaliser.ts'
@@ -17,8 +17,9 @@ import { ofPresent } from '../../maths/absent.ts'
 import type { Samples } from '../minibatches.ts'
 
 /**
- * The rollouts that the statistics remember besides the newest. Old rewards would leave a growing constant in every value. But between rare
- * rewards, a short memory would scale the critic's own noise up to the size of a reward.
+ * The rollouts that the statistics remember besides the newest. Usually they are few: the mean reward is subtracted from each reward, and
+ * an outdated mean would leave a growing constant in every value. While rewards are rare they are many, because a few rollouts may hold no
+ * reward, and normalising by them would scale the critic's own noise up to the size of a reward.
  */
 const REMEMBERED_ROLLOUTS = { usual: 3, rareRewards: 300 }
 
@@ -26,7 +27,7 @@ export class PopArt {
   readonly #values: ValueNormaliser
   readonly #network: EngineNetwork
   readonly #parameters: Arena
-  /** A buffer for the parameters in canonical order. Empty if no layer is rescaled. */
+  /** A buffer for the parameters in canonical (engine-independent) order. Empty if no layer is rescaled. */
   readonly #room: Float32Array
   #units: ValueUnits
 
@@ -45,7 +46,10 @@ export class PopArt {
     this.#units = values.units()
   }
 
-  /** Records the current units. Call this before a rollout is collected, while all group members have the same statistics. */
+  /**
+   * Records the current units: the mean and standard deviation that convert the critic's outputs to returns. Call this before a rollout is
+   * collected, while all group members have the same statistics.
+   */
   remember(): void {
     this.#units = this.#values.units()
   }

@@ -9,8 +9,8 @@ import { type Dealing, Minibatches, rowsOf, type Samples } from '../minibatches.
 import type { Hyperparameters } from './hyperparameters.ts'
 
 /**
- * The smallest minibatch whose advantages `auto` standardises. In smaller ones the standard deviation is mostly noise, which slows
- * learning.
+ * The smallest minibatch whose advantages are standardised if `normaliseAdvantages` is `auto`. In smaller ones the standard deviation is
+ * mostly noise, which slows learning.
  */
 const NORMALISED_SAMPLES = 64
 
@@ -27,7 +27,10 @@ export interface PpoSamples<Source extends RolloutSource> {
   readonly normalise: boolean
 }
 
-/** How a member's samples are spread over the group's minibatches. The size of the group's whole minibatch decides `normalise`. */
+/**
+ * In a group of peers that average their gradients, how one peer's samples are spread over the group's minibatches. The size of the group's
+ * whole minibatch decides `normalise`.
+ */
 export interface Spread extends Dealing {
   readonly normalise: boolean
 }
@@ -62,8 +65,8 @@ export function samplesOf<Source extends RolloutSource>(
 }
 
 /**
- * Sets the weights of the decoupled loss, which corrects a policy lag. PPO then clips against the policy at the start of the update, and
- * weights each sample by that policy's probability over the actor's. [Hilton et al. 2021, arXiv 2110.00641]
+ * Sets the weights of the decoupled loss, which corrects for a rollout that older parameters collected. PPO then clips against the policy
+ * at the start of the update, and weights each sample by that policy's probability over the actor's. [Hilton et al. 2021, arXiv 2110.00641]
  */
 export function weighSamples({ rollout, samples: { logProbs, weights, tails } }: PpoSamples<RolloutSource>): void {
   if (!weights) return

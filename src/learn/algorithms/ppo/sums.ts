@@ -59,7 +59,7 @@ export function badTerms({ surrogate, valueLoss, entropy }: PpoTerms): string {
   return bad.length === 0 ? 'loss' : bad.map(([name]) => name).join(' and ')
 }
 
-/** The loss terms times `samples`, for summing across group members. Null `terms` give zeros. */
+/** The loss terms times `samples`, for summing across the peers that average their gradients. Null `terms` give zeros. */
 export function weighted(terms: PpoTerms | null, samples: number): Float64Array {
   if (terms === null) return new Float64Array(6)
   const { loss, surrogate, valueLoss, entropy } = terms

@@ -1,11 +1,11 @@
 /**
  * Chooses GAE's lambda from evidence in the rollouts. Where the critic already foresees what an action causes, the TD errors that come
- * later do not depend on that action. The tail of an advantage is what a longer trace adds to it. If the policy gradient of the tails
- * differs from 0 beyond chance, actions have effects that the trace misses, and the trace grows. Otherwise it shrinks, which lowers the
- * variance.
+ * later do not depend on that action. The trace is the span of later TD errors that GAE sums, about 1 / (1 - lambda) steps, and the tail of
+ * an advantage is what a longer trace would add to it. If the policy gradient of the tails differs from 0 beyond chance, actions have
+ * effects that the trace misses, and the trace grows. Otherwise it shrinks, which lowers the variance.
  *
- * The gradient is taken at the policy's outputs and summed over states, so it needs no backward pass. Members of a group add up `pending`,
- * and then choose alike.
+ * The gradient is taken at the policy's outputs and summed over states, so it needs no backward pass. Peers that average their gradients in
+ * a group add up their `pending` sums, and so all choose the same lambda.
  */
 import type { EngineNetwork } from '../../../engines/engine.ts'
 import { exp } from '../../../util/maths.ts'
@@ -59,7 +59,8 @@ export class TraceLength {
     const rows = logProbs.length
     const weights = this.#weights.subarray(0, rows)
     this.#policy.evaluate(actions, weights)
-    // The importance ratio keeps the expected score at 0 after the policy has moved.
+    // Without an effect, the gradient of the log-probability has an expectation of 0 only under the current policy. The importance ratio
+    // keeps that true after updates have moved the policy.
     for (let i = 0; i < rows; i++) weights[i] = absent?.[i] === 1 ? 0 : tails![i]! * exp(weights[i]! - logProbs[i]!)
     this.#policy.backward(actions, weights, 0)
     let first = 0

@@ -4,8 +4,8 @@
  * `q2` and `logTemperature`.
  *
  * The critics, the temperature and, every `actorPeriod` updates, the actor are updated in one optimiser step, all from the parameters
- * before that step. So one optimiser and one replica hold them all. An update whose loss or gradient is not finite is skipped and reported.
- * A transition whose reward is not finite is dropped, and reported as "reward".
+ * before that step. So they share one optimiser and one parameter vector. An update whose loss or gradient is not finite is skipped and
+ * reported. A transition whose reward is not finite is dropped, and reported as "reward".
  */
 
 import type { Arena, Critics, EngineNetwork } from '../../../engines/engine.ts'

@@ -21,7 +21,8 @@ export const sac: AlgorithmDefinition<Hyperparameters> = {
   needsWasm: true,
   // Rewards need no normalising by default, because the entropy coefficient adapts to their scale.
   normalisation: 'deferred',
-  // Assumed to be the same as PPO's. 4 peers on Pendulum are unaffected at 0.1.
+  // Levels of the relative distance between the peers' parameters: one to aim for, and one at which learning suffers. They are assumed to
+  // be the same as PPO's. 4 peers on Pendulum learn unaffected at a distance of 0.1.
   consensus: { target: 0.15, danger: 0.5 },
   widens: 'replay',
   statistics: [

@@ -1,4 +1,4 @@
-/** SAC's hyperparameters, with Stable-Baselines3's defaults except for learningStarts and replayCapacity. */
+/** SAC's hyperparameters, with Stable-Baselines3's defaults except for learningStarts, replayCapacity and orthogonalInit. */
 import { type Conversions, offPolicyConversions, only } from '../conversions.ts'
 import type { Counterpart } from '../definition.ts'
 import { COMMON, type DefaultRanges, type HyperparameterRules, OFF_POLICY, SEARCHED, type ValuesOf } from '../rules.ts'

@@ -1,7 +1,7 @@
 /**
  * Carries one actor's rollouts to the learner: a ring buffer of ROLLOUTS_AHEAD slots in shared memory, with one writer and one reader. A
- * full ring makes its actor wait. All rings of one learner share two words: the next arrival number, and a count of committed rollouts, on
- * which the learner waits.
+ * full ring makes its actor wait. All rings of one learner share two words (32-bit integers accessed with Atomics): the next arrival
+ * number, and a count of committed rollouts, on which the learner waits.
  *
  * A ring's own words are: rollouts written, rollouts read, each slot's arrival number, and each slot's flag for having infos. The infos are
  * in a table after the rollouts, with one entry per row.

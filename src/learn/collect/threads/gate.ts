@@ -1,9 +1,9 @@
 /**
- * Guards an arena that several threads write without a lock. While the gate is closed, no thread is inside, and the owner (the learner) can
- * read and write the arena safely. A thread enters only to take a copy or apply an update, so closing is quick, and a hung environment does
- * not delay it.
+ * Guards an arena (a buffer of parameters) that several threads write without a lock. While the gate is closed, no thread is inside, and
+ * the owner (the learner) can read and write the arena safely. A thread enters only to take a copy or apply an update, so closing is quick,
+ * and a hung environment does not delay it.
  *
- * Words: whether the gate is open, then for each thread whether it is inside.
+ * The shared buffer holds 32-bit words: whether the gate is open, then for each thread whether it is inside.
  */
 import { GATE_PATIENCE_SLEEPS } from '../../limits.ts'
 import { waitWhile } from './waiting.ts'

@@ -1,9 +1,11 @@
 /**
- * Carries policies from the learner to actors, in `actors + 2` arenas (slots) of which one is current. The learner writes only to a slot
- * that is neither current nor held. An actor marks the current slot as held, checks that it is still current, and keeps it for one rollout.
- * Each actor holds at most one slot, so a free one always exists, and a dead actor's slot can be released on its behalf.
+ * Carries policies from the learner to actors, in `actors + 2` shared parameter buffers (slots), of which one is current. The learner
+ * writes only to a slot that is neither current nor held. An actor marks the current slot as held, checks that it is still current, and
+ * keeps it for one rollout. Each actor holds at most one slot, so a free one always exists, and a dead actor's slot can be released on its
+ * behalf.
  *
- * Words: the current slot (-1 before the first), then for each actor the slot that it holds (-1 for none).
+ * The shared buffer begins with 32-bit words: the current slot (-1 before the first), then for each actor the slot that it holds (-1 for
+ * none).
  */
 import type { Arena } from '../../../engines/engine.ts'
 import { waitWhile } from './waiting.ts'

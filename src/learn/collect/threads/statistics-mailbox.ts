@@ -1,7 +1,8 @@
 /**
  * Carries normaliser statistics between the learner and one actor thread. The two take turns, so neither waits and no lock outlives a
- * crash. The actor writes the samples that its normalisers have seen since its last turn, and its oldest pending warning about an absurd
- * value. The learner adds those samples to its own normalisers, and writes back the totals with which the actor normalises.
+ * crash. The actor writes the samples that its normalisers have seen since its last turn, and its oldest pending warning about an
+ * observation or reward that is far outside its usual range. The learner adds those samples to its own normalisers, and writes back the
+ * totals with which the actor normalises.
  */
 import type { Moments, RunningMoments } from '../../../envs/wrappers/moments.ts'
 

@@ -1,5 +1,6 @@
 /**
- * Waits on a shared word with a short spin and then a sleep. This blocks the thread, so never use it where an event loop must keep running.
+ * Waits on a word (a 32-bit integer) in shared memory with a short spin and then a sleep. This blocks the thread, so never use it where an
+ * event loop must keep running.
  */
 import { SLEEP_MS, SPINS_BEFORE_SLEEP } from '../../limits.ts'
 

@@ -8,22 +8,22 @@ import type { Random } from '../../../ports/random.ts'
 export type Actions = Int32Array | Float32Array
 
 export interface PolicyHead {
-  /** Always true: the sampling distribution is the policy that is learned. */
+  /** Always true: sampling from this head is the policy that is learned, not just a way to explore. Compare `ActingHead.samples`. */
   readonly samples: true
   /** Elements of one action. */
   readonly width: number
   /** An array for `rows` actions. */
   allocate(rows: number): Actions
-  /** One action per row of the last forward into `actions`. */
+  /** Samples one action per row of the last forward pass into `actions`. */
   sample(random: Random, actions: Actions): void
-  /** The most probable action per row of the last forward into `actions`. */
+  /** Writes the most probable action per row of the last forward pass into `actions`. */
   greedy(actions: Actions): void
   /**
    * The actions that the environment receives: `actions` itself, or a copy with continuous values clipped to their bounds, which the next
    * call overwrites.
    */
   executable(actions: Actions): Actions
-  /** Log-probabilities of `actions` under the last forward into `logProbs` [n]; returns the mean entropy in nats. */
+  /** Writes the log-probabilities of `actions` under the last forward pass into `logProbs` [n]; returns the mean entropy in nats. */
   evaluate(actions: Actions, logProbs: Float32Array): number
   /** Writes the output gradients for the last `evaluate`: from dL/d(log-probability) [n] and dL/d(entropy) of each sample. */
   backward(actions: Actions, dLogProbs: Float32Array, dEntropy: number): void
