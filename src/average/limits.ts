@@ -1,4 +1,11 @@
-/** Limits of parameter averaging, each with its unit and the reason for its value. A "mix" is one averaging step. */
+/**
+ * Limits of parameter averaging, each with its unit and the reason for its value.
+ *
+ * A "mix" is one averaging step, and a "replica" is one peer's copy of the parameters. A "sketch" is a short random projection of a
+ * replica, from which distances can be estimated; every heartbeat carries one. The "consensus distance" is the root mean square distance of
+ * the replicas from their mean. A received replica's difference from this peer's is scaled down to at most the "clip radius", and the "clip
+ * factor" is that scale (1 if nothing is clipped).
+ */
 
 import type { ConsensusLevels } from '../ports/learner.ts'
 
@@ -17,8 +24,8 @@ export const BROADCAST_PEERS = 8
 export const MOST_BROADCAST_PEERS = 27
 
 /**
- * The largest swarm in which missing heartbeats reveal a lost peer within half a minute. Every partner rule except `groups` relies on
- * heartbeats alone for that.
+ * The largest swarm in which missing heartbeats reveal a lost peer within half a minute. Only the partner rule `groups` (small partner sets
+ * that change regularly) has another way to notice the loss.
  */
 export const MOST_PEERS_WITHOUT_GROUPS = 200
 
@@ -37,9 +44,9 @@ export const ROUNDS_OF_GROUP = 3
 export const OUTLIER_RATIO = 3
 
 /**
- * A source peer's snapshot is implausible if its distance from the swarm's median exceeds this multiple of both the swarm's spread and the
- * swarm's distance from the initial weights. The margin is needed because heartbeats are up to four seconds older than the snapshot, and in
- * that time a young swarm can double its distance from the initial weights.
+ * The snapshot that a joining peer receives from its source peer is implausible if its distance from the swarm's median exceeds this
+ * multiple of both the swarm's spread and the swarm's distance from the initial weights. The margin is needed because heartbeats are up to
+ * four seconds older than the snapshot, and in that time a young swarm can double its distance from the initial weights.
  */
 export const FAR_RATIO = 3
 
@@ -94,17 +101,18 @@ export const MAX_PLACE_STRIDE = 32
  * steps ago. It counts as merely slow if, since then, it took part in at most the fraction LATE_PACE of this peer's averaging steps, and
  * advanced along this peer's past trajectory by at least the fraction LATE_WAY of those steps.
  *
- * A peer that is less than four times slower is rarely far at all. Noise shifts the nearest point of the trajectory by up to 25 steps. A
- * peer that falls steadily further behind still advances by 0.35. A replayed snapshot appears to advance by at most 0.25, as the oldest
- * points are discarded.
+ * LATE_PACE is a quarter because a peer that is less than four times slower is rarely far at all. LATE_MIXES must be well above 25, because
+ * noise shifts the nearest point of the trajectory by up to that many steps. LATE_WAY lies between two cases. An honest peer that falls
+ * steadily further behind still advances by 0.35 of the steps. An attacker that repeats one old snapshot appears to advance by at most 0.25
+ * of them, because the oldest points of the trajectory are discarded.
  */
 export const LATE_MIXES = 64
 export const LATE_PACE = 0.25
 export const LATE_WAY = 0.3
 
 /**
- * A far peer also counts as slow rather than dishonest if its distance has shrunk to this fraction of its earlier distance. Even a slow
- * peer that is held back by its own clip radius closes a fifth of the gap in each averaging step.
+ * A far peer also counts as slow rather than dishonest if it sends rarely (LATE_PACE) and its distance has shrunk to this fraction of its
+ * earlier distance. Even a slow peer that is held back by its own clip radius closes a fifth of the gap in each averaging step.
  */
 export const NEARER = 0.9
 
@@ -135,8 +143,8 @@ export const CLIP_PATIENCE_AUTHORS = 2
 export const MAX_CLIP_BOOST = 1_024
 
 /**
- * The fraction of the votes that a trimmed mean drops at each end. It tolerates a swarm in which a fifth of the peers are hostile, with a
- * margin for one hostile vote among four.
+ * The fraction of the votes that a trimmed mean drops at each end. A vote is one peer's value for a coordinate. A quarter tolerates a swarm
+ * in which a fifth of the peers are hostile, and still drops one hostile vote if there are only four votes.
  */
 export const TRIMMED_SHARE = 0.25
 
@@ -150,18 +158,23 @@ export const CONTROL_GAIN = 0.5
 export const CONTROL_MAX_STEP = 1.5
 
 /**
- * The largest gap in round numbers that a newly arrived peer closes one round at a time; beyond it, the peer jumps. Peers that start
- * together can be this far apart, and if two of them both jumped they would only swap round numbers.
+ * Peers align their round numbers in order to compute the same partners. A newly arrived peer closes a gap of up to this many rounds by one
+ * per round, and otherwise jumps straight to the others' number. Peers that start together can be this far apart, and if two of them both
+ * jumped they would only swap round numbers.
  */
 export const FAR_SHIFT = 8
 
 /**
- * The largest factor by which the learning-rate multiplier rises per averaging step. Peers that join only briefly thus raise it by a
- * quarter, and doubling it takes four steps. A limit of 1.1 costs A2C with 8 peers 2k of its 13k steps on CartPole.
+ * The largest factor by which the learning-rate multiplier rises per averaging step. The multiplier grows with the number of peers. Peers
+ * that stay for only one step thus raise it by at most a quarter, and doubling it takes four steps. A slower rise of 1.1 costs A2C with 8
+ * peers 2,000 of the 13,000 steps that it needs on CartPole.
  */
 export const RATE_RISE = 1.25
 
-/** The consensus levels for algorithms that were not measured. They are those of A2C, the most sensitive algorithm that was. */
+/**
+ * The target for the relative consensus distance, and the level at which learning suffers, for algorithms that were not measured. They are
+ * those of A2C, the most sensitive algorithm that was.
+ */
 export const OTHER_CONSENSUS_LEVELS: ConsensusLevels = { target: 0.03, danger: 0.1 }
 
 /**

@@ -1,7 +1,8 @@
 /**
- * Adapts the averaging period to how far the replicas are apart. The measure is the relative consensus distance just before an averaging
- * step, which grows with the period. Below the target distance, rounds become less frequent, which saves bandwidth; above it, they become
- * more frequent. Beyond the danger level, learning suffers. Each algorithm's definition gives both levels.
+ * Adapts the averaging period to how far the replicas are apart. The measure is the relative consensus distance: the replicas' root mean
+ * square distance from their mean, relative to the size of that mean. It is taken just before an averaging step, and grows with the period.
+ * Below the target distance, rounds become less frequent, which saves bandwidth; above it, they become more frequent. Beyond the danger
+ * level, learning suffers. Each algorithm's definition gives both levels.
  */
 
 import { findAlgorithm } from '../learn/algorithms/registry.ts'

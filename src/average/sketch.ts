@@ -71,8 +71,8 @@ export class Sketcher {
 
 /**
  * Estimates the consensus distance, which is the root mean square of (x_i - mean) over `dimension` parameters and all peers. It needs at
- * least one sketch [SKETCH_BUCKETS]. Sketches far from the coordinate-wise median (OUTLIER_RATIO) are ignored, so that fake peers cannot
- * distort the estimate.
+ * least one sketch [SKETCH_BUCKETS]. Sketches far from the coordinate-wise median (by more than OUTLIER_RATIO times the median distance)
+ * are ignored, so that fake peers cannot distort the estimate.
  */
 export function consensusDistance(sketches: readonly Float32Array[], dimension: number): number {
   const kept = withoutOutliers(sketches)

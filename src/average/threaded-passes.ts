@@ -14,7 +14,10 @@ import { squaredDistance } from './distance.ts'
 import { averagedMoments, type MixedMoments } from './moments.ts'
 import { type OuterSettings, outerStep } from './outer.ts'
 
-/** A cloneable description of a codec, from which a helper thread can build it. */
+/**
+ * A cloneable description of a codec, from which a helper thread can build it. If the codec sends only some coordinates, `draw` selects
+ * them.
+ */
 export interface CodecUse {
   readonly name: string
   readonly model: CodecModel
@@ -106,7 +109,7 @@ export function inspectPayload(
   return { parameters, norm: normOf(parameters), moments }
 }
 
-/** `averagedMoments` in a helper thread. */
+/** Runs `averagedMoments`, which returns how averaging with `others` changes this peer's optimiser moments. */
 export const momentsPass: Pass<
   {
     readonly codec: { readonly name: string; readonly model: CodecModel }
@@ -159,7 +162,7 @@ export const addPass: Pass<{ readonly to: Float32Array; readonly delta: Float32A
   },
 }
 
-/** Runs `outerStep` on copies, and returns the corrected delta and the next velocity. */
+/** Runs `outerStep` (momentum across averaging steps) on copies, and returns the corrected delta and the next velocity. */
 export const outerPass: Pass<
   {
     readonly settings: OuterSettings

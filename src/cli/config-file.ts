@@ -21,7 +21,10 @@ function withIndentedDicts(text: string): string {
 
 export interface ConfigFile extends Origin {
   readonly values: unknown
-  /** The names of the schedules' final values that `--dry-run` derived, as opposed to those that the user gave. */
+  /**
+   * A settings file may be the saved output of `--dry-run`. These are the names of the schedules' final values, such as the final learning
+   * rate, that `--dry-run` derived and the user did not give.
+   */
   readonly scaled: readonly string[]
 }
 

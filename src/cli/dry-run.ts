@@ -1,6 +1,6 @@
 /**
- * The output of `--dry-run`: how the peers would cooperate and why, the manifest as far as it is known before the weights are initialised,
- * this peer's settings, and which of them are derived.
+ * The output of `--dry-run`: how the peers would cooperate and why, the manifest (the settings that all peers of a run share) as far as it
+ * is known before the weights are initialised, this peer's settings, and which of them are derived.
  */
 
 import { stringify } from 'yaml'

@@ -10,8 +10,8 @@ export const UNSOLVED = 4
 const STOPPED_BY_WATCHDOG = 75
 
 /**
- * The error codes that give BAD_USAGE. The request is impossible, which is known before training starts and is fixed by changing the
- * request.
+ * The error codes that give BAD_USAGE. Each means that the command asks for something impossible, so the user must change the command or
+ * the files that it names.
  */
 const USAGE_CODES = [
   'usage',

@@ -1,13 +1,13 @@
 /**
- * The hint that `start` prints about idle cores. If updates take most of the time, one peer cannot use many cores, but several peers that
- * average gradients or use rounds can.
+ * The hint that `start` prints about idle cores. If updates take most of the time, one peer cannot use many cores, but several peers on the
+ * same machine can, if they average their gradients or train in synchronous rounds.
  */
 import type { PeerStatus } from '../observe/events.ts'
 import type { MachineReason } from '../ports/machine.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { MAX_GROUP_PEERS } from '../wire/group/messages.ts'
 
-/** The reasons for a machine plan that mean that the environments need no more cores. */
+/** `machine.reason` says what limits the speed of collecting steps. With these reasons, more cores for the environments would not help. */
 const UPDATES_LIMIT: readonly MachineReason[] = ['unmeasured', 'fast_steps', 'updates']
 
 /** With any of these flags, the user has already decided how many peers run where. */

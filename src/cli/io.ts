@@ -37,7 +37,10 @@ export function sshOptions({ env, err }: Io): SshOptions {
   return { command: env.GRAPEVINE_SSH, interactive: err.isTerminal }
 }
 
-/** `takeOver` is called when a signal listener is added, so that grapevine.cjs removes its own handlers. */
+/**
+ * The start script grapevine.cjs handles signals until a command does. `takeOver` is called when a signal listener is added, and makes that
+ * script remove its handlers.
+ */
 export function processIo(takeOver: () => void): Io {
   let dropped = 0
   const output = (stream: NodeJS.WriteStream): Output => ({

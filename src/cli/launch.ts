@@ -45,7 +45,7 @@ const DETACH_NEEDS_HOSTS =
 interface LaunchContext extends Context {
   /** Wraps the creation of the daemon, for a caller that checks the settings or listens to the daemon. */
   readonly around?: (create: CreateDaemon) => CreateDaemon
-  /** True if the caller produces the result of a search itself. */
+  /** True if the caller itself chooses and exports the winner of a hyperparameter search (`--search`). */
   readonly concludes?: true
 }
 
@@ -70,7 +70,8 @@ async function resolveAndRun(
   )
   const hasHosts = (typed.hosts ?? valueIn(file?.values, 'hosts')) !== undefined
   if (flags.detach && !hasHosts) faults.push({ code: 'usage', message: DETACH_NEEDS_HOSTS })
-  // A detaching launcher only observes. If it trained, it could reach the goal and stop its hosts before it detaches.
+  // With --detach, this process starts peers on --hosts and then exits, so it only observes. If it trained, it could reach the goal of
+  // --until and stop those peers before it detaches.
   const onLine: typeof typed = flags.detach && hasHosts ? { ...typed, observe: true } : typed
   const env = onLine.env ?? valueIn(file?.values, 'env')
   const options = earlyOptions([valueIn(file?.values, 'set'), onLine.set])
@@ -89,7 +90,7 @@ async function resolveAndRun(
     flags: own === null ? given : withEnvironment(creates, given, own.id),
     typed: { ...flags.settings, config: flags.config ?? undefined, env, network, detach: flags.detach || undefined },
     file: own === null ? file : withoutEnvironment(file),
-    // An environment that other peers can find by its id needs no module.
+    // A plain Gymnasium id is not listed as a custom module, because other peers can create that environment from its id alone.
     modules: own === null || (creates && isKnownTask(own.module) && !needsTyping(options)) ? [] : [own.module],
     networkModule,
     program,
@@ -100,12 +101,13 @@ async function resolveAndRun(
   })
   // Set the priority now, because threads inherit it when they start.
   if (resolved.nice !== null && !flags.dryRun) setPriority(resolved.nice)
-  // This thread is idle while a Python environment is surveyed, and that environment's steps are already timed, so load the daemon
-  // meanwhile.
+  // `withSurvey` tries the environment with a few random steps. For a Python environment this thread only waits for that, so it loads the
+  // daemon meanwhile. The loading cannot distort the step time, which was measured when the environment was loaded.
   const loadsMeanwhile = !flags.dryRun && own !== null && sourceOf(own.id).inPython
   const [surveyed] = await Promise.all([withSurvey(resolved), loadsMeanwhile && prepare(creates && resolved.modules.length > 0)])
   const planned = await withOwnNetwork(await withInitialPolicy(surveyed), tryNetwork)
-  // At a rendezvous, timing waits until the creator is known, because only the creator's machine is timed.
+  // With --rendezvous, all machines run the same command, and one of them later becomes the run's creator. Only the creator times the
+  // environment, so the timing waits until then.
   const settings = planned.rendezvous === undefined || flags.dryRun ? await withTimes(planned, timeTask) : planned
   if (flags.dryRun) {
     const { dryRun } = await import('./dry-run.ts')
@@ -119,8 +121,8 @@ async function resolveAndRun(
 }
 
 /**
- * Claims the data folder for a start without hosts, if a folder that it uses has hosts. That folder is in use while they train, and their
- * results are fetched. Returns null if no such folder is involved.
+ * For a command without --hosts whose data folder or --init-from folder once launched peers on hosts. Locks the data folder, which counts
+ * as in use while those peers still train, and fetches their results. Returns null if no such folder is involved, and with --rendezvous.
  */
 async function claimBesideHosts(settings: PeerSettings, io: Io): Promise<Pick<RunOptions, 'folder' | 'warnings'> | null> {
   const { dataDir, initFrom, rendezvous } = settings
@@ -132,8 +134,8 @@ async function claimBesideHosts(settings: PeerSettings, io: Io): Promise<Pick<Ru
 }
 
 /**
- * Loads what every daemon needs. `withThread` also starts the learner thread, which is possible only if the environment's description is
- * final, because a thread inherits it at its start.
+ * Loads what every daemon needs. `withThread` also starts the learner thread, which gets a copy of the environment's description when it
+ * starts. So pass true only if that description will not change.
  */
 async function prepare(withThread: boolean): Promise<void> {
   await loadDaemon()

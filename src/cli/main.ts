@@ -37,7 +37,10 @@ import { takeNpmFlags } from './typed/npm-flags.ts'
 import { restoreValues } from './typed/values.ts'
 import { unknownFlag } from './unknown-flag.ts'
 
-/** Resolves with the exit code. For `takeOver`, see `processIo`. */
+/**
+ * Resolves with the exit code. `takeOver` removes the signal handlers of the start script grapevine.cjs, and is called when a command
+ * installs its own.
+ */
 export async function main(argv: readonly string[], takeOver: () => void): Promise<number> {
   const code = await run(argv, processIo(takeOver))
   // The command is over, so a signal now only ends the process.

@@ -10,11 +10,11 @@ import { commandLine } from '../util/shell/command.ts'
 
 /**
  * Loads and registers the module, or returns null if `env` does not name one. The environment is first created and reset once, in a thread
- * or a Python process, so that problems are reported before anything starts. Throws `environment_module`, or an error of the bridge's
- * `describe`.
+ * or a Python process, so that problems are reported before anything starts. Throws `environment_module`, or the error with which the
+ * Python process failed to describe the environment.
  *
- * `options` come from `--set env.NAME`. `isNew` says whether a run will be created. An existing run may train as a single agent in an
- * environment that is not valid as a game.
+ * `options` come from `--set env.NAME`. `isNew` says whether a run will be created. If not, a module that is invalid as a two-player game
+ * is tried again as a single-agent environment, because runs created by older versions train it that way.
  */
 export async function ownEnvironment(
   env: unknown,

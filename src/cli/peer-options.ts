@@ -41,7 +41,7 @@ export function addPeerOptions(command: Command, creates: boolean): void {
   for (const [name, row] of Object.entries(FLAGS))
     if (creates || !(name in RUN_FLAGS || row.startOnly)) command.addOption(optionOf(name, row))
   addHelpAll(command, COMMON)
-  // Commander would stop at the first fault.
+  // Let unknown flags and excess arguments through for `readWords` to collect, because commander would stop at the first one.
   command.allowUnknownOption().allowExcessArguments()
 }
 

@@ -1,6 +1,7 @@
 /**
  * Shows a daemon's events: as JSON lines for a program, as a live line that updates on a terminal, or as a plain line every 5 s elsewhere.
- * A launcher's table is drawn above the live line. Log lines also go through here, so that they do not collide with the live line.
+ * With `--hosts`, a table of the launched peers is drawn above the live line. Log lines also go through here, so that they do not collide
+ * with the live line.
  */
 
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
@@ -80,7 +81,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
     const status = options.status()
     return status === null ? undefined : namesIn(status)(peer)
   }
-  /** Whether the event only says that a peer has arrived, which a launcher's table already shows. */
+  /** Whether the event only says that a peer has arrived, which the table of launched peers already shows. */
   const isInTable = (event: PeerEvent) =>
     (event.event === 'served' || (event.event === 'peer' && event.state === 'alive')) && (options.launched?.().length ?? 0) > 0
   const showProgress = () => {

@@ -35,7 +35,8 @@ export function withProgram(message: string, program: string): string {
 export function programWords({ env, shell, launcher, node, cwd }: Started): string {
   if (env.GRAPEVINE_COMMAND !== undefined) return env.GRAPEVINE_COMMAND
   const onWindows = shell !== 'sh'
-  // PowerShell prefers npm's .ps1 files, which 5.1 refuses to run by default; the older npm.ps1 also drops the `--`.
+  // PowerShell prefers npm's .ps1 files, which its version 5.1 refuses to run by default, and older versions of npm.ps1 also drop the `--`.
+  // So name npm.cmd.
   if (isThroughNpm(env)) return `${onWindows && shell !== 'git-bash' ? 'npm.cmd' : 'npm'} run grapevine --`
   // What `npx` or `npm exec` put into PATH is gone when the line is pasted.
   const path = env.npm_command === 'exec' ? [] : (env.PATH ?? env.Path ?? '').split(delimiter)

@@ -1,7 +1,7 @@
 /**
  * Runs one daemon in the foreground from start to exit, and shows its events. A signal makes it exit within 2 s, and a second signal at
- * once. Ctrl-C first stops the launched peers, and gets extra time for that; after any other signal they keep running. `runDaemon` returns
- * the exit code, and throws errors that occur before the daemon can report them itself.
+ * once. Ctrl-C first stops the peers that were launched with `--hosts`, and gets extra time for that; after any other signal they keep
+ * running. `runDaemon` returns the exit code, and throws errors that occur before the daemon can report them itself.
  */
 
 import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
@@ -33,7 +33,7 @@ export interface RunOptions {
   readonly version: string
   /** The shell command that starts this program. */
   readonly program: string
-  /** True if the caller produces the result of a search itself. */
+  /** True if the caller itself chooses and exports the winner of a hyperparameter search (`--search`). */
   readonly concludes?: boolean | undefined
   /** If true, exit once the launched peers are training. */
   readonly detach?: boolean
@@ -87,7 +87,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
     presenter.event({ event: 'stopped', reason: 'interrupted', steps: statusOf(daemon)?.steps ?? 0 })
     io.exit(DONE)
   }
-  /** In a search, the JSON `stopped` event is held back here, so that the search's result is printed before it. */
+  /** In a hyperparameter search, the JSON `stopped` event is held back here, so that the search's result is printed before it. */
   const search: { status?: PeerStatus; stopped?: Extract<PeerEvent, { event: 'stopped' }> } = {}
   const releases = [
     () => presenter.close(),
@@ -170,8 +170,8 @@ async function live(daemon: ReturnType<CreateDaemon>, until: Until, leaving: Abo
 }
 
 /**
- * The invite token for the line to paste, or null if it carries no more than an address. It is printed even if the output is piped, because
- * peers are often run under nohup and tee.
+ * The invite token for the printed `join` command. Null if the token has neither the run's secret nor a swarm key, because an address then
+ * serves as well. It is printed even if the output is piped, because peers are often run under nohup and tee.
  */
 function tokenToPaste({ invitation = null }: PeerDaemon): string | null {
   if (invitation === null) return null

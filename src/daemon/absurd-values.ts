@@ -1,4 +1,4 @@
-/** Warns of the absurd rewards and observations that the wrapper screenOutliers replaced. */
+/** Warns of rewards and observations that lay so far outside all earlier values that the wrapper screenOutliers replaced them. */
 import { peerLabel } from '../observe/format.ts'
 import type { Learner } from '../ports/learner.ts'
 import type { Running } from './running.ts'

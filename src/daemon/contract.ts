@@ -1,4 +1,7 @@
-/** What the command line, the launcher and the library see of a daemon. */
+/**
+ * What the command line, the launcher and the library see of a daemon. The launcher is the part of `start --hosts` that starts peers on
+ * other machines. Whichever of the three creates the daemon is its "owner".
+ */
 
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import type { DataFolder } from '../platform/node/data-folder.ts'
@@ -24,9 +27,12 @@ export interface PeerDaemon {
   readonly finished: Promise<{ readonly reason: string }>
   /** The folder in use; null before it is open. */
   readonly dataDir: string | null
-  /** The name of the file in the data folder that `set_attr` writes. Available once there is a run. */
+  /**
+   * The name of the file in the data folder through which a Python callback's `set_attr` calls reach the environments. Available once there
+   * is a run.
+   */
   readonly attributesName?: string | undefined
-  /** The number of `set_attr` calls that the status's training returns take into account. */
+  /** The number of `set_attr` and `env_method` calls seen so far. The status's returns leave out episodes from before the last change. */
   readonly attributeCalls?: number | undefined
   /** The dashboard, or null if there is none. */
   readonly dashboard: Dashboard | null

@@ -1,15 +1,23 @@
-/** Follows what a callback changes in the environment with `set_attr` and `env_method`, so that earlier episodes no longer count. */
+/**
+ * A Python callback can change the environment during training with `set_attr` and `env_method`, as in a curriculum. Those calls are
+ * written to a file. This watches the file and reports each change, so that the daemon can drop earlier episodes from its mean return.
+ */
 import { unwatchFile, watchFile } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 
 /** The polling interval of the file, in milliseconds. Callbacks run up to four times a second. */
 const LOOK_EVERY_MS = 100
 
-/** By name, the number of calls so far and the last value (the bridge's attributes.py). A method's name ends with `()`. */
+/**
+ * The file's contents, as attributes.py of the Python bridge writes them: for each attribute or method, the number of calls so far and the
+ * last value. A method's name ends with `()`.
+ */
 type Stored = Readonly<Record<string, readonly [calls: number, value: unknown]>>
 
 export class CurriculumWatch {
-  /** The number of calls that the figures of training take into account. */
+  /**
+   * The number of calls in the file. It rises only after `changed` has finished, so the training statistics already reflect these calls.
+   */
   calls = 0
   #content: string | null = null
   #turn = Promise.resolve()
@@ -28,7 +36,7 @@ export class CurriculumWatch {
     unwatchFile(this.#path, this.#look)
   }
 
-  /** A damaged file is reported by the workers that read it, and a failed learner by the daemon. */
+  /** Errors are ignored here, because the environment workers report a damaged file, and the daemon reports a failed learner. */
   readonly #look = (): void => {
     this.#turn = this.#turn.then(() => this.#read()).catch(() => undefined)
   }

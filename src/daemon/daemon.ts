@@ -87,14 +87,14 @@ class Daemon implements PeerDaemon {
   #invite: (() => string) | null = null
   #peer: Peer | null = null
   #kernels: Pick<PeerStatus, 'kernels'> = {}
-  /** The launched peers that the data folder listed at the start. */
+  /** The peers launched with `--hosts`, as the data folder listed them at the start. */
   #launched: readonly HostRow[] = []
   #ports: Opened['ports'] | null = null
   #summariser: Summariser | null = null
   #curriculum: CurriculumWatch | null = null
 
   readonly #emit = (event: PeerEvent) => {
-    // Once the folder is lost, every write fails. The error has already reported that, so drop the warnings.
+    // Once another daemon has taken over the data folder, every write fails. An error event has already said so, so drop the warnings.
     if (event.event === 'warning' && isFolderLost(this.#life.failure?.error)) return
     this.#listeners.tell(event)
   }

@@ -1,7 +1,7 @@
 /**
- * `--demonstrations` in a daemon. The creator of a run validates them before its learner is built, and trains the initial policy by
- * behaviour cloning before anyone can join. It keeps a copy in its data folder, which an off-policy learner reloads after a resume. Fails
- * with `demonstrations`.
+ * `--demonstrations` in a daemon. The creator of a run validates the demonstrations before its learner is built, and trains the initial
+ * policy by behaviour cloning before anyone can join. It keeps a copy in its data folder, which an off-policy learner reloads after a
+ * resume. Fails with `demonstrations`.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
@@ -56,7 +56,10 @@ export class Demonstrations {
     this.#context = context
   }
 
-  /** Implements `PeerPorts.withDemonstrations`. */
+  /**
+   * Validates the demonstrations, and adds them to the learner's settings if its batches include them. `run` is the id of an existing run,
+   * or null while one is being created. Implements `PeerPorts.withDemonstrations`.
+   */
   readonly forLearner = async (settings: LearnerSettings, run: string | null): Promise<LearnerSettings> => {
     const source = this.#context.settings.demonstrations
     const replays = Number(settings.algorithm.hyperparameters.demonstrationShare) > 0
@@ -68,7 +71,7 @@ export class Demonstrations {
       if (bytes === null) return settings
       const spaces = spacesOf(settings)
       const warn = (text: string) => this.#context.warn('demonstrations', `In the demonstrations, ${text}.`)
-      // Runs of 0.3.0 may have kept more episodes than new ones accept.
+      // An existing run has no limit on episodes, because version 0.3.0 accepted more of them than a new run does.
       const options = run === null ? { warn, isReplayed: replays } : { maxEpisodes: Number.POSITIVE_INFINITY }
       const episodes = readEpisodes(decodeNpz(bytes, MAX_FILE_BYTES), spaces, elementsOf(settings.network.input), options)
       const { lacksRewards } = episodes[0]!

@@ -38,7 +38,8 @@ export function warnOfEnvironment(
     warn('outside_bounds', farOutsideText(outside, normalised))
   }
   if (differs === 'state' && manifest.algorithm.hyperparameters.environments !== 1) warn('shared_state', sharedStateText(id))
-  // Running statistics make the episodes of a deterministic environment differ.
+  // No warning if wrappers inside the environment keep running statistics (`unsaved`), because those make episodes differ even in a
+  // deterministic environment.
   if (identical && differs !== 'state' && !environment.unsaved?.length && manifest.algorithm.hyperparameters.environments !== 1)
     warn('identical_episodes', identicalEpisodesText(id))
   if (differs === 'unseeded' && settings.deterministic)

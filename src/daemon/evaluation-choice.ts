@@ -1,4 +1,6 @@
-/** Decides whether a daemon evaluates its policy, and whether it may play baselines. */
+/**
+ * Decides whether a daemon evaluates its policy, and whether it may also play the baselines (random and constant actions) for comparison.
+ */
 import { hasIndex } from '../envs/indexed.ts'
 import { sourceOf } from '../envs/source.ts'
 import { trainedInstances } from '../learn/collect/instances.ts'
@@ -12,7 +14,10 @@ import { GrapevineError } from '../util/errors.ts'
 
 const REAL_SYSTEM = 'an environment with a single instance or with {index} may be a real system'
 
-/** The evaluations of this peer, or why it has none. Throws `usage` if the run's end needs evaluations that the user has not allowed. */
+/**
+ * The evaluations of this peer, or why it has none. Throws `usage` if `--until plateau` needs evaluations of an environment that may be a
+ * real system, and the user has not allowed them with `--eval-every`.
+ */
 export function evaluationOf(run: Run, settings: PeerSettings, self: PeerId): EvaluationChoice | string {
   const { manifest, environment, joined } = run
   const { evalEvery: everySteps, observe, until } = settings

@@ -1,4 +1,7 @@
-/** The records that were fetched from launched peers, and their curves on the time axis of another record of the run. */
+/**
+ * Loads the records (curves and events) that were fetched from the peers launched with `--hosts`, and puts their return curves on the time
+ * axis of another record of the run.
+ */
 
 import type { Past } from '../observe/dashboard/history.ts'
 import { RunRecord } from '../observe/reports/run-record.ts'
@@ -23,8 +26,8 @@ export async function loadHostRecords(storage: Storage, run: string): Promise<Pe
 }
 
 /**
- * Adds the return curves of `others` to the record `into`, on that record's time axis. That axis does not advance between daemon starts,
- * but it continues past the end of the last one for as long as the others kept training.
+ * Adds the return curves of `others` to the record `into`, on that record's time axis. That axis counts only the time in which the record's
+ * daemon was running. After the daemon's last stop, it continues for as long as the others kept training.
  */
 export function addCurves(into: Pick<PeerRecord, 'record' | 'clockAheadSeconds'>, others: readonly PeerRecord[]): void {
   const { lives, peers } = into.record

@@ -28,7 +28,7 @@ export function watchActors(
   emit: (event: PeerEvent) => void,
 ): () => void {
   const id = algorithmOf(manifest)
-  // For such a module, `--actors` sets the number of its worker threads, so it does have an effect.
+  // If a custom environment's instances run in worker threads, `--actors` sets the number of those threads, so it does have an effect.
   const areWorkers = environment?.inThreads !== undefined && environment.makeVector === undefined
   if (actors > 0 && !areWorkers && findAlgorithm(id)?.loadActor === undefined) {
     const message = `${id} steps its environments in the learner's own thread; ${flag('actors', actors)} changes nothing.`
@@ -77,10 +77,10 @@ interface Compared {
 export function watchReturns({ learner, manifest }: Pick<Run, 'learner' | 'manifest'>, { status, on, emit, clock }: Compared): () => void {
   const settings = manifest.algorithm?.hyperparameters ?? {}
   const hasEpsilons = 'epsilonBase' in settings
-  // Returns are not comparable if the peers do not average, or if each has too few exploration rates.
+  // Returns are not comparable if the peers do not average, or if each environment has its own epsilon and a peer has too few environments.
   if (manifest.averaging.strategy === 'none' || (hasEpsilons && Number(settings.environments) < COMPARABLE_EPSILONS)) return () => undefined
-  // With one epsilon per environment, only the third of the environments that explores least counts towards the mean return, so a window
-  // takes three times the episodes.
+  // With one epsilon per environment, only the third of the environments that explores least counts towards the mean return, so that mean
+  // needs three times as many episodes before it covers only new ones.
   const episodes = (hasEpsilons ? 3 : 1) * EPISODE_WINDOW
   const randomSteps = Number(settings.learningStarts ?? 0)
   const warned = new Set<string>()

@@ -29,15 +29,18 @@ export const MAX_BAN_WHY = 200
 /** The shortest suffix that can name a peer id, in characters. 58^6 is about forty billion. */
 export const MIN_PEER_SUFFIX = 6
 
-/** The number of events that are buffered until their run is known. These are warnings during the start, of which there are few. */
+/**
+ * The number of events that are buffered until the run's id is known and its record file can be written. These are warnings during the
+ * start, of which there are few.
+ */
 export const MAX_EARLY_EVENTS = 256
 
 /** The number of events that may wait for a program to read them: hours of a swarm that averages once a second. */
 export const MAX_UNREAD_EVENTS = 10_000
 
 /**
- * A run without a time limit gets a warning after this many steps without a finished episode. Long games take a thousand steps in each of
- * eight environments.
+ * A run without a time limit gets a warning after this many steps without a finished episode. Steps count over all environments, so eight
+ * environments with episodes of a thousand steps stay below this.
  */
 export const ENDLESS_STEPS = 10_000
 
@@ -45,7 +48,10 @@ export const ENDLESS_STEPS = 10_000
 export const NOT_LEARNING = {
   /** With fewer episodes, equal returns may be chance. */
   leastEpisodes: 8,
-  /** Few tasks are learned in fewer steps, so only the summary compares a shorter run with the baselines. */
+  /**
+   * Few tasks are learned in fewer steps, so a shorter run is compared with random and constant actions only in its final summary, without
+   * a warning.
+   */
   leastSteps: 4_000,
   /** A run is judged once it has used this share of its step budget, or `mostSteps` steps if that comes first. */
   budgetShare: 0.5,
@@ -75,12 +81,15 @@ export const LINE_SHARE_BORNE = 0.75
 export const MAX_TAB_HEADER_BYTES = 8_192
 export const TAB_REQUEST_MS = 10_000
 
-/** The largest WebSocket message from a tab, in bytes. libp2p writes at most a piece of a snapshot at a time. */
+/**
+ * The largest WebSocket message from a peer in a browser tab, in bytes. It need not hold a whole model, because parameters are sent in
+ * pieces.
+ */
 export const MAX_TAB_MESSAGE_BYTES = 16_777_216
 
 /**
- * The number of consecutive 100-episode windows in which a peer's returns must differ from all others'. Four windows give three
- * differences, the fewest from which the noise can be estimated.
+ * The number of consecutive 100-episode windows in which a peer's returns must differ from all others' before a warning. Four windows give
+ * three differences, the fewest from which the noise can be estimated.
  */
 export const ODD_RETURN_WINDOWS = 4
 
@@ -97,7 +106,10 @@ export const RETURN_HISTORY_WINDOWS = 256
 /** With one epsilon per environment, peers with fewer environments than this explore too differently for their returns to be compared. */
 export const COMPARABLE_EPSILONS = 8
 
-/** How long a peer waits for the creator at `--rendezvous`: a scheduler may still be pulling its image. */
+/**
+ * How long a peer waits for the run's creator at the `--rendezvous` address, in milliseconds. It is long because a cluster's scheduler may
+ * still be downloading the creator's container image.
+ */
 export const RENDEZVOUS_MS = 900_000
 
 /**
@@ -112,13 +124,14 @@ export const RENDEZVOUS_POLL_MS = 250
 export const RENDEZVOUS_CONNECT_MS = 3_000
 
 /**
- * A listener at the rendezvous that does not answer as a peer for this many milliseconds is reported. Together with a peer's start, that is
- * within 10 s.
+ * A program that listens at the rendezvous but does not answer as a peer for this many milliseconds is reported. Including the time that
+ * this peer takes to start, the user then hears of it within 10 s.
  */
 export const RENDEZVOUS_SILENCE_MS = 4_000
 
 /**
- * The shortest interval between snapshots for reports, in milliseconds. Steps double quickly at first, but a run of one second should still
- * get a middle snapshot.
+ * The shortest interval between the policy snapshots that a report's animations play, in milliseconds. A snapshot is due whenever the step
+ * count has grown by a fixed factor, which at first happens very often. The interval is short so that a run of one second still gets a
+ * snapshot from its middle.
  */
 export const SNAPSHOT_REST_MS = 100

@@ -1,4 +1,7 @@
-/** Warns once that a run does no better than its baselines, with the likely cause and a command to try. The pure function `diagnose` makes the decision. */
+/**
+ * Warns once that a run does no better than its baselines (random and constant actions), with the likely cause and a command to try. The
+ * pure function `diagnose` makes the decision.
+ */
 
 import { resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { mean } from '../observe/format.ts'
@@ -38,7 +41,7 @@ export function diagnose(progress: Progress, situation: Situation): LearningWarn
   if (episodes === 0) return withoutEpisodes(steps, spent, situation)
   if (signs === undefined || progress.updates === 0 || (spent < NOT_LEARNING.budgetShare && steps < NOT_LEARNING.mostSteps)) return null
   const { hyperparameters, unlearned } = situation
-  // After a resume, `signs` does not cover the earlier episodes.
+  // `signs` covers only the episodes since the last start, so a resumed run, in which the counts differ, is not judged by it.
   if (signs.onlyReturn !== null && situation.fromScratch && signs.episodes === episodes && episodes >= NOT_LEARNING.leastEpisodes) {
     const what = signs.onlyReturn === 0 ? 'No reward has been seen' : 'The reward never varies'
     const text = `${what}: all ${counted(episodes)} episodes in ${counted(steps)} steps had a return of ${mean(signs.onlyReturn)}, so there is nothing to learn from. Check that the reward depends on the actions. If the goal is hard to reach, reward progress towards it, or explore more`
@@ -116,7 +119,8 @@ export function watchLearning(
     const { code, text, set } = found
     warn(code, set === undefined ? text : `${text}: ${startOverWith(settings, manifest, dataDir, set)}`)
   }
-  // The final comparison with the baselines comes after the last progress, and before the last `stats` event.
+  // The final comparison with the baselines comes after the learner's last progress report, so look again at each `stats` event, the last
+  // of which follows that comparison.
   const releases = [learner.onProgress(look), on(({ event }) => event === 'stats' && look(learner.progress()))]
   const stop = () => {
     for (const release of releases) release()

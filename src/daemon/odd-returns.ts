@@ -1,7 +1,7 @@
 /**
  * Detects a peer whose returns differ from all others' by far more than chance. Peers that average have nearly the same policy, so that
- * peer's environment is probably different. These are pure functions of the peers' reported mean returns. Chance is estimated from how
- * those vary between windows.
+ * peer's environment is probably different. These are pure functions of the peers' reported mean returns. A "window" is the set of recent
+ * episodes that one reported mean covers. Chance is estimated from how the means vary between windows.
  */
 import { ODD_RETURN_DEVIATIONS, ODD_RETURN_SHARE, ODD_RETURN_WINDOWS, RETURN_HISTORY_WINDOWS } from './limits.ts'
 

@@ -1,4 +1,7 @@
-/** Warns if a run has more peers than its averaging strategy is suited for, and says how to create a successor run. */
+/**
+ * Warns if a run has more peers than its averaging strategy is suited for, and says how to continue from its weights in a new run for more
+ * peers.
+ */
 
 import { MOST_BROADCAST_PEERS, MOST_PEERS_WITHOUT_GROUPS } from '../average/limits.ts'
 import type { PeerEvent } from '../observe/events.ts'

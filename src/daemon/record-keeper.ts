@@ -1,7 +1,7 @@
 /**
- * Writes a run's record into the data folder while the daemon runs, for `grapevine report`. Lines are appended as things happen, and the
- * file is rewritten compactly when it has grown. A write failure, such as a full disk, is reported once and does not end the run; the whole
- * record is written again with a later status. Nothing here rejects.
+ * Writes a run's record (its curves, events and statuses) into the data folder while the daemon runs, for `grapevine report`. Lines are
+ * appended as things happen, and the file is rewritten compactly when it has grown. A write failure, such as a full disk, is reported once
+ * and does not end the run; the whole record is written again with a later status. Nothing here rejects.
  */
 
 import type { Past } from '../observe/dashboard/history.ts'
@@ -36,7 +36,7 @@ export interface RecordSource {
 }
 
 export class RecordKeeper {
-  /** The run's curves from before this start. Set only if hosts took part in the run. */
+  /** The run's curves from before this start. Set only if records were fetched from peers launched with `--hosts`. */
   past: Past | undefined
   readonly #options: RecordKeeperOptions
   #startedAtMs = 0

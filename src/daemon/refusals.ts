@@ -1,6 +1,6 @@
 /**
- * Finds the errors that would refuse a start, without locking the data folder. A launcher checks this before it stops the launcher that it
- * replaces.
+ * Checks whether a daemon could start with given settings, without locking the data folder. `start --hosts` replaces an earlier such
+ * process that still runs in the folder. It checks this first, so that a mistaken command does not stop a working run.
  */
 import { layout } from '../engines/layout/layout.ts'
 import { inheritedWeights } from '../learn/defaults/inherited.ts'
@@ -21,7 +21,10 @@ import { swarmKeyOf } from './control/access-files.ts'
 import { withInitialPolicy } from './initial-policy.ts'
 import { listenError, tcpOf } from './process/free-port.ts'
 
-/** `folder` must hold a run. Throws the error that starting the daemon would throw. */
+/**
+ * `folder` must hold a run. Checks the swarm key, the ports, and the run to resume or the weights of `--init-from`, and throws the error
+ * that the daemon would throw for them.
+ */
 export async function requireStartable(settings: PeerSettings, folder: string): Promise<void> {
   const { run, continues, initFrom } = await withInitialPolicy(settings)
   await swarmKeyOf(settings.swarmKey)
@@ -33,7 +36,7 @@ export async function requireStartable(settings: PeerSettings, folder: string): 
   const weights = await readInitialWeights(initFrom)
   const plan = planRun(run.newRun, systemRandom, facts.peer, settings)
   requireFits(plan, settings, defaultMemoryLimit())
-  // The library plans a custom model only when its daemon starts.
+  // If Grapevine is used as a library, a custom model is built only when the daemon starts, so its shapes cannot be checked yet.
   if (settings.networkModule !== null && plan.network.own === undefined) return
   const { slices, parameterCount } = layout(plan.network)
   takenWeights(slices, new Float32Array(parameterCount), inheritedWeights(weights, plan.wrappers, run.newRun.logStdInit).tensors, initFrom)

@@ -16,6 +16,6 @@ export interface Running extends AccessControl {
   readonly on: (listener: (event: PeerEvent) => void) => () => void
   readonly emit: (event: PeerEvent) => void
   readonly warn: (code: string, message: string) => void
-  /** Stops the daemon. With `all`, the launched peers are stopped too. */
+  /** Stops the daemon. With `all`, the peers launched with `--hosts` are stopped too. */
   readonly end: (reason: string, all: boolean) => void
 }

@@ -1,4 +1,6 @@
-/** The result of a search: how its candidates are compared, and the winner's settings file. No existing file is overwritten. */
+/**
+ * The result of a hyperparameter search: how its candidates are compared, and the winner's settings file. No existing file is overwritten.
+ */
 import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { Document, isCollection } from 'yaml'
@@ -16,8 +18,8 @@ const LEAST_EPISODES = 10
 const MOST_EPISODES = 100
 
 /**
- * Choosing the winner may play this share of the peer's training episodes, within LEAST_EPISODES and MOST_EPISODES per candidate. A slow
- * environment would otherwise play for hours.
+ * To choose the winner, all candidates together play this share of the number of episodes that the peer trained on, within LEAST_EPISODES
+ * and MOST_EPISODES per candidate. A slow environment would otherwise play for hours.
  */
 const CHOOSING_SHARE = 0.5
 

@@ -1,6 +1,6 @@
 /**
- * Saves the earlier policies that a report's animations play (store/snapshots.ts). A failed save is skipped, because the next checkpoint
- * reports a full disk.
+ * Saves the earlier policies that a report's animations play (store/snapshots.ts). A failed save gives no warning, because the next
+ * checkpoint will warn of the same cause, such as a full disk.
  */
 import { sourceOf } from '../envs/source.ts'
 import type { Keeper } from '../peer/keeper.ts'

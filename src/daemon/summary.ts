@@ -12,7 +12,10 @@ import type { RunSummary } from '../ports/summary.ts'
 /** The most training returns that are kept for the trend. More would overlap, since each is a mean over 100 episodes. */
 const TRAINING_POINTS = 32
 
-/** An evaluation is reported as the result only if the policy had at least this share of its present steps. */
+/**
+ * An evaluation is reported as the result only if it was made after at least this share of the steps trained so far. An older one says
+ * little about the present policy.
+ */
 const RECENT = 0.5
 
 export class Summariser {
@@ -21,7 +24,7 @@ export class Summariser {
   readonly #taking: string
   readonly #training = new Curves<Measured>(TRAINING_POINTS)
 
-  /** `unevaluated` says why the peer has no evaluations, and is null if it has them. `taking` is as in `summaryLines`. */
+  /** `unevaluated` says why the peer has no evaluations, and is null if it has them. `taking` tells the user how to get the best policy. */
   constructor(peer: Peer, unevaluated: string | null, taking: string) {
     this.#peer = peer
     this.#unevaluated = unevaluated ?? 'the run has been too short for that, or its evaluations failed'

@@ -1,6 +1,7 @@
 /**
  * Surveys a custom environment before a run is created, so that the run's algorithm and wrappers suit it and the user is warned of
- * problems.
+ * problems. The survey plays a few random steps, times them, and looks for observations outside their bounds, instances that interfere with
+ * each other, and unseeded randomness.
  */
 
 import { hasIndex } from '../envs/indexed.ts'
@@ -26,8 +27,8 @@ interface Settings extends Holder {
 }
 
 /**
- * A game's instances count as costly if a step takes more than this many milliseconds. PettingZoo's games take a tenth of that, and one
- * that calls a chess engine far more.
+ * A turn-based game gets many instances by default. It counts as costly, and gets fewer, if a step takes more than this many milliseconds.
+ * PettingZoo's games take a tenth of that, and one that calls a chess engine far more.
  */
 const COSTLY_STEP_MS = 5
 
@@ -47,11 +48,12 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
   const how = { instances, depth: settings.deterministic ? 'repeat' : 'brief' } as const
   let survey: Survey | null = null
   try {
-    // What a program registered exists in this thread only.
+    // An environment that the user's code registered through the library exists only in this thread, so it is surveyed here.
     if (module === undefined && !bundled) survey = surveyEnvironment(id, options, { ...how, nowMs: () => performance.now() })
     else survey = await surveyModule(module?.file ?? id, options, how)
   } catch (error) {
-    // A run that is continued may have fewer instances than this command would give a new one.
+    // `besideOthers` means that a second instance could not be created. With `--continue` that is not fatal, because the stored run may use
+    // fewer instances than this command would give a new one.
     if (error instanceof GrapevineError && error.data.besideOthers === true && !settings.continues) throw error
   }
   // A deterministic run ignores the measured time, so that the same command gives the same run however busy the machine is.

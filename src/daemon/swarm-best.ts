@@ -1,6 +1,6 @@
 /**
  * Finds the best policy that a data folder knows. Its own policy and those stored from trusted peers play the same episodes, and the
- * highest mean return wins. In a search, every candidate of each peer plays.
+ * highest mean return wins. In a hyperparameter search, every candidate of each peer plays.
  */
 import type { Engine } from '../engines/engine.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
@@ -51,7 +51,7 @@ export interface Playing {
 /** `own` is the folder's policy; in a search, the folder's candidates play instead. Passes on errors from playing. */
 export function playSwarm(own: SavedPolicy, kept: SwarmPolicies, fetched: Fetched, { environment, engine, how }: Playing): SwarmBest {
   const ofOwn = { peer: own.checkpoint!.peer, name: kept.name, source: 'own' as const, ageSeconds: null, problem: null }
-  // A launcher that only observed may still hold the untrained network.
+  // The folder of a peer that launched others with `--hosts` and only observed may still hold the untrained network, which is left out.
   const isUntrained = kept.isLauncher && own.facts.version === 0 && kept.peers.some(({ policies }) => policies.length > 0)
   const entries = [
     ...(kept.members.length > 0 ? kept.members : isUntrained ? [] : [own]).map((policy) => ({ policy, ...ofOwn })),

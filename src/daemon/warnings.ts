@@ -1,4 +1,4 @@
-/** Starts the watchers that produce a daemon's warnings. Each warning has its own module. */
+/** Starts the watchers that produce a daemon's warnings. The warnings themselves are in the modules imported here. */
 import type { Run } from '../peer/run/run.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { watchAbsurdValues } from './absurd-values.ts'

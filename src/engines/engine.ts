@@ -3,7 +3,8 @@
  * SIMD kernels, the default) and `tfjs` (the reference).
  *
  * Parameters, gradients and moments live in arenas: flat vectors that an engine may pack and pad as it likes. `read`, `write` and `add`
- * convert between an arena and the canonical order given by `slices` (see ports/learner.ts).
+ * convert between an arena and the canonical order, which is the same for all engines: the named tensors of `slices`, one after another
+ * without padding.
  *
  * An EngineNetwork belongs to one thread and reuses its buffers between calls. A wrong array length throws GrapevineError `shape`.
  */
@@ -127,8 +128,8 @@ export interface EngineNetwork extends Passes {
   /** arena += canonical */
   add(arena: Arena, canonical: Float32Array): void
   /**
-   * Makes passes call `work` after each layer of each chunk of rows; null ends that. `work` must run no pass of this network. Absent if the engine
-   * cannot pause within a pass.
+   * Makes forward and backward passes call `work` after each layer of each chunk of rows, so that this thread can do short tasks during a
+   * long pass. Null ends that. `work` must run no pass of this network. Absent if the engine cannot pause within a pass.
    */
   interleave?(work: (() => void) | null): void
   /** The Polyak update of a target network: target += share * (parameters - target). */

@@ -1,6 +1,6 @@
 /**
- * Custom TensorFlow.js models, in the thread that built them. A model from a user's module is validated, gets canonical names for its
- * weights, and is registered here so that the engine can find it by its spec.
+ * Custom TensorFlow.js models, in the thread that built them. A model from a user's module is validated, gets names for its weights that
+ * are the same on every peer, and is registered here so that the engine can find it by its spec.
  *
  * Every problem throws GrapevineError `network_module`, which says what is wrong and what to do. The model is always called in inference
  * mode, so dropout has no effect.
@@ -29,7 +29,10 @@ export interface NetworkContext {
   readonly seed: number
 }
 
-/** A validated model. `initial` holds its initial parameters in canonical order [parameterCount]. */
+/**
+ * A validated model. `initial` holds its initial parameters as one flat vector [parameterCount]: the weights in the order of the model,
+ * then `logStd` if that was added.
+ */
 export interface OwnModel {
   readonly spec: NetworkSpec
   readonly model: LayersModel

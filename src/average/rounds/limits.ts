@@ -1,4 +1,7 @@
-/** Limits of the step that all peers apply in a round with a common start, each with its unit and the reason for its value. */
+/**
+ * Limits for synchronous rounds, in which all peers train from the same parameters and then combine their changes into one common step
+ * (step.ts). Each limit has its unit and the reason for its value.
+ */
 
 /**
  * A peer's parameter change is rejected if its norm exceeds this multiple of the median change's norm. Honest changes vary with the peers'

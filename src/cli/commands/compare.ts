@@ -59,7 +59,7 @@ export const addCompare: AddCommand = (program, { io }, finish) => {
     if (REPEATABLE.includes(option.long ?? '')) option.argParser(collected)
     command.addOption(option)
   }
-  // Runs one simulation in this process. `compare` starts a child process with this flag for each run.
+  // The hidden flag `--cell` runs one simulation in this process. `compare` starts a child process with it for each run.
   command.addOption(new Option('--cell <json>').hideHelp())
   addHelpAll(command, COMMON)
   command.addHelpText(

@@ -66,7 +66,7 @@ export const addExport: AddCommand = (program, { io }, finish) => {
       swarm?.policy ??
       (await savedPolicy(at, of, choice, io.err).catch(async (error: unknown) => {
         if (!(error instanceof GrapevineError && error.code === 'program_learns') || chosen !== 'safetensors') throw error
-        // A training loop's run has no policy that Grapevine can run, but its parameters can still be exported.
+        // A run that the user's own training loop trains has no policy that Grapevine can play, but its parameters can still be exported.
         const { exportParameters } = await import('../../platform/node/program/export.ts')
         const { task, ...rest } = await exportParameters(at.path, of as WhichReplica, out, at.run)
         const told = {

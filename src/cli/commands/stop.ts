@@ -1,6 +1,6 @@
 /**
  * `grapevine stop`: asks the daemon of a data folder to stop, and waits until it has exited. With --all, it also stops the peers that the
- * daemon launched. With --host, it stops only the peers on that host.
+ * daemon launched with --hosts. With --host, it stops only the peers on that host.
  */
 import { Option } from 'commander'
 import type { HostEvent } from '../../observe/events.ts'

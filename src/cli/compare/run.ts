@@ -1,6 +1,7 @@
 /**
- * The work of `grapevine compare`. It validates every run of the grid before starting any, runs those that have no stored result, and
- * stores each result as it arrives. A signal kills the runs in progress, and the same command repeats them later.
+ * The work of `grapevine compare`. It simulates one run for each combination of settings and seed. It validates all runs before starting
+ * any, runs those that have no stored result, and stores each result as it arrives. A signal kills the runs in progress, and repeating the
+ * command starts them again.
  */
 import { appendFile, writeFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'

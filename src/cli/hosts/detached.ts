@@ -1,4 +1,4 @@
-/** The text that `start --detach` prints before it exits. */
+/** The text that `start --detach` prints before it exits and leaves the training to the peers that it launched on `--hosts`. */
 import type { PeerStatus } from '../../observe/events.ts'
 import { harmless, plural } from '../../observe/format.ts'
 import type { HostRow } from '../../ports/hosts.ts'

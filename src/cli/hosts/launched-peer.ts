@@ -1,5 +1,7 @@
 /**
- * The lines that a launched peer adds to its otherwise quiet log (start, end, progress, tracebacks), and the outcome that its host reports.
+ * Logging for a peer that `start --hosts` launched. Such a peer runs quietly, so this adds lines for its start, end, progress and
+ * tracebacks. It also saves the peer's outcome (stop reason, summary and exceptions) in its data folder, for the machine that launched it
+ * to ask for.
  */
 import type { PeerEvent } from '../../observe/events.ts'
 import { date, harmlessLines } from '../../observe/format.ts'

@@ -1,6 +1,6 @@
 /**
- * Prints the logs of launched peers. If there are several, each line begins with its peer's name. `--follow` ends when all the peers have
- * ended.
+ * Prints the logs of the peers that `start --hosts` launched on other machines (hosts). If there are several, each line begins with its
+ * peer's name. `--follow` ends when all the peers have ended.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import type { AskedHost } from '../../launch/asking/asked-host.ts'

@@ -1,6 +1,6 @@
 /**
- * Adds the hosts' answers to a listed run. The run counts as running if any peer is, and gets the highest step count and return of any
- * peer.
+ * Completes a row of `grapevine runs` by asking the machines on which `start --hosts` launched the run's peers. The run counts as running
+ * if any peer is, and gets the highest step count and return of any peer.
  */
 import { messageOf } from '../../util/errors.ts'
 import type { Io } from '../io.ts'

@@ -1,6 +1,6 @@
 /**
  * `status` for a run with hosts. It shows the daemon's status with the hosts' information added, or only the hosts' answers if no daemon
- * runs.
+ * runs. "Hosts" are the machines on which `start --hosts` launched peers over ssh, and the "launcher" is the process that did so.
  */
 import { sourceOf } from '../../envs/source.ts'
 import { LOGIN_PERIOD_MS } from '../../launch/asking/limits.ts'
@@ -42,8 +42,8 @@ export async function showWithDaemon(run: RunHosts, live: PeerStatus, folder: st
 }
 
 /**
- * Shows the hosts' status; with `watch`, repeatedly until no peer runs. If the launcher itself trained and the run is stopped everywhere,
- * throws `no_daemon`, as for any stopped run.
+ * Shows the hosts' status; with `watch`, repeatedly until no peer runs. Throws `no_daemon` if the launcher itself trained and all hosts
+ * have been stopped, because `status` does the same for a stopped run without hosts.
  */
 export async function showWithoutDaemon(run: RunHosts, folder: string, { dataDir = folder, watch, json }: Flags, io: Io): Promise<void> {
   const [own] = (await listRuns([folder])).runs

@@ -1,5 +1,6 @@
 /**
- * Lets a command that takes a data folder cover the whole run, including its hosts. The ssh code is not loaded for a folder without hosts.
+ * Lets a command that takes a data folder cover the whole run, including its hosts. "Hosts" are the machines on which `start --hosts`
+ * launched peers over ssh, and the "launcher" is the process that did so. The ssh code is not loaded for a folder without hosts.
  */
 import { stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
@@ -17,7 +18,9 @@ import { GrapevineError } from '../../util/errors.ts'
 import { type Io, sshOptions } from '../io.ts'
 import type { RunAt } from '../runs/choice.ts'
 
-/** The run's hosts, or null if it has none. `storage` replaces the data folder as the place for their answers. */
+/**
+ * The run's hosts, or null if it has none. The hosts' answers are saved in `storage` if that is given, and otherwise in the data folder.
+ */
 export async function hostsOf({ path, run }: RunAt, io: Io, signal?: AbortSignal, storage?: Storage): Promise<RunHosts | null> {
   if (!hasLaunched(path)) return null
   const [{ RunHosts }, { Ssh }] = await Promise.all([import('../../launch/asking/run-hosts.ts'), import('../../launch/ssh.ts')])
@@ -38,8 +41,8 @@ export interface FetchedHosts {
 }
 
 /**
- * Fetches the hosts' results into the data folder, and reports failing hosts on stderr. Hosts that are connected to a launcher that itself
- * trains are skipped.
+ * Fetches the hosts' results into the data folder, and reports failing hosts on stderr. If the launcher is running and trains too, hosts
+ * whose peers are all connected to it are skipped.
  */
 export async function fetchHosts(at: RunAt, io: Io): Promise<FetchedHosts> {
   const run = await hostsOf(at, io)

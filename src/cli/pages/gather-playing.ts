@@ -88,8 +88,8 @@ function reasonOf(error: unknown): string {
 }
 
 /**
- * The policies for the earlier stages, from the run's snapshots. Folders of earlier versions have no snapshots, so their checkpoints are
- * used.
+ * The policies for the earlier stages, from the snapshots of the policy that the daemon saved during training. If the folder has none, as
+ * with older versions of Grapevine, its checkpoints are used.
  */
 async function earlierPolicies(path: string, last: SavedPolicy, choice: EnvironmentChoice) {
   const { run, steps } = last.facts

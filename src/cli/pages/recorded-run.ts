@@ -1,4 +1,7 @@
-/** A run as its data folder has recorded it, with what was fetched from its hosts. Nothing here writes. */
+/**
+ * A run as its data folder has recorded it, with what was fetched from its hosts. Nothing here writes to the folder. "Hosts" are the
+ * machines on which `start --hosts` launched peers over ssh, and the "launcher" is the process that did so.
+ */
 import { addCurves, loadHostRecords, type PeerRecord } from '../../daemon/host-records.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import { RunRecord } from '../../observe/reports/run-record.ts'
@@ -54,7 +57,7 @@ export async function statusOfRun(
   const recorded = own?.lastStatus?.status
   if (recorded === undefined) return null
   const launched = await launchedRows(storage, run)
-  // Nobody hears the peers now, so only their hosts can say which are running.
+  // The recorded status is old and no daemon receives the peers' heartbeats now, so only their hosts can say which are running.
   const peers = recorded.peers.map((peer) => (peer.state === 'alive' ? { ...peer, state: 'silent' as const } : peer))
   const status = { ...recorded, peers, launched, stepsPerSecond: null, swarm: { steps: recorded.swarm?.steps ?? 0, stepsPerSecond: null } }
   const stateOf = ({ id, name, state }: Contribution): Contribution['state'] => {

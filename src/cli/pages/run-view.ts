@@ -1,6 +1,6 @@
 /**
- * The dashboard's source for `grapevine dashboard`: a run as its data folder, its daemon and its hosts describe it. It writes nothing into
- * the folder. What the hosts answer is kept in memory.
+ * The dashboard's source for `grapevine dashboard`: a run as its data folder, its daemon and its hosts describe it. The hosts are the
+ * machines of `start --hosts`. Their answers are kept in memory, so that nothing is written into the folder.
  */
 import { pastOf } from '../../daemon/host-records.ts'
 import { LOGIN_PERIOD_MS } from '../../launch/asking/limits.ts'
@@ -16,7 +16,7 @@ import { hostsOf, liveStatusOf, tellProblems } from '../hosts/whole-run.ts'
 import type { Io } from '../io.ts'
 import { curvesOfRun, recordedRun, statusOfRun } from './recorded-run.ts'
 
-/** Milliseconds between two looks at a running daemon, which is how often it reports by itself. */
+/** The interval between status requests to a running daemon, in milliseconds. The daemon emits its own statistics at the same interval. */
 const LOOK_MS = 2_000
 
 /** Follows the run until `signal` aborts. Throws `no_run` if the folder has no record of one. */

@@ -47,7 +47,10 @@ export async function namedRuns(
   throw new GrapevineError('usage', 'local', `${command} needs <path>: ${PATH_MEANS}; or --run with a run that grapevine runs lists.`)
 }
 
-/** The default of `--of`. It is `swarm` for a search, whose result is the best of all candidates, and otherwise `best`. */
+/**
+ * The default of `--of`. It is `swarm` (compare the policies of all trusted peers) for a hyperparameter search, whose result is the best of
+ * all candidates, and otherwise `best`.
+ */
 export async function usualReplica({ path, run }: RunAt): Promise<string> {
   return (await isSearchFolder(path, run)) ? 'swarm' : 'best'
 }

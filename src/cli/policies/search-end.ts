@@ -1,6 +1,6 @@
 /**
- * The result of a search on the command line: the settings file that `export` adds, and what `start` writes into the data folder when a
- * search ends.
+ * The result of a hyperparameter search on the command line: the settings file that `export` adds, and what `start` writes into the data
+ * folder when a search ends.
  */
 import { mkdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
@@ -60,7 +60,8 @@ export interface SearchResult extends FoundSettings {
  */
 export async function concludeSearch(folder: string, settings: PeerSettings, err: Output, isQuiet = true): Promise<SearchResult> {
   const { modules, networkModule, environmentOptions: read } = settings
-  // Convert the options back to their `--set` form, because they will be parsed as Python literals again.
+  // Convert the environment's options back to their `--set` form, because loading the policy parses them again, for a Python environment as
+  // Python literals.
   const inPython = modules.some(({ file }) => namedSource(file)?.inPython)
   const options = environmentOptions(environmentSet(read, inPython) as Assigned, false)
   const network = networkModule?.file

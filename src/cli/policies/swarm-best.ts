@@ -23,7 +23,7 @@ import { hinted, reportedPlay, savedPolicy } from './saved.ts'
 
 export interface ReportedBest extends SwarmBest {
   readonly manifest: Manifest
-  /** The hosts from which not all policies were fetched just now, either over ssh or from the peers themselves. */
+  /** The machines of `--hosts` that have a peer whose policy was not fetched just now, neither over ssh nor from that peer itself. */
   readonly hosts: FetchedHosts['hosts']
   readonly differences: readonly string[]
   /** `peers` as a text table. */
@@ -35,13 +35,13 @@ interface SwarmRequest {
   /** The value of `--network`. */
   readonly network: string | null
   /**
-   * Returns the evaluation options, given the folder's own policy as it is played here. If absent, the options for a search's candidates
-   * are used.
+   * Returns the evaluation options, given the folder's own policy as it is played here. If absent, the options with which a hyperparameter
+   * search compares its candidates are used.
    */
   readonly how?: ((played: PolicyFile) => Promise<PolicyPlay>) | undefined
   /** True if the folder's peer has just stopped, and fetched the other peers' policies while stopping. */
   readonly isFresh?: true
-  /** What was fetched over ssh. */
+  /** What was fetched over ssh from the machines of `--hosts`. */
   readonly hosts?: FetchedHosts | undefined
   /** Overrides the number of episodes that `how` returns. */
   readonly episodes?: number | undefined

@@ -37,7 +37,7 @@ import { callOf, type TrainRequest } from './request.ts'
 
 const EXPORTS = 'exports'
 
-/** Events that a terminal shows, beside warnings and errors. */
+/** The events that are also sent as text in a `line` event. */
 const SHOWN: readonly PeerEvent['event'][] = ['joined', 'peer', 'evaluation', 'awake', 'cloned', 'copy']
 
 export async function trainAttached({ io, version }: Context): Promise<number> {
@@ -99,7 +99,9 @@ async function train(request: TrainRequest, context: Context): Promise<number> {
   return code
 }
 
-/** The best candidate of a search, however the search ended. Also tells Python where that candidate's settings were written. */
+/**
+ * The best candidate of a hyperparameter search, however the search ended. Also tells Python where that candidate's settings were written.
+ */
 async function winnerOf(folder: string, settings: PeerSettings, io: Io, say: (message: object) => void): Promise<SavedPolicy> {
   const { concludeSearch, resultLines } = await import('../policies/search-end.ts')
   const result = await concludeSearch(folder, settings, io.err)

@@ -19,8 +19,9 @@ export async function readTrainConfig(path: string, env: string, beside: Omit<Be
 }
 
 /**
- * Faults for settings that only the call may give and the file may not, because Python creates the folder and evaluates in the environment.
- * `options` are those of the call's environment.
+ * Returns a fault for each setting of the file that `train` cannot take from it. These are the flags that `train` lacks, and a data folder
+ * or environment option that the call does not also give. Python itself creates the folder and evaluates in the environment, so it must
+ * know both. `options` are the `--set` values of the call's environment.
  */
 export function configFaults({ path, flags, set }: TrainConfig, options: readonly string[], hasFolder: boolean): Fault[] {
   const own = earlyAssignments([options])

@@ -51,7 +51,10 @@ export function endedSchedule({ manifest: { algorithm }, steps, totalSteps, runM
   return `This run's learning rate fell from ${learningRate} to ${finalLearningRate} ${when}, and stays there. To train in several calls, give the first ${remedy} of all; init_from= begins a new schedule with what was learned.`
 }
 
-/** Throws `usage` if the call's settings differ from those of the stored run. `--continue` alone would silently ignore such settings. */
+/**
+ * Throws `usage` if the call's settings differ from those of the stored run. The call resumes the run with `--continue`, which would
+ * silently ignore such settings.
+ */
 export function requireSameRun({ manifest }: Continued, newRun: NewRun, settings: PeerSettings): void {
   const differences = fewestDifferences(newRun, manifest.algorithm.id, (described) => differencesOf(manifest, described, settings))
   if (differences.length === 0) return
@@ -85,7 +88,8 @@ function differencesOf(manifest: Manifest, newRun: NewRun, settings: PeerSetting
   }
   const given = Object.entries(underOurNames(algorithm.id, newRun.asked.sets, undefined, algorithm.hyperparameters))
   const { asked } = newRun
-  // The default search space depends on values that a later call need not repeat, so `search=True` matches any stored space.
+  // The default ranges of a hyperparameter search depend on settings that a later call need not repeat, so `search=True` matches any stored
+  // space.
   const isAsStored = asked.given.search === undefined || (asked.given.search === true && manifest.search !== undefined)
   const values = differing([
     ['search', searchText(manifest.search), searchText(isAsStored ? manifest.search : newRun.search)],

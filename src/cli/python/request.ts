@@ -1,7 +1,7 @@
 /**
  * Translates a call of `grapevine.train` in Python into the flags of `start` or `join`. Each keyword is the snake_case name of a flag or a
- * `--set` value, and `steps` counts on from the run in the data folder. These functions are pure; the values are validated later, like
- * those of flags.
+ * `--set` value, and `steps` is added to the steps that the run in the data folder has already made. These functions are pure; the values
+ * are validated later, like those of flags.
  */
 
 import { namedSource } from '../../envs/source.ts'
@@ -151,8 +151,8 @@ function apartFromMinutes(until: unknown, given: number | null): { readonly goal
 }
 
 /**
- * The value of `--until minutes` that trains for `more` minutes. That flag counts from the run's start if it covers the schedules'
- * duration, and otherwise from now.
+ * The value of `--until minutes` that trains for `more` minutes. The daemon counts that value from the run's start if it is at least the
+ * duration of the run's time-based schedules (`horizonSeconds`), so the time already trained is added. A shorter value counts from now.
  */
 function minutesOfRun(more: number, continued: Continued | null): number {
   const inAll = more + Number(((continued?.runMs ?? 0) / 60_000).toFixed(3))

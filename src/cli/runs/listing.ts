@@ -34,7 +34,7 @@ export interface ListedRun {
   readonly joined: boolean
   /** The folder's absolute path. */
   readonly folder: string
-  /** Present only if the hosts were queried (see ../hosts/runs.ts). */
+  /** Present only if the machines of `--hosts` were queried (see ../hosts/runs.ts). */
   readonly hosts?: readonly HostStatus[]
 }
 
@@ -57,8 +57,8 @@ export function defaultPlace(): string {
 }
 
 /**
- * `paths` are data folders, or folders that contain data folders. If there are none, the default place and the working folder are listed, and
- * finding nothing there is not a problem.
+ * `paths` are data folders, or folders that contain data folders. If there are none, the default place and the working folder are listed,
+ * and finding nothing there is not a problem.
  */
 export async function listRuns(paths: readonly string[]): Promise<Listing> {
   const places = paths.length === 0 ? [defaultPlace(), resolve()] : paths.map((path) => resolve(path))
@@ -74,7 +74,7 @@ export async function listRuns(paths: readonly string[]): Promise<Listing> {
       const found = await runsIn(folder).catch((error: unknown) => [{ folder, run: null, problem: reasonOf(error) }])
       for (const one of found) {
         if (!('problem' in one)) runs.push(one)
-        // The working folder may hold any folder that cannot be read.
+        // An unreadable folder in the working folder is not reported, because it may have nothing to do with Grapevine.
         else if (one.run !== null || paths.length > 0 || place === defaultPlace()) problems.push(one)
       }
     }
@@ -164,7 +164,10 @@ async function headerAt(path: string, run: string): Promise<CheckpointHeader> {
   return header
 }
 
-/** Updates a running run from its record, which is at most two seconds old. Its last checkpoint may be a minute old. */
+/**
+ * Updates a running run from its record (the file of curves and events), which is at most two seconds old. Its last checkpoint may be a
+ * minute old.
+ */
 async function whileRunning(listed: ListedRun, record: string | undefined): Promise<ListedRun> {
   const { RunRecord } = await import('../../observe/reports/run-record.ts')
   const bytes =

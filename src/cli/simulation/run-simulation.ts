@@ -65,7 +65,7 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
     ? printed(io, options.verbose)
     : { onRound: progressShown(settings, io, startedAtMs), onEvent: noticed.onEvent }
   try {
-    // Checked before the simulation, which may take an hour, and not after it.
+    // Write an empty report now, so that an unwritable path fails before the simulation, which may take an hour.
     if (report !== null) await writePage(report, '--report', '')
     const hooks = { signal: leaving.signal, ...(page === null ? shown : both(page.hooks, shown)) }
     const search = new SearchHistory()
@@ -129,7 +129,10 @@ function printed(io: Io, verbose: boolean): SimulationHooks {
   }
 }
 
-/** Counts what honest peers refuse and which peers they mute. Attackers are the last peers of the swarm. */
+/**
+ * Counts the messages that honest peers refuse, and the honest peers that mute (stop listening to) another peer. Attackers are the last
+ * peers of the swarm.
+ */
 function attackersNoticed({ hostile, nodes }: SimulateSettings) {
   let refused = 0
   const muting = new Set<number>()

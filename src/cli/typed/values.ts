@@ -29,7 +29,7 @@ export function restoreValues(command: Command, platform: string): void {
     if (command.getOptionValueSource(name) === 'cli')
       command.setOptionValueWithSource(name, restored(option.flags, command.getOptionValue(name)), 'cli')
   }
-  // No command has more than one kind of argument.
+  // No command has more than one kind of positional argument, so the first one's placeholder applies to all.
   const term = `<${command.registeredArguments[0]?.name()}>`
   command.args = restored(term, command.args) as string[]
   command.processedArgs = restored(term, command.processedArgs) as unknown[]

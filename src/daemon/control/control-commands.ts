@@ -1,4 +1,4 @@
-/** The handlers of the control commands, by command name. Requests arrive unvalidated. */
+/** The handlers of the commands that the command line sends to a daemon's control socket, by command name. Requests arrive unvalidated. */
 import type { PeerStatus } from '../../observe/events.ts'
 import { invitation } from './inviting.ts'
 import { type AccessControl, banPeer, listPeers, unbanPeer } from './keeping-out.ts'
@@ -14,7 +14,7 @@ export interface Keys {
 /** The parts of the daemon that the commands need besides the peer. */
 interface Daemon {
   readonly status: () => PeerStatus
-  /** With `all`, the launched peers are stopped too. */
+  /** With `all`, the peers launched with `--hosts` are stopped too. */
   readonly stop: (all: boolean) => void
   readonly meet: (address: unknown) => Promise<unknown>
   /** Resolves when the checkpoint is written, or a warning has said why not. */

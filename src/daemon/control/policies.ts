@@ -1,4 +1,7 @@
-/** The daemon's side of `--of swarm`. The daemon keeps its trusted peers' best policies, and fetches them when the command line asks. */
+/**
+ * The daemon's side of `--of swarm`, with which `eval` and `export` compare the policies of all trusted peers. The daemon keeps its trusted
+ * peers' best policies, and fetches them when the command line asks.
+ */
 import { resolve } from 'node:path'
 import type { Fetched } from '../../peer/policies/kept.ts'
 import { SwarmPolicies, type SwarmPoliciesOptions } from '../../peer/policies/policies.ts'
@@ -16,7 +19,10 @@ export interface PolicyKeeping {
   stop(): Promise<void>
 }
 
-/** Starts serving and storing best policies. A training loop's run does neither, because Grapevine cannot play its policy. */
+/**
+ * Starts serving and storing best policies. A run that the user's own training loop trains does neither, because Grapevine cannot play its
+ * policy.
+ */
 export async function keepPolicies(
   options: Omit<SwarmPoliciesOptions, 'roster'>,
   name: string,

@@ -1,6 +1,7 @@
 /**
- * The clean-up steps of a daemon. They run one at a time, newest first, and calls of `close` do not overlap. A step that hangs or fails
- * does not block the others: together they have STOP_TIMEOUT_MS, and then STOP_GRACE_MS.
+ * The clean-up steps of a daemon. They run one at a time, newest first, and calls of `close` do not overlap. A step that fails is logged
+ * and the next one runs. After STOP_TIMEOUT_MS in total, all remaining steps start without waiting for each other, and get STOP_GRACE_MS
+ * more to finish.
  */
 
 import type { Clock } from '../../ports/clock.ts'

@@ -5,7 +5,8 @@ import { createServer } from 'node:net'
 const DEFAULT_HTTP_PORT = 80
 
 /**
- * Replaces port 0 in `listen` with `port`, if that port is free on every listed host. Other peers still know the port of the last start.
+ * Replaces port 0 in `listen` with `port`, if that port is free on every listed host. The caller passes the port of the last start, because
+ * other peers still know that one.
  */
 export async function withPort(listen: readonly string[], port: number | null): Promise<readonly string[]> {
   const hosts = listen.flatMap((address) => /^\/ip[46]\/([^/]+)\/tcp\/0$/.exec(address)?.[1] ?? [])

@@ -1,4 +1,7 @@
-/** Opens a daemon's resources: the data folder, then sockets and threads. Each is registered with the closers as soon as it is open. */
+/**
+ * Opens a daemon's resources: the data folder, then sockets and threads. The clean-up step of each is added to `life.closers` as soon as it
+ * is open.
+ */
 
 import type { PeerEvent } from '../../observe/events.ts'
 import type { PeerPorts } from '../../peer/run/run.ts'
@@ -58,7 +61,10 @@ export async function openFolder({ settings, life, signal, warn, fail }: Opener,
   return folder
 }
 
-/** Creates the peer's ports. On return the network is listening, and the learner thread may already be loading. */
+/**
+ * Creates the peer's ports, which are its interfaces to the outside: network, clock, storage and workers. On return the network is
+ * listening, and the learner thread may already be loading.
+ */
 export async function openPorts(opener: Opener, storage: Storage, bans: Bans, swarmKey: Uint8Array | null): Promise<Opened> {
   const { settings, life, log, signal } = opener
   const { allow, run, announce, mdns, relay, upnp, program, threshold } = settings

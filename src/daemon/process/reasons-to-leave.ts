@@ -14,8 +14,8 @@ import { type Ends, successWatch } from './success-goal.ts'
 const GIB = 1_073_741_824
 
 /**
- * The interval between checks of the run's clock, in milliseconds. It is polled because it jumps forward when another peer's clock is
- * ahead.
+ * The interval between checks of the run's clock, in milliseconds. That clock holds the run's training time, which the peers share. A
+ * single timer would not do, because the clock jumps forward when another peer's is ahead.
  */
 const CLOCK_LOOK_MS = 1_000
 
@@ -43,8 +43,8 @@ export function isFolderLost(error: unknown): boolean {
 }
 
 /**
- * Calls `stop` when the first condition of `until` is met: solved, a plateau, a success rate, a number of minutes, or a number of steps of this peer
- * or of all peers. The returned function stops the watch.
+ * Calls `stop` when the first condition of `until` is met: solved, a plateau, a success rate, a number of minutes, or a number of steps of
+ * this peer or of all peers. The returned function stops the watch.
  */
 export function watchUntil(
   until: Until,
@@ -59,7 +59,8 @@ export function watchUntil(
   const stop = async (reason: string, isAtLimit = false) => {
     if (isLeaving) return
     isLeaving = true
-    // The final evaluation is still part of the run. A learner that fails to pause reports that itself.
+    // Pause training and finish the final evaluation before leaving. At a step limit, the learner has already paused. An error is ignored
+    // here, because a learner that fails reports that itself.
     if (peer.evaluations !== null && !isAtLimit) await learner.hold().catch(() => undefined)
     await peer.evaluations?.conclude()
     if (isAtLimit) await keeper.saveReplay()
@@ -91,9 +92,9 @@ export function watchUntil(
 }
 
 /**
- * Watches `--until minutes`. If the run's schedules follow the clock, the minutes count the run's time. They count from now otherwise, for
- * an observer, and if they are fewer than the schedules' duration. Where schedules count steps, a launcher's `deadline` for the same
- * minutes takes the place of the run's time.
+ * Watches `--until minutes`. If the run's schedules, such as the learning rate's, depend on time instead of steps, the minutes count from
+ * the run's start. Otherwise a launcher's `deadline` for the same minutes applies. In all other cases the minutes count from now, as they
+ * also do if this peer only observes, or if they are fewer than the schedules' duration.
  */
 function watchMinutes(
   minutes: number,

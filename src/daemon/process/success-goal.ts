@@ -20,7 +20,10 @@ type Seen = Pick<Progress, 'episodes' | 'successRate' | 'successes' | 'info'>
 /** The most `info` keys that a message lists, to help a user who has named the key differently. */
 const SHOWN_NAMES = 8
 
-/** The number of episodes per window that may lack the key without a warning. Each fault of the environment causes one. */
+/**
+ * The number of episodes per window that may lack `is_success` without a warning. A few are normal, because an episode that ends with a
+ * failure of the environment has no such key.
+ */
 const MAX_QUIETLY_UNREPORTED = 5
 
 const REMEDY = `let the last step of every episode return an info with ${SUCCESS} true or false`

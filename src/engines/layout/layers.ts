@@ -1,4 +1,7 @@
-/** The layers of a network: their shapes and the slices of their weights. An invalid layer throws GrapevineError `bad_network`. */
+/**
+ * The layers of a network: their shapes and the slices (named ranges of the flat parameter vector) that hold their weights. An invalid
+ * layer throws GrapevineError `bad_network`.
+ */
 import type { Activation, LayerSpec, Slice } from '../../ports/model.ts'
 import { bad, bearable, positive, product, type SliceList } from './slices.ts'
 

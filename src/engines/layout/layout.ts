@@ -1,5 +1,7 @@
 /**
- * Resolves a network spec, for every engine, into the shape of each layer, the canonical slices of the parameters, and the outputs.
+ * Resolves a network spec, for every engine, into the shape of each layer, the slices of the parameters, and the outputs. A slice is one
+ * named tensor in the flat parameter vector. The torso is the layers that all heads share, and a free vector is a trainable output that
+ * does not depend on the input.
  *
  * The canonical order is: the layers of the observation's parts, the torso, the GRU (`memory/input`, `memory/state`), each head's hidden
  * layers and linear output, and the free vectors. Within a layer the kernel (or a layer norm's gain) precedes the bias. Critics come last,

@@ -1,8 +1,8 @@
 /** Limits on the size of a network. */
 
 /**
- * The largest size of one network's parameters, in bytes. A 32-bit WebAssembly memory must also hold gradients, moments and the actors'
- * copies.
+ * The largest size of one network's parameters, in bytes. A 32-bit WebAssembly memory must also hold gradients, moments and the actor
+ * threads' copies of the parameters.
  */
 export const MAX_PARAMETER_BYTES = 256 * 1_048_576
 

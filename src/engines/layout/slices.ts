@@ -1,4 +1,7 @@
-/** Collects the slices of a layout and validates sizes, names and numbers. Invalid ones throw GrapevineError `bad_network`. */
+/**
+ * Collects the slices of a network (the named tensors in its flat parameter vector), and validates sizes, names and numbers. Invalid ones
+ * throw GrapevineError `bad_network`.
+ */
 import type { Slice } from '../../ports/model.ts'
 import type { ProgramSpec } from '../../ports/program.ts'
 import { byteSize } from '../../util/byte-size.ts'

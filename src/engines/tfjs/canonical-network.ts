@@ -1,6 +1,7 @@
 /**
  * The base class of TensorFlow.js networks: arenas of tensors, buffers for outputs and their gradients, and optimiser steps. Subclasses
- * implement the forward and backward passes.
+ * implement the forward and backward passes. An arena stores one vector of the size of the parameters: the parameters themselves, a
+ * gradient or an optimiser moment. A slice is one named tensor in that vector.
  */
 
 import type { Tensor, TensorContainer } from '@tensorflow/tfjs'
@@ -134,7 +135,8 @@ export abstract class CanonicalNetwork implements EngineNetwork {
 
   /**
    * A gradient that is in native TensorFlow's tensors is applied by native operations. Any other step runs in plain TypeScript, which gives
-   * the same bits on every machine and backend. Gradient averaging relies on that: peers `write` the mean gradient before each step.
+   * the same bits on every machine and backend. Peers that average gradients need such identical steps. They get them because they `write`
+   * the mean gradient into the array before each step.
    */
   step(optimiser: OptimiserState, parameters: Arena, gradient: Arena, learningRate: number, maxNorm: number | null): number {
     const { spec } = optimiser
@@ -185,7 +187,7 @@ export abstract class CanonicalNetwork implements EngineNetwork {
     buffers.value.set(values.length === length ? values : values.subarray(0, length))
   }
 
-  /** Copies each free vector's parameters to its output. */
+  /** Fills the outputs that are plain trainable vectors, such as `logStd`, from their parameters. */
   protected fillVectors(weights: BySlice, batch: number): void {
     for (const { name, slice } of this.layout.vectors) this.fill(name, batch, weights.get(slice)!.dataSync() as Float32Array)
   }

@@ -1,6 +1,6 @@
 /**
- * Runs a custom model as a network. Before each pass, the model's variables are pointed at the arena's tensors, without a copy. The
- * backward pass repeats the forward pass and uses automatic differentiation on the sum of the outputs times their gradients.
+ * Runs a custom model as a network. Before each pass, the model's variables are pointed at the tensors of the given `parameters`, without a
+ * copy. The backward pass repeats the forward pass and uses automatic differentiation on the sum of the outputs times their gradients.
  *
  * A model's output `q` is exposed as `value` = mean(q) and `advantage` = q, from which Ape-X recovers q as value + advantage -
  * mean(advantage). By the chain rule, dq = d advantage + d value / number of actions.

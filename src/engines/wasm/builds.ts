@@ -1,8 +1,10 @@
 /**
- * Chooses the build of the kernels for this machine. The wide build is compiled by an experimental pass of V8, so it is used only if it
- * matches the deterministic build bit for bit on a probe network that uses every kernel. A native build is used only if it gives nearly the
- * same numbers. The remaining builds are ranked by their speed on layers as large as those that dominate training. On small layers, the
- * differences are below the noise of a busy machine.
+ * Chooses the build of the kernels for this machine. There are four kinds (kernels/assembly/simd.ts): deterministic (plain 128-bit SIMD),
+ * relaxed (with fused multiply-add), wide (256-bit SIMD) and native (an addon for AVX2 or AVX-512).
+ *
+ * The wide build is compiled by an experimental pass of V8, so it is used only if it matches the deterministic build bit for bit on a probe
+ * network that uses every kernel. A native build is used only if it gives nearly the same numbers. The remaining builds are ranked by their
+ * speed on layers as large as those that dominate training. On small layers, the differences are below the noise of a busy machine.
  */
 
 import type { NetworkSpec } from '../../ports/model.ts'
@@ -30,7 +32,8 @@ const TIMED_RUNS = 10
 /**
  * The factor by which a build must be faster to be preferred, if its results differ from those of other machines. For comparison, on x86
  * the wide build takes 0.75 of the relaxed build's time with AVX2 and 1.7 without. The deterministic build takes 1.3 with fused
- * multiply-add and 1.0 without. The native builds have a larger handicap because they skip fewer zeros, which the timed layers do not show.
+ * multiply-add and 1.0 without. The native builds have a larger handicap because the others gain more from skipping the zeros that ReLUs
+ * produce, and the timed layers (tanh) have no zeros.
  */
 const HANDICAPS: Readonly<Partial<Record<KernelBuild, number>>> = { relaxed: 1.1, avx2: 1.3, avx512: 1.2 }
 

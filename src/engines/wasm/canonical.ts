@@ -1,6 +1,6 @@
 /**
- * Copies parameters between a packed arena (packing.ts) and an array in canonical order. The array passes through a staging buffer in the
- * kernels' memory, piece by piece.
+ * Copies parameters between an arena, which holds them padded and reordered for the kernels (packing.ts), and a flat array in canonical
+ * order, which is the same for all engines. The array passes through a staging buffer in the kernels' memory, piece by piece.
  */
 import type { KernelExports } from './kernels/load.ts'
 import type { Heap } from './kernels/memory.ts'

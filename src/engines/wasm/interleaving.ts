@@ -1,4 +1,7 @@
-/** Runs kernel programs step by step, so that the calling thread can do other short work during a long pass. The results are the same. */
+/**
+ * A kernel program is the list of steps, about one per layer, that makes up a forward or backward pass. This runs it one step per call, so
+ * that the calling thread can do other short work during a long pass. The results are the same as those of a single call.
+ */
 import type { KernelExports } from './kernels/load.ts'
 import { STEP_WORDS } from './steps.ts'
 

@@ -12,8 +12,8 @@ import type { Step } from './steps.ts'
 const SPARSE_COPY_BYTES = 16_384
 
 /**
- * Observations of at least this many floats may be sparse grids, so their zeros are counted. The size must also be a multiple of 16,
- * because the scan reads 16 floats at a time.
+ * Observations of at least this many floats may be grids of flags that are mostly 0, as in MinAtar, so the kernels count their zeros in
+ * order to skip them. The size must also be a multiple of 16, because the scan reads 16 floats at a time.
  */
 const LEAST_GRID_SIZE = 128
 

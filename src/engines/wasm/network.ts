@@ -1,4 +1,7 @@
-/** A network on the kernels. Its arenas and the buffers of its passes (passes.ts) are in the kernels' shared memory. */
+/**
+ * A network that runs on the WebAssembly kernels. Its arenas (the vectors of parameters, gradients and optimiser moments) and the buffers
+ * of its passes (passes.ts) are in the kernels' shared memory.
+ */
 
 import type { NetworkSpec, Slice } from '../../ports/model.ts'
 import { requireLength } from '../../util/shapes.ts'

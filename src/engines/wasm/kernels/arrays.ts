@@ -1,7 +1,7 @@
 /**
- * Array maths on the kernels. It uses the deterministic build, so results have the same bits on every machine. The caller's arrays are
- * copied block by block through a small memory of this thread. SIMD saves more than the copies cost: on 1M floats, plain loops take from
- * 1.3 (dot) to 6 times (largest) as long.
+ * Array maths on the WebAssembly kernels. It uses their deterministic build, which has no fused multiply-add, so results have the same bits
+ * on every machine. The caller's arrays are copied block by block through a small memory of this thread. SIMD saves more than the copies
+ * cost: on 1M floats, plain loops take from 1.3 (dot) to 6 times (largest) as long.
  */
 import { type KernelExports, loadKernels } from './load.ts'
 import { createMemory, Heap } from './memory.ts'

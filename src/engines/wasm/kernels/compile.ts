@@ -11,9 +11,10 @@
 import { triedV8, withFlags } from '../../../util/threads/v8-flags.ts'
 
 /**
- * From this V8 version on, V8 aborts if --liftoff or --wasm-inlining changes while it optimises another module in the background. The tier
- * mask is used instead, which is read once per function. It covers the first 32 functions, so the wide build must have no more; later
- * functions are optimised only after a warm-up.
+ * From this V8 version on, V8 aborts if --liftoff (its quick, unoptimised compiler) or --wasm-inlining changes while it optimises another
+ * module in the background. The tier mask is used instead: a flag with one bit per function that selects the optimising compiler, and is
+ * read once per function. It covers the first 32 functions, so the module compiled with `wide` must have no more; later functions are
+ * optimised only after a warm-up.
  */
 const V8_THAT_NEEDS_LIFTOFF = 14
 

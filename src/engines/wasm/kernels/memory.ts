@@ -13,8 +13,8 @@ const PAGE_BYTES = 65_536
 const USED_LINES = 1
 
 /**
- * The share of the spare address space that a memory reserves under `ulimit -v`, by use. The share of a workspace is small because every
- * thread has one. A `fixed` memory needs only LEAST_PAGES.
+ * The share of the spare address space that a memory reserves under `ulimit -v`, by use. The share of a workspace (scratch memory for
+ * losses and sampling) is small because every thread has one. A `fixed` memory needs only LEAST_PAGES.
  */
 const SHARES = { networks: 1 / 6, workspace: 1 / 64, fixed: 0 }
 /** The smallest reservation, in pages: 16 MiB. */

@@ -11,8 +11,8 @@ const SHARING_PROBE_MS = 100
 const SHARING_KEPT_MS = 4_000
 
 /**
- * The speed-up over one thread that helpers must reach. It is above 4/3, which a second thread reaches on two busy cores just by taking
- * time from other programs.
+ * The speed-up over one thread that helpers must reach. It is above 4/3 because that much can come just from taking time from other
+ * programs: on two cores shared with one other busy thread, our two threads get 4/3 of a core, where one would get a whole core.
  */
 const SHARING_GAIN_MIN = 1.4
 
