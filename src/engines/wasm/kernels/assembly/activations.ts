@@ -1,11 +1,12 @@
 /**
- * Activations that are too expensive for a matrix product's epilogue, as separate passes over a chunk of rows that is still in the cache.
- * Also the activations' backward passes ("slopes"), for when they cannot be fused into a product. Strides are in bytes, and `columns` is a
- * multiple of 8.
+ * Activations that are too expensive for a matrix product's epilogue (the code that runs on its sums before they are stored), as separate
+ * passes over a chunk of rows that is still in the cache. Also the activations' backward passes ("slopes"), for when they cannot be fused
+ * into a product. Strides are in bytes, and `columns` is a multiple of 8.
  *
- * Each iteration handles eight floats; with four, tanh and SiLU take 1.9 times as long. Moving tanh into the epilogue was measured. Forward
- * passes of 16 to 320 rows of MLP 4-64-64 took 0.97 to 0.94 of the time, but one row of 17-256-256 took 1.04, and MinAtar, which has no
- * tanh, 1.03. It made no difference in the 128-bit builds.
+ * Each iteration handles eight floats; with four, tanh and SiLU take 1.9 times as long. Computing tanh in the epilogue gains too little:
+ * forward passes of 16 to 320 rows of MLP 4-64-64 took 0.97 to 0.94 of the time, but one row of 17-256-256 took 1.04, and MinAtar, which
+ * has no tanh, 1.03. It makes no difference in the 128-bit builds. "MLP 4-64-64" is a network with 4 inputs and two hidden layers of 64
+ * units, and likewise "17-256-256".
  */
 import { BEFORE, high, low, madd, put, zero } from './simd'
 import { one4, sigmoid4, tanh4 } from './maths'

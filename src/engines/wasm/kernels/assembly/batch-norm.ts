@@ -110,7 +110,10 @@ export function heldNormGradient(d: usize, stride: usize, gain: usize, statistic
 /** A unit whose weights have a smaller squared norm than this, as padding units do, is not rescaled. */
 const LEAST_SQUARES: f32 = 1e-30
 
-/** Scales the incoming weights of each unit of a packed kernel to length 1. [Palenicek et al. 2025, arXiv 2509.25174] */
+/**
+ * Scales each unit's incoming weights to length 1. `weights` is a dense layer's matrix that is stored in panels of eight units, each panel
+ * [panelRows][8]. [Palenicek et al. 2025, arXiv 2509.25174]
+ */
 export function unitLengths(weights: usize, panelRows: i32, columns: i32): void {
   const panel = <usize>panelRows << 5
   const least = f32x4.splat(LEAST_SQUARES)

@@ -1,6 +1,7 @@
 /**
  * Epilogues: operations applied to eight sums of a matrix product while they are still in registers. This saves a pass over the output,
  * which is 2 to 3 % of the time of MLP 4-64-64 (inference with ReLU, backward with tanh), and not measurable for 17-256-256 or MinAtar.
+ * "MLP 4-64-64" is a network with 4 inputs and two hidden layers of 64 units, and likewise "17-256-256".
  */
 import { one4 } from './maths'
 import { high, low, max4, put, zero } from './simd'

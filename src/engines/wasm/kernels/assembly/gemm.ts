@@ -3,7 +3,8 @@
  *
  * A and C are row-major with a stride in bytes. W is packed in panels of eight columns, [columns / 8][panelRows][8] with panelRows >=
  * depth. The inner loop then reads W as one forward stream, and a panel's address needs no multiplication. `columns` is a multiple of 8;
- * padded columns of W and bias are zero and give zero.
+ * padded columns of W and bias are zero and give zero. The epilogue is an operation on the finished sums, such as ReLU (epilogue.ts). `aux`
+ * points to the layer outputs that some epilogues need, laid out like C.
  */
 import { NONE } from './epilogue'
 import { gemv } from './gemv'

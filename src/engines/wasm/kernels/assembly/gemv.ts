@@ -1,6 +1,6 @@
 /**
  * gemm for one row: c[columns] = epilogue(a[depth] W + initial), where `initial` is the address of the bias, of c itself, or 0 for none.
- * `panel` is the distance between two panels of W in bytes.
+ * W is packed in panels of eight columns (see gemm.ts), and `panel` is the distance between two panels in bytes.
  */
 import { NONE, finish } from './epilogue'
 import { BEFORE, high, low, madd, put, splat, zero } from './simd'

@@ -3,7 +3,8 @@
  * `join` convert between that and each head's own [rows][size]. `gather` and `scatter` concatenate the outputs of an observation's parts.
  *
  * Policy and value as one product of eight columns cost as much as either alone. Separate products take 1.09 times as long for forward
- * passes of 1 to 320 rows of MLP 4-64-64, 1.1 for its update of 320 rows, and 1.02 for updates of 17-256-256 and MinAtar.
+ * passes of 1 to 320 rows of MLP 4-64-64, 1.1 for its update of 320 rows, and 1.02 for updates of 17-256-256 and MinAtar. "MLP 4-64-64" is
+ * a network with 4 inputs and two hidden layers of 64 units, and likewise "17-256-256".
  */
 
 /** Replaces memory.copy, which on a shared memory calls into the runtime and costs more than copying a short row. `to` may equal `from`. */

@@ -5,7 +5,8 @@
  *
  * Four floats are processed at a time, and the remainder one by one. A scalar version takes 3.3 to 3.8 times as long forward and 3.8 to 4.0
  * backward (widths 64 and 256). With a norm after both layers, it makes an update of 320 rows of MLP 4-64-64 take 1.7 times as long, and
- * one of 256 rows of 17-256-256 1.25 times.
+ * one of 256 rows of 17-256-256 1.25 times. "MLP 4-64-64" is a network with 4 inputs and two hidden layers of 64 units, and likewise
+ * "17-256-256".
  */
 import { Kernel, call, isNativePass } from './native'
 import { madd, sum4, zero } from './simd'

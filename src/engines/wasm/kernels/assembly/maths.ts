@@ -1,7 +1,7 @@
 /**
- * exp, log and tanh on four lanes. They use only + - * / and integer arithmetic, so every build except the relaxed one gives the same bits
- * on every machine. Tests bound the relative error at 6e-7 for tanh and for x / (1 + e^-x), and at 1e-6 for a categorical head. NaN stays
- * NaN.
+ * exp, log and tanh on four lanes. They use only + - * / and integer arithmetic, so every build except the relaxed one (which may fuse
+ * multiply and add) gives the same bits on every machine. Tests bound the relative error at 6e-7 for tanh and for x / (1 + e^-x), and at
+ * 1e-6 for a categorical head. NaN stays NaN.
  */
 import { madd, max4, min4, zero } from './simd'
 
@@ -18,7 +18,7 @@ const EXP = memory.data<f32>([
 /**
  * e^x for x clamped to [-87, 88]. With x = n ln 2 + r and |r| <= ln 2 / 2, e^r is a polynomial [Cephes expf, S. Moshier] and 2^n is built
  * directly in the exponent bits. Rounding by addition replaces `nearest` and a saturating conversion, which cost 8 instructions. With
- * those, a SiLU pass takes 1.5 times as long, and an update of 320 rows of MLP 4-64-64 with SiLU 1.17 times.
+ * those, a SiLU pass takes 1.5 times as long, and an update of 320 rows of an MLP with 4 inputs and two SiLU layers of 64 units 1.17 times.
  */
 // @ts-ignore: decorator
 @inline
@@ -100,7 +100,7 @@ export function sigmoid4(x: v128): v128 {
   return f32x4.div(one, f32x4.add(one, exp4(f32x4.sub(zero(), x))))
 }
 
-/** 1 in all lanes, from memory (see simd.ts). */
+/** 1 in all lanes. It is loaded from memory because V8 can widen only such constants to 256 bits (see simd.ts). */
 // @ts-ignore: decorator
 @inline
 export function one4(): v128 {

@@ -1,6 +1,8 @@
 /**
  * Calls into the native addon. Each matrix product of a dense layer or a convolution is one call of ../native/product.h, with the arguments
- * and layouts of gemm.ts, weight-gradient.ts and the folder convolution.
+ * and layouts of gemm.ts, weight-gradient.ts and the folder convolution. Before that call, `setAxis` describes the two axes of each matrix
+ * in C = A B. Index i of an axis lies at the byte offset floor(i / period) jump + (i % period) step. If `table` is not 0, it points to a
+ * list of offsets, whose entry (i % period) replaces the second term.
  */
 import { NONE } from './epilogue'
 
@@ -42,7 +44,10 @@ function strided(first: i32, down: usize, across: usize): void {
   setAxis(first + 1, across, i32.MAX_VALUE, 0, 0)
 }
 
-/** Describes an array [images][places][filters] as a matrix with one row per place, in the axes `first` and `first` + 1. */
+/**
+ * Describes an array [images][places][filters] as a matrix with one row per place (a position of the convolution kernel), in the axes
+ * `first` and `first` + 1.
+ */
 // @ts-ignore: decorator
 @inline
 function byPlace(first: i32, stride: usize, places: i32, filters: i32, across: usize): void {

@@ -1,7 +1,7 @@
 /**
- * One optimiser step over whole arenas of `count` floats (a multiple of 8). `scale` is the clipping factor, which is applied to the
- * gradient on the fly, so clipping needs no separate pass. The gain is within noise: with a separate pass, updates took 0.95 to 1.04 times
- * as long.
+ * One optimiser step over whole parameter vectors of `count` floats (a multiple of 8). `scale` is the clipping factor, which is applied to
+ * the gradient on the fly, so clipping needs no separate pass. The gain is within noise: with a separate pass, updates took 0.95 to 1.04
+ * times as long.
  */
 import { BEFORE, high, low, mulAdd, put, splat } from './simd'
 
@@ -9,8 +9,8 @@ import { BEFORE, high, low, mulAdd, put, splat } from './simd'
 
 /**
  * Flushes a moment to 0 if its magnitude is at most `least`. A unit that is never active has zero gradients, so its moments decay to
- * denormal numbers and stay there, and x86 takes about 150 cycles for each. Adam on two layers of 256 units learning CartPole took 67
- * microseconds instead of 24.
+ * denormal numbers and stay there, and x86 takes about 150 cycles for each. Adam on two layers of 256 units learning CartPole takes 67
+ * microseconds per step without the flush, and 24 with it.
  */
 // @ts-ignore: decorator
 @inline

@@ -1,4 +1,7 @@
-/** Copies between the canonical order and packed panels of eight columns (see ../../packing.ts). */
+/**
+ * Copies weights between a plain row-major matrix and the packed form that the kernels read, which stores panels of eight columns one after
+ * another (see ../../packing.ts).
+ */
 
 /** The order must match DIRECTIONS in ../../canonical.ts. */
 const enum Direction { READ, WRITE, ADD }

@@ -1,6 +1,7 @@
 /**
- * Helpers for a backward pass over only some rows of a chunk. The block at `picked` holds 32-bit integers: the number of picked rows, then
- * their indices in ascending order. Strides are in bytes.
+ * Helpers for a backward pass over only some rows of a chunk (the rows of a batch that are processed together). Rows whose output gradient
+ * is zero can then be skipped. The block at `picked` holds 32-bit integers: the number of picked rows, then their indices in ascending
+ * order. Strides are in bytes.
  */
 import { copyFloats } from './heads'
 

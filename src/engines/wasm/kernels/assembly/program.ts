@@ -5,7 +5,8 @@
  *
  * The batch is processed in chunks of rows. Each chunk goes through all steps before the next begins, so a step's output is still in the
  * cache when the next step reads it. Without chunks, an update of 2048 rows takes 1.57 times as long for MinAtar, 1.28 for MLP 17-256-256
- * and 1.07 for MLP 4-64-64. At 256 to 320 rows the factors are 1.09, 1.04 and 1.02.
+ * and 1.07 for MLP 4-64-64. At 256 to 320 rows the factors are 1.09, 1.04 and 1.02. "MLP 4-64-64" is a network with 4 inputs and two hidden
+ * layers of 64 units, and likewise "17-256-256".
  */
 import { activate, slope } from './activations'
 import { batchNorm, batchNormGradient, batchStatistics, heldNormGradient, unitLengths } from './batch-norm'
@@ -65,7 +66,10 @@ class Step {
   /** Values saved for the backward pass: an activation's input or output, or a normalisation's statistics. */
   saved: usize
   savedStride: usize
-  /** `weights` and `bias` are byte offsets in an arena. A bias is never at offset 0, so 0 means no bias. */
+  /**
+   * `weights` and `bias` are byte offsets in the vector of parameters, and equally in that of their gradient. A bias is never at offset 0,
+   * so 0 means no bias.
+   */
   weights: usize
   bias: usize
   /**
@@ -196,7 +200,8 @@ function walk(s: Step, parameters: usize, observations: usize, gradient: usize, 
       if (s.bias) columnSums(s.target, s.targetStride, gradient + s.bias, rows, s.columns, accumulate)
       break
     case DENSE_INPUT:
-      // The slope of the layer below needs that layer's output, which is this layer's input and lies in rows of the same stride as `inner`.
+      // The derivative of the previous layer's activation needs that layer's output, which is this layer's input and lies in rows of the
+      // same stride as `inner`.
       sparseGemm(
         s.target, s.targetStride, s.transposed, s.panelRows, 0, s.inner, s.innerStride,
         rows, s.depth, s.columns, s.add, s.mode, source, s.room,

@@ -9,7 +9,7 @@
  *
  * The kernels are written around these properties of V8:
  * - Eight floats are loaded and stored as a "pair" of adjacent vectors. The vectoriser sees two addresses as adjacent only if both have a
- *   non-zero constant offset, so a pair's pointer points BEFORE bytes ahead of the data.
+ *   non-zero constant offset, so a pair's pointer is BEFORE bytes lower than the data's address.
  * - The vectoriser handles a splat only if it is a load, so loops read their constants from memory.
  * - The vectoriser follows an accumulator through a loop only if the loop exits at the end of its body, so such loops are do-while.
  * - V8 unrolls an inner loop according to its nesting depth (50 nodes per level), so tiles are inlined into the loops over blocks and
@@ -23,7 +23,8 @@
  * Every "times as long" in this folder compares the build with one that lacks only that optimisation. The figures are medians of CPU time
  * over 50 or more alternating blocks, on a shared AMD EPYC with Node 22.23. They are for the wide build, except that whole arrays and the
  * categorical head use the deterministic one. Two copies of one build differed by up to 2 %, and by up to 8 % on whole updates of 32 or 80
- * rows, which spend much of their time outside the kernels.
+ * rows, which spend much of their time outside the kernels. "MLP 4-64-64" is a network with 4 inputs and two hidden layers of 64 units, and
+ * likewise "17-256-256".
  */
 
 /** The pointer to a pair of vectors is this many bytes lower than the address of the data, which V8's vectoriser needs. */

@@ -1,11 +1,11 @@
 /**
  * Dense-layer products that skip the zeros that ReLUs produce. These are half of a layer's outputs and gradients, and nine tenths after
- * MinAtar's convolution. A 64-bit mask marks the non-zero elements of A, and each of them adds one row of the other matrix to a strip of
- * sums in registers.
+ * MinAtar's convolution. A 64-bit mask marks the non-zero elements of the left matrix A, and each of them adds one row of the other matrix
+ * to a strip of sums in registers.
  *
- * Each product counts its zeros, and falls back to the dense tiles if there are too few. Apart from the native build's higher threshold,
- * that choice depends only on the values. The terms of a sum keep their order, so unless the product adds to existing values, finite
- * results have the same bits as the dense ones.
+ * Each product counts its zeros, and falls back to the ordinary product (the dense tiles of tile.ts) if there are too few. That choice
+ * depends only on the values and not on timings, although the native build needs more zeros before it skips them. The terms of a sum keep
+ * their order, so unless the product adds to existing values, finite results have the same bits as the dense ones.
  *
  * `room` is per-thread scratch space: COPY_BYTES, then one bit per element of A with both dimensions rounded up to 64. If it is 0, the
  * dense tiles are used.

@@ -70,8 +70,8 @@ export function columnSums(d: usize, dStride: usize, sums: usize, rows: i32, col
     const column = <usize>j << 2
     let c0 = zero(), c1 = c0, c2 = c0, c3 = c0
     let q = d + column - BEFORE
-    // Two rows at a time. This saves 2 % of MLP 4-64-64's backward pass of 320 rows, and nothing measurable for 17-256-256. It also defines
-    // the order of summation.
+    // Two rows at a time. This saves 2 % of a backward pass of 320 rows through two layers of 64 units, and nothing measurable with 256
+    // units. Changing it would change the order of summation, and so the rounding.
     const end = q + <usize>(rows & ~1) * dStride
     if (q < end) do {
       c0 = f32x4.add(c0, low(q)); c1 = f32x4.add(c1, high(q))

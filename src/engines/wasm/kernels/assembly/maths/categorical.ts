@@ -11,8 +11,8 @@ import { exp4, log4 } from '../maths'
 import { madd, max4, zero } from '../simd'
 
 /**
- * A logit this far below the largest gets probability exactly 0. exp4 would return e^-87, which times a logit of minus infinity would make
- * the entropy non-finite.
+ * A logit more than 87 below the largest gets probability exactly 0. exp4 would return e^-87, which times a logit of minus infinity would
+ * make the entropy non-finite.
  */
 const FAR: f32 = -87
 
