@@ -92,7 +92,7 @@ export type PeerChoices = Named<PeerFlags> & {
   readonly join?: readonly string[]
 }
 
-/** The flags of `grapevine simulate`; `scenario` is the list of its steps. */
+/** The flags of `grapevine simulate`; `scenario` is a list of the scenario's steps instead of a file name. */
 export type SimulationChoices = Named<SimulationFlags>
 
 /**
@@ -143,8 +143,9 @@ function createDaemon(settings: PeerSettings): PeerDaemon {
  * `createPeer`: `{ nodes: 16, 'until-return': 475, loss: 0.1 }`. `scenario` is the list of the scenario's steps. The same choices give the
  * same result, bit for bit, on every machine.
  *
- * Resolves with the summary, and with curves that have one point for the start and one per round. Rejects with a GrapevineError that lists
- * every problem in `choices`, or with the learner's error if learning fails in lockstep mode.
+ * Resolves with the summary, and with curves that have one point for the start and one per round of averaging. Rejects with a
+ * GrapevineError that lists every problem in `choices`, or with the learner's error if learning fails in `lockstep` mode, in which all
+ * peers update and average in step.
  */
 export async function simulate(
   choices: SimulationChoices = {},
@@ -157,8 +158,8 @@ export async function simulate(
 
 /**
  * Parameter averaging as plain functions over Float32Arrays of equal length. Each function's own comment says what it computes and throws.
- * - `broadcastDelta` is the averaging step; with one other replica it is a pairwise exchange.
- * - `robustDelta` is that step under the rule `clip`, `median` or `trimmed`.
+ * - `broadcastDelta` computes the change that moves a replica (one peer's parameters) towards other peers' replicas.
+ * - `robustDelta` does the same under the rule `clip`, `median` or `trimmed`, which limits a faulty peer's influence.
  * - `clipFactor` is the factor that scales down a difference that is too large.
  * - `codecNamed` returns an encoding for sending parameters.
  * - `outerStep` applies momentum across averaging steps.

@@ -1,6 +1,7 @@
 /**
- * Replaces `{index}` and `{index+N}` in an environment's options with a number that is unique among a peer's instances. A value that is
- * only the placeholder becomes a number. In longer text the digits are substituted. Lists and maps are searched too.
+ * Replaces `{index}` and `{index+N}` in an environment's options with a number that is unique among a peer's instances of the environment,
+ * plus N. That gives each instance its own port or folder. A value that is only the placeholder becomes a number. In longer text the digits
+ * are substituted. Lists and maps are searched too.
  */
 import { assignment } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'

@@ -10,8 +10,8 @@ export const CHECK_STEPS = 500
 export const CHECK_PROBLEMS_MAX = 20
 
 /**
- * An environment is given up after this many faults without a good step in between (for hangs, without ENVIRONMENT_RECOVERED_STEPS good
- * steps). Python worker processes have the same limit.
+ * An environment is recreated after a fault (an exception, an invalid result or a hang). It is given up after more than this many faults
+ * without a good step in between (for hangs, without ENVIRONMENT_RECOVERED_STEPS good steps). Python worker processes have the same limit.
  */
 export const ENVIRONMENT_FAULTS_MAX = 5
 
@@ -26,7 +26,7 @@ export const ENVIRONMENT_RECOVERED_STEPS = 1_000
 
 /**
  * If more than this share of about the last BROKEN_MEMORY_EPISODES episodes end in a fault, the faults are assumed to be caused by the
- * actions. Rare faults stay far below this share.
+ * actions, and such episodes are penalised. Rare faults stay far below this share.
  */
 export const BROKEN_SHARE_OF_TASK = 0.1
 export const BROKEN_MEMORY_EPISODES = 20
@@ -58,7 +58,10 @@ export const ONE_HOT_MAX = 65_536
  */
 export const PICTURE_SIDE_MIN = 8
 
-/** The longest side, in cells, of a grid that is read cell by cell. A larger grid is read like an image, with strided convolutions. */
+/**
+ * The longest side, in cells, of a grid observation (such as a board) that the network reads at full resolution. A larger grid is read like
+ * an image, with strided convolutions.
+ */
 export const GRID_SIDE_MAX = 32
 
 /**
@@ -68,8 +71,8 @@ export const GRID_SIDE_MAX = 32
 export const NUMBER_MAX = 9e18
 
 /**
- * The vector steps with which a module is tried before a run begins, and their time limit. A fault that always occurs shows in the first
- * steps.
+ * The vector steps with which a custom environment is tried before a run begins, and their time limit in milliseconds. A fault that always
+ * occurs shows in the first steps.
  */
 export const PREFLIGHT_STEPS = 20
 export const PREFLIGHT_STEPS_MS = 500
@@ -81,39 +84,41 @@ export const SLOW_STEP_MS = 1
 export const LARGE_OBSERVATION = 100
 
 /**
- * The most values that a normaliser may track in a run that others can join. A parameter frame has room for no more
- * (MAX_NORMALISER_VALUES).
+ * The most values that a normaliser may track in a run that others can join. The message that carries parameters between peers has room for
+ * no more (MAX_NORMALISER_VALUES).
  */
 export const NORMALISER_VALUES_MAX = 65_536
 
 /**
- * The steps for which the start-up survey checks observations against bounds of 0 and 1, within PREFLIGHT_STEPS_MS. That is enough for a
- * counter or a sum to exceed those bounds.
+ * The survey (module/survey.ts) plays random steps in a custom environment before a run starts. Observations with bounds of 0 and 1 will
+ * not be normalised, so it checks those bounds for this many steps, within PREFLIGHT_STEPS_MS. That is enough for a counter or a sum to
+ * exceed those bounds.
  */
 export const SURVEY_STEPS = 200
 
 /**
- * The fewest steps that the start-up survey plays in a slow environment, within SURVEY_REPEAT_MS. Interference by a second instance shows
- * from the second step on.
+ * The fewest steps that the start-up survey plays in a slow environment, within SURVEY_REPEAT_MS. The survey repeats them beside a second
+ * instance, and state that the two share shows from the second step on.
  */
 export const SURVEY_STEPS_MIN = 3
 
 /**
- * If the survey's first pass takes longer than this, the start of a run skips the repeat beside a second instance. `envs --check` never
- * skips the repeat.
+ * If the survey's first pass takes longer than this, the start of a run does not repeat the steps beside a second instance. `envs --check`
+ * never skips the repeat.
  */
 export const SURVEY_REPEAT_MS = 4_000
 
 /**
- * The time for comparing two instances that begin identically, in total and per episode. The start of a run with a deterministic
- * environment is delayed by this much.
+ * If two instances with different seeds begin identically, the survey checks whether they also play the same episodes. These are the time
+ * limits of that check in milliseconds, in total and per episode. The start of a run with a deterministic environment is delayed by this
+ * much.
  */
 export const TWINS_MS = 30
 export const TWIN_EPISODE_MS = 10
 
 /**
- * Two instances are not compared if resetting both and playing the fewest steps takes longer than this, because the comparison needs two
- * such episodes.
+ * The check for identical episodes is skipped if resetting both instances and playing SURVEY_STEPS_MIN steps takes longer than this. The
+ * check needs at least two such episodes, and would delay the start too much.
  */
 export const TWIN_EPISODE_MAX_MS = 150
 
@@ -124,8 +129,8 @@ export const TWIN_EPISODE_MAX_MS = 150
 export const FAR_OUTSIDE_WIDTHS = 1
 
 /**
- * If no episode has ended, `envs --check` continues one instance for at most this many steps and milliseconds. A year of hourly steps is
- * 8,760.
+ * If no episode has ended, `envs --check` continues one instance for at most this many steps and milliseconds. That covers a simulated year
+ * of hourly steps, which has 8,760.
  */
 export const LONG_EPISODE_STEPS = 30_000
 export const LONG_EPISODE_MS = 10_000

@@ -20,14 +20,14 @@ const ROOTS = ['pettingzoo', 'mpe2', 'magent2']
 /** The names of the factory functions in PettingZoo's modules. */
 const FACTORIES = ['env', 'raw_env', 'parallel_env']
 
-/** Whether a manifest's id comes from PettingZoo's registry, such as gym:classic/tictactoe-v3. */
+/** Whether an environment id comes from PettingZoo's registry, such as gym:classic/tictactoe-v3. */
 export function isPettingZooId(id: string): boolean {
   return FAMILIES.some((family) => id.startsWith(`gym:${family}/`))
 }
 
 /**
- * The advice that ends an error about the environment name `words`, or null if the name is not PettingZoo's. Pass `guess` if no known id
- * resembles the name; PettingZoo's version style (`name_v0`) is then enough evidence.
+ * The advice that ends an error about the environment name `words`, or null if the name is not PettingZoo's. Set `guess` to true if no
+ * known id resembles the name; PettingZoo's version style (`name_v0`) is then enough evidence.
  */
 export function pettingZooMeant(words: string, guess: boolean): string | null {
   const given = words.replace(/^gym:/, '').split(/[:./]/)

@@ -108,8 +108,9 @@ export function listEnvironments(): EnvironmentSpec[] {
 
 /**
  * Creates one environment with its time limit. The option `maxEpisodeSteps` replaces the registered limit (null removes it). The other
- * options go to the environment, and those that are ranges are sampled again for each episode. With `trialEpisodes`, a reset that has no
- * seed and follows a step keeps the current variant.
+ * options go to the environment, and those that are ranges are sampled again for each episode. The option `trialEpisodes` joins several
+ * episodes on one variant (the sampled options, or whatever `reset` draws) into a trial. With it, a reset that has no seed and follows a
+ * step keeps the current variant.
  */
 export function makeEnv(id: string, options: Options = {}): Environment {
   const spec = findEnvironment(id, options)
@@ -122,8 +123,8 @@ export function makeEnv(id: string, options: Options = {}): Environment {
 }
 
 /**
- * How a module's environment keeps its variant through a trial. Null without trials, if ranges define the variant, or if `id` is not a
- * module.
+ * How a custom JavaScript environment (a module) keeps what its `reset` draws through the episodes of a trial (trials/variant.ts). Null
+ * without the option `trialEpisodes`, if any option is a range, or if `id` is not a module.
  */
 export function variantKeeping(id: string, options: Options): Keeping | null {
   if (!keepsByReset(id, options)) return null
@@ -148,8 +149,8 @@ function shown(value: unknown): string {
 /**
  * Creates `count` environments as one vector environment with the time limit. It has one row per agent of each environment. With `faults`,
  * an instance that throws is reported there and recreated; without, the error is passed on. `workers` is the number of threads that share
- * the instances if `stepsInThreads`; with 1 they step in this thread. With the option `trialEpisodes`, the episodes are trials
- * (trials/trials.ts).
+ * the instances if `stepsInThreads`; with 1 they step in this thread. With the option `trialEpisodes`, that many episodes appear to the
+ * caller as one (trials/trials.ts).
  */
 export function makeVectorEnv(id: string, count: number, options: Options = {}, faults?: FaultTeller, workers = 1): VectorEnvironment {
   const spec = findEnvironment(id, options)
@@ -205,14 +206,18 @@ export function stepsInThreads(id: string, options: Options = {}): boolean {
   return spec.inThreads !== undefined && !hasVectorForm(spec, options)
 }
 
-/** The mean return that counts as solved, per trial if there are trials. Null if the environment has no threshold. */
+/**
+ * The mean return that counts as solved, multiplied by the option `trialEpisodes`, which joins that many episodes into one. Null if the
+ * environment has no threshold.
+ */
 export function thresholdOf(id: string, options: Options): number | null {
   const { threshold } = findEnvironment(id, options)
   return threshold === null ? null : threshold * Number(options[TRIAL_EPISODES] ?? 1)
 }
 
 /**
- * Whether `id` with `options` is a turn-based two-player game. For a module this may create an instance, and throws `game` like `traitsOf`.
+ * Whether `id` with `options` is a turn-based two-player game. For a module this may create an instance, and throws `game` if the game is
+ * of an unsupported kind.
  */
 export function takesTurns(id: string, options: Options = {}): boolean {
   const spec = findEnvironment(id, options)
@@ -249,7 +254,10 @@ function lookedOnce<T>(found: Found<T>, spec: EnvironmentSpec, options: Options,
   return answer
 }
 
-/** The traits of `spec` with `options`. They are probed once per thread, with an instance from `make`. */
+/**
+ * Whether `spec` with `options` has action masks, two players or goals. These traits are probed once per thread, with an instance from
+ * `make`.
+ */
 function lookAt(spec: EnvironmentSpec, options: Options, make: () => Environment): Traits {
   return lookedOnce(traits, spec, options, () => traitsOf(make))
 }
@@ -271,6 +279,6 @@ function splitLimit(spec: EnvironmentSpec, options: Options): { limit: number | 
       `Option "maxEpisodeSteps" of ${spec.id} must be an integer of at least 1, or null for none.`,
       { id: spec.id },
     )
-  // The Python side keeps a trial's variant itself, so it needs the trial option.
+  // The option `trialEpisodes` is removed, except for Python, which itself repeats the same variant in all episodes of a trial.
   return { limit, rest: sourceOf(spec.id).inPython ? rest : withoutTrials(rest) }
 }

@@ -1,7 +1,7 @@
 /**
- * Where an environment comes from, and what follows from that. `sourceOf` reads an id, as a manifest has it; `namedSource` reads the value
- * of `--env`, which only a user of this machine gives. No other code tells the kinds apart by prefix or extension. The files of a custom
- * environment depend on its arguments, so its registry entry lists them (`EnvironmentSpec.files`).
+ * Where an environment comes from, and what follows from that. `sourceOf` reads an id, as a run's manifest (its shared settings) has it;
+ * `namedSource` reads the value of `--env`, which only a user of this machine gives. Use these two functions instead of testing a prefix or
+ * an extension. The files of a custom environment depend on its arguments, so its registry entry lists them (`EnvironmentSpec.files`).
  */
 import { BUILTIN } from './builtin/catalogue.ts'
 
@@ -14,8 +14,8 @@ export interface EnvSource {
   /** True if the environment runs in Python child processes, and its arguments are Python values. */
   readonly inPython: boolean
   /**
-   * True if Grapevine's own code steps the environment. Its vector form then needs no fault recovery wrapper, and a thread can create it
-   * without importing a user's module.
+   * True if Grapevine's own code implements the vector form: a built-in environment, or the bridge to Python. That form needs no fault
+   * recovery wrapper, and a thread can create it without importing a user's module.
    */
   readonly bundled: boolean
   /** The flag that a joining peer needs to run the environment. A custom Python id also needs `--env` (python/tasks/arguments.ts). */

@@ -1,7 +1,7 @@
 /** Estimates the cost of a training step from the timed steps and resets of one instance. */
 import type { StepCost } from '../ports/machine.ts'
 
-/** Wall time without waiting for a core, and CPU time, in milliseconds. */
+/** The duration of one call in milliseconds: its wall time, excluding any wait for a free core, and its CPU time. */
 export type CallTime = readonly [wallMs: number, cpuMs: number]
 
 export interface CallTimes {
@@ -18,7 +18,8 @@ export interface CallTimes {
 const USUAL_EPISODE_STEPS = 200
 
 /**
- * The time that cold caches and interrupts may add to a timed step. A step that exceeds the lower quartile by less counts as that quartile.
+ * The time that cold caches and interrupts may add to a timed step. A step that takes less than this longer than the lower quartile of all
+ * steps is counted as taking the quartile's time.
  */
 const NOISE_MS = 0.15
 
@@ -36,8 +37,8 @@ function spreadTicks(times: readonly CallTime[]): CallTime[] {
 }
 
 /**
- * Ignores the slowest step and all resets but the fastest, which may include one-off compiling, connecting or garbage collection. Null if
- * no step was timed.
+ * The mean cost of a step, including its share of the resets. Ignores the slowest step and all resets but the fastest, which may include
+ * one-off compiling, connecting or garbage collection. Null if no step was timed.
  */
 export function stepCostOf(times: CallTimes, maxEpisodeSteps: number | null, platform: string): StepCost | null {
   const { episodes, workerBytes } = times

@@ -1,6 +1,7 @@
 /**
- * The environment contract: Gymnasium's, in TypeScript, plus a vector form that writes into arrays of the caller and allocates nothing per
- * step. Observations are row-major Float32Array; a discrete action is a number, a continuous one a Float32Array (float32 before use).
+ * The environment contract: Gymnasium's, in TypeScript, plus a vector form that writes into the caller's arrays, so that a step need not
+ * allocate. An observation is a row-major Float32Array. A discrete action is a number, and a continuous one a Float32Array. In the vector
+ * form, a row is one environment or one of its agents, and n is the number of rows.
  */
 import type { Goals } from '../ports/goals.ts'
 import type { StepCost } from '../ports/machine.ts'
@@ -21,8 +22,8 @@ export interface BoxSpace {
   /** For an observation without parts: the shape that the environment gives it, if that differs from `shape`. */
   readonly axes?: readonly number[]
   /**
-   * Set on an observation space shared by agents whose own spaces differ: what each role uses of this space and of the action space
-   * (agents/padding.ts).
+   * Set on an observation space shared by agents whose own spaces differ: what each role (a group of agents with the same spaces) uses of
+   * this space and of the action space (agents/padding.ts).
    */
   readonly roles?: readonly Role[]
 }
@@ -37,7 +38,7 @@ export interface ObservationPart {
   readonly axes?: readonly number[]
   /** Set for an image that the environment gives as [channels, height, width]. */
   readonly channelsFirst?: true
-  /** Set for an image that the wrapper `grid` made. */
+  /** Set for a part, such as a board, that the wrapper `grid` reshaped into an image for convolutions. */
   readonly isGrid?: true
 }
 
@@ -59,7 +60,10 @@ export type Space = { readonly kind: 'discrete'; readonly n: number } | BoxSpace
 export interface ResetOptions {
   /** Seeds the environment's random stream. Without a seed, the stream continues. */
   readonly seed?: number
-  /** A seed for the noise of the steps. It differs between the episodes of a trial, which all get the same `seed`. */
+  /**
+   * A seed for the noise of the steps. With the option `trialEpisodes` (meta-RL), several consecutive episodes get the same `seed`, and
+   * only this seed differs between them.
+   */
   readonly stepSeed?: number
   readonly options?: Readonly<Record<string, unknown>>
 }
@@ -72,8 +76,8 @@ export interface StepResult {
   readonly truncated: boolean
   readonly info: Readonly<Record<string, unknown>>
   /**
-   * Each agent's step, if there are several agents or one agent with lives. `reward` is then the sum over the agents, and `terminated` and
-   * `truncated` mean that the episode is over for all.
+   * Each agent's step, if there are several agents or one agent with lives, as in Atari. `reward` is then the sum over the agents, and
+   * `terminated` and `truncated` mean that the episode is over for all.
    */
   readonly team?: AgentSteps
   /** For a goal-conditioned environment: the info, encoded for `computeRewards` (goals/infos.ts). */
@@ -118,8 +122,9 @@ export interface GoalRewards {
 export type ComputeRewards = (pairs: Float32Array, infos: readonly Uint8Array[]) => GoalRewards
 
 /**
- * One environment. `reset` must be called first, and stepping a finished episode throws `episode_over`. If some discrete actions are not
- * allowed, the info of `reset` and `step` has `actionMask`, laid out like a row of ActionMasks.
+ * One environment. `reset` must be called first, and again after an episode has ended; built-in and Python environments otherwise throw
+ * `episode_over`. If some discrete actions are not allowed, the info of `reset` and `step` has `actionMask`, laid out like a row of
+ * ActionMasks.
  */
 export interface Environment {
   readonly observationSpace: BoxSpace
@@ -184,8 +189,8 @@ export interface Movers {
 /**
  * The per-agent flags of a vector step: [n], 0 or 1, with `agents` adjacent rows per environment. A row's `terminated` and `truncated` are
  * that agent's own. An absent agent's step is flagged terminated, so that no value, trace, stacked frame or recurrent state carries across
- * it, and nothing is learned from it. One agent with lives is a team of one: a lost life terminates its row, but the episode is not `over`.
- * So is a row of a vector environment that cannot reset single rows: it is absent between its episodes.
+ * it, and nothing is learned from it. A single agent has these flags in two cases. In a game with lives, a lost life terminates its row,
+ * but the episode is not `over`. In a vector environment that cannot reset single rows, a row is absent between its episodes.
  */
 export interface TeamStep {
   readonly agents: number
@@ -273,7 +278,8 @@ export interface VectorEnvironment {
    */
   ignore?(flags: Uint8Array | null): void
   /**
-   * Begins a new episode in every row whose flag is 1, from the row's stream, and writes its observation; other rows are left as they were.
+   * Begins a new episode in every row whose flag is 1, continuing the row's random stream, and writes its observation; other rows are left
+   * as they were.
    */
   restart?(flags: Uint8Array, observations: Float32Array): void
   saveState?(): Uint8Array
@@ -289,13 +295,16 @@ export interface FaultTeller {
   readonly first: number
   /** Reports which environment was recreated, and why. */
   tell(message: string): void
-  /** Reports an absurd value that was replaced. `finding` continues a sentence whose subject is the environment. */
+  /**
+   * Reports a reward or observation that was replaced because it lay far outside all earlier values. `finding` continues a sentence whose
+   * subject is the environment.
+   */
   warn?(finding: string): void
   /** Called after each step of each environment. */
   stepped?(): void
 }
 
-/** `count` instances of a module, to be stepped in `workers` threads: at least 2, and at most `count`. */
+/** `count` instances of a custom JavaScript environment, to be stepped in `workers` threads: at least 2, and at most `count`. */
 export interface ThreadedJob {
   readonly id: string
   readonly count: number
@@ -324,7 +333,7 @@ export interface SolvableGame {
 /** An entry of the registry. */
 export interface EnvironmentSpec {
   readonly id: string
-  /** Changes whenever the environment's behaviour does. It is part of the manifest. */
+  /** Changes whenever the environment's behaviour does. All peers of a run must have the same version. */
   readonly version: string
   /** One line for `grapevine envs`: task, reward, end of an episode. */
   readonly description: string
@@ -334,7 +343,10 @@ export interface EnvironmentSpec {
   readonly maxEpisodeSteps: number | null
   /** The number of agents that share one environment, each with its own row in the vector form. Default 1. */
   readonly agents?: number
-  /** 2 for a turn-based game. Absent means 1, except for a module, whose instances must be probed. Use the registry's `takesTurns`. */
+  /**
+   * 2 for a turn-based game. Absent means 1, except for a custom JavaScript environment, whose instances must be probed. Use the registry's
+   * `takesTurns`.
+   */
   readonly players?: 1 | 2
   /**
    * For a Python environment: the duration of one reset, or 0 if none was timed. A vector's first reset cannot show this, because it also
@@ -345,7 +357,7 @@ export interface EnvironmentSpec {
   readonly unconventional?: boolean | undefined
   /** True if the agents take turns although the environment declares simultaneous moves, and it is not suitable for self-play. */
   readonly hidesTurns?: true | undefined
-  /** Set for a goal-conditioned environment. Use the registry's `goalsOf`, which also probes modules. */
+  /** Set for a goal-conditioned environment. Use the registry's `goalsOf`, which also probes custom JavaScript environments. */
   readonly goals?: Goals | undefined
   /** Whether the environment's infos have action masks. If absent, an instance is probed. */
   readonly masked?: boolean
@@ -361,7 +373,7 @@ export interface EnvironmentSpec {
   readonly vector?: OwnVector | undefined
   /** A Python environment's original spaces, which are stored in its policy files. */
   readonly storedSpaces?: readonly StoredSpaces[] | undefined
-  /** The cost of a step on this machine, for a Python environment that was timed when it was described. */
+  /** The cost of a step on this machine, for a Python environment that was timed when Python first inspected it. */
   readonly stepCost?: StepCost | null
   /** The environment's numeric options by name. Absent if it has none, or does not declare them. */
   readonly options?: Readonly<Record<string, NumberOption>>

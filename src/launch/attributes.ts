@@ -1,4 +1,7 @@
-/** Copies what a callback has set with `set_attr` from the launcher's data folder to its hosts. */
+/**
+ * The values that a callback sets on environments with `set_attr` are kept in a file in the local data folder. This module copies that file
+ * to the other machines (hosts) on which the run's peers were launched.
+ */
 import { unwatchFile, watchFile } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 

@@ -1,6 +1,7 @@
 /**
- * Remote calls between the launcher and its agent on a host, over ssh's stdin and stdout, as one JSON object per line. Other lines are
- * skipped, because a login script may print at any time. After `end`, all pending and future calls reject with its reason.
+ * Remote calls between the launcher, which starts peers on other machines, and its agent, the helper program that it runs on each such
+ * host, over ssh's stdin and stdout, as one JSON object per line. Other lines are skipped, because a login script may print at any time.
+ * After `end`, all pending and future calls reject with its reason.
  */
 import { once } from 'node:events'
 import type { Writable } from 'node:stream'

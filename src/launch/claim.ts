@@ -1,6 +1,7 @@
 /**
- * Chooses and locks the data folder for a start that involves hosts. A folder whose hosts are still training, or cannot be reached, counts
- * as in use unless the command takes over its run. The folder is locked first, so two simultaneous starts get different default folders.
+ * Chooses and locks the data folder for a start that involves hosts (the machines on which `--hosts` launches peers). A folder whose hosts
+ * are still training, or cannot be reached, counts as in use unless the command takes over its run, by resuming it or by replacing it with
+ * `--init-from` and `--hosts`. The folder is locked first, so two simultaneous starts get different default folders.
  */
 import { existsSync } from 'node:fs'
 import { rmdir } from 'node:fs/promises'
@@ -53,7 +54,10 @@ export async function claimFolder(
   return { path: held.path, held: { ...held, release } }
 }
 
-/** The default folder that has peers on one of the same hosts. If there are several, the one that `--init-from` names is preferred. */
+/**
+ * The default data folder whose launched peers are on one of the hosts in the settings, or null if there is none. If there are several, the
+ * one that `--init-from` names is preferred.
+ */
 async function earlierFolder({ hosts = [], initFrom }: PeerSettings): Promise<string | null> {
   const folders = (await launchingFolders()).filter(({ record }) =>
     record.hosts.some(({ name }) => hosts.some((host) => host.name === name)),

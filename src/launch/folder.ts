@@ -1,4 +1,7 @@
-/** The swarm key in a launcher's data folder. */
+/**
+ * The swarm key, a shared secret without which no peer can connect, for a run that launches peers on other machines. It is kept in the
+ * launching peer's data folder.
+ */
 
 import { randomBytes } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
@@ -15,7 +18,7 @@ import { SWARM_KEY_BYTES } from '../wire/limits.ts'
 
 /**
  * Adds a swarm key to the settings, so that a swarm across several machines is private. The user's key is used if there is one; otherwise
- * the data folder keeps one key for all its runs.
+ * the data folder keeps one key for all its runs. No key is added if all hosts are local, or the peer listens only on loopback.
  */
 export async function withSwarmKey(settings: PeerSettings, folder: string): Promise<PeerSettings> {
   if (settings.swarmKey !== null || settings.listen.every(isLoopback) || !hasRemote(settings.hosts)) return settings

@@ -10,8 +10,8 @@ import { flag } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 
 /**
- * Matches one entry, up to the next comma. A comma inside a field's value does not count if it is in quotes, or is followed by a slash of
- * the same path.
+ * Matches one entry, up to the next comma. A comma inside a field's value does not count if it is in quotes, or if it lies in a path before
+ * that path's last slash, as in `python=/opt/a,b/python`.
  */
 const ENTRY = /(?:="[^"]*"|='[^']*'|=[^\s:]*[/\\]|[^,])+/g
 

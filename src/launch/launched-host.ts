@@ -1,6 +1,7 @@
 /**
- * The launcher's side of one host: it prepares the host (connect, copy, check), starts its peers and stops them, all over one connection.
- * No method throws. Every failure becomes one `host` event with the cause and the fix.
+ * The launcher is the process that the user started with `--hosts`. This is its side of one host: it prepares the host (connect, copy,
+ * check), starts its peers and stops them, all over one connection. No method throws. Every failure becomes one `host` event with the cause
+ * and the fix.
  */
 
 import { createReadStream } from 'node:fs'
@@ -79,7 +80,10 @@ export class LaunchedHost {
   readonly #peers: { -readonly [Field in keyof HostRow]: HostRow[Field] }[]
   #link: Link | null = null
   #facts: ReturnType<HostAgent['facts']> | null = null
-  /** The launcher's address, to which the tunnel connects. */
+  /**
+   * The launcher's address, to which the tunnel connects. The tunnel carries the peers' traffic over ssh if the host cannot dial the
+   * launcher.
+   */
   #launcher = ''
   #copied = 0
   /** The Python interpreter of this host's peers. */
@@ -169,7 +173,8 @@ export class LaunchedHost {
       void link.ended.then((cause) => this.#lose(link, cause))
       const ready = peers.flatMap((peer, number) => ('id' in peer ? [{ ...peer, number }] : []))
       const staysTunnelled = tunnelled && !(await this.#dialInstead(link, ready, joining))
-      // Introduce each peer to an earlier one, so that they stay connected if the launcher exits. Heartbeats spread the other addresses.
+      // Introduce each peer to an earlier one, so that they stay connected if the launcher exits. The peers then learn the remaining
+      // addresses from each other's periodic heartbeat messages.
       for (const { number, addresses, adopted } of ready) {
         const meet = (other: readonly string[]) => link.call('meet', number, other).catch(() => true)
         if (adopted) void meet([address])
@@ -197,7 +202,7 @@ export class LaunchedHost {
     return this.#link !== null
   }
 
-  /** Whether the agent has run on this host. */
+  /** Whether the connection to this host succeeded and the host answered a first call. */
   get wasReached(): boolean {
     return this.#facts !== null
   }
@@ -288,8 +293,8 @@ export class LaunchedHost {
   }
 
   /**
-   * How the host is shared. `before` is 1 on localhost, where the launcher is the machine's first peer. `cores` is the number of cores per
-   * peer.
+   * How the host's peers share the machine. `before` is the number of peers that precede them there: 1 on localhost, where the launcher is
+   * the first peer, and otherwise 0. `cores` is the number of cores per peer.
    */
   get #share(): { readonly before: number; readonly cores: number | undefined } {
     const { peers, cores } = this.host
@@ -370,7 +375,10 @@ export class LaunchedHost {
     this.#forgetIfIdle().catch(() => undefined)
   }
 
-  /** Removes the host from the record once all its peers have ended, because there is nothing left to stop. */
+  /**
+   * Removes the host from the data folder's list of hosts that may be running peers, once all its peers have ended, because there is
+   * nothing left to stop.
+   */
   async #forgetIfIdle(): Promise<void> {
     if (this.#peers.every(({ state }) => state === 'stopped' || state === 'failed')) await this.#context.record.remove(this.host)
   }

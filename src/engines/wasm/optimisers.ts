@@ -1,4 +1,7 @@
-/** One optimiser step on the kernels. This file writes the coefficients in the order that kernels/assembly/optimisers.ts expects. */
+/**
+ * One optimiser step, computed by the kernels (the engine's compiled SIMD routines). This file writes the coefficients in the order that
+ * kernels/assembly/optimisers.ts expects.
+ */
 
 import type { OptimiserSpec } from '../engine.ts'
 import type { KernelExports } from './kernels/load.ts'
@@ -13,8 +16,9 @@ export const COEFFICIENTS = 16
 const LEAST_MOMENT = 1e-30
 
 /**
- * Applies one optimiser step to `parameters`. All arenas are passed by address and have `size` floats. `count` is the number of this step,
- * from 1. The gradient is first multiplied by `scale`. `k` is a buffer in the kernels' memory, and is overwritten.
+ * Applies one optimiser step to `parameters`. `parameters`, `gradient` and the optimiser's moments `first` and `second` are addresses of
+ * arrays of `size` floats. `count` is the number of this step, from 1. The gradient is first multiplied by `scale`. `k` is the buffer for
+ * the coefficients in the kernels' memory, and is overwritten.
  */
 export function takeStep(
   kernels: KernelExports,
@@ -61,7 +65,7 @@ export function takeStep(
   }
 }
 
-/** base^exponent for a whole exponent by repeated squaring: the same bits everywhere, unlike Math.pow. */
+/** base^exponent for a whole exponent by repeated squaring. Unlike Math.pow, this gives the same bits on every machine. */
 function power(base: number, exponent: number): number {
   let result = 1
   for (let factor = base, rest = exponent; rest > 0; rest = Math.floor(rest / 2), factor *= factor) if (rest % 2 === 1) result *= factor

@@ -1,19 +1,21 @@
 /**
- * How the wasm engine lays out the tensors of an arena in memory. canonical.ts converts between this layout and the canonical order.
+ * How the wasm engine lays out an arena: the array that holds one value (parameter, gradient or moment) per parameter of a network.
+ * canonical.ts converts between this layout and the canonical order, the unpadded order that all engines share.
  *
  * A kernel (weight matrix) [rows, columns] is packed in panels of eight columns, [columns / 8][panelRows][8]. Where a layer's input has
  * padding (channels of a convolution, units that are no multiple of 8), the kernel has rows of zeros. Output layers that have the same
- * input share one packed kernel, column by column. Biases, gains and free vectors are stored flat. Every tensor begins on a cache line.
- * Padding is zero and stays zero: its gradient is zero, and no optimiser changes a zero parameter that has a zero gradient.
+ * input share one packed kernel, column by column. Biases, gains and free vectors (parameters outside any layer, such as log_std) are
+ * stored flat. Every tensor begins on a cache line. Padding is zero and stays zero: its gradient is zero, and no optimiser changes a zero
+ * parameter that has a zero gradient.
  */
 import type { Slice } from '../../ports/model.ts'
 
-/** Floats of a cache line. */
+/** The number of floats in a cache line. */
 const LINE = 16
 
 export const roundUp = (value: number, unit: number) => Math.ceil(value / unit) * unit
 
-/** A canonical slice inside a packed tensor. */
+/** Where one slice (a named tensor of the canonical order) lies inside a packed tensor. */
 export interface Block {
   readonly slice: Slice
   readonly rows: number

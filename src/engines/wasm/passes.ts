@@ -1,6 +1,10 @@
 /**
- * Forward and backward passes over one part of an arena. Each pass runs a kernel program in WebAssembly that was planned when the network
- * was built. A network has one set of passes for the actor, and another for its critics if it has any.
+ * Forward and backward passes of a network. Each pass runs a list of steps (calls of compiled SIMD kernels) that was planned when the
+ * network was built. A network has one set of passes for the actor, and another for its critics if it has any. Each set uses its own range
+ * of an arena, the array that holds all parameters or all gradients.
+ *
+ * A large batch is split into parts, which helper threads can share. Within a part, the rows go through the steps one chunk at a time, so
+ * that they stay in the CPU's cache.
  */
 
 import { copy } from '../../util/copy.ts'
@@ -45,7 +49,7 @@ interface Output {
 export interface PassOptions {
   readonly maxBatch: number
   readonly kernels: KernelExports
-  /** Runs the chunks of a pass, with any work that is interleaved. */
+  /** Like `kernels.run`, but lets the calling thread do other short work between the steps (interleaving.ts). */
   readonly run: KernelExports['run']
   readonly heap: Heap
   readonly allocate: Allocate
@@ -53,7 +57,7 @@ export interface PassOptions {
   readonly helpers: Helpers | null
   /** The arena layout, to which these passes append their parameters. */
   readonly packing: Packing
-  /** The buffer from which axpy reads its factor. */
+  /** The buffer from which the kernel axpy (y += a * x) reads its factor a. */
   readonly coefficients: Float32Array
   address(arena: Arena): number
 }
@@ -69,15 +73,15 @@ export class KernelPasses implements Critics {
   readonly #inputSize: number
   readonly #chunk: number
   readonly #forward: Pass
-  /** The forward pass that reuses the existing batch statistics. */
+  /** The forward pass that reuses the batch normalisation statistics of the last `forward`. */
   readonly #heldForward: Pass
   readonly #backward: Pass
   readonly #afterStep: Loaded
   readonly #toActions: (Pass & { readonly actions: Output }) | null
   readonly #size: number
   /**
-   * The address of the gradients of a batch's parts after the first. With helpers each part has its own; otherwise all reuse one.
-   * `actionGradient` also discards parameter gradients here.
+   * The address of the gradients of a batch's parts after the first. With helper threads each part has its own buffer; otherwise all parts
+   * reuse one. `actionGradient` also writes the parameter gradients that it does not need here.
    */
   readonly #partials: number
   readonly #partialStride: number
@@ -87,9 +91,9 @@ export class KernelPasses implements Critics {
   #observations = 0
 
   /**
-   * `by` selects what `actionGradient` differentiates by. With 'actions', that is the last part of the input, which is in `actions`. With
-   * 'states', it is the whole input; `actionGradient` may then be repeated without a new forward pass, which is correct only without hidden
-   * layers.
+   * `by` selects the input with respect to which `actionGradient` differentiates. With 'actions', that is a critic's action input, which
+   * the caller writes to `actions`. With 'states', it is the whole input (a GRU's hidden states); `actionGradient` may then be repeated
+   * without a new forward pass, which is correct only without hidden layers.
    */
   constructor(layout: NetworkLayout, options: PassOptions, by: 'actions' | 'states' | null) {
     const { maxBatch, heap, allocate, helpers, packing } = options
@@ -132,7 +136,7 @@ export class KernelPasses implements Critics {
     this.#forwardBy(this.#heldForward, parameters, observations, batch)
   }
 
-  /** To be called after an optimiser has changed `parameters`. */
+  /** Call this after an optimiser has changed `parameters`. It rescales the weights before each batch normalisation to unit length. */
   afterStep(parameters: number): void {
     const { address, count } = this.#afterStep
     if (count > 0) this.#options.kernels.run(address, count, 0, 1, parameters, 0, 0, 0, 0)

@@ -1,4 +1,7 @@
-/** Compiles a network's layout into kernel programs: the steps of its forward and backward pass. */
+/**
+ * Compiles a network's layout into the steps of its forward and backward pass. A step is one call of a compiled SIMD routine, and a
+ * "product" is a matrix multiplication. A product's "epilogue" applies an activation, or its derivative, as the result is stored.
+ */
 
 import type { Slice } from '../../ports/model.ts'
 import type { ConvLayer, DenseLayer, Layer, NormLayer } from '../layout/layers.ts'
@@ -36,7 +39,10 @@ export interface Plan {
 /** Creates one layer's backward steps. These functions are called in reverse order once all layers are known. */
 type Reverse = () => Step[]
 
-/** Requests a gradient with respect to the last part of the input. That part is at `address`, or in the observations if `address` is 0. */
+/**
+ * Requests a gradient with respect to the last part of the input, such as a critic's action. That part is at `address`, or in the
+ * observations if `address` is 0.
+ */
 type Differentiated = { readonly address: number } | null
 
 export function plan(layout: NetworkLayout, options: PlanOptions, by: Differentiated): Plan {
@@ -57,7 +63,10 @@ class Planner {
   readonly #batchStatistics: Plan['batchStatistics'][number][] = []
   /** The number of entries of `#reverse` that belong to the input's parts, up to and including their concatenation. */
   #below = 0
-  /** The concatenated parts, if no part has layers. Only `actionGradient` needs the gradient there. */
+  /**
+   * The concatenation of the input's parts, if no part has layers of its own. No parameters come before that value, so only
+   * `actionGradient` needs its gradient.
+   */
   #bare: Value | null = null
 
   constructor(layout: NetworkLayout, { maxBatch, allocate, memory, packing }: PlanOptions) {
@@ -74,7 +83,7 @@ class Planner {
     const input =
       parts.length === 0 ? this.#observations(torso[0] ?? heads[0]!.layers[0], inputSize, 0, inputSize) : this.#joined(parts, actions)
     const top = torso.reduce((value, layer) => this.#layer(layer, value), input)
-    // Output layers come last, so that those on the same value can share one product.
+    // Output layers come last, so that those with the same input can share one product.
     const ends = new Map<Value, DenseLayer[]>()
     for (const head of heads) {
       const end = head.layers.slice(0, -1).reduce((value, layer) => this.#layer(layer, value), top)
@@ -105,7 +114,10 @@ class Planner {
     }
   }
 
-  /** Describes `size` floats from `offset` on in observation rows of `stride` floats, grouped as the layer `first` needs. */
+  /**
+   * Describes `size` floats from `offset` on in observation rows of `stride` floats, grouped as the layer `first` reads them: by pixel for
+   * a convolution, by its width for a layer norm, and otherwise as one group.
+   */
   #observations(first: Layer | undefined, stride: number, offset: number, size: number): Value {
     const run = first?.kind === 'conv' ? first.input[2] : first?.kind === 'layerNorm' ? first.width : size
     return this.#matrices.observations(stride, offset, size, run)
@@ -153,8 +165,8 @@ class Planner {
   }
 
   /**
-   * A dense layer with batch normalisation. The product is kept in its own matrix for the backward pass, in which its gradient overwrites
-   * that of `output`.
+   * A dense layer with batch normalisation. The product is kept in its own matrix, because the backward pass needs it. In that pass, the
+   * product's gradient overwrites the gradient of `output`.
    */
   #normalisedProduct({ kernel, bias, units }: DenseLayer, gain: Slice, input: Value, output: Value): void {
     const address = this.#matrices.perRow(output.stride * 4)
@@ -216,7 +228,8 @@ class Planner {
     const packed = this.#packing.kernel(kernels, input.run, input.paddedRun)
     const weights = packed.offset * 4
     const bias = biases.length === 0 ? 0 : this.#packing.flat(biases) * 4
-    // Padding after the last group is never multiplied. Padding between groups is multiplied by rows of zeros.
+    // The input comes in groups of `run` floats, each padded to `paddedRun`. Padding after the last group is never multiplied. Padding
+    // between groups is multiplied by rows of zeros.
     const depth = (input.runs - 1) * input.paddedRun + input.run
     const shape = { panelRows: packed.panelRows, columns: packed.columns, room: this.#matrices.sparseRoom(input) }
     const from = read(input)

@@ -20,7 +20,10 @@ export class RecurrentPasses {
   readonly #inputs: KernelPasses
   readonly #states: KernelPasses
   readonly #heads: KernelPasses
-  /** For all rows, the saved gates [maxBatch, 4 N] and dL/ds [maxBatch, 3 N], where N is the number of units (see ../gru.ts). */
+  /**
+   * For all rows, the saved gates [maxBatch, 4 N] and the gradient at the hidden state's projection [maxBatch, 3 N], where N is the number
+   * of units (see ../gru.ts).
+   */
   readonly #gates: Float32Array
   readonly #dStates: Float32Array
   readonly #tanh: Tanh
@@ -152,7 +155,7 @@ function partOf(units: number): NetworkLayout['parts'][number] {
   return { name: 'memory', offset: 0, size: units, shape: [units], layers: [], outputSize: units }
 }
 
-/** The layout with its heads and vectors replaced by the single output `layer`. */
+/** A copy of `layout` whose only output is `layer`. */
 function toGates(layout: NetworkLayout, layer: DenseLayer): NetworkLayout {
   const size = layer.units
   return {

@@ -1,6 +1,7 @@
 /**
- * The steps of a kernel program, as kernels/assembly/program.ts reads them: records of 32-bit words in the kernels' memory. The order of
- * STEP_KINDS and STEP_FIELDS must match the constants and fields in that file.
+ * A forward or backward pass is a list of steps, each of which calls one kernel (a compiled SIMD routine). This file writes the steps as
+ * kernels/assembly/program.ts reads them: as records of 32-bit words in the kernels' memory. The order of STEP_KINDS and STEP_FIELDS must
+ * match the constants and fields in that file.
  */
 const STEP_KINDS = [
   'dense',
@@ -75,9 +76,12 @@ export interface Program {
   readonly perChunk: readonly Step[]
 }
 
-/** Epilogues of a matrix product (epilogue.ts). */
+/**
+ * The codes for what a matrix product applies to its result as it stores it: nothing, ReLU, or the derivative of tanh or ReLU. They must
+ * match kernels/assembly/epilogue.ts.
+ */
 export const EPILOGUES = { none: 0, relu: 1, tanhSlope: 2, reluSlope: 3 } as const
-/** Activations (activations.ts). */
+/** The codes of the activation functions. They must match kernels/assembly/activations.ts. */
 export const ACTIVATIONS = { linear: 0, relu: 1, tanh: 2, silu: 3 } as const
 
 /** Writes `steps` into `words` one after the other. */

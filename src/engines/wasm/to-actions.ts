@@ -1,7 +1,8 @@
 /**
  * Plans the gradient of critics with respect to their actions only: the backward pass without the steps for parameter gradients. Each
  * critic processes only the rows in which its output gradient is non-zero, which is half of them if the loss uses the minimum of two
- * critics. Those rows' activations are moved to the front of the chunk, so no other backward pass can follow.
+ * critics. Those rows' activations are moved to the front of their buffers. That overwrites the other rows, so another backward pass needs
+ * a new forward pass.
  */
 import type { HeadBuffers, Matrices, Value } from './matrices.ts'
 import type { Program, Step } from './steps.ts'
@@ -42,7 +43,10 @@ function held(step: Step): Step {
   return step.kind === 'batchNormGradient' ? { ...step, kind: 'heldNormGradient', source: 0 } : step
 }
 
-/** Makes the product that computes the gradient at `input` skip the panels before column `first`. */
+/**
+ * Makes the product that computes the gradient at `input` skip the columns before `first`, where the action begins. The weights are packed
+ * in panels of eight columns, so only whole panels are skipped.
+ */
 function narrowed(step: Step, input: Value, first: number): Step {
   if (step.kind !== 'denseInput' || step.inner !== input.gradient) return step
   const skipped = first & ~7

@@ -1,8 +1,9 @@
 /**
- * The wasm engine: fused SIMD kernels on a shared memory.
+ * The wasm engine computes networks with compiled SIMD routines (kernels) in a WebAssembly memory that threads can share.
  *
- * Threads share arenas by address. `network.address(arena)` is a plain number, and `network.attach(address)` turns it back into an arena in
- * a thread that has built the same network on the same memory (`engine.memory`). All other state of a network belongs to its thread.
+ * Threads share arenas (arrays of parameters, gradients or optimiser moments) by address. `network.address(arena)` is a plain number, and
+ * `network.attach(address)` turns it back into an arena in a thread that has built the same network on the same memory (`engine.memory`).
+ * All other state of a network belongs to its thread.
  *
  * If this machine has neither relaxed SIMD nor native kernels, the engine uses the deterministic kernels, and its `name` says so.
  */
@@ -37,7 +38,7 @@ export function createWasmEngine(options: WasmEngineOptions): WasmEngine {
   const heap = new Heap(memory)
   const threads = Math.min(options.threads ?? 1, PARTS_MAX)
   let started: Helpers | null = null
-  // The helpers start with the first network whose batches are large enough to split.
+  // The helper threads start with the first network whose batches are large enough to split.
   const helpers = threads > 1 ? () => (started ??= new Helpers(kernels, heap, threads - 1)) : null
   return {
     name: relaxed ? 'wasm' : 'wasm deterministic',

@@ -9,7 +9,7 @@ import type { PolicyFile } from '../../ports/policy.ts'
 
 /**
  * Indices of the shared Int32 words: the steps that the program has sent, the steps that the learner has taken, and a flag that is 1 while
- * the learner rests.
+ * the learner is paused, so that the program does not wait for it.
  */
 export const [TOLD, TAKEN, RESTING] = [0, 1, 2]
 export const WORDS = 3

@@ -2,9 +2,10 @@
  * Builds one observation space and one action space for agents whose own spaces differ. Agents with the same spaces share a role. The
  * Python bridge's agents/padding.py does the same for PettingZoo.
  *
- * - Observations: parts with the same name share inputs, zero-padded to the longest. Images must also match in shape. A one-hot role
- * follows.
- * - Discrete actions: the n-th components of all roles share one component of the largest size. Masks restrict each agent to its own.
+ * - Observations: parts with the same name share inputs, zero-padded to the longest. Images must also match in shape. The agent's role is
+ * appended, one-hot.
+ * - Discrete actions: the n-th components of all roles share one component of the largest size. Action masks restrict each agent to the
+ * values that it has.
  * - Continuous actions: dimensions with equal bounds share a column, so none is rescaled. An agent ignores the other columns.
  */
 import type { Role } from '../../ports/policy.ts'

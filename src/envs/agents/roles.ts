@@ -1,4 +1,7 @@
-/** Pure conversions between one agent's observations and actions and the padded rows of a shared policy (see padding.ts). */
+/**
+ * Pure conversions between one agent's observations and actions and the padded rows of a shared policy (see padding.ts). A role is a group
+ * of agents that have the same observation and action spaces.
+ */
 import type { Role } from '../../ports/policy.ts'
 
 /** Pads `own`, a flat observation of role `index`, to a row of `width` inputs that ends with the one-hot role. */
@@ -33,7 +36,7 @@ export function paddedMask({ choices }: Role, shared: readonly number[], own: Ui
  */
 export function ownAction({ choices, numbers }: Role, shared: readonly number[], action: number | Float32Array): number | Float32Array {
   const row = typeof action === 'number' ? [action] : action
-  // An absent agent has no mask that restricts it to its own actions, so the values are clamped.
+  // An agent that is not in the episode at present has no mask that restricts it to its own actions, so the values are clamped.
   const own = [...choices.map((n, k) => Math.min(row[k]!, n - 1)), ...numbers.map((column) => row[shared.length + column]!)]
   return own.length === 1 && numbers.length === 0 ? own[0]! : Float32Array.from(own)
 }

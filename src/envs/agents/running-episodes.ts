@@ -18,7 +18,10 @@ export class RunningEpisodes {
   readonly returns: Float64Array
   /** [rows] */
   readonly lengths: Int32Array
-  /** [rows] The steps of the episode in which the agent was absent and got no reward. An agent that missed every step took no part. */
+  /**
+   * [rows] The number of steps of the episode in which the agent was absent (had not entered yet, or had left) and got no reward. An agent
+   * that missed every step took no part.
+   */
   readonly missed: Int32Array
   readonly #ended: EpisodeEnd
 

@@ -1,4 +1,7 @@
-/** Helpers that maintain `TeamRows` for vector environments with several agents. Nothing is allocated per step. */
+/**
+ * Helpers that maintain `TeamRows`, the per-agent flags of a vector environment with one row per agent. An agent is absent if it has not
+ * entered its episode yet, or has left. Nothing is allocated per step.
+ */
 import type { BoxSpace, TeamRows, TeamStep, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { overlay } from '../wrappers/layer.ts'
 
@@ -13,7 +16,10 @@ export function blankObservation({ low, high }: BoxSpace, rows = 1): Float32Arra
   return Float32Array.from({ length: rows * width }, (_, i) => Math.min(high[i % width]!, Math.max(low[i % width]!, 0)))
 }
 
-/** Whether the last step of `row` lay between two episodes, such as a step that only reset it. */
+/**
+ * Whether the last step of `row` lay between two episodes, such as a step that only reset the row. A single-agent environment reports such
+ * a step by flagging its agent as absent.
+ */
 export function wasIdle(team: TeamStep | undefined, row: number): boolean {
   return team?.agents === 1 && team.absent[row] === 1
 }

@@ -98,7 +98,7 @@ export class Team implements Environment {
 
   /**
    * Updates the agents' statuses after a step. An agent that loses its observation without a flag counts as terminated. An agent that
-   * enters may get a reward of its own, but no share of a common reward.
+   * enters in this step gets its entry of a list of rewards, but nothing if the reward is one number for all agents.
    */
   #advance(result: Result, observations: readonly unknown[]): AgentSteps {
     const ended = this.#each('terminated', result.terminated)

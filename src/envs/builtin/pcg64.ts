@@ -1,11 +1,14 @@
 /**
- * NumPy's default stream, bit for bit: Generator(PCG64(SeedSequence(seed))) with random() and uniform(), in 32-bit limbs (BigInt is 20
- * times slower). PCG XSL-RR 128/64 (O'Neill 2014); SeedSequence as in NumPy (O'Neill's seed_seq design). One `Pcg64Rows` holds the streams
- * of many rows side by side; a step of a stream allocates nothing.
+ * NumPy's default stream, bit for bit: Generator(PCG64(SeedSequence(seed))) with random() and uniform(), computed in 32-bit pieces (limbs),
+ * because BigInt is 20 times slower. The generator is PCG XSL-RR 128/64 (O'Neill 2014), and SeedSequence follows O'Neill's seed_seq design,
+ * as in NumPy. One `Pcg64Rows` holds one stream for each row of a vector environment. `random` allocates nothing.
  */
 import { GrapevineError } from '../../util/errors.ts'
 
-/** 0x2360ED051FC65DA44385DF649FCCF645 in pieces of 16 bits, lowest first: products with 32-bit limbs stay exact in doubles. */
+/**
+ * The multiplier 0x2360ED051FC65DA44385DF649FCCF645, lowest piece first. The pieces have 16 bits, so that their products with 32-bit limbs
+ * stay exact in doubles.
+ */
 const M0 = 0xf645
 const M1 = 0x9fcc
 const M2 = 0xdf64
@@ -24,7 +27,7 @@ const PCG64_WORDS = 8
 
 export class Pcg64Rows {
   readonly count: number
-  /** [count, PCG64_WORDS]; copied out and in by saveState and restoreState. */
+  /** The state of all streams [count, PCG64_WORDS]. An environment saves and restores this array with its own state. */
   readonly words: Uint32Array
 
   /** Row i starts as if seeded with i. */
@@ -65,8 +68,8 @@ export class Pcg64Rows {
     const s1 = words[at + 1]!
     const s2 = words[at + 2]!
     const s3 = words[at + 3]!
-    // Each sum has at most four 48-bit products and a carry, so it stays below 2^51 and is exact. Each `c` is one 16-bit digit of the
-    // result, and each `f` is that digit's carry.
+    // Each sum has at most four 48-bit products and a carry, so it stays below 2^51 and is exact. The low 16 bits of each `c` are one digit
+    // of the result, and `f` is the rest, which carries over to the next digit.
     const c0 = s0 * M0 + words[at + 4]!
     const f0 = Math.floor(c0 * TWO_M16)
     const c1 = f0 + s0 * M1
@@ -127,7 +130,10 @@ export class Pcg64Rows {
     return low + (high - low) * this.random(row)
   }
 
-  /** Uniform integer in [0, n), n <= 2^20, from one random(): floor(n * random()); the bias is below n / 2^53. Not NumPy's integers(). */
+  /**
+   * Uniform integer in [0, n), n <= 2^20, from one random(): floor(n * random()); the bias is below n / 2^53. The results differ from those
+   * of NumPy's integers().
+   */
   below(row: number, n: number): number {
     return Math.floor(n * this.random(row))
   }

@@ -1,6 +1,8 @@
 /**
- * Built-in environments implement `Rows`: many episodes side by side, without a time limit or autoreset. `vectorOf` and `singleOf` derive
- * the two public forms, so a single environment behaves like one row of the vector form by construction.
+ * Built-in environments implement `Rows`: many copies side by side, with one row per copy (or per agent), and without a time limit or
+ * autoreset. In shapes, n is the number of rows, d the size of an observation, and m the number of discrete actions. `vectorOf` and
+ * `singleOf` derive the vector environment and the single environment from that, so a single environment behaves like one row of the vector
+ * form by construction.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { checkBuffers, checkLength } from '../buffers.ts'
@@ -41,7 +43,7 @@ export interface Rows {
   observe(row: number, out: Float32Array, at: number): void
   /** Steps every row, and writes observations [n, d], rewards [n] and terminated [n]. The caller has validated the actions. */
   step(actions: Int32Array | Float32Array, observations: Float32Array, rewards: Float32Array, terminated: Uint8Array): void
-  /** Implemented if steps are expensive: from now on, rows whose flag is 1 are not stepped. */
+  /** Implemented if steps are expensive: from now on, rows whose flag is 1 are not stepped, because the caller does not read them. */
   ignore?(flags: Uint8Array | null): void
   /** The last reward of `row` before it was rounded to float32. Absent if the rewards are exact in float32. */
   reward?(row: number): number

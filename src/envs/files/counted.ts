@@ -1,6 +1,6 @@
 /**
- * Decides which folders do not count among an environment's files, even below its folder: installed packages, caches and Grapevine's data
- * folders.
+ * Peers compare the files of a custom environment, to be sure that they train on the same task. This file decides which folders are left
+ * out of that comparison, even below the environment's folder: installed packages, caches and Grapevine's data folders.
  */
 
 import { readdirSync, realpathSync, statSync } from 'node:fs'

@@ -14,7 +14,10 @@ export interface FileDifference {
   readonly extra: readonly string[]
 }
 
-/** A local file with another name but the same content counts as unchanged. A file that an argument names may be renamed like that. */
+/**
+ * A local file with another name but the same content counts as unchanged. So a file that is passed to the environment as an argument may
+ * have another name on each machine.
+ */
 export function fileDifference(run: ListedFiles['digests'], here: ListedFiles['digests']): FileDifference {
   const [theirs, ours] = [new Map(run), new Map(here)]
   const changed = run.filter(([name, digest]) => (ours.get(name) ?? digest) !== digest).map(([name]) => name)
@@ -60,8 +63,8 @@ export function trainingDifferences(trained: StatedEnvironment, here: StatedEnvi
 
 function optionClause(name: string, trained: unknown, here: unknown): string {
   const [is, was] = [`is ${sortedJson(here) ?? 'not set'} here`, `was ${sortedJson(trained) ?? 'not set'} in training`]
-  // For a Python caller, an argument that is missing from the options may be set inside the pickled environment, so it is not called "not
-  // set".
+  // A user of the Python package may have set an argument inside the pickled environment, where the options do not show it. So the message
+  // for that user omits the side that lacks the argument, instead of saying "not set".
   const known = here === undefined ? was : trained === undefined ? is : `${is} and ${was}`
   return byCaller({ shell: `option env.${name} ${is} and ${was}`, policy: `${name} ${known}` })
 }

@@ -12,12 +12,15 @@ import type { PickleDigests } from './used.ts'
 const BOM = '\xef\xbb\xbf'
 
 /**
- * Matches the first line of a file written by `grapevine.train`. A pickle's bytes differ between processes, so this line states a stable
- * digest of the contents.
+ * Matches the first line of the file in which Python's `grapevine.train` stores a pickled environment. A pickle's bytes differ between
+ * processes, so this line states a stable digest of the contents.
  */
 const STATED = /^# grapevine-digest: ([0-9a-f]{64})\r?\n/
 
-/** Matches the first three lines of a pickled environment's file since version 0.3.0. They fit into HEADER_BYTES. */
+/**
+ * Matches the first three lines of a pickled environment's file since version 0.3.0. It captures the current digest and `released`, the
+ * digest as version 0.2.0 computed it. The three lines fit into HEADER_BYTES.
+ */
 const HEADER = /^# grapevine-digest: ([0-9a-f]{64})\s+# contents: \w+\s+# released: ([0-9a-f]{64})/
 const HEADER_BYTES = 256
 
@@ -64,8 +67,9 @@ export function fileDigest(path: string): string {
 }
 
 /**
- * Earlier releases hashed a source file's raw bytes. Returns the SHA-256 in hex of each form that they may have seen: the file as it is,
- * with LF, with CRLF, and the last two with a byte-order mark. Empty if the file is missing.
+ * Earlier releases hashed a source file's raw bytes. Those bytes depend on the system on which the run was created, so this returns the
+ * SHA-256 in hex of each possible form: the file as it is, with LF, with CRLF, and the last two with a byte-order mark. Empty if the file
+ * is missing.
  */
 export function earlierDigests(path: string): readonly string[] {
   if (!existsSync(path)) return []

@@ -1,16 +1,19 @@
-/** Shortens a file list to fit a manifest while still covering every file: an entry such as `maps/*` has one digest over all its files. */
+/**
+ * Shortens the list of an environment's files to fit a run's manifest (the settings that all its peers share), while still covering every
+ * file: an entry such as `maps/*` has one digest over all its files.
+ */
 import type { ListedFiles } from '../../ports/files.ts'
 import { sha256Hex } from '../../util/sha256.ts'
 import { DIGEST_DIGITS, LIST_BYTES_MAX, NAME_CHARACTERS_MAX } from './limits.ts'
 
 type Digests = ListedFiles['digests']
 
-/** The most bytes that CBOR adds to the name and digest of an entry. */
+/** The most bytes that CBOR, the manifest's encoding, adds to the name and digest of an entry. */
 const ENTRY_BYTES = 5
 
 /**
- * Returns the list sorted by name, with folders collapsed until it fits. Deep folders are collapsed before shallow ones, and other files
- * before `sources`. The file `named` always keeps its own entry.
+ * Returns the list sorted by name, with folders collapsed until it fits. Deep folders are collapsed before shallow ones, and data files
+ * before the source code listed in `sources`. The file `named`, which the user gave to `--env`, always keeps its own entry.
  */
 export function folded(digests: Digests, sources: ReadonlySet<string>, named: string | null): Digests {
   const sorted = byName(digests)

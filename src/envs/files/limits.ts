@@ -1,4 +1,7 @@
-/** Limits of an environment's list of files: each with its unit and the reason for its value. */
+/**
+ * Limits of the list of a custom environment's files and their digests. The list is stored in the run's manifest (the settings that all its
+ * peers share), so that peers can check that they have the same files.
+ */
 
 /** The hex digits of a SHA-256 that are kept for a file. 64 bits are enough to detect accidental differences. */
 export const DIGEST_DIGITS = 16
@@ -10,8 +13,8 @@ export const DIGEST_DIGITS = 16
 export const DIGEST_CHUNK_BYTES = 1_048_576
 
 /**
- * The largest file list in a manifest, in bytes: a quarter of a manifest's limit, or about 400 names. A longer list is collapsed to one
- * entry per folder.
+ * The largest file list in a manifest, in bytes: a quarter of a manifest's limit, or about 400 names. In a longer list, whole folders are
+ * collapsed to one entry each.
  */
 export const LIST_BYTES_MAX = 16_384
 
@@ -25,12 +28,15 @@ export const INCLUDED_FILES_MAX = 200_000
 export const SHOWN_NAMES_MAX = 5
 
 /**
- * The time allowed for importing, creating, resetting and closing a module's environment to find its files. Slow simulators start within a
- * minute.
+ * The time allowed for importing, creating, resetting and closing a custom JavaScript environment, to find out which files it uses, in
+ * milliseconds. Slow simulators start within a minute.
  */
 export const TRACKING_MS = 120_000
 
-/** The attempts at finding a module's files. A run survives an environment that fails occasionally, so this step must too. */
+/**
+ * The attempts at finding out which files a custom JavaScript environment uses. Training survives an environment that fails occasionally,
+ * so one failure here must not keep the run from starting.
+ */
 export const TRACKING_ATTEMPTS = 3
 
 /**

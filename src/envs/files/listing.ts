@@ -1,7 +1,8 @@
 /**
  * Lists the files that define an environment: the file that the user named, the local modules that it imports, and the files below its
  * folder that it reads during creation and the first reset. `--include` and `--exclude` adjust the list. Only paths named by the
- * environment or the local user are opened; names from a manifest only filter the list.
+ * environment or the local user are opened; names from a run's manifest (its shared settings, which another peer may have written) only
+ * filter the list.
  */
 
 import { existsSync, realpathSync } from 'node:fs'
@@ -22,7 +23,10 @@ export interface Listing {
   readonly files: ListedFiles
   /** The listed name of the file given to `--env`. Null if there is none, in which case all files come from `--include`. */
   readonly named: string | null
-  /** True if the named file is the only file. The version then identifies it, so the run needs no file list and released peers can join. */
+  /**
+   * True if the named file is the only file. The version then identifies it, so the manifest needs no file list, and peers of earlier
+   * releases, which cannot read such a list, can join.
+   */
   readonly isSingle: boolean
   /** The folder that names are relative to. `paths` maps each name to its local path, and `included` has the names given to `--include`. */
   readonly folder: string
@@ -78,8 +82,8 @@ export function listFiles(
 }
 
 /**
- * The digest that replaces the path of a file named by an argument. `earlierForm` selects one of the EARLIER_FORMS digests that an earlier
- * release may have written.
+ * The digest that replaces the path of a file named by an argument. Earlier releases hashed a file's raw bytes, so their digests depend on
+ * its line endings; `earlierForm` selects one of those possible digests (see `earlierDigests`).
  */
 export function argumentDigest(path: string, earlierForm?: number): string {
   return (earlierForm === undefined ? fileDigest(path) : earlierDigests(path)[earlierForm]!).slice(0, DIGEST_DIGITS)

@@ -5,7 +5,10 @@
 import type { StatedEnvironment } from '../../ports/files.ts'
 import type { EnvironmentSpec } from '../types.ts'
 
-/** Returns `stated` with version 0.2.0's digest of the local pickle `here` replaced by that pickle's current digest. */
+/**
+ * Makes the environment that a version 0.2.0 run or policy states comparable with the local pickle `here`. Wherever `stated` has that
+ * pickle's old digest, the result has its current digest.
+ */
 export function withCurrentDigest<Stated extends StatedEnvironment>(stated: Stated, here: EnvironmentSpec): Stated {
   const digests = stated.coversData ? null : here.files?.pickle?.()
   if (digests == null) return stated
@@ -18,7 +21,10 @@ export function withCurrentDigest<Stated extends StatedEnvironment>(stated: Stat
   }
 }
 
-/** The `coversData` field for the manifest of a new run. Empty unless the environment was pickled. */
+/**
+ * The `coversData` field for the manifest of a new run. Its value says whether the current digest covers `more` data than the old one, or
+ * the `same`. Empty unless the environment was pickled.
+ */
 export function dataCovered(environment: EnvironmentSpec): Pick<StatedEnvironment, 'coversData'> {
   const digests = environment.files?.pickle?.()
   return digests == null ? {} : { coversData: digests.current === digests.released ? 'same' : 'more' }

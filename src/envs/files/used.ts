@@ -1,6 +1,6 @@
 /**
  * The local files of a custom environment, as Python or Node observed them during the environment's creation and first reset. The paths are
- * absolute and never enter a manifest.
+ * absolute and never enter a run's manifest (the settings that all its peers share).
  */
 export interface UsedFiles {
   /** The file given to `--env`. */
@@ -25,7 +25,10 @@ export interface UsedFiles {
 export interface FileSource {
   /** The files used with these options, or null if the environment is an installed package. The first call creates one instance. */
   used(options: Readonly<Record<string, unknown>>): UsedFiles | null
-  /** The versions that a manifest without a file list may state for these sources, one for each line-ending style of the run's creator. */
+  /**
+   * The versions that a manifest without a file list may state for these files. Earlier releases hashed raw bytes, so there is one version
+   * for each style of line endings that the run's creator may have had.
+   */
   earlierVersions(): readonly string[]
   /** The module names of the installed Python packages that the environment imports. */
   packages?(options: Readonly<Record<string, unknown>>): readonly string[]

@@ -1,6 +1,6 @@
 /**
- * Encodes a step's info for `compute_reward` as one line of JSON. Only the environment's side decodes it: this file for modules, and the
- * bridge's goals.py for Python. The empty string stands for a step without an info.
+ * Encodes a step's info for `compute_reward` as one line of JSON. Only the environment's side decodes it: this file for JavaScript
+ * environments, and grapevine_bridge/goals.py for Python ones. The empty string stands for a step without an info.
  */
 import type { StepResult } from '../types.ts'
 
@@ -43,7 +43,7 @@ export function decodeGoalInfo(bytes: Uint8Array | undefined): StepResult['info'
   return bytes === undefined || bytes.length === 0 ? {} : JSON.parse(DECODER.decode(bytes.slice()))
 }
 
-/** `table` has MAX_GOAL_INFO_BYTES for each row. A zero byte ends a shorter info. */
+/** Writes an encoded info to `table`, which has MAX_GOAL_INFO_BYTES for each environment (`row`). A zero byte ends a shorter info. */
 export function writeGoalInfo(table: Uint8Array, row: number, text: string): void {
   const bytes = ENCODER.encode(text)
   table.set(bytes, row * MAX_GOAL_INFO_BYTES)

@@ -1,6 +1,6 @@
 /**
- * Calls a module's `computeReward` and `computeTerminated` on batches of flat goals, and checks them against `step`. The Python counterpart
- * is the bridge's goals.py.
+ * For hindsight replay: calls a custom JavaScript environment's `computeReward` and `computeTerminated` on batches of flat goals, and
+ * checks them against `step`. The Python counterpart is the bridge's goals.py.
  */
 import type { Goals } from '../../ports/goals.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
@@ -21,8 +21,8 @@ const BLIND_EPISODE_STEPS = 4
 const TOLERANCE = 1e-3
 
 /**
- * The relative difference between two rewards that counts as rounding during training. It is below TOLERANCE because a smaller difference
- * is lost when goals are relabelled.
+ * The relative difference between two rewards that counts as rounding during training. Training adds any larger difference between a step's
+ * real and computed reward to the step's relabelled rewards, and drops a smaller one. So this limit is stricter than TOLERANCE.
  */
 const ROUNDING = 1e-4
 
@@ -111,7 +111,8 @@ function disagreement(environment: Environment): string | null {
       return `computeReward gives ${rewards[0]} where step ${step} gave ${after.reward}; the reward must follow from the two goals and the info`
     if (terminated?.subarray(0, 2).includes(0) === false && !after.terminated)
       return `computeTerminated is true where step ${step} did not terminate`
-    // An episode may have begun at its goal, so others are tried while the goal seems not to matter.
+    // An episode that began at its goal gives the same reward for the desired and the achieved goal. So new episodes are tried while the
+    // goal seems not to matter.
     before = after.terminated || after.truncated || (isBlind && step % BLIND_EPISODE_STEPS === 0) ? environment.reset() : after
   }
   return isBlind

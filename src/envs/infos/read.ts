@@ -6,7 +6,8 @@ import { INFO_NAME_CHARACTERS_MAX, INFO_NAMES_MAX, NUMBER_MAX } from '../limits.
 export const SUCCESS = 'is_success'
 
 /**
- * The key used by PointMaze, AntMaze and Meta-World. It replaces a missing `is_success` if its value is from 0 to 1, and so is not a count.
+ * The key used by PointMaze, AntMaze and Meta-World. It stands in for a missing `is_success`, but only if its value is from 0 to 1, because
+ * a larger value would be a count.
  */
 const OTHER_SUCCESS = 'success'
 

@@ -12,7 +12,10 @@ export interface ActionForm {
   /** The action to pass to `step`. The environment may keep the arrays in it. */
   native(action: number | Float32Array): unknown
   readonly layout: MaskLayout
-  /** One flag per discrete action, as `allowedFlags` returns them. Throws `action_mask` if `given` does not fit this space. */
+  /**
+   * Converts the environment's mask `given` to one flag per discrete action, as `allowedFlags` does. `over` is true if the episode has
+   * ended. Throws `action_mask` if `given` does not fit this space.
+   */
   mask(given: unknown, over: boolean): Uint8Array
 }
 

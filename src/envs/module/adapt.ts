@@ -20,8 +20,8 @@ import { moverReward, namesMovers, playerIn, tooManyPlayers } from './turns.ts'
 type Info = Readonly<Record<string, unknown>>
 
 /**
- * `made` is whatever the user's factory returned. `players` comes from the registry entry; null forces a single-player environment. Throws
- * `environment` if `made` is not an environment, and `space` for an invalid space.
+ * `made` is whatever the user's factory returned. `players` is the number of players that the registry entry states (2 for a turn-based
+ * game); null forces a single-player environment. Throws `environment` if `made` is not an environment, and `space` for an invalid space.
  */
 export function adaptEnvironment(made: unknown, id: string, players?: number | null): Environment {
   const own = requireEnvironment(made, id)

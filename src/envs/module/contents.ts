@@ -1,5 +1,6 @@
 /**
- * Examines the first observations of a survey for properties of the two- and three-dimensional parts that shapes and bounds do not reveal.
+ * Examines the first observations of the survey, which plays random steps before a run starts (survey.ts). For each two- or
+ * three-dimensional part of the observation, it finds properties that the part's shape and bounds do not reveal.
  */
 import type { BoxSpace, VectorBuffers } from '../types.ts'
 import { axesOf, spansOf } from '../wrappers/spans.ts'
@@ -99,7 +100,7 @@ class Series {
   }
 
   get isUnrelated(): boolean {
-    // Episodes of one step have no earlier frame.
+    // Too few pairs prove nothing. But with no pair at all, episodes last one step, so no frame has an earlier one to be related to.
     if (this.#pairs < LEAST_PAIRS) return this.#pairs === 0
     const variance = this.#squaredDeviations / (this.#count - 1)
     return 1 - this.#squaredSteps / this.#pairs / (2 * variance) < RELATED_FROM

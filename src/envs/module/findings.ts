@@ -1,6 +1,6 @@
 /**
- * The messages, each with a remedy, for findings of the survey and of Python's description of an environment. The start of a run and `envs
- * --check` both use them.
+ * The messages, each with a remedy, for faults that would spoil training without raising an error. They are found by playing a few random
+ * steps (survey.ts), or by Python when it inspects the environment. The start of a run and `envs --check` both use them.
  */
 
 import { assignment, byCaller, caller } from '../../util/advice.ts'

@@ -1,6 +1,6 @@
 /**
- * Creates the instances of a registered environment. Each instance gets its `{index}` and is closed exactly once, even if it turns out to
- * be unusable.
+ * Creates the instances of a registered environment. The placeholder `{index}` in an instance's options is replaced by a number that no
+ * other instance has. Each instance is closed exactly once, even if it turns out to be unusable.
  */
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { besideOthers } from '../indexed.ts'

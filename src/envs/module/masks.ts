@@ -17,7 +17,10 @@ import { isList } from './values.ts'
 
 /** How the parts of an action space map to a flat mask. */
 export interface MaskLayout {
-  /** `row` stands for the discrete components of a composite space, whose original nesting is unknown. */
+  /**
+   * `row` stands for the discrete components of a composite space (an action space that is already flat), whose original nesting is
+   * unknown.
+   */
   readonly kind: 'choice' | 'bits' | 'list' | 'dict' | 'row'
   /** The number of values of each discrete component, in the order of the flags. */
   readonly counts: readonly number[]
@@ -134,7 +137,9 @@ function readBits(values: readonly unknown[], flags: Uint8Array, path: Path): vo
   }
 }
 
-/** A misspelt key would leave its part unmasked. */
+/**
+ * Throws if the mask has an unknown key and also lacks a known one. The key is then probably misspelt, which would leave its part unmasked.
+ */
 function requireKeys({ parts }: MaskLayout, mask: object, path: Path): void {
   const unknown = Object.keys(mask).find((key) => !parts.has(key))
   if (unknown === undefined || [...parts].every(([key, { size }]) => size === 0 || key in mask)) return

@@ -11,7 +11,8 @@ type Exported = Readonly<Record<string, unknown>>
 /**
  * Registers the environment that the module `file` exports, and returns its id (by default the file's name plus "-v0"). `version` should be
  * a digest of the file, so that only peers with an identical file can join. `masked` says whether the environment gives action masks, if
- * that is known. `known` has further facts from the module's loader. Throws `environment_module`, naming the file and the problem.
+ * that is known. `known` has further fields for the registry entry, which the caller found out when it loaded the module. Throws
+ * `environment_module`, naming the file and the problem.
  */
 export function registerModule(
   file: string,

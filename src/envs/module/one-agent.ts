@@ -1,7 +1,8 @@
 /**
- * Keeps old runs single-agent: whether an environment is a game is fixed when a run is created. Version 0.1.0 had no games, so it trained a
- * module with `players` and `info.player` as one agent, and its runs and policies stay that way. The same holds for version 0.2.0 with a
- * PettingZoo game that declares `is_parallelizable`, whose players it moved simultaneously.
+ * Keeps old runs single-agent: whether an environment is a game is fixed when a run is created. A game has two players who take turns, and
+ * is trained by self-play. Version 0.1.0 had no games, so it trained a JavaScript environment with `players` and `info.player` as one
+ * agent, and its runs and policies stay that way. The same holds for version 0.2.0 with a PettingZoo game that declares
+ * `is_parallelizable`, whose players it moved simultaneously.
  */
 import type { StatedEnvironment } from '../../ports/files.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -13,8 +14,8 @@ import { ONE_AGENT } from './turns.ts'
 type Options = Readonly<Record<string, unknown>>
 
 /**
- * The options for recreating the environment of a run or policy. Adds `ONE_AGENT` if the environment would now be detected as a game but
- * was not trained as one.
+ * The options for recreating the environment of a run or policy. Adds the option `ONE_AGENT`, which turns self-play off, if the environment
+ * would now be detected as a game but was not trained as one.
  */
 export function asTrained({ id, players }: Pick<StatedEnvironment, 'id' | 'players'>, options: Options): Options {
   const { kind, inPython } = sourceOf(id)

@@ -67,7 +67,8 @@ function repeating(copies: readonly (readonly string[])[]): number {
   const byMark = Map.groupBy(all, (mark) => mark)
   const probability = (own: readonly string[]) => own.reduce((product, mark) => (product * byMark.get(mark)!.length) / all.length, 1)
   const ofOne = distinct.reduce((sum, own) => sum + probability(own), 0)
-  // The probability of this many repeats by chance is at most (copies - 1 choose repeated) * ofOne ** repeated.
+  // `ofOne` is the probability that an independent copy plays one of the distinct sequences. So the probability of this many repeats by
+  // chance is at most (copies - 1 choose repeated) * ofOne ** repeated.
   let chance = 1
   for (let k = 1; k <= repeated; k++) chance *= (ofOne * (copies.length - k)) / k
   return chance < CHANCE_MAX ? repeated : 0

@@ -11,7 +11,7 @@ import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 export interface Sample {
   /** The total steps of all rows. */
   readonly steps: number
-  /** Returns and lengths of the episodes that ended. In a game, returns and rewards are player 0's. */
+  /** Returns and lengths of the episodes that ended. In a turn-based game of two players, returns and rewards are player 0's. */
   readonly returns: readonly number[]
   readonly lengths: readonly number[]
   readonly rewards: readonly [lowest: number, highest: number]

@@ -38,7 +38,10 @@ export interface Survey {
 export interface Surveying {
   /** The number of instances that the run has. */
   readonly instances: number
-  /** `brief` skips the repeat if the run has one instance or the environment is slow. `repeat` always plays the steps again. */
+  /**
+   * `brief` does not play the steps a second time if the run has one instance, the user supplied a vector environment, or the environment
+   * is slow. `repeat` always plays the steps again.
+   */
   readonly depth: 'brief' | 'repeat'
   nowMs(): number
 }
@@ -69,13 +72,17 @@ export function surveyEnvironment(id: string, options: Options, { instances, dep
     found.identical = areTwins(pair, observations, alone.stepMs, nowMs)
     pair.reset(SEED, observations)
   }
-  // State that an instance keeps from the twin comparison is not shared state, so after a mismatch the test is repeated with new instances.
+  // `compare` plays extra episodes, and an instance may carry state over from them. That looks like state shared between instances, so a
+  // mismatch after `compare` is confirmed with new instances and without `compare`.
   if (repeats(2, placed, compare) || (wereCompared && repeats(2, placed))) return { ...found, differs: null }
   if (!repeats(1)) return { ...found, differs: 'unseeded' }
   return { ...found, differs: sourceOf(id).inPython && repeats(2, { ...placed, [SEPARATE_RANDOM]: true }) ? 'global random' : 'state' }
 }
 
-/** The survey does not report faults that a run would survive. */
+/**
+ * A fault handler that reports nothing. With it, an instance that throws is silently recreated, because a run would survive such a fault
+ * too.
+ */
 const QUIET = { first: 0, tell: () => undefined }
 
 /** The record of one pass of the survey. `rows` and `digests` cover only the vector's first instance. */

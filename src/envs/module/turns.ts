@@ -1,5 +1,5 @@
 /**
- * Validates what a turn-based game's module returns, and converts it to the internal contract: the player to move, and the reward of the
+ * Validates what a custom turn-based game returns, and converts it to the internal contract: the player to move, and the reward of the
  * player who moved. Anything other than a two-player zero-sum game throws the GrapevineError `game`.
  */
 import { GrapevineError } from '../../util/errors.ts'
@@ -11,7 +11,8 @@ import { isList } from './values.ts'
 const ZERO_SUM_TOLERANCE = 1e-5
 
 /**
- * An internal option that makes an environment single-agent, whatever players it declares (one-agent.ts). It is never passed to the module.
+ * An internal option that makes an environment single-agent, whatever players it declares (one-agent.ts). It is never passed to the user's
+ * code.
  */
 export const ONE_AGENT = 'asOneAgent'
 

@@ -1,6 +1,7 @@
 /**
- * A module's version is a prefix of its file's digest, followed by "+" and a digest of its other files if it has any. Manifests of the
- * first release have only the first part.
+ * The version of a custom JavaScript environment (a module), which peers compare with the one in the run's manifest. It is a prefix of the
+ * digest of the module's file, followed by "+" and a digest of its other files if it has any. Version 0.1.0 of Grapevine wrote only the
+ * part before the "+".
  */
 import { sha256Hex } from '../../util/sha256.ts'
 import { DIGEST_DIGITS } from '../files/limits.ts'
@@ -18,7 +19,10 @@ export function isSameVersion(theirs: string, here: string): boolean {
   return theirs === here || (!theirs.includes('+') && here.startsWith(`${theirs}+`))
 }
 
-/** Like `isSameVersion`, for a manifest or policy without a file list, whose digest may have been computed with other line endings. */
+/**
+ * Like `isSameVersion`, for a manifest or policy without a file list, which an earlier release may have written. Those releases hashed raw
+ * bytes, so the same file with other line endings is accepted too.
+ */
 export function hasVersion({ version, files }: Pick<EnvironmentSpec, 'version' | 'files'>, theirs: string): boolean {
   return isSameVersion(theirs, version) || (files?.earlierVersions() ?? []).some((earlier) => isSameVersion(theirs, earlier))
 }

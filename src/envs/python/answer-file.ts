@@ -1,7 +1,9 @@
 /**
- * The file and the pipe through which Python workers answer direct steps (bridge/python/grapevine_bridge/answer_file.py). Node cannot wait
- * for several pipes without its event loop. So each worker writes its rows to one file that all workers map into memory, and then a
- * receipt to one pipe that all workers share. Neither has a name in the file system.
+ * The file and the pipe through which Python workers answer direct steps (bridge/python/grapevine_bridge/answer_file.py). A direct step is
+ * one that the stepping thread (the caller) writes to a worker itself, bypassing the bridge thread that owns the processes. Node cannot
+ * wait for several pipes without its event loop. So each worker writes its rows to one file that all workers map into memory, and then a
+ * receipt to one pipe that all workers share. Neither has a name in the file system. A lane is the group of environments that one request
+ * steps, its rows are their results, and its notices are JSON reports of infos and faults.
  *
  *   file     per lane the sequence number of its last receipt, i32; each lane's rows at `answerAt`; each lane's notices at `noticesAt`
  *   receipt  lane, sequence number, bytes of rows, bytes of notices: i32 each. Sequence number 0 only wakes the reader
@@ -18,7 +20,7 @@ export const RECEIPT_WORDS = 4
 /** Linux keeps the files of this folder in memory. */
 const MEMORY_FOLDER = '/dev/shm'
 
-/** Belongs to the bridge thread, whose end closes the descriptors. */
+/** Created by the bridge thread. There is no `close`, because Node closes the descriptors when that thread ends. */
 export class AnswerFile {
   /** The file, and the write end of the pipe. */
   readonly descriptors: readonly [number, number]
@@ -38,7 +40,10 @@ export class AnswerFile {
     Atomics.store(control, RECEIPTS, readEnd)
   }
 
-  /** Where a forked worker finds the descriptors, and how any worker recognises them. */
+  /**
+   * For each descriptor: `path`, by which a worker that did not inherit it can open it, and `identity` (device and inode), by which a
+   * worker checks that it has the right file.
+   */
   get addresses(): readonly { readonly path: string; readonly identity: string }[] {
     return this.descriptors.map((descriptor) => {
       const { dev, ino } = fstatSync(descriptor, { bigint: true })
@@ -65,7 +70,8 @@ function namelessFile(folder: string, bytes: number): number | null {
   try {
     file = openSync(path, 'wx+', 0o600)
     unlinkSync(path)
-    // The bytes are really written, because a worker that touches a mapped page for which there is no room is killed.
+    // Write every byte instead of leaving the file sparse, so that a lack of space shows now. Otherwise the system would kill a worker when
+    // it touches a mapped page for which there is no room.
     writeFileSync(file, new Uint8Array(bytes))
     return file
   } catch {

@@ -1,8 +1,10 @@
 /**
  * The transport to Python worker processes. Steps go directly to a worker (direct-steps.ts). All other requests, and the steps of a worker
- * that has failed or has no named pipes, go through a thread that owns the processes. Python starts at the first reset, and sends only
- * finite values. If the thread is silent for longer than all of its own deadlines, a request throws `bridge_lost`. The processes and the
- * thread end at `close`, or at the latest when the caller's thread exits.
+ * that has failed or has no named pipes, go through the bridge thread, which owns the processes. Python starts at the first reset, and
+ * sends only finite values. If the thread is silent for longer than all of its own deadlines, a request throws `bridge_lost`. The processes
+ * and the thread end at `close`, or at the latest when the caller's thread exits.
+ *
+ * A row is one environment (or one agent). A lane is the adjacent rows that one request steps: all or half of a worker's.
  */
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
@@ -59,7 +61,7 @@ export class Bridge implements Transport {
   readonly #plan: BridgePlan
   /** The actions of the steps that the bridge thread sends, in shared memory. */
   readonly #actions: Int32Array | Float32Array
-  /** Per lane: its two answer slots. */
+  /** Per lane: the two buffers to which its answers are written in turn. */
   readonly #slots: readonly (readonly [LaneRows, LaneRows])[]
   readonly #direct: DirectSteps
   /** Per lane: the number of requests to the bridge thread. */
@@ -71,7 +73,7 @@ export class Bridge implements Transport {
   #end = (): void => undefined
   #closing = false
   #wasReset = false
-  /** The value of the control word NOTICES when the port was last read. */
+  /** The number of notices that the bridge thread had posted (the shared counter NOTICES) when its port was last read. */
   #notices = 0
   #drawn: Drawn | null = null
   #moved: Moved | null = null
@@ -122,7 +124,7 @@ export class Bridge implements Transport {
     const { lanes } = this.#plan
     const { first, layout, words, worker, half } = lanes[lane]!
     for (let row = first; row < first + layout.count; row++) this.infos[row] = this.goalInfos[row] = undefined
-    // Two threads must not write to one pipe at once, so a direct step waits while the bridge thread serves the worker's other half.
+    // Two threads must not write to one pipe at once, so a direct step waits while the bridge thread serves the worker's other lane.
     const other = lane + 1 - 2 * half
     const isAlone = lanes[other]?.worker !== worker || this.#isServed(other)
     const isReady = isAlone || Atomics.load(words, READY) === 1
@@ -139,8 +141,8 @@ export class Bridge implements Transport {
     if (failure === null) return
     const { making, id } = failure.data
     const isAlone = this.#plan.count === this.#plan.description.agents && openInProcess() <= 1
-    // One instance was created successfully when the environment was described, so a failure to create one now points to a clash between
-    // instances.
+    // One instance was created successfully when Python was first asked for the environment's spaces, so a failure to create one now points
+    // to a clash between instances.
     throw this.#giveUp(making === undefined || isAlone || this.#wasReset ? failure : besideOthers(String(id), String(making)))
   }
 
@@ -213,7 +215,7 @@ export class Bridge implements Transport {
     this.#send({ lane: 0, request: { goals: goalsFrame(pairs, infos) } })
     this.finish([0])
     if (this.#rewards === null) {
-      // No step would restart the process of an instance that only computes rewards.
+      // The process was lost. A step normally restarts it, but an instance that only computes rewards is never stepped, so reset it.
       this.reset(null, null)
       return { rewards: new Float32Array(count).fill(Number.NaN), terminated: null }
     }

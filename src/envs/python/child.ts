@@ -1,6 +1,7 @@
 /**
  * One Python child process, seen from the thread that owns its pipes. It takes one request at a time. A request's deadline restarts
- * whenever Python begins another call of an instance.
+ * whenever Python begins another call of an environment instance. Another thread may also write steps to the child itself; those are called
+ * direct steps (direct-steps.ts).
  *
  * If the process itself fails (it is killed, exits, misses the deadline or sends invalid frames), the request rejects with ChildFailure. If
  * Python reports an error or misses the start deadline, the request rejects with a GrapevineError. After either, only `stop` may be called.
@@ -75,8 +76,8 @@ export class PythonChild {
   #over: Error | null = null
 
   /**
-   * `id` is the user's name for the environment, for messages. `onNotice` is called before the answer that a notice belongs to. If `isOwn`
-   * is true (a custom environment), what the environment prints is shown to the user.
+   * `id` is the user's name for the environment, for messages. `onNotice` gets each notice (an episode's info or a fault) before the answer
+   * that the notice belongs to. If `isOwn` is true (a custom environment), what the environment prints is shown to the user.
    */
   constructor(id: string, python: string, started: Started, isOwn: boolean, onNotice: (notice: RowNotice) => void, watch: ChildWatch) {
     this.#id = id
@@ -135,12 +136,15 @@ export class PythonChild {
     return { picture: pixelPicture(width, height, content) }
   }
 
-  /** Sends a goals frame, and resolves with the answer's payload. */
+  /** Sends a request to compute rewards for hindsight replay (`goalsFrame`), and resolves with the answer's payload. */
   rewards(frame: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     return this.#ask(frame, KIND.rewards, null, timeoutMs)
   }
 
-  /** Sends `frame` and writes the rows that answer it to `into`; resolves with the length of that payload. */
+  /**
+   * Sends `frame` and writes the answer (the environments' observations, rewards and flags) to `into`; resolves with the length of that
+   * payload.
+   */
   async rows(frame: Uint8Array, layout: RowsLayout, into: Uint8Array, timeoutMs: number): Promise<number> {
     return (await this.#ask(frame, KIND.rows, { into, layout }, timeoutMs)).length
   }

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { VERSION_TIMEOUT_MS } from './limits.ts'
 
-/** The command on Linux and macOS, and therefore on every ssh host. */
+/** The command on Linux and macOS. Remote hosts that are started over ssh use it too, because they must run one of those systems. */
 export const POSIX_PYTHON = 'python3'
 
 /**

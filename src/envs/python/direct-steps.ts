@@ -1,6 +1,7 @@
 /**
  * The short path of a step: the caller writes the actions to a Python worker and reads the answer itself (answer-file.ts). The bridge
- * thread takes no part. It only watches the deadline, and clears the lane's word READY if the worker fails.
+ * thread, which owns the worker processes, only watches the deadline, and clears the shared flag READY if a worker fails. A lane is the
+ * group of environments that one request steps: all or half of a worker's.
  */
 import { readSync, writeSync } from 'node:fs'
 import { RECEIPT_WORDS } from './answer-file.ts'
@@ -79,7 +80,10 @@ export class DirectSteps {
     for (let lane = 0; lane < lanes.length; lane++) if (answered[lane] !== 0 && answered[lane] === lanes[lane]!.words[SENT]) this.#receive()
   }
 
-  /** Waits for an answer while the word PULSE has the value `pulse`, at most LEAVE_WATCH_MS. Returns false if the bridge thread has ended. */
+  /**
+   * Waits for an answer, unless the bridge thread has changed its counter PULSE since the caller read `pulse`. That thread also ends the
+   * wait at least every LEAVE_WATCH_MS. Returns false if the bridge thread has ended.
+   */
   wait(pulse: number): boolean {
     const { control } = this.#plan
     Atomics.store(control, LISTENING, 1)
@@ -107,7 +111,10 @@ export class DirectSteps {
     return words > 0
   }
 
-  /** Reads an answer into the lane's next slot. Returns why the answer is invalid, or null. */
+  /**
+   * Reads an answer into the one of the lane's two buffers that does not hold the previous answer. Returns why the answer is invalid, or
+   * null.
+   */
   #take(lane: number, length: number, noticeBytes: number): string | null {
     const { layout, answerAt, noticesAt } = this.#plan.lanes[lane]!
     const { slots } = this.#lanes[lane]!

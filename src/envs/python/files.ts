@@ -1,4 +1,7 @@
-/** Where the bridge's files lie, in the source tree and in the published package alike. */
+/**
+ * The entry files of the bridge, which steps environments in Python processes. The paths hold in the source tree and in the published
+ * package alike.
+ */
 
 import { fileURLToPath } from 'node:url'
 import { ownEntry, ownFile } from '../../util/own-files.ts'

@@ -1,7 +1,7 @@
 /**
- * The frames between the bridge thread and one Python child, byte for byte as bridge.py has them: a header of four little-endian 32-bit
- * words (magic, kind, sequence, payload length), then the payload. This module does no I/O, and rejects malformed frames instead of
- * guessing.
+ * The messages (frames) between Node and a Python child process that steps environments, byte for byte as bridge.py has them: a header of
+ * four little-endian 32-bit words (magic, kind, sequence, payload length), then the payload. This module does no I/O, and rejects malformed
+ * frames instead of guessing.
  */
 import type { GoalRewards } from '../types.ts'
 import { type Form, isTeam, numbersOf } from './tasks/description.ts'
@@ -62,7 +62,10 @@ export function newFrame(kind: Kind, length: number): Uint8Array {
 
 const NEWLINE = 10
 
-/** The arguments are those of `ComputeRewards`. */
+/**
+ * A request to compute rewards for hindsight replay. `pairs` holds an achieved and a desired goal per step, and `infos` each step's info as
+ * JSON.
+ */
 export function goalsFrame(pairs: Float32Array, infos: readonly Uint8Array[]): Uint8Array {
   const infoBytes = infos.reduce((sum, { length }) => sum + length + 1, 0)
   const frame = newFrame(KIND.goals, 4 + pairs.byteLength + infoBytes)
@@ -96,7 +99,10 @@ export function setSequence(frame: Uint8Array, sequence: number): void {
   for (let byte = 0; byte < 4; byte++) frame[8 + byte] = sequence >>> (8 * byte)
 }
 
-/** Addresses a request to one half of a worker's environments, in the second byte of its kind. Returns `frame`. */
+/**
+ * Addresses a request to one half (0 or 1) of a worker's environments, for a worker that steps its halves separately. `half` is stored in
+ * the second byte of the frame's kind. Returns `frame`.
+ */
 export function setHalf(frame: Uint8Array, half: number): Uint8Array {
   frame[5] = half
   return frame
@@ -138,8 +144,8 @@ export function renderFrame(row: number): Uint8Array {
 }
 
 /**
- * The byte offsets within a `rows` payload. In order: rewards f64[n] at offset 0, terminated and truncated flags, the agents' flags, the
- * players to move, action masks, observations, and final observations.
+ * The byte offsets within a `rows` payload, the result of a reset or step for n rows (environments or agents). In order: rewards f64[n] at
+ * offset 0, terminated and truncated flags, the agents' flags, the players to move, action masks, observations, and final observations.
  */
 export interface RowsLayout {
   readonly count: number
@@ -153,10 +159,14 @@ export interface RowsLayout {
   readonly terminatedAt: number
   readonly truncatedAt: number
   /**
-   * For a team: which agents are present now [n], then the rows whose episode is over for all agents [n]. Otherwise this section is empty.
+   * If agents' episodes can end separately (`isTeam`): which agents are present now [n], then the rows whose episode is over for all agents
+   * [n]. Otherwise this section is empty.
    */
   readonly presentAt: number
-  /** For a game: the player to move [n], then the player whose view each final observation is [n]. Otherwise this section is empty. */
+  /**
+   * For a turn-based game: the player to move [n], then the player whose view each final observation is [n]. Otherwise this section is
+   * empty.
+   */
   readonly moversAt: number
   /** The masks of the observations [n, choices], then those of the final observations. */
   readonly masksAt: number

@@ -37,8 +37,8 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
       { id },
     )
   const { maxEpisodeSteps: _, ...rest } = options
-  // The render mode does not change the description, so the description without it is tried first. Some environments cannot be created
-  // without a render mode, and are described with it.
+  // The render mode does not change the description (the spaces and other facts that Python reports), so the description without it, which
+  // may already be cached, is tried first. Some environments cannot be created without a render mode, and are described with it.
   const described = (own: BridgeOptions): Description => {
     const { render_mode: mode, ...others } = own.arguments
     if (mode !== DRAWING || isDescribed(known.task, own)) return describe(known.task, own)
@@ -72,7 +72,7 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
       return facts().agents
     },
     get players() {
-      // Gymnasium registers no games, so Python need not be started to ask.
+      // Gymnasium registers no turn-based games of two players, so Python need not be started to ask.
       return known.version === GYMNASIUM_VERSION && !isPettingZooId(id) ? 1 : (facts().players ?? 1)
     },
     get unconventional() {

@@ -1,6 +1,6 @@
 /**
  * Starts and ends the bridge's Python processes. Each gets its own process group, which Ctrl-C in a terminal does not reach, and an
- * environment variable by which its warden finds leftover processes (life/warden.ts).
+ * environment variable by which a cleanup process (life/warden.ts) finds and ends whatever it leaves running.
  */
 import { spawnSync } from 'node:child_process'
 import { closeSync, fstatSync, mkdtempSync, openSync, readSync, rmSync } from 'node:fs'
@@ -53,8 +53,8 @@ export interface Described {
 }
 
 /**
- * Runs `bridge.py --describe`, and ends any processes that it leaves behind. Its output goes to files, because a pipe stays open until
- * every process that inherited it has exited.
+ * Runs `bridge.py --describe`, which creates one instance and prints its spaces and other facts, and ends any processes that it leaves
+ * behind. Its output goes to files, because a pipe stays open until every process that inherited it has exited.
  */
 export function runDescribe(python: string, input: string, timeoutMs: number): Described {
   const folder = mkdtempSync(join(tmpdir(), 'grapevine-'))

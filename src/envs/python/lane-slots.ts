@@ -1,4 +1,7 @@
-/** A lane's two answer slots in shared memory. The thread that reads a worker's answer writes it to `next`, checks it, and swaps the slots. */
+/**
+ * The two buffers (slots) in shared memory that take turns holding a Python worker's answers for one lane, the group of environments that
+ * one request steps. The thread that reads a worker's answer writes it to `next`, checks it, and swaps the slots.
+ */
 import { endLost, finalsAgree } from './frames.ts'
 import { RECOVERED_STEPS } from './limits.ts'
 import { type BridgePlan, GOOD_STEPS, type LanePlan, SLOT } from './plan.ts'
@@ -31,7 +34,7 @@ export class LaneSlots {
   completeStep(areAllLost: boolean): void {
     const { layout, words } = this.#lane
     const episodes = endLost(layout, this.next, this.last, this.#autoreset, areAllLost)
-    // A process that completes an episode counts as recovered.
+    // A process that completes an episode counts as recovered, so its earlier failures no longer count towards giving it up.
     words[GOOD_STEPS] = episodes > 0 ? RECOVERED_STEPS : Math.min(RECOVERED_STEPS, words[GOOD_STEPS]! + 1)
     this.swap()
   }

@@ -1,4 +1,7 @@
-/** Limits of the Python bridge: each with its unit and the reason for its value. */
+/**
+ * Limits of the Python bridge, which steps environments in Python child processes. The bridge thread is the Node thread that owns those
+ * processes. Times are in milliseconds.
+ */
 
 /**
  * The time for Python to import gymnasium, or to create one more instance. That takes a second with warm caches, and minutes only if
@@ -30,7 +33,8 @@ export const LEAVE_WATCH_MS = 100
 export const THREAD_START_TIMEOUT_MS = 20_000
 
 /**
- * The bridge thread counts as lost if it is silent for this long beyond a child's own deadline. It only has to handle a timer in that time.
+ * The bridge thread counts as lost if it is silent for this long beyond a child's own deadline. A healthy thread reports as soon as the
+ * child's deadline passes, so this margin is ample.
  */
 export const WORKER_GRACE_MS = 10_000
 
@@ -49,15 +53,20 @@ export const RECOVERED_STEPS = 1_000
 /** The most child processes of one vector environment. More than the cores of a large machine would bring nothing. */
 export const PROCESSES_MAX = 128
 
-/** The most shared memory of one vector environment. 1,024 Atari screens with their copies take 400 MiB. */
+/**
+ * The most shared memory of one vector environment. 1,024 Atari screens take 400 MiB, because two answers are kept, each with room for
+ * final observations.
+ */
 export const SHARED_BYTES_MAX = 1_073_741_824
 
-/** The largest description or error text from Python. Python reports at most 32,768 distinct bounds, which take 3 MB. */
+/**
+ * The largest description or error text from Python. A description lists at most 32,768 individual bounds of the spaces, which take 3 MB.
+ */
 export const TEXT_BYTES_MAX = 4_194_304
 
 /**
- * The largest file named by an argument that is replaced by its digest. Level and robot files are smaller, and reading this much takes half
- * a second.
+ * If an environment's argument names a file, peers compare the file's digest instead of its path, provided that the file has at most this
+ * many bytes. Level and robot files are smaller, and reading this much takes half a second.
  */
 export const FILE_ARGUMENT_BYTES_MAX = 268_435_456
 
@@ -65,8 +74,8 @@ export const FILE_ARGUMENT_BYTES_MAX = 268_435_456
 export const PICTURE_BYTES_MAX = 33_554_432
 
 /**
- * How often the bridge thread checks the deadline of a step that the caller wrote directly. A quarter of the deadline is used if that is
- * shorter.
+ * How often the bridge thread checks the deadline of a step that the stepping thread wrote to a child itself (direct-steps.ts). A quarter
+ * of the deadline is used if that is shorter.
  */
 export const STEP_WATCH_MS = 100
 

@@ -8,7 +8,7 @@ import { Bridge } from './bridge.ts'
 import type { BridgePlan } from './plan.ts'
 import { wordsOf } from './tasks/names.ts'
 
-/** One bridge for each combination of task and options. */
+/** One connection to a Python process for each combination of environment and options. */
 const bridges = new Map<string, Bridge>()
 
 /** `plan` must be for a single instance. An opponent throws `opponent` if its Python function raises or returns no action. */

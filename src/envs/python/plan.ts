@@ -1,6 +1,10 @@
 /**
- * What a `Bridge` shares with the thread that owns its Python processes: control words, memory for actions and answers, and a port for rare
- * messages. A lane takes one request at a time, except that `close` may interrupt another. The caller sleeps on the word PULSE.
+ * What a `Bridge` shares with the thread that owns its Python processes: control words (shared 32-bit integers), memory for actions and
+ * answers, and a port for rare messages. The caller, which is the thread that steps the environment, sleeps on the word PULSE.
+ *
+ * A lane is the rows that one request steps. It takes one request at a time, except that `close` may interrupt another. A direct step is
+ * one that the caller writes to a Python process itself (direct-steps.ts). The process then writes its result to a shared answer file, and
+ * announces it with a receipt on a pipe.
  */
 import type { MessagePort } from 'node:worker_threads'
 import { GrapevineError } from '../../util/errors.ts'
@@ -53,7 +57,7 @@ export type BridgeRequest =
   | { readonly invalid: string }
   | { readonly render: number }
   | { readonly move: Move }
-  /** A complete goals frame, including its header. */
+  /** A request to compute rewards for hindsight replay, already encoded by `goalsFrame`. */
   | { readonly goals: Uint8Array }
   | {
       /**
@@ -75,7 +79,7 @@ export type BridgeNotice =
 
 /**
  * A report about one row: its episode was lost and its environment recreated (`reason` continues "it ..."), or its episode ended with an
- * `info`, or the goal infos from that row on. `row` counts from the lane's first row.
+ * `info`, or the infos that hindsight replay needs, for that row and the following ones. `row` counts from the lane's first row.
  */
 export type RowNotice = { readonly row: number } & (
   | { readonly reason: string }
@@ -138,7 +142,7 @@ export interface BridgePlan {
 
 export interface BridgeThreadData {
   readonly plan: BridgePlan
-  /** The value of `{index}` for each environment. Empty if no argument uses the placeholder. */
+  /** Each environment's own number, which replaces `{index}` in its arguments. Empty if no argument uses the placeholder. */
   readonly indices: readonly number[]
   readonly port: MessagePort
 }

@@ -1,6 +1,8 @@
 /**
- * The bridge's thread. It passes requests to each worker's supervisor, one at a time (`close` at any time), and wakes the caller when they
- * are done. Direct steps (direct-steps.ts) do not pass through this thread; a timer here only watches their deadline.
+ * The thread that owns the Python worker processes of a vector environment. It passes requests to each worker's supervisor, one at a time
+ * (`close` at any time), and wakes the calling thread when they are done. A request concerns one lane: all or half of a worker's
+ * environments. The caller writes most steps to the workers itself (direct-steps.ts); a timer here only watches the deadline of those
+ * direct steps.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { AnswerFile } from './answer-file.ts'
@@ -34,7 +36,7 @@ export function serveBridge(data: BridgeThreadData): void {
     await servers[worker]!.answer(half, request)
     if (request === 'close' && --open === 0) port.close()
   })
-  // The caller waits for this first pulse before it sends a request.
+  // The caller waits for this first wake-up, which shows that the thread runs, before it sends a request.
   servers[0]!.pulse()
 }
 

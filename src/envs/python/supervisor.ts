@@ -1,8 +1,9 @@
 /**
- * Keeps one Python worker process running. A process that fails is killed, reported and restarted, and that step truncates all its
- * episodes at their last observations. The new episodes get other seeds, so that the crash does not simply repeat. After FAILURES_MAX
- * failures without recovery it throws `environment_failed`. A "world" is one instance with all its agents; a direct step is one that the
- * caller wrote to the process itself.
+ * Keeps one Python worker process running. A process that fails is killed, reported and restarted, and that step truncates all its episodes
+ * at their last observations. The new episodes get other seeds, so that the crash does not simply repeat. After more than FAILURES_MAX
+ * failures without a recovery in between, the supervisor throws `environment_failed`. A "world" is one instance with all its agents, and a
+ * "lane" is the worlds that one request steps: all or half of the worker's. A direct step is one that the calling thread wrote to the
+ * process itself.
  */
 import { resolve } from 'node:path'
 import { GrapevineError } from '../../util/errors.ts'
@@ -71,14 +72,14 @@ export class Supervisor {
   /** The seed that the vector's first world last got. */
   #seed = 0
   #child: PythonChild | null = null
-  /** Whether the child has opened the answer file. */
+  /** Whether the child has opened the shared file through which it answers direct steps. */
   #isDirect = false
   #starting: Promise<Started> | null = null
   #failures = 0
   #restarts = 0
   #closed = false
 
-  /** `indices` has the `{index}` values of all worlds of the vector. */
+  /** `indices` has, for each world of the vector, the number that replaces `{index}` in its arguments. */
   constructor(plan: BridgePlan, worker: number, indices: readonly number[], answerFile: AnswerFile | null, owner: SupervisorOwner) {
     const { agents } = plan.description
     this.#plan = plan
@@ -119,7 +120,8 @@ export class Supervisor {
   /** Fails the child because a direct step was not answered in time. */
   late(): void {
     this.#child?.late(this.#plan.options.stepTimeoutMs)
-    // Actions that exceed the pipe's buffer block the caller until the child has ended.
+    // If the actions exceed the pipe's buffer, the caller is blocked in its write until the hung child has ended, so kill the child at
+    // once.
     if (this.#isWritten) this.#child?.kill()
   }
 
@@ -155,7 +157,10 @@ export class Supervisor {
     }
   }
 
-  /** Resolves with the answer to a goals frame, or with null if the process is lost. The next step then restarts the process. */
+  /**
+   * Resolves with the answer to a request for hindsight rewards (`goalsFrame`), or with null if the process is lost. The next step then
+   * restarts the process.
+   */
   async rewards(frame: Uint8Array): Promise<Uint8Array | null> {
     let payload: Uint8Array | null = null
     await this.#persist(async () => {
@@ -226,7 +231,10 @@ export class Supervisor {
     })
   }
 
-  /** The caller then asks this thread to complete the direct steps that were in progress. */
+  /**
+   * Tells the caller that the child takes no more direct steps. The caller then asks this thread to complete the direct steps that were in
+   * progress.
+   */
   #endDirectSteps(): void {
     this.#isDirect = false
     for (const lane of this.lanes) this.offer(lane)
@@ -240,7 +248,7 @@ export class Supervisor {
     return frame
   }
 
-  /** Asks the child and writes its rows to the next slot. */
+  /** Asks the child and writes the result to the lane's spare answer buffer. */
   async #rows(lane: Lane, frame: Uint8Array): Promise<void> {
     const { layout, answers, half } = lane
     const reason = answers.whyInvalid(await this.#child!.rows(setHalf(frame, half), layout, answers.next, this.#plan.options.stepTimeoutMs))

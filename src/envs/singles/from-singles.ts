@@ -22,7 +22,7 @@ import { packStates, unpackStates } from './states.ts'
 /**
  * Takes ownership of `singles` (at least one, all of the same kind). Saving state and rendering are offered if all of them offer it.
  * `masked` says whether their infos have action masks, and is called only if that must be known before the first reset. With `asTeam`, the
- * vector has `team` even for a single agent.
+ * vector has the per-agent flags `team` even for a single agent.
  */
 export function vectorOfSingles(singles: readonly Environment[], masked = () => false, asTeam = false): VectorEnvironment {
   const vector: VectorEnvironment = new SinglesVector(singles, masked, asTeam)
@@ -170,8 +170,9 @@ class SinglesVector implements VectorEnvironment {
   }
 
   /**
-   * Writes one environment's step to its agents' rows. A time limit truncates the episodes of all agents that acted. A step that a fault
-   * ended has no per-agent results, so it ends all their episodes and splits its reward among them.
+   * Writes one environment's step to its agents' rows. A time limit truncates the episodes of all agents that acted. If the environment
+   * threw and was recreated (mending.ts), the step has no per-agent results. It then ends all agents' episodes, and its reward is split
+   * among those present.
    */
   #stepAgents(team: TeamRows, result: StepResult, i: number, out: VectorBuffers): void {
     const first = i * this.#agents

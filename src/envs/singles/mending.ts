@@ -6,8 +6,8 @@
  * real observation, and the fault is not mistaken for a terminal state.
  *
  * If many episodes end in faults, the actions are assumed to cause them, like illegal moves in a game. Such an episode then terminates with
- * a return as low as the worst complete episode's, so that the policy unlearns those actions. In a game, the player who moved loses as much
- * as any move has won. An environment that keeps failing is given up.
+ * a return as low as the worst complete episode's, so that the policy unlearns those actions. In a two-player game, the player who moved
+ * instead gets minus the largest reward magnitude seen so far. An environment that keeps failing is given up.
  */
 import { BROKEN_MEMORY_EPISODES, BROKEN_SHARE_OF_TASK } from '../limits.ts'
 import type { Picture } from '../picture.ts'

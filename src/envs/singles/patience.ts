@@ -38,7 +38,7 @@ export class Patience {
     throw new GrapevineError('environment_failed', 'local', message, { reason, thrown: !(error instanceof GrapevineError) })
   }
 
-  /** A seed that differs from `seed` and from all earlier results, so that the episode that led to a fault is not replayed. */
+  /** A seed that is derived from `seed` and changes with each fault, so that the episode that led to a fault is not replayed. */
   freshSeed(seed: number): number {
     return (seed + this.#faults * SEED_STRIDE) % SEEDS
   }

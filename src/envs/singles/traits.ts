@@ -14,7 +14,10 @@ export interface Traits {
   readonly goals?: Goals
 }
 
-/** The random games played before training, enough for both players to have won one. TRIED_MOVES limits their total moves. */
+/**
+ * The random games played before training, to check that a two-player game's rewards sum to zero. Usually each player wins at least one of
+ * them. TRIED_MOVES limits their total moves.
+ */
 const TRIED_GAMES = 10
 const TRIED_MOVES = 500
 

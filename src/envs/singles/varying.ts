@@ -46,8 +46,9 @@ export function rangesOf(options: Options): Readonly<Record<string, Range>> {
 
 /**
  * An environment that calls `make` for each episode, with the ranges in `options` sampled. `isWhole` says whether an option takes only
- * integers, or returns undefined if that is unknown. With `keeps`, which trials need, a reset that has no seed and follows a step keeps the
- * current sample. Throws `option` if a range changes the observation or action space, because no policy could handle that.
+ * integers, or returns undefined if that is unknown. With `keeps`, a reset that has no seed and follows a step keeps the current sample, so
+ * that meta-RL can play several episodes with the same options. Throws `option` if a range changes the observation or action space, because
+ * no policy could handle that.
  */
 export function varied(
   make: (options: Options) => Environment,

@@ -1,6 +1,7 @@
 /**
- * In a trial, each observation is followed by feedback: the last action, its reward, and a 1 if that action ended an episode. The feedback
- * is all zeros at the start of a trial.
+ * A trial is several episodes on one variant of an environment, which the policy sees as one episode (meta-RL, see trials.ts). In a trial,
+ * feedback is appended to each observation: the last action, its reward, and a 1 if that action ended an episode. The feedback is all zeros
+ * at the start of a trial.
  */
 
 /** The number of feedback values after the action: the reward and the end-of-episode flag. */

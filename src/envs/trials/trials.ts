@@ -1,7 +1,8 @@
 /**
- * Trials, as in RL² [Duan et al. 2016, arXiv 1611.02779]: several episodes on one variant of an environment appear to the caller as one
- * episode, so their returns add up and recurrent state lasts through all of them. Each observation is followed by the feedback described in
- * feedback.ts. A trial ends as terminated, because nothing after it counts, and its info is that of its last episode.
+ * Trials, as in RL² [Duan et al. 2016, arXiv 1611.02779]: several episodes on one variant of an environment (such as one maze layout)
+ * appear to the caller as one episode, so their returns add up and recurrent state lasts through all of them. Feedback is appended to each
+ * observation: the last action, its reward and an end-of-episode flag (feedback.ts). A trial ends as terminated, because nothing after it
+ * counts, and its info is that of its last episode.
  *
  * The inner vector keeps a row's variant when it resets the row after a step, and draws a new variant at any other reset (variant.ts).
  */

@@ -1,7 +1,8 @@
 /**
- * Keeps the variant of a module without ranges through a trial. The variant is whatever the module's `reset` draws. A reset that has no
- * seed and follows a step repeats the variant; any other reset draws a new one. (For ranges see singles/varying.ts, and for Python
- * grapevine_bridge/life/variants.py.)
+ * Keeps the variant of a custom JavaScript environment (a module) the same through a trial, which is a series of episodes that the policy
+ * sees as one (trials.ts). The variant is whatever the module's `reset` draws, such as a maze's layout. A reset that has no seed and
+ * follows a step repeats the variant; any other reset draws a new one. (For options that are sampled from ranges see singles/varying.ts,
+ * and for Python grapevine_bridge/life/variants.py.)
  *
  * The module's generator is not accessible, so each reset gets the trial's seed, and Math.random is seeded too. That would also repeat the
  * noise of the steps, so the module gets a different `stepSeed` each time. A bandit, whose episodes are one step long, is stepped again
@@ -13,7 +14,7 @@ import type { Environment, ResetOptions, ResetResult, StepResult } from '../type
 
 /**
  * How the variant is kept. `steps`: the environment is stepped again without a reset. `seed`: it is reset with the same seed. `frozen`:
- * like `seed`, but the noise of its steps repeats too.
+ * like `seed`, but the environment ignores `stepSeed`, so the noise of its steps repeats too.
  */
 export type Keeping = 'steps' | 'seed' | 'frozen'
 
@@ -92,8 +93,8 @@ function isBandit(environment: Environment, limit: number | null): boolean {
 }
 
 /**
- * Whether the steps ignore `stepSeed` and yet draw from the seeded stream. Drawing shows in the next episode, which then depends on whether
- * those steps were played.
+ * Whether the steps ignore `stepSeed` and yet draw from the seeded stream. Steps that draw advance the stream, so the next unseeded episode
+ * differs depending on whether those steps were played.
  */
 function freezesNoise(environment: Environment, steps: number): boolean {
   const play = (begun: ResetResult): string => {

@@ -1,6 +1,7 @@
 /**
- * How a `WorkerVector` reaches its workers: Python processes (`envs/python/bridge.ts`) or threads (`platform/node/modules/threaded`). A
- * lane is the adjacent rows that one request steps. Calls block the caller, and deadlines and crashes are the transport's job.
+ * How a `WorkerVector` reaches its workers: Python processes (`envs/python/bridge.ts`) or threads (`platform/node/modules/threaded`). A row
+ * is one environment or agent, and a lane is the adjacent rows that one request steps. Calls block the caller, and deadlines and crashes
+ * are the transport's job.
  */
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -36,7 +37,10 @@ export interface Transport extends Pick<VectorEnvironment, 'observationSpace' | 
   begin(lane: number, actions: Int32Array | Float32Array): void
   /** Waits for the steps of all `lanes`, then throws the first error. */
   finish(lanes: readonly number[]): void
-  /** Reads the answers that have arrived, without waiting. Needed if `isDone` knows only of those that `poll` or `sleep` has read. */
+  /**
+   * Reads the answers that have arrived, without waiting. A transport implements this if its `isDone` only knows of the answers that `poll`
+   * or `sleep` has read.
+   */
   poll?(): void
   isDone(lane: number): boolean
   /** Whether the lane may be hung, in which case the caller must wait for it before any other lane. */

@@ -1,6 +1,6 @@
 /**
- * A vector environment that is stepped by workers. It schedules their lanes and copies their rows; a `Transport` carries requests and
- * answers.
+ * A vector environment that is stepped by workers. A row is one environment or agent, and a lane is the adjacent rows that one request to a
+ * worker steps. This class schedules the lanes and copies their results; a `Transport` carries requests and answers.
  */
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
@@ -176,8 +176,8 @@ export class WorkerVector implements VectorEnvironment {
   }
 
   /**
-   * Copies the observations of `count` rows of a lane, starting at its row `from`, to row `at` of `into`; also their masks, agents and
-   * movers.
+   * Copies the observations of `count` rows of a lane, starting at its row `from`, to row `at` of `into`; also updates those rows' action
+   * masks, presence flags and players to move.
    */
   #copyCurrent({ index, first }: Lane, from: number, count: number, into: Float32Array, at: number): void {
     const { observations, masks, team, movers } = this.#transport.rows(index)

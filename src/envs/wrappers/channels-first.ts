@@ -7,7 +7,7 @@ import type { BoxSpace, VectorEnvironment } from '../types.ts'
 import { changingObservations, overlay, type Training } from './layer.ts'
 import { type WrappedVector, type WrapperUse, wrapVector } from './wrap.ts'
 
-/** `wrapVector` for a network whose input has the shape `input`. */
+/** Like `wrapVector`, but first transposes the image if the network, whose input has the shape `input`, expects it channels-first. */
 export function wrapFor(
   input: readonly number[],
   environment: VectorEnvironment,
@@ -24,7 +24,8 @@ export function wrapFor(
 }
 
 /**
- * Whether the network's `input` is this image channels-first. Frames are stacked along the last axis, so only that axis may be a multiple.
+ * Whether the network's `input` is this image channels-first. Frames are stacked along the last axis, so the network's last axis may be a
+ * multiple of the image's width.
  */
 function readsChannelsFirst(input: readonly number[], { shape, parts }: BoxSpace): boolean {
   if (parts?.length !== 1 || parts[0]!.kind !== 'picture' || input.length !== 3) return false

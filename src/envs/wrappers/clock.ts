@@ -5,7 +5,9 @@
 import type { EpisodeClock } from '../../ports/policy.ts'
 import type { StateArray } from '../memory.ts'
 
-/** The error allowed per step, as a share of the clock's tick. Float32 stays within it for episodes of 100,000 steps. */
+/**
+ * The error allowed per step, as a share of the clock's tick (its change per step). Float32 stays within it for episodes of 100,000 steps.
+ */
 const TICK_TOLERANCE = 0.01
 
 /** The steps needed to see two ticks, which tells a clock from an element that changed once. */

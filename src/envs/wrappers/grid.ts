@@ -21,8 +21,9 @@ export function interleave({ from, size, channels }: Planes, source: ArrayLike<n
 }
 
 /**
- * The observation space after the wrapper `grid`. In `options`, `part` counts from 0 and `channelsFirst` is 0 or 1. `scale` is the value
- * that scalePictures maps to 1; with 0, the bounds decide. The returned `planes` is null if the channels are already last. Throws `option`.
+ * The observation space after the wrapper `grid`. In `options`, `part` counts from 0 and `channelsFirst` is 0 or 1. A `scale` above 0 sets
+ * the part's bounds to 0 and `scale`, which the wrapper scalePictures then maps to 0 and 1; with 0, the part keeps its bounds. The returned
+ * `planes` is null if the channels are already last. Throws `option`.
  */
 export function gridOf(inner: BoxSpace, options: Options): { readonly space: BoxSpace; readonly planes: Planes | null } {
   const { part, height, width, channelsFirst, scale } = readOptions('grid', options, {

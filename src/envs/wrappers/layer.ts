@@ -1,6 +1,6 @@
 /**
- * The building blocks of vector environment wrappers. A wrapper states what it changes; everything else, including saved state, passes
- * through.
+ * The building blocks of vector environment wrappers. A wrapper states what it changes, and `overlay` passes the rest through, including
+ * saved state. Only `lanes`, `hasAnswer` and `goalInfo` are not passed on.
  */
 import { checkStateLength, packArrays, type StateArray, unpackArrays } from '../memory.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
@@ -9,7 +9,10 @@ import type { ValueNormaliser } from './value-normaliser.ts'
 
 /** What a wrapper is given beside its environment and its options. */
 export interface WrapContext {
-  /** Existing statistics that the wrapper should update, starting with its own first one. If empty, the wrapper creates its own. */
+  /**
+   * Existing statistics that the wrapper should update instead of creating its own. It takes as many as it needs from the front of the
+   * list; the rest belong to later wrappers. Empty if nothing is shared.
+   */
   readonly shared: readonly RunningMoments[]
   /** Null if the environment is used for evaluation or playing instead of training. */
   readonly training: Training | null
@@ -23,13 +26,16 @@ export interface Training {
 /** A wrapped environment, and the parts of its wrapper that other code needs. */
 export interface Layer {
   readonly environment: VectorEnvironment
-  /** Statistics that belong to the replica. */
+  /** Running statistics that are saved with the policy and shared with other peers. */
   readonly moments?: readonly RunningMoments[]
   readonly values?: ValueNormaliser
   /** [n] rewards of the last step as they were before this wrapper changed them. */
   readonly rawRewards?: Float32Array
   readonly scaling?: Scaling
-  /** Offered by a deferred reward normaliser: scales stored rewards in place with the current statistics. */
+  /**
+   * Offered by a reward normaliser with the option `deferred`, which passes rewards on unscaled. Scales stored rewards in place with the
+   * current statistics.
+   */
   readonly scaleRewards?: (rewards: Float32Array) => void
   /** Offered by a reward or value normaliser: changes its gamma. */
   readonly discount?: (gamma: number) => void
@@ -52,8 +58,8 @@ export interface Changes extends Partial<Pick<VectorEnvironment, 'observationSpa
   reset?(seed: number | null, observations: Float32Array): void
   step?(actions: Int32Array | Float32Array, out: VectorBuffers): void
   /**
-   * For a wrapper that changes actions, if the inner environment has `begin`. Null disables `begin`, for a wrapper whose change differs
-   * from call to call.
+   * Replaces `begin` (which starts a step early) in a wrapper that changes actions. `begin` and the following `step` must pass on the same
+   * actions, so a wrapper whose change is random gives null, which removes `begin`.
    */
   begin?: ((actions: Int32Array | Float32Array) => void) | null
   /** Called after the inner environment wrote the first observations of the flagged rows. */
@@ -111,7 +117,8 @@ export function overlay(inner: VectorEnvironment, changes: Changes, memory: read
 
 /**
  * The changes for a wrapper that only transforms each observation on its own. `change` transforms one row of `values` in place. `learn`
- * sees the new observations first; its `flags` mark the rows that have one, or are null for all rows. Absent agents have no observation.
+ * sees the new observations first; its `flags` mark the rows that have one, or are null for all rows. Agents that are not in the episode at
+ * present have no observation.
  */
 export function changingObservations(
   inner: VectorEnvironment,

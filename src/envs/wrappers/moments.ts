@@ -19,8 +19,8 @@ export class RunningMoments {
   /** Whether `fade` has been called. */
   fades = false
   /**
-   * True while an actor collects ahead of its learner. `add` then keeps its samples apart until `commit`, and `read` and `all` include those
-   * samples only while this is true.
+   * True while the next rollout is being collected before the learner has finished with the previous one. `add` then keeps its samples
+   * apart until `commit`, and `read` and `all` include those samples only while this is true.
    */
   isStaging = false
   #staged: RunningMoments | null = null
@@ -62,13 +62,13 @@ export class RunningMoments {
     return { count: this.#count[1]!, mean: this.#othersMean.slice(), m2: this.#othersM2.slice() }
   }
 
-  /** A copy of the combined moments of this peer and the others. A joiner begins with these. */
+  /** A copy of the combined moments of this peer and the others. A peer that joins the run begins with these. */
   all(): Moments {
     const { count, mean, m2 } = this.own()
     return { count: this.#withRest(mean, m2, count), mean, m2 }
   }
 
-  /** Replaces this peer's own moments, for example from a restored replica. */
+  /** Replaces this peer's own moments, for example from a checkpoint. */
   setOwn(moments: Moments): void {
     this.#check(moments)
     this.#count[0] = moments.count

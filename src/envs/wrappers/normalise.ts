@@ -1,6 +1,7 @@
 /**
  * Normalisation with running statistics, like Gymnasium's NormalizeObservation and NormalizeReward (Andrychowicz et al. 2021 found that
- * both matter for continuous control). The statistics belong to the replica, because a policy is useless without those it was trained with.
+ * both matter for continuous control). The statistics are saved and shared with the network's parameters, because a policy is useless
+ * without those it was trained with.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { readOptions } from '../options.ts'
@@ -11,8 +12,8 @@ import { RunningMoments } from './moments.ts'
 import { normalisedSpans } from './spans.ts'
 
 /**
- * With deferred scaling, the largest mean return after scaling. Returns that hardly vary would otherwise be scaled up without bound.
- * [SimbaV2, arXiv 2502.15280]
+ * The largest magnitude of the mean return after scaling, if normaliseRewards has the option `deferred`. Returns that hardly vary would
+ * otherwise be scaled up without bound. [SimbaV2, arXiv 2502.15280]
  */
 export const MOST_MEAN_RETURN = 5
 
@@ -21,7 +22,8 @@ type Options = Readonly<Record<string, unknown>>
 /**
  * Subtracts the running mean from observations, divides by the running standard deviation, and clips to +-`clip` (default 10). `epsilon`
  * (default 1e-8) is added to the variance. Each observation updates the statistics before it is normalised; final observations are
- * normalised but not counted. In an observation with several parts, images and parts bounded by 0 and 1 are left unchanged.
+ * normalised but not counted. In an observation with several parts, images and parts bounded by 0 and 1 are left unchanged, unless there
+ * are no other parts.
  */
 export function normaliseObservations(inner: VectorEnvironment, options: Options, { shared }: WrapContext): Layer {
   const { clip, epsilon } = readOptions('normaliseObservations', options, { clip: 10, epsilon: 1e-8 })
@@ -150,8 +152,8 @@ export function normaliseRewards(inner: VectorEnvironment, options: Options, { s
 }
 
 /**
- * Normalises `count` values starting at `at`, with the statistics starting at `first`. A closure with Math.max takes twice as long, which
- * shows when replay batches are normalised.
+ * Normalises `count` values starting at `at`, with the statistics starting at `first`. This is a top-level function that clips with an
+ * `if`, because a closure with Math.max takes twice as long, which matters when replay batches are normalised.
  */
 function standardise(
   values: Float32Array,

@@ -22,20 +22,20 @@ const OUTLIER = { reward: { ranges: 1_000, kept: 1_000 }, observation: { ranges:
 const ABSURD_RANGES = 10_000
 
 /**
- * The range to assume while all values have been equal. They say nothing about the scale, so the first different value is rarely an
- * outlier.
+ * The range to assume while all values have been equal. Equal values say nothing about the scale, so this range is wide enough that the
+ * first different value is rarely taken for an outlier.
  */
 const UNKNOWN_RANGE = 10_000
 
 /**
- * Outliers are accepted as real on their `real`th separate occasion. Those within `steps` steps of an occasion's start belong to it, like
- * the steps of one diverged episode.
+ * Outliers are accepted as real once they have appeared on `real` separate occasions. All outliers within `steps` steps of an occasion's
+ * start count as that one occasion, like the steps of one diverged episode.
  */
 const OCCASION = { real: 3, steps: 100 }
 
 /**
- * The steps after which earlier occasions of an outlier are forgotten. A rare reward can decide the policy, whereas a rare observation is
- * clipped anyway.
+ * The steps after which earlier occasions of an outlier are forgotten. Rewards are remembered longer, because a rare reward can decide the
+ * policy, whereas the normaliser clips a rare observation anyway.
  */
 const REMEMBERED_STEPS = { reward: 100_000, observation: 1_000 }
 
@@ -120,7 +120,8 @@ class Ranges {
     const [value, low, high] = [values[at]!, this.#low[i]!, this.#high[i]!]
     const nearest = Math.min(high, Math.max(low, value))
     const distance = Math.abs(value - nearest)
-    // An element that has hardly moved yet, such as a velocity at rest, says little about its scale.
+    // An element that has hardly moved yet, such as a velocity at rest, says little about its scale, so an observation's range counts as at
+    // least 1.
     const range = Math.max(this.#kind === 'observation' ? 1 : 0, high - low || UNKNOWN_RANGE)
     const { ranges, kept } = OUTLIER[this.#kind]
     if (low > high || distance <= ranges * range || this.#isReal(i)) {

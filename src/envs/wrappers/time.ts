@@ -13,7 +13,7 @@ type Options = Readonly<Record<string, unknown>>
 
 /**
  * Truncates episodes after `steps` steps (a required option). The environment must be able to restart single rows, as all from the registry
- * can.
+ * can, except a user's own vector environment without `restart`.
  */
 export function limitSteps(inner: VectorEnvironment, options: Options): Layer {
   const { steps } = readOptions('timeLimit', options, { steps: 0 })
@@ -72,7 +72,8 @@ export function limitSteps(inner: VectorEnvironment, options: Options): Layer {
 
 /**
  * Stacks the last `frames` observations (default 4) along the last axis, oldest first. As in Gymnasium, an episode begins with its first
- * observation repeated. If an observation has images as well as vectors or grids, only the images are stacked.
+ * observation repeated. If an observation has images as well as vectors or grids (boards that the wrapper `grid` reshaped), only the images
+ * are stacked.
  */
 export function stackFrames(inner: VectorEnvironment, options: Options): Layer {
   const { frames } = readOptions('frameStack', options, { frames: 4 })

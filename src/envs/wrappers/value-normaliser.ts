@@ -1,4 +1,7 @@
-/** The running statistics of the wrapper normaliseValues, and the units for a critic that follow from them. */
+/**
+ * The running statistics of the wrapper normaliseValues, and the scale and offset of a critic's outputs (its units, see value-units.ts)
+ * that follow from them.
+ */
 import { RunningMoments } from './moments.ts'
 import { HORIZON, RETURN, STEP, type ValueOptions, type ValueUnits, valueUnits } from './value-units.ts'
 

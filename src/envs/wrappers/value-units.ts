@@ -10,8 +10,10 @@ import type { PolicyFacts } from '../../ports/policy.ts'
 import type { Moments } from './moments.ts'
 
 /**
- * The element indices of the wrapper's three normalisers: STEP, RETURN and HORIZON. With `popArt`, RETURN holds the learner's value targets
- * instead of returns, and its square is unused.
+ * The element indices of the wrapper's three sets of running statistics. STEP has one sample per step, and RETURN the discounted return so
+ * far at each step. HORIZON has one sample per episode that terminated while all lengths were equal: its length, and the observation
+ * element that counts the steps (clock.ts), if any. With `popArt`, RETURN holds the learner's value targets instead of returns, and its
+ * square is unused.
  */
 export const STEP = { reward: 0, lengthsVary: 1, terminated: 2, size: 3 } as const
 export const RETURN = { value: 0, square: 1, size: 2 } as const
@@ -36,8 +38,8 @@ export interface ValueUnits {
 export const RAW_UNITS: ValueUnits = { centre: 0, mean: 0, deviation: 1 }
 
 /**
- * Rare large returns are kept within this many deviations. Their size is estimated from the fourth moment. [After SimbaV2, arXiv
- * 2502.15280]
+ * The deviation is raised if necessary, so that rare large returns stay within this many deviations. Their size is estimated from the
+ * fourth moment. [After SimbaV2, arXiv 2502.15280]
  */
 const MOST_DEVIATIONS = 10
 
@@ -70,7 +72,7 @@ export function valueFacts(statistics: readonly Moments[], options: ValueOptions
   const { centre, mean, deviation } = valueUnits(steps, returns, options)
   const [length = 0, index = -1, start = 0, tick = 0] = horizon.mean
   const terminates = horizon.count > 0
-  // The index is a mean over episodes, so it is a whole number only if they all showed the same clock.
+  // The index is a mean over episodes, so it is a whole number only if they all had their step counter in the same observation element.
   const hasClock = terminates && Number.isInteger(index) && index >= 0 && tick !== 0
   const clock = hasClock ? { index, start, tick } : null
   return { rewardScale: deviation, valueOffset: { mean, centre, gamma: options.gamma, length: terminates ? length : null, clock } }

@@ -12,7 +12,7 @@ import { type Layer, overlay, type WrapContext } from './layer.ts'
 import { ValueNormaliser } from './value-normaliser.ts'
 import { RETURN, STEP, VALUE_OPTIONS, type ValueOptions } from './value-units.ts'
 
-/** An observation with more elements than this counts as an image, and is not searched for a clock. */
+/** An observation with more elements than this counts as an image, and is not searched for a step counter. */
 const MAX_CLOCKED_VALUES = 1_024
 
 export function readValueOptions(options: Readonly<Record<string, unknown>>): ValueOptions {
@@ -100,8 +100,8 @@ class StepCounter {
   }
 
   /**
-   * Tracks episode lengths, and turns truncation at the time limit into termination if there is a clock. A fault also truncates, so a
-   * length counts as the time limit only from its second occurrence.
+   * Tracks episode lengths, and turns truncation at the time limit into termination if the observation has a step counter. A crash of the
+   * environment also truncates an episode, so a length counts as the time limit only from its second occurrence.
    */
   #measureLengths({ terminated, truncated }: VectorBuffers): void {
     const lengths = this.#lengths
@@ -122,8 +122,8 @@ class StepCounter {
   }
 
   /**
-   * Adds the step's samples, and returns whether episode lengths vary. Once any peer has seen that, every later sample records it, so
-   * fading statistics keep it.
+   * Adds the step's samples, and returns whether episode lengths vary. Once any peer has seen lengths vary, every later sample records that
+   * fact, so that it is not lost when old samples are given less weight.
    */
   #countSteps({ rewards, terminated }: VectorBuffers): boolean {
     const [steps] = this.#values.moments

@@ -1,5 +1,6 @@
 /**
- * The wrappers by their ids in the manifest, and `wrapVector`, which applies them to a vector environment, innermost first.
+ * The wrappers by the ids under which a run's settings name them, and `wrapVector`, which applies them to a vector environment, innermost
+ * first.
  *
  *     const env = wrapVector(makeVectorEnv('Pendulum-v1', 16), [{ id: 'normaliseObservations', options: {} }])
  */
@@ -48,13 +49,16 @@ const wrappers: Readonly<Record<string, Wrap>> = {
 
 /** A vector environment with everything that its wrappers keep. */
 export interface WrappedVector extends VectorEnvironment {
-  /** The normalisers' statistics, innermost first. They are part of the replica. */
+  /** The normalisers' statistics, innermost first. They are saved with the policy and shared with other peers. */
   readonly moments: readonly RunningMoments[]
-  /** [n] The last step's rewards before any wrapper changed them. Null if no wrapper changes rewards. */
+  /**
+   * [n] The last step's rewards before any wrapper changed them, except that screenOutliers replaces absurd values here too. Null if no
+   * wrapper changes rewards.
+   */
   readonly rawRewards: Float32Array | null
   /** The scaling of normaliseObservations. Null without that wrapper, or if a later wrapper changes the observations. */
   readonly scaling: Scaling | null
-  /** Scales stored rewards with a deferred normaliseRewards. Null without one. */
+  /** Scales stored rewards in place, if normaliseRewards has the option `deferred` and so passes them on unscaled. Otherwise null. */
   readonly scaleRewards: ((rewards: Float32Array) => void) | null
   /** The statistics of normaliseValues, or null without that wrapper. */
   readonly values: ValueNormaliser | null
@@ -78,7 +82,7 @@ export function emptyNormalisers(id: string): Moments[] {
   return sizes.map((size) => ({ count: 0, mean: new Float64Array(size), m2: new Float64Array(size) }))
 }
 
-/** Splits a replica's normalisers into one list per wrapper. The list is empty for a wrapper without statistics. */
+/** Splits the statistics of all wrappers in `uses` into one list per wrapper. The list is empty for a wrapper without statistics. */
 export function normalisersByWrapper(uses: readonly WrapperUse[], normalisers: readonly Moments[]): Moments[][] {
   const left = [...normalisers]
   return uses.map(({ id }) => left.splice(0, emptyNormalisers(id).length))

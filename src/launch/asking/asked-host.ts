@@ -1,6 +1,6 @@
 /**
- * One host of a run: what the data folder has stored about it, and methods that update this over a link. The methods pass on the errors of
- * the link and the storage.
+ * One host (a machine on which `--hosts` started peers of a run): what the local data folder has stored about it, and methods that update
+ * this over a link, which is the connection to that host. The methods pass on the errors of the link and the storage.
  */
 import { systemClock } from '../../platform/node/clock.ts'
 import { type HostStatus, hasEnded } from '../../ports/hosts.ts'
@@ -61,7 +61,7 @@ export class AskedHost {
     this.known = { ...this.known, fetchedAtUnixSeconds: systemClock.unixSeconds(), isFinal: !this.isActive }
   }
 
-  /** Fetches only the peers' records. Unlike `fetch`, this makes no peer write a checkpoint. */
+  /** Fetches only the peers' run records, the files from which reports are made. Unlike `fetch`, this makes no peer write a checkpoint. */
   async fetchRecords(link: Link): Promise<void> {
     for (const { id, folder } of this.known.peers) if (id !== null) await fetchRecord(link, this.#storage, this.#run, { id, folder })
   }
@@ -70,7 +70,10 @@ export class AskedHost {
     return saveHost(this.#storage, this.#run, this.#owner, this.known)
   }
 
-  /** The host's state for display. With `ofResults`, the age is that of the fetched files instead of the last answer. */
+  /**
+   * The host's state for display. If the host could not be reached, `ageSeconds` is the age of its last answer or, with `ofResults`, of the
+   * files last fetched from it.
+   */
   hostStatus(ofResults = false): HostStatus {
     const { host, peers, failure, askedAtUnixSeconds, fetchedAtUnixSeconds } = this.known
     const at = this.problem === null ? null : ofResults ? fetchedAtUnixSeconds : askedAtUnixSeconds

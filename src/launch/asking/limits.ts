@@ -1,8 +1,8 @@
 /** The limits for querying hosts about their peers, each with its unit and the reason for its value. */
 
 /**
- * The timeout for a short answer from a connected host, in milliseconds. A hung peer can delay the answer by 5 s. Together with the login,
- * this stays under 20 s.
+ * The timeout for a short answer from a connected host, in milliseconds. The host waits up to 5 s for a hung peer before it answers.
+ * Together with the timeout for the ssh login, a query takes less than 20 s.
  */
 export const ANSWER_MS = 6_000
 
@@ -13,7 +13,8 @@ export const PACK_MS = 120_000
 export const CHUNK_MS = 18_000
 
 /**
- * The time that a stopping launcher spends fetching a host's results, in milliseconds. The next command fetches whatever did not arrive.
+ * The time that a stopping launcher (the process that started the hosts' peers) spends fetching a host's results, in milliseconds. The next
+ * command fetches whatever did not arrive.
  */
 export const LAST_FETCH_MS = 5_000
 

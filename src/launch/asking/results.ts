@@ -1,6 +1,7 @@
 /**
- * Copies the results of one peer from its host into the launcher's data folder (store/hosts.ts). Nothing is written until all files have
- * arrived and were checked, so an interrupted fetch replaces nothing.
+ * Copies the results of one peer from its host into the launcher's data folder (store/hosts.ts). The results are its newest checkpoint, its
+ * best policy and its run record (the data for reports). Nothing is written until all files have arrived and the checkpoints were checked,
+ * so an interrupted fetch replaces nothing.
  */
 import { savedCandidates } from '../../learn/search/saved.ts'
 import type { Storage } from '../../ports/storage.ts'

@@ -1,7 +1,7 @@
 /**
- * Queries the hosts of one run of a data folder. Any command can use this, with or without a running launcher. All hosts are queried in
- * parallel, each over its own ssh login. A host that fails gets a `problem` and keeps its stored state. A host whose final results have
- * been fetched is not queried again.
+ * Queries the hosts (the machines on which `--hosts` started peers) of one run of a data folder. Any command can use this, whether or not
+ * the launcher, the process that started those peers, still runs. All hosts are queried in parallel, each over its own ssh login. A host
+ * that fails gets a `problem` and keeps its stored state. A host whose final results have been fetched is not queried again.
  */
 import { resolve } from 'node:path'
 import type { PeerStatus } from '../../observe/events.ts'
@@ -49,7 +49,7 @@ export class RunHosts {
     const run = saved.find((file) => file.run.startsWith(digitsOf(digits)))?.run
     if (run === undefined) return new RunHosts(folder, [], ssh, signal)
     const known = (await loadHosts(storage, run)).filter(({ host }) => 'value' in readHost(host))
-    // Release 0.2.0 recorded hosts without their run.
+    // Release 0.2.0 recorded hosts without their run, so such hosts are attributed to the most recently saved run.
     const others = run === saved[0]!.run ? record.hosts.filter(({ name }) => !known.some(({ host }) => host.name === name)) : []
     const all = [...known, ...others.map(unaskedHost)].sort((a, b) => a.host.name.localeCompare(b.host.name, 'en', { numeric: true }))
     return new RunHosts(
@@ -61,8 +61,8 @@ export class RunHosts {
   }
 
   /**
-   * Returns the state of every host. `live` is the status of the folder's daemon, if one runs; hosts whose peers are all connected to it
-   * need no login.
+   * Returns the state of every host. `live` is the status of the local peer that uses the folder, if one runs; hosts whose peers are all
+   * connected to it need no login.
    */
   async ask(live: PeerStatus | null = null): Promise<HostStatus[]> {
     await this.visit(this.#unheard(live))

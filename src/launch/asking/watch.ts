@@ -1,6 +1,7 @@
 /**
- * Polls a launcher's hosts over its open connections. It stores their answers in the data folder, reports each kind of exception once, and
- * fetches a host's results when its peers have ended. No method throws; the next command fetches whatever is missing.
+ * Polls the hosts on which a launcher (the process started with `--hosts`) runs peers, over its open connections. It stores their answers
+ * in the data folder, reports each kind of exception that their peers raise once, and fetches a host's results when its peers have ended.
+ * No method throws; the next command fetches whatever is missing.
  */
 
 import { setTimeout as wait } from 'node:timers/promises'

@@ -1,6 +1,7 @@
 /**
- * Entry point of the agent, the program that the launcher sends to a host over ssh as one module (../login.ts). It serves a HostAgent on
- * its standard streams only, and exits when the connection ends. The peers that it started keep running.
+ * Entry point of the agent, the helper program that starts and stops peers on another machine (a host). The launcher, which the user
+ * started with `--hosts`, sends it there over ssh as one module (../login.ts). The agent serves a HostAgent on its standard streams only,
+ * and exits when the connection ends. The peers that it started keep running.
  */
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'

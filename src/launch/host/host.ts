@@ -1,7 +1,8 @@
 /**
- * What a launcher can do on one host: copy file trees, check that the environment works, and start and stop peers. On another machine the
- * agent serves these methods over ssh; for localhost the launcher calls them directly. Arguments and results are JSON. Each peer's data
- * folder is BASE/OWNER/RUN-NUMBER, so a folder is never reused for another run.
+ * What a launcher (the process that the user started with `--hosts`) can do on one host: copy file trees, check that the environment works,
+ * and start and stop peers. On another machine a helper program (agent.ts) serves these methods over ssh; for localhost the launcher calls
+ * them directly. Arguments and results are JSON. Each peer's data folder is BASE/OWNER/RUN-NUMBER, so a folder is never reused for another
+ * run. OWNER identifies the launcher, and NUMBER counts its peers on this host.
  */
 
 import { execFile } from 'node:child_process'
@@ -38,7 +39,10 @@ export interface Layout {
   readonly cwd: string
   /** The folders to put on PYTHONPATH. */
   readonly importRoots: readonly string[]
-  /** The interface that the user called, which decides how the peers' messages spell settings. */
+  /**
+   * The interface that the user called (such as the command line or the Python package), which decides how the peers' messages spell
+   * settings.
+   */
   readonly caller: Caller
 }
 
@@ -98,8 +102,8 @@ export class HostAgent {
   }
 
   /**
-   * Installs the copied files, after checking that a peer with `flags` can create its environment from them. Throws that peer's error if it
-   * cannot. If `flags` is null, the check is skipped.
+   * Installs the copied files, after checking that a peer with the settings `flags` can create its environment from them. Throws that
+   * peer's error if it cannot. If `flags` is null, the check is skipped.
    */
   install(layout: Layout, flags: object | null): Promise<void> {
     return this.#track(this.#install(layout, flags))

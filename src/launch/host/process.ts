@@ -1,7 +1,7 @@
 /**
- * The process of a launched peer: `grapevine join` or the user's script, started in its own session so that it outlives the agent. Its data
- * folder also holds its settings and secrets (readable only by the user), its output (`peer.log`), and its process id, by which a later
- * agent finds it.
+ * The process of a launched peer: `grapevine join` or the user's script, started in its own session so that it outlives the agent, the
+ * helper program that starts peers on this host. Its data folder also holds its settings and secrets (readable only by the user), its
+ * output (`peer.log`), and its process id, by which a later agent finds it.
  */
 
 import { spawn } from 'node:child_process'
@@ -41,9 +41,9 @@ export interface Admission {
   readonly run: string
   /** The launcher's address. */
   readonly address: string
-  /** The text of the swarm key file, or null if the swarm has no key. */
+  /** The text of the file with the swarm key, without which no peer can connect, or null if the swarm has no key. */
   readonly swarmKey: string | null
-  /** The run's secret in hex, or null if it has none. */
+  /** The secret by which trusted peers of the run recognise each other, in hex, or null if it has none. */
   readonly secret: string | null
   readonly steps: RunSteps
   readonly deadline: Deadline | null
@@ -52,7 +52,7 @@ export interface Admission {
 interface Launched extends ProcessName {
   /** The size of the log when this process started, in bytes. */
   readonly logFrom: number
-  /** Whether the process is the user's script, which starts the daemon itself. */
+  /** Whether the process is the user's script, which starts Grapevine's peer process (the daemon) itself. */
   readonly isScript?: boolean
 }
 

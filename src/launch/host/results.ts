@@ -1,4 +1,7 @@
-/** Reads the data folders of a host's peers, whether or not they are running: their state, checkpoints, records and logs. */
+/**
+ * Reads the data folders of a host's peers, whether or not they are running: their state, checkpoints, run records (the data for reports)
+ * and logs.
+ */
 import { open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { PeerStatus } from '../../observe/events.ts'
@@ -48,7 +51,7 @@ async function peerIn(folder: string): Promise<HostPeer> {
 
 /**
  * The bytes of one of the peer's result files, or an empty array if it has none. For `newest`, a running peer writes a checkpoint first.
- * Throws `bad_checkpoint` if all checkpoints are damaged.
+ * Checkpoints are returned without their replay buffer. Throws `bad_checkpoint` if all checkpoints are damaged.
  */
 export async function packed(folder: string, what: Packed): Promise<Uint8Array> {
   const [storage, nothing] = [folderStorage(folder), new Uint8Array()]

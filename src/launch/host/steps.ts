@@ -1,4 +1,7 @@
-/** The step counts that a launched peer gets before it starts, so that its step limits count the same steps as the launcher's. */
+/**
+ * The counts of environment steps that the launcher (the process started with `--hosts`) gives a peer before starting it, so that both
+ * count the same steps towards a limit such as `--until steps=N`.
+ */
 import { join } from 'node:path'
 import { readTensorMetadata } from '../../platform/node/bounded-file.ts'
 import { folderStorage } from '../../platform/node/storage.ts'

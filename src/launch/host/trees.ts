@@ -1,8 +1,8 @@
 /**
- * The file trees that were copied to a host, each in `copies/ID/files` with its file list beside it. A new tree is assembled in a draft
- * folder private to this connection, from files of existing trees and files that the launcher sends, and is then renamed into place. So a
- * tree is either complete or absent, no file changes under a running peer, and hosts that share a home folder do not disturb each other.
- * The methods pass on file system errors.
+ * The file trees (Grapevine's own files and the environment's) that the launching machine copied to this host, each in `copies/ID/files`
+ * with its file list beside it. A new tree is assembled in a draft folder private to this connection, from files of existing trees and
+ * files that the launcher sends, and is then renamed into place. So a tree is either complete or absent, no file changes under a running
+ * peer, and hosts that share a home folder do not disturb each other. The methods pass on file system errors.
  */
 import { randomUUID } from 'node:crypto'
 import { appendFileSync, constants, mkdirSync } from 'node:fs'

@@ -1,7 +1,7 @@
 /**
- * Acrobot-v1 as in Gymnasium (Sutton 1996, with the book's dynamics): two links, with a torque of -1, 0 or +1 on the joint between them.
- * The reward is -1 per step, and 0 for the step that lifts the tip one link length above the pivot. Each step is one Runge-Kutta step of
- * 0.2 s in float64; the first state of an episode is rounded to float32.
+ * Acrobot-v1 as in Gymnasium (Sutton 1996, with the dynamics of Sutton and Barto's book): two links, with a torque of -1, 0 or +1 on the
+ * joint between them. The reward is -1 per step, and 0 for the step that lifts the tip one link length above the pivot. Each step is one
+ * Runge-Kutta step of 0.2 s in float64; the first state of an episode is rounded to float32.
  */
 import { cos, sin } from '../../../util/maths.ts'
 import type { Picture } from '../../picture.ts'
@@ -19,7 +19,9 @@ const HALF_PI = Math.PI / 2
 const TWO_PI = 2 * Math.PI
 const BOUNDS = [1, 1, 1, 1, SPEED_1, SPEED_2]
 
-/** State: both angles (the second relative to the first, 0 hanging), both angular velocities. */
+/**
+ * State: both angles, then both angular velocities. The first angle is 0 when its link hangs down, and the second is relative to the first.
+ */
 export class AcrobotRows extends ClassicRows {
   readonly observationSpace = boxSpace(
     [6],

@@ -1,6 +1,7 @@
 /**
- * CartPole-v1 as in Gymnasium (Barto, Sutton and Anderson 1983): push a cart left or right to keep a pole upright. Reward 1 for every step,
- * the last included; over when the cart leaves +-2.4 or the pole +-12 degrees. Explicit Euler, positions from the old velocities, float64.
+ * CartPole-v1 as in Gymnasium (Barto, Sutton and Anderson 1983): push a cart left or right to keep a pole upright. The reward is 1 for
+ * every step, including the last. An episode terminates when the cart leaves +-2.4 or the pole +-12 degrees. Each step is one explicit
+ * Euler step in float64, so positions advance with the old velocities.
  */
 import { cos, cosSmall, sin, sinSmall } from '../../../util/maths.ts'
 import { type NumberOption, readNumbers } from '../../options.ts'

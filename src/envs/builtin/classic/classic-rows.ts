@@ -1,4 +1,7 @@
-/** The base of the classic-control environments: a few float64 state variables per row, and NumPy's random stream for resets. */
+/**
+ * The base of the classic-control environments: each row is one copy of the environment, with a few float64 state variables and its own
+ * NumPy-compatible random stream for resets.
+ */
 import type { StateArray } from '../../memory.ts'
 import type { Picture } from '../../picture.ts'
 import type { BoxSpace, Space } from '../../types.ts'

@@ -1,7 +1,10 @@
 /**
- * MountainCar-v0 and MountainCarContinuous-v0 as in Gymnasium (Moore 1990): an underpowered car must rock out of a valley. Velocity first,
- * then position. Discrete: -1 a step until the flag at 0.5, float64. Continuous: 100 at the flag at 0.45, minus 0.1 a^2 for the action as
- * it was given; Gymnasium stores its state as float32, so everything after the first step is float32 arithmetic.
+ * MountainCar-v0 and MountainCarContinuous-v0 as in Gymnasium (Moore 1990): an underpowered car must rock out of a valley. A step updates
+ * the velocity first, and then the position.
+ *
+ * The discrete version pays -1 per step until the car reaches the flag at 0.5, and computes in float64. The continuous version pays 100 at
+ * the flag at 0.45, and each step costs 0.1 times the square of the unclipped action. Gymnasium stores that version's state as float32, so
+ * everything after the first step is float32 arithmetic.
  */
 import { cos, sin } from '../../../util/maths.ts'
 import type { Picture } from '../../picture.ts'

@@ -56,7 +56,7 @@ export class PendulumRows extends ClassicRows {
       const angle = state[at]!
       const speed = state[at + 1]!
       const torque = Math.max(-TORQUE_LIMIT, Math.min(TORQUE_LIMIT, actions[row]!))
-      // The remainder by 2 pi, as exact as that of `%` and faster.
+      // Computes (angle + pi) modulo 2 pi. This is as exact as the operator `%`, and faster.
       const turns = Math.trunc((angle + Math.PI) / TWO_PI)
       const turned = angle + Math.PI - turns * TWO_PI_HIGH - turns * TWO_PI_LOW
       const wrapped = (turned < 0 ? turned + TWO_PI : turned) - Math.PI

@@ -1,7 +1,7 @@
 /**
- * ConnectFour-v0, as PettingZoo's connect_four_v3: two players drop discs into 7 columns of 6, and four in a line win 1; a full board is a
- * draw. The observation is [6, 7, 2], top row first: the mover's discs, then the other player's. Player 0 begins. A move into a full
- * column, which the mask forbids, loses the game. Nothing is random: seeds change nothing.
+ * ConnectFour-v0, as PettingZoo's connect_four_v3: two players drop discs into 7 columns of 6, and the first with four in a line gets the
+ * reward 1; a full board is a draw. The observation is [6, 7, 2], top row first: the discs of the player to move, then the other player's.
+ * Player 0 begins. A move into a full column, which the mask forbids, loses the game. Nothing is random: seeds change nothing.
  */
 import type { StateArray } from '../../memory.ts'
 import type { Picture, Shape } from '../../picture.ts'
@@ -24,7 +24,7 @@ export class ConnectFourRows implements Rows {
   readonly movers: Uint8Array
   readonly masks: Uint8Array
   readonly memory: readonly StateArray[]
-  /** One board per row. A cell holds EMPTY, or the player's index plus 1. */
+  /** One board per game (a row of the vector environment). A cell holds EMPTY, or the player's index plus 1. */
   readonly #boards: readonly Uint8Array[]
   readonly #discs: Uint8Array
   readonly #lastCells: Int32Array
@@ -80,7 +80,7 @@ export class ConnectFourRows implements Rows {
     return { left: 0, right: COLUMNS, bottom: 0, top: ROWS, background: BOARD_COLOUR, shapes }
   }
 
-  /** Returns the mover's reward. */
+  /** Drops a disc into `column` of game `row`, and returns the reward of the player who moved. */
   #drop(row: number, column: number): number {
     const board = this.#boards[row]!
     const cell = landingCell(board, column)

@@ -55,7 +55,7 @@ export class LanderWorld {
   /** Corners of the ground, left to right. */
   readonly terrain: [number, number][] = []
 
-  /** `uniform` draws from the random stream of this world's row. */
+  /** `uniform` draws a number between `low` and `high` from this environment's seeded random stream. */
   constructor(uniform: (low: number, high: number) => number) {
     this.#uniform = uniform
     this.#ground = this.#world.createBody()
@@ -101,7 +101,10 @@ export class LanderWorld {
     this.#legs = [this.#addLeg(x, -1), this.#addLeg(x, 1)]
   }
 
-  /** Heights are uniform below half the view, flat at the pad, and smoothed over three neighbours (times 0.33, as in the original). */
+  /**
+   * Draws random ground heights up to half the view's height, and flattens them at the landing pad. Each is then smoothed to 0.33 times the
+   * sum of itself and its two neighbours, as in Gymnasium.
+   */
   #drawTerrain(): void {
     const heights = Array.from({ length: CHUNKS + 1 }, () => this.#uniform(0, HEIGHT / 2))
     const middle = Math.floor(CHUNKS / 2)

@@ -1,8 +1,10 @@
 /**
- * LunarLander-v3 and LunarLanderContinuous-v3: land between the flags. The rules are Gymnasium's; the physics is planck's, so returns have
- * the same distribution but episodes differ. Reward: the gain in shaping (nearer, slower, more upright, legs down) minus fuel; -100 for a
- * crash or for leaving sideways, +100 at rest. Discrete actions: nothing, left engine, main engine, right engine; continuous: main
- * (fires above 0) and sides (fire beyond +-0.5). Observations are clipped to their space, which Gymnasium's can leave.
+ * LunarLander-v3 and LunarLanderContinuous-v3: land between the flags. The rules are Gymnasium's; the physics engine is planck (a port of
+ * Box2D), so returns have the same distribution but episodes differ. The reward is the gain in a shaping potential (nearer, slower, more
+ * upright, legs down) minus the cost of fuel. It is -100 for a crash or for leaving sideways, and +100 for coming to rest.
+ *
+ * The discrete actions are nothing, left engine, main engine and right engine. The continuous actions are the main engine, which fires
+ * above 0, and the side engines, which fire beyond +-0.5. Unlike in Gymnasium, observations are clipped to the bounds of their space.
  */
 
 import { box, type Picture } from '../../picture.ts'

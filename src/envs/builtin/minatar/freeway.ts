@@ -9,14 +9,17 @@ import { GridRows, type GridSettings, SIZE } from './grid-rows.ts'
 const Y = 0
 const MOVE_TIMER = 1
 const TIME_LEFT = 2
-/** Three numbers for each of rows 1 to 8: x, timer, speed (frames between moves, negative to the left). */
+/**
+ * The index in the state at which the cars begin. Each of the board's rows 1 to 8 has three numbers: x, timer, speed (frames between moves,
+ * negative to the left).
+ */
 const CARS = 3
 const TRACKS = 8
 const NUMBERS = CARS + 3 * TRACKS
 
 const COLUMN = 4
 const HOME = SIZE - 1
-/** The chicken moves once in three frames. */
+/** The chicken can move at most once in three frames. */
 const MOVE_INTERVAL = 3
 const TIME = 2500
 const SPEEDS = 5

@@ -1,6 +1,7 @@
 /**
  * The base of MinAtar's games (Young and Tian 2019): a 10 x 10 board observed as zeros and ones in [y][x][channel] order, with y pointing
- * down; six actions; sticky actions; and a state of a few integers. The games were written from a description of the rules.
+ * down; six actions; sticky actions; and a state of a few integers. The games were written from a description of the rules. One object
+ * plays `count` games side by side, and a parameter named `row` selects one of those games.
  *
  * With probability `stickyProbability`, the previous action is repeated. The previous action starts as noop and carries over between
  * episodes.
@@ -15,7 +16,7 @@ import { NOOP } from './actions.ts'
 export const SIZE = 10
 const CELLS = SIZE * SIZE
 
-/** One random stream a row. */
+/** One random stream for each game. */
 export interface Streams {
   seed(row: number, seed: number): void
   /** Uniform in [0, 1). */
@@ -38,7 +39,7 @@ export interface GridSettings extends GridOptions {
   readonly actions: readonly number[]
 }
 
-/** One colour a channel. */
+/** The colour in which each channel is rendered. */
 const COLOURS = [0xffffff, 0x4cc9f0, 0x4361ee, 0xf72585, 0xf9c74f, 0x90be6d, 0xf8961e, 0x577590, 0xb5179e, 0x43aa8b]
 
 export abstract class GridRows implements Rows {
@@ -116,7 +117,7 @@ export abstract class GridRows implements Rows {
     return (y * SIZE + x) * this.#channels + channel
   }
 
-  /** Sets the cells of row `y` whose bits are set in `mask` (bit x is column x). */
+  /** Sets the cells of the board's row `y` whose bits are set in `mask` (bit x is column x). */
   protected drawMask(mask: number, y: number, channel: number, out: Float32Array, to: number): void {
     for (let x = 0, bits = mask; bits !== 0; x++, bits >>>= 1) if ((bits & 1) === 1) out[to + this.cell(x, y, channel)] = 1
   }

@@ -12,7 +12,7 @@ import { add, advance, find, remove, SHOT, STEP, THING, TIMER } from './things.t
 
 const X = 0
 const Y = 1
-/** -1 left, 1 right. */
+/** The index in the state of the direction in which the submarine faces: -1 left, 1 right. */
 const FACING = 2
 const SURFACED = 3
 const OXYGEN = 4
@@ -24,8 +24,9 @@ const DIVER_TIMER = 9
 const MOVE_SPEED = 10
 const RAMP_INDEX = 11
 /**
- * The capacities of the object lists. An object moves at least every 6 frames and has 10 cells to cross. At most one enemy spawns per
- * frame, and fires every 11th frame. A diver spawns every 30th frame, and the player can fire every 6th.
+ * The capacities of the object lists, which cannot overflow for these reasons. An object moves at least every 6 frames and has 10 cells to
+ * cross. At most one enemy spawns per frame, and fires every 11th frame. A diver spawns every 30th frame, and the player can fire every
+ * 6th.
  */
 const SHOTS_MAX = 4
 const DIVERS_MAX = 4

@@ -7,7 +7,7 @@ import { FIRE, LEFT, RIGHT } from './actions.ts'
 import { GridRows, type GridSettings, SIZE } from './grid-rows.ts'
 
 const X = 0
-/** -1 or 1. */
+/** The index in the state of the aliens' direction: -1 left, 1 right. */
 const DIRECTION = 1
 const MOVE_TIMER = 2
 const MOVE_INTERVAL = 3
@@ -25,7 +25,7 @@ const FIRST_INTERVAL = 12
 const SHORTEST_INTERVAL = 6
 const SHOT_INTERVAL = 10
 const COOLDOWN_FRAMES = 5
-/** Columns 2 to 7. */
+/** The bit mask of one row of a new wave: columns 2 to 7. */
 const WAVE_ROW = 0b0011111100
 const WAVE_ROWS = 4
 const LEFT_EDGE = 1

@@ -1,6 +1,6 @@
 /**
- * The single-environment form of Spread-v0: the caller controls the first agent, and the two others follow the heuristic. The spaces are
- * those of one row of the vector form, so a policy trained on the vector form can play here.
+ * The single-environment form of Spread-v0: the caller controls the first agent, and the two others follow a scripted policy
+ * (heuristic.ts). The spaces are those of one row of the vector form, so a policy trained on the vector form can play here.
  */
 
 import { sizeOf } from '../../spaces.ts'

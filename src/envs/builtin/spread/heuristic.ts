@@ -1,7 +1,7 @@
 /**
  * A scripted policy for one agent of Spread-v0, which uses only that agent's observation. It picks the assignment of agents to landmarks
- * with the shortest total distance; all agents see the same world, so they agree. It then pushes along the axis on which it would miss its
- * landmark by more. The mean return is -17.3, against -56.2 for a random policy.
+ * with the shortest total distance; all agents see the same world, so they agree. The agent then predicts where it would coast to, and
+ * pushes along the axis on which that point is farther from its landmark. The mean return is -17.3, against -56.2 for a random policy.
  */
 
 /** All assignments of landmarks to [the observing agent, the first other agent, the second other agent]. */

@@ -5,7 +5,7 @@
  *
  * Actions: nothing, left, right, down, up. In each step of 0.1 s the velocity loses a quarter, and then a push changes it by 0.5. Walls
  * stand at +-1.5. An agent observes its velocity and position, then the landmarks and the other agents relative to itself, both in a fixed
- * order. Mean returns over 1,280 episodes, both +-0.5: -56.2 for a random policy, and -17.3 for the heuristic (heuristic.ts).
+ * order. The mean return over 1,280 episodes is -56.2 +- 0.5 for a random policy, and -17.3 +- 0.5 for the scripted policy in heuristic.ts.
  */
 import type { StateArray } from '../../memory.ts'
 import type { Picture, Shape } from '../../picture.ts'

@@ -1,6 +1,7 @@
 /**
  * Tracks the instances of custom environments in this thread. Each is closed once, at the latest when the thread or the process exits, and
- * the processes that a module starts end with the thread. A thread that was asked to exit does so before its next call of an instance.
+ * the processes that a JavaScript environment (a module) starts end with the thread. A thread that was asked to exit does so before its
+ * next call of an instance.
  */
 import type { ChildProcess } from 'node:child_process'
 import { subscribe } from 'node:diagnostics_channel'
@@ -59,8 +60,8 @@ export function keepOpen(close: () => void): () => void {
 }
 
 /**
- * Calls `make` with `options`, in which `{index}` is replaced by a free index. The returned `close` closes the instance and frees the
- * index.
+ * Calls `make` with `options`, in which the placeholder `{index}` is replaced by a number that no other open instance has. The returned
+ * `close` closes the instance and frees the index.
  */
 export function openInstance<Made>(options: Options, make: (options: Options) => Made): { readonly made: Made; close(): void } {
   beforeCall('make')
@@ -164,7 +165,10 @@ interface Spawning extends ChildProcess {
   spawn(options: { envPairs?: string[] }): unknown
 }
 
-/** Adds the warden's marker variable to every process that a module's code starts, whatever environment variables the module gives it. */
+/**
+ * Adds a marker variable to the environment of every process that a module's code starts, whatever variables the module gives it. The
+ * warden (warden.ts), a shell that outlives this thread, finds and ends the marked processes.
+ */
 function watchProcesses(): void {
   if (watching || !HAS_WARDENS) return
   watching = true

@@ -12,10 +12,16 @@ export const ENDING_POLL_MS = 50
 /** After closing environments for this long, an exiting process tells the user what it is waiting for. */
 export const CLOSING_NOTICE_MS = 1_000
 
-/** The most instances with an `{index}` at one time: the number of TCP ports. */
+/**
+ * The most instances at one time that get a number for the placeholder `{index}` in their options. The number usually selects a port, and
+ * there are this many TCP ports.
+ */
 export const INDICES_MAX = 65_536
 
-/** How long to wait for the template process, which may still be importing, to fork a worker. After that, Python is started normally. */
+/**
+ * How long to wait for a worker to be forked from the template process, a Python process that imports Gymnasium in advance and may still be
+ * doing so. After that, Python is started normally.
+ */
 export const FORK_TIMEOUT_MS = 5_000
 
 /**

@@ -1,4 +1,7 @@
-/** Starts a Python worker process: as a fork of the template process if that is equivalent, otherwise as a child of this thread. */
+/**
+ * Starts a Python worker process: by forking a process that has already imported Gymnasium (template.ts) if possible, otherwise as a child
+ * of this thread. Forks have one NumPy thread, so a worker that may use several is never forked.
+ */
 import { spawn } from 'node:child_process'
 import type { EventEmitter } from 'node:events'
 import { closeSync } from 'node:fs'
@@ -37,7 +40,8 @@ export async function startWorker(
   step: StepCost | null,
   inherited: readonly number[],
 ): Promise<Started> {
-  // Multi-threaded sums round differently, so a run whose result must not depend on its number of workers uses one thread per worker.
+  // Multi-threaded sums round differently, so with `separateRandom` (set by --deterministic) even a single worker gets one thread. The
+  // run's result then does not depend on its number of workers.
   const oneThread = processes > 1 || separateRandom || (step !== null && step.cpuMs < THREADED_STEP_MS)
   const mark = newMark()
   // Await even without a fork: resuming here lets the caller attach its listeners before a failed spawn emits its error.

@@ -41,7 +41,8 @@ export function startTemplate(given?: unknown): void {
   const mark = newMark()
   let child: ChildProcess
   try {
-    // The template's outputs are sockets, like a worker's, because Python checks only once whether its outputs are seekable.
+    // The template's outputs are sockets, like a worker's, because Python checks only once whether its outputs are seekable, and a fork
+    // inherits that answer.
     child = spawn(python, [SCRIPT, '--template', folder, String(process.pid), mark], {
       stdio: ['ignore', 'pipe', 'pipe'],
       ...spawnOptions(mark, true),
@@ -78,8 +79,8 @@ export async function endTemplate(): Promise<void> {
 }
 
 /**
- * Forks a worker that has `mark` in its environment and one NumPy thread, and returns it with its input pipe. Null if the worker has to be
- * started normally.
+ * Forks a worker that has the environment variable `mark` (by which its leftover processes are found) and one NumPy thread, and returns it
+ * with its input pipe. Null if the worker has to be started normally.
  */
 export async function forkWorker(python: string, mark: string): Promise<{ readonly process: Fork; readonly pipe: Pipe } | null> {
   const template = getEnvironmentData(SHARED) as Template | undefined
@@ -121,8 +122,8 @@ class Fork extends EventEmitter {
   #ended = false
 
   /**
-   * `exit` resolves with the exit code, or with the negated signal number. It has no number if the template has ended, in which case the
-   * kernel sends SIGTERM to the forks.
+   * `exit` resolves with the exit code, or with the negated signal number. It gives NaN if the template has ended, in which case the kernel
+   * sends SIGTERM to the forks.
    */
   constructor(pid: number, stdout: Socket, stderr: Socket, exit: Promise<number>) {
     super()

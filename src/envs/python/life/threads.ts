@@ -1,7 +1,8 @@
 /**
  * State that the threads of a process share about their environment instances: how many each has open, whether it has been asked to exit,
- * and which `{index}` values are taken. A thread is terminated only when it has no open instance, or has made no progress for STILL_MS. A
- * thread's counters include the threads that it started, and a request to exit reaches those too.
+ * and which values of `{index}` (a placeholder in options that gives each instance its own number) are taken. A thread is terminated only
+ * when it has no open instance, or has made no progress for STILL_MS. A thread's counters include the threads that it started, and a
+ * request to exit reaches those too.
  */
 
 import { getEnvironmentData, setEnvironmentData, threadId, type Worker } from 'node:worker_threads'
@@ -21,7 +22,7 @@ const STILL_MS = CLOSE_TIMEOUT_MS + 2 * LEFTOVER_GRACE_MS
 const KEY = 'grapevine: environment instances'
 
 interface Shared {
-  /** This thread's shared words, then those of its ancestors up to the main thread. */
+  /** This thread's shared counters (LEAVE, OPEN and MOVES), then those of its ancestors up to the main thread. */
   readonly chain: readonly Int32Array[]
   /** For each index, 1 + the id of the thread that holds it, or 0 if the index is free. */
   readonly owners: Int32Array

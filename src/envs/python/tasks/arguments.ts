@@ -1,5 +1,6 @@
 /**
- * Handles the arguments of Python environments between the user, the manifest and Python.
+ * Handles the arguments of Python environments between the user, the run's manifest (its shared settings, which another peer may have
+ * written) and Python.
  *
  * Machine-specific options never enter the manifest. An argument from a manifest reaches Python only if it is harmless: a number or plain
  * word for a Gymnasium id. Every other argument (a path, a class name, any argument of a custom environment) must be typed by each
@@ -67,7 +68,8 @@ interface Stated {
 
 /**
  * The options for creating a manifest's environment on this machine. `typed` has the user's options, which `requireNamed` has accepted. A
- * non-Python environment gets the manifest's options, plus this peer's own ranges and its own offsets N in `{index+N}`.
+ * non-Python environment gets the manifest's options, plus two kinds that each peer may choose itself: ranges for domain randomisation, and
+ * the offsets N in `{index+N}`, which number the instances.
  */
 export function optionsHere({ id, options }: Stated, typed: Options): Options {
   if (sourceOf(id).inPython) return { ...shared(options), ...typed }
@@ -96,7 +98,8 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
   const theirs = shared(options)
   for (const [name, ours] of Object.entries(manifestOptions(id, typed))) {
     if (!(name in theirs)) throw differs(id, name, 'is not set in this run; leave it out')
-    // The oldest manifests hold plain paths, and later ones hold digests of the raw bytes. Both are accepted.
+    // Manifests of earlier releases state a file argument as its plain path, or as a digest that depends on line endings. Both forms are
+    // accepted.
     const isTheirs = (value: unknown) => sameButOffsets(value, theirs[name])
     const earlier = (form: number) => shown(typed[name] as Argument, form)
     if (isTheirs(ours) || isTheirs(typed[name]) || Array.from({ length: EARLIER_FORMS }).some((_, form) => isTheirs(earlier(form))))
@@ -111,9 +114,9 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
 }
 
 /**
- * An export's options for an environment that the user named, if that environment or the one of training is custom: only Grapevine's own
- * options are kept. An export's arguments never reach custom code, which may have its own, as a pickled instance does. Returns null if
- * neither environment is custom.
+ * The options with which to run an exported policy in an environment that the user named, if that environment or the one of training is
+ * custom. Only the options in OURS are kept. The arguments stored with the policy never reach custom code, which may already have its own
+ * arguments, as a pickled instance does. Returns null if neither environment is custom.
  */
 export function optionsForNamed({ id, version, options }: Stated): Options | null {
   if (!isOwnTask(id, version) && !isOwnTask(id, taskOf(id)?.version ?? GYMNASIUM_VERSION)) return null

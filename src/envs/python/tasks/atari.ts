@@ -1,6 +1,6 @@
 /**
- * Atari games are preprocessed to small greyscale screens (see atari.py) unless the run's creator chose otherwise. The choice is an option
- * in the manifest, so all peers agree, and runs without the option keep their behaviour.
+ * Atari games are preprocessed to small greyscale screens (see atari.py) unless the run's creator chose otherwise. The choice is stored as
+ * an option in the run's shared settings, so all peers agree. A run that was created without the option keeps its unprocessed screens.
  */
 
 /** `--set env.atariPreprocessing=False` leaves the screens as they are. */
@@ -20,7 +20,7 @@ export function newRunOptions(id: string, options: Readonly<Record<string, unkno
   return { ...LIVES, ...options, [ATARI]: true }
 }
 
-/** Whether `id` is an Atari game. All Atari games share their presets. */
+/** Whether `id` is an Atari game. All Atari games share the same default hyperparameters. */
 export function isGame(id: string): boolean {
   return GAMES.test(id)
 }

@@ -1,2 +1,5 @@
-/** The option that names the file with the values of `set_attr`. It is a symbol, so that no manifest can name a file. */
+/**
+ * The key of the environment option that names the file through which the values of a callback's `set_attr` reach Python environments. It
+ * is a symbol, which cannot be serialised, so that settings received from another peer can never name a local file.
+ */
 export const ATTRIBUTES_FILE = Symbol('attributes file')

@@ -1,4 +1,7 @@
-/** Resolves the Python environment that the local user named with `--env`: finds it, describes it once, and registers it in this thread. */
+/**
+ * Resolves the Python environment that the local user named with `--env`: finds it, asks Python once for its spaces and other facts, and
+ * registers it in this thread.
+ */
 import { resolve } from 'node:path'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
@@ -17,8 +20,8 @@ export function isKnownTask({ file, version }: OwnModule): boolean {
 }
 
 /**
- * Returns the task's id, and the module record with which other threads register it. Throws the errors of `describe`, and
- * `unknown_environment` if `env` is malformed.
+ * Returns the task's id, and the name and version (`module`) that other threads pass to `nameTask` to register it too. Throws the errors of
+ * `describe`, and `unknown_environment` if `env` is malformed.
  */
 export function chooseTask(env: string, options: Readonly<Record<string, unknown>>): { readonly id: string; readonly module: OwnModule } {
   const words = namedSource(env)?.kind === 'python-file' ? resolve(env) : env

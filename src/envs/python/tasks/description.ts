@@ -1,7 +1,7 @@
 /**
- * Gets a Python environment's description, validates it, and converts its spaces. The description comes from a short-lived Python process
- * with a deadline. The caller blocks, because the spaces must be known when an environment is created. Each task is described once per set
- * of options, and threads that start later inherit the result.
+ * Gets the description of a Python environment (a task): its spaces, limits and other facts. Validates the description, and converts its
+ * spaces. The description comes from a short-lived Python process with a deadline. The caller blocks, because the spaces must be known when
+ * an environment is created. Each task is described once per set of options, and threads that start later inherit the result.
  */
 
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
@@ -40,8 +40,9 @@ export interface Form {
   /** The number of rows per environment. */
   readonly agents: number
   /**
-   * The rows are teams of one. Either a lost life ends the agent's episode while that of the environment goes on, or a vector environment
-   * cannot reset single rows, which are then absent between their episodes.
+   * Set if a single agent needs the per-agent flags (`TeamRows`) that otherwise only several agents have. There are two cases. In a game
+   * with lives, a lost life ends the agent's episode while that of the environment goes on. In a vector environment that cannot reset
+   * single rows, a row is flagged as absent between its episodes.
    */
   readonly lives?: true
   /** Set for a turn-based game. */
@@ -105,7 +106,8 @@ export function knownDescriptions(): Readonly<Record<string, Description>> {
 }
 
 function keyOf(task: PythonTask, { python, arguments: given }: BridgeOptions): string {
-  // A manifest lists the arguments in another order than the user did, and a miss would create a further instance.
+  // Sort the arguments, because a run's stored settings list them in another order than the user did. A cache miss would start Python and
+  // create a further instance.
   return JSON.stringify([python, task, Object.entries(given).sort(([a], [b]) => (a < b ? -1 : 1))])
 }
 

@@ -7,8 +7,8 @@ const CLOSING: Readonly<Record<string, string>> = { '[': ']', '(': ')', '{': '}'
 /** The separator between a key and its value, for each opening token. */
 const SEPARATORS: Readonly<Record<string, string>> = { '{': ':', 'dict(': '=' }
 /**
- * The longest text that `readKeywords` parses, in characters: ten times the longest `policy_kwargs` of rl-zoo3, and too short to overflow
- * the stack by nesting.
+ * The longest text that `readKeywords` parses, in characters: ten times the longest `policy_kwargs` of RL Baselines3 Zoo, and too short to
+ * overflow the stack by nesting.
  */
 const MAX_KEYWORDS_LENGTH = 2_000
 const INDEX = new RegExp(`^\\s*(${INDEX_PATTERN})`)

@@ -1,7 +1,8 @@
 /**
  * The names of Python environments (tasks). A plain Gymnasium id works wherever Python has it. Any other task (a file, a module, an
- * unusually formed id) must be named by the local user: `nameTask` records what the value of `--env` means in this thread. A manifest holds
- * a sanitised id and a version for such a task, which are only compared and never passed to Python.
+ * unusually formed id) must be named by the local user: `nameTask` records what the value of `--env` means in this thread. A run's manifest
+ * (the settings that all its peers share) holds a sanitised id and a version for such a task, which are only compared and never passed to
+ * Python.
  */
 import { basename, isAbsolute } from 'node:path'
 import type { OwnModule } from '../../../ports/learner-settings.ts'

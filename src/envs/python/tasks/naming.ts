@@ -1,11 +1,14 @@
-/** The flags with which a user names the custom environment of a stored run or policy, for the advice of the error `unnamed`. */
+/**
+ * Grapevine loads a custom environment only if the user names it, and otherwise throws the error `unnamed`. This file finds the flags that
+ * the error's advice suggests for the environment of a stored run or policy.
+ */
 import { existsSync } from 'node:fs'
 import type { GrapevineError } from '../../../util/errors.ts'
 import type { Flags } from '../../../util/shell/command.ts'
 
 /**
- * `folders` are the data folders that may hold the run. `grapevine.train` keeps its pickled environment there, not in the working
- * directory.
+ * Returns the flags that the error carries, with `--env` pointing into one of the data folders `folders` if the environment's file is
+ * there. Python's `grapevine.train` keeps its pickled environment in the data folder, not in the working directory.
  */
 export function namingFlags({ data }: GrapevineError, folders: readonly string[]): Flags {
   const flags = data.flags as Flags

@@ -1,5 +1,6 @@
 /**
- * The options of a bridged environment: a few of the bridge's own, and the arguments that `gymnasium.make` passes to the environment.
+ * The options of a Python environment: a few for the bridge, which runs the Python processes, and the arguments that `gymnasium.make`
+ * passes to the environment.
  *
  *   makeVectorEnv('gym:ALE/Pong-v5', 8, { python: '/opt/venv/bin/python', processes: 4, obs_type: 'ram' })
  */
@@ -15,7 +16,9 @@ export interface BridgeOptions {
   readonly python: string
   /** The number of child processes that share a vector environment. At most one per environment is started. */
   readonly processes: number
-  /** Whether each process has two lanes, so that it steps half of its environments while the policy acts on the other half. */
+  /**
+   * Whether each process splits its environments in two, so that it steps half of its environments while the policy acts on the other half.
+   */
   readonly halves: boolean
   /** How long Python may take to import the environment, and to create each instance. */
   readonly startTimeoutMs: number
@@ -23,9 +26,14 @@ export interface BridgeOptions {
   readonly stepTimeoutMs: number
   /** For checks and `--deterministic`: each instance has its own state of Python's global random generators. */
   readonly separateRandom: boolean
-  /** True in trials: each instance keeps the variant that its `reset` draws for the whole trial. */
+  /**
+   * True with the option `trialEpisodes`, which joins several episodes into one trial for meta-RL. Each instance then keeps what its
+   * `reset` draws (such as a maze's layout) for all episodes of a trial.
+   */
   readonly keepsVariant: boolean
-  /** The file with the values of `set_attr`. Absent for instances that are not used for training. */
+  /**
+   * The file through which the values of a callback's `set_attr` reach the instances. Absent for instances that are not used for training.
+   */
   readonly attributesFile?: string
   /** Keyword arguments of the environment. */
   readonly arguments: Readonly<Record<string, Argument>>

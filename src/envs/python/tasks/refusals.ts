@@ -54,7 +54,10 @@ export function ending(status: number | null, signal: string | null, stderr: str
   return `${signal === null ? `ended with code ${status}` : `was killed by ${signal}`}${last ? ` (its last output: ${last})` : ''}`
 }
 
-/** Converts a Refusal from the bridge's Python side to an error. `words` is the user's name for the task. */
+/**
+ * Converts a refusal, the code and details with which the Python process says why it cannot use an environment, to an error. `words` is the
+ * user's name for the environment.
+ */
 export function refused(words: string, python: string, refusal: unknown): GrapevineError {
   const said = (refusal ?? {}) as Readonly<Record<string, unknown>>
   const fail = (code: string, message: string, data: Readonly<Record<string, unknown>> = {}) =>
@@ -218,7 +221,9 @@ function unknown(words: string, python: string, known: readonly string[]): Grape
   )
 }
 
-/** A "did you mean" question for an id in `known` that differs from `words` at most in its family and version, or null. */
+/**
+ * A "did you mean" question for an id in `known` that differs from `words` at most in its prefix (such as `classic/`) and version, or null.
+ */
 function otherVersion(words: string, known: unknown): string | null {
   const nameOf = (id: string) => id.replace(/^.*[:/]|[_-]v\d+$/g, '')
   const other = ids(known, '').findLast((id) => nameOf(id) === nameOf(words))

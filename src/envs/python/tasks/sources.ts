@@ -1,4 +1,7 @@
-/** The files of a custom environment in Python, which the process that describes it reports (python/grapevine_bridge/files.py). */
+/**
+ * The files that a custom Python environment uses, which peers compare. The Python process that first inspects the environment reports them
+ * (bridge/python/grapevine_bridge/files.py).
+ */
 import { earlierDigests, pickleDigests } from '../../files/digest.ts'
 import { DIGEST_DIGITS } from '../../files/limits.ts'
 import type { FileSource } from '../../files/used.ts'
