@@ -153,8 +153,8 @@ const BYTES = new Uint8Array(0)
 
 /**
  * Changes a saved learner so that its environments begin new episodes and its random streams differ, so that whatever led to a crash or a
- * hang is not replayed. Each value of `life` gives different streams. This relies on the field names "environments" and "random" (see
- * `environmentFields` and `randomField`).
+ * hang is not replayed. `life` counts the learner's restarts, and each value gives different streams. This relies on the field names
+ * "environments" and "random" (see `environmentFields` and `randomField`).
  */
 export function withNewEpisodes(state: LearnerState, life: number): LearnerState {
   const entries = Object.entries(state).filter(([name]) => !name.endsWith('/environments'))
@@ -171,8 +171,8 @@ export function withNewEpisodes(state: LearnerState, life: number): LearnerState
 const LIFE_STRIDE = 0x9e3779b1
 
 /**
- * A saved learner's counters: the replica's version, and this peer's own steps, updates and episodes. The field names and orders are those
- * of LearnerCore and Episodes.
+ * A saved learner's counters: the updates behind its weights, including any that came with copied weights (`version`), and this peer's own
+ * steps, updates and episodes. The field names and orders are those of LearnerCore and Episodes.
  */
 export function savedCounters(state: LearnerState): {
   readonly version: number
@@ -204,7 +204,9 @@ export function isOfSnapshot(name: string): boolean {
   return /^(parameters|target|counters|episodes\/counters|normaliser\/.*|optimiser\/.*)$/.test(name)
 }
 
-/** What the learner that was saved as `state` would have given as its snapshot. */
+/**
+ * The snapshot of a saved learner: its weights, update and step counts and normalisers, and its optimiser moments if `moments` is given.
+ */
 export function savedSnapshot(state: LearnerState, { moments: kinds }: Pick<LearnerDescription, 'moments'>): Snapshot {
   const { parameters, target, counters = [] } = state
   const normalisers = savedNormalisers(state)
@@ -294,7 +296,8 @@ export function environmentFields(
       (bytes) => restoreState.call(environment, bytes),
     )
     fields.array('observations', observations)
-    // Single environments report their masks and the player to move only in `reset` and `step`, not on restore, so those are saved here.
+    // Non-vectorised environments report their masks and the player to move only in `reset` and `step`, not on restore, so those are saved
+    // here.
     if (masked) fields.array('masks', actionMasks.observations)
     if (movers !== undefined) fields.array('movers', movers.observations)
     return true

@@ -1,7 +1,8 @@
 /**
  * Limits a learner's environment steps per second, to leave a machine free for other work or for a fair comparison. The learner asks before
- * each update how long to wait. An update may overshoot, and the next one then waits longer. A learner that was paused or slow catches up
- * on at most MAX_CATCH_UP_MS. The caller supplies all times, in milliseconds.
+ * each update how long to wait. An update may overshoot, and the next one then waits longer. A learner that has fallen behind may exceed
+ * the rate to catch up. If it is more than MAX_CATCH_UP_MS behind, as after a pause, counting starts again instead. The caller supplies all
+ * times, in milliseconds.
  */
 import { MAX_CATCH_UP_MS } from './limits.ts'
 

@@ -1,6 +1,7 @@
 /**
- * Plans the wrappers and the network of every new run. They come from the preset for the algorithm and environment or, without one, from
- * the environment's spaces. The creator's choices override both. The environment is created once, to read its spaces.
+ * Plans the wrappers, the network and the final hyperparameters of every new run. They come from the preset for the algorithm and
+ * environment or, without one, from the environment's spaces. The creator's choices override both. The environment is created once, to read
+ * its spaces.
  */
 
 import { NORMALISER_VALUES_MAX } from '../envs/limits.ts'
@@ -86,9 +87,12 @@ export interface Task extends TaskChoices, Pick<LagFacts, 'cooperation'> {
   readonly given?: readonly string[]
   /** Defaults to the preset's horizon. */
   readonly horizonSteps?: number
-  /** The search space, if the peers search hyperparameters instead of averaging. */
+  /** The ranges to search, if the run is a hyperparameter search. */
   readonly search?: SearchSpace
-  /** The findings of the start-up survey. Null if it failed, and absent if none was made. */
+  /**
+   * What a few random steps at start-up showed about the environment (envs/module/survey.ts). Null if they failed, and absent if none were
+   * made.
+   */
   readonly survey?: Survey | null
   /** Set if a custom model will replace the planned network. */
   readonly hasOwnModel?: true
@@ -166,7 +170,9 @@ export function planTask(task: Task): TaskPlan {
   }
 }
 
-/** The general preset, fitted to this environment and budget, with complete hyperparameters. */
+/**
+ * The algorithm's preset for environments without a tuned one, fitted to this environment and step budget, with complete hyperparameters.
+ */
 function fittedTo(
   task: Task,
   general: Preset,
@@ -229,8 +235,8 @@ function taskWrappers(
 }
 
 /**
- * The default wrappers, with grids added and useless frame stacking removed. Null if the user's own network or model may expect other
- * inputs.
+ * The default wrappers, plus `grid` wrappers for the parts of an observation that are boards or maps, and without frame stacking where it
+ * would not help. Null if the user's own network or model may expect other inputs.
  */
 function shapedWrappers(task: Task, inner: VectorEnvironment, misscaled: boolean): readonly WrapperUse[] | null {
   const { algorithm, network, survey } = task
@@ -246,7 +252,10 @@ function shapedWrappers(task: Task, inner: VectorEnvironment, misscaled: boolean
   return isConvolutional(network) && String(shape) === String(network.input) ? wrappers : null
 }
 
-/** Moves observation normalisers to the outermost position, so that stored observations can be normalised later. */
+/**
+ * Moves observation normalisers to the outermost position, so that a replay buffer can store raw observations and normalise them when they
+ * are drawn.
+ */
 function scaledLate(wrappers: readonly WrapperUse[]): readonly WrapperUse[] {
   const isNormaliser = ({ id }: WrapperUse) => id === 'normaliseObservations'
   return [...wrappers.filter((wrapper) => !isNormaliser(wrapper)), ...wrappers.filter(isNormaliser)]
@@ -283,7 +292,10 @@ function normalised(space: BoxSpace): number {
   return normalisedSpans(space).reduce((sum, { size }) => sum + size, 0)
 }
 
-/** Throws `usage` if the normaliser's statistics would not fit into a parameter frame, because no peer could then join. */
+/**
+ * Throws `usage` if the normaliser's statistics would not fit into the message in which peers send their weights, because no peer could
+ * then join.
+ */
 function requireJoinable(wrappers: readonly WrapperUse[], space: BoxSpace): void {
   const values = normalised(space)
   if (values <= NORMALISER_VALUES_MAX || !wrappers.some(({ id }) => id === 'normaliseObservations')) return

@@ -1,4 +1,7 @@
-/** Defaults of a run in trials (`--set trialEpisodes`): a recurrent layer, and rollouts that are long enough to learn from whole trials. */
+/**
+ * Defaults for meta-learning as in RL² (`--set trialEpisodes`). A trial is several episodes on one random variant of the environment, which
+ * the learner sees as one long episode. Such a run gets a recurrent layer, and rollouts that are long enough to hold whole trials.
+ */
 
 import { sampleVector } from '../envs/module/sample.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
@@ -19,8 +22,8 @@ const PLAYED_EPISODES = 8
 const PLAYED_STEPS = 512
 
 /**
- * The target size of a rollout in steps, and below the range for the number of environments. Many environments are needed because a trial's
- * return depends mostly on its variant.
+ * The target size of a rollout in steps, and the range for the number of environments. Many environments are needed because a trial's
+ * return depends mostly on which variant it drew.
  */
 const ROLLOUT_STEPS = 1_280
 const ENVIRONMENTS = { least: 8, most: 64 }
@@ -33,13 +36,16 @@ export function presetSubject(environment: string, options: Options): string {
   return hasTrials(options) ? TRIALS : environment
 }
 
-/** Adapts the general preset to these trials. Plays a few episodes, and passes on the environment's errors. */
+/**
+ * Adapts an algorithm's default preset to trials of this environment. It plays a few episodes to measure their length, and throws if the
+ * environment does.
+ */
 export function trialPreset({ hyperparameters: preset, swarm, ...rest }: Preset, id: string, options: Options): Preset {
   const { steps, observationBytes } = episodeOf(id, withoutTrials(options))
   const trialSteps = Math.min(steps * Number(options[TRIAL_EPISODES]), TRIAL_EPISODES_MAX)
   const rolloutLength = trialSteps * Math.ceil(ROLLOUT_STEPS / ENVIRONMENTS.most / trialSteps)
-  // Without epochs there is only one update per rollout, and large rollouts would leave too few updates to learn that the last reward
-  // matters.
+  // Without epochs there is only one update per rollout, and large rollouts would leave too few updates for the policy to learn to use the
+  // previous reward, which is part of its observation.
   const hasEpochs = 'epochs' in preset
   const wanted = Math.max(ENVIRONMENTS.least, hasEpochs ? Math.floor(ROLLOUT_STEPS / rolloutLength) : 0)
   const environments = Math.max(1, Math.min(wanted, Math.floor(MAX_ROLLOUT_BYTES / observationBytes / rolloutLength)))

@@ -1,4 +1,7 @@
-/** Adds up how long a group member works in an iteration. Its peer cannot time that, because the learner also collects between stages. */
+/**
+ * Adds up how long a learner collects and updates in one iteration of gradient averaging. The iteration runs in stages, with an all-reduce
+ * between two of them. Timing the stages from outside would not do, because the learner may also collect while it waits for an all-reduce.
+ */
 import type { GroupAnswer, GroupOrder, Worked } from '../ports/group.ts'
 
 export class WorkTime {
@@ -9,7 +12,10 @@ export class WorkTime {
     if (isAhead) this.#worked.ahead += ms
   }
 
-  /** Counts a stage that took `ms`, and returns its answer. An answer between two iterations gets the totals, which then start again. */
+  /**
+   * Counts a stage that took `ms`, and returns its answer. If the answer is a state digest, which ends an iteration, the totals are added
+   * to it and then reset.
+   */
   staged({ kind }: GroupOrder, ms: number, answer: GroupAnswer | null): GroupAnswer | null {
     const worked = this.#worked
     worked[kind === 'begin' ? 'collecting' : 'updating'] += ms

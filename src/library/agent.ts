@@ -31,7 +31,10 @@ export interface Agent<Action> {
   end(how?: Ending): void
 }
 
-/** The flags of `createPeer`, with the agent's task as the environment. Throws `usage` if they name an environment. */
+/**
+ * The flags of `createPeer`, with `env` set to the id under which the agent's spaces are registered, unless the peer joins or resumes a
+ * run. Throws `usage` if the flags already name an environment.
+ */
 export function settingsOfAgent(
   { id }: AgentTask,
   flags: Readonly<Record<string, unknown>>,

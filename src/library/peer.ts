@@ -1,4 +1,7 @@
-/** The library's peer: a daemon, its events by name, and the operations that the command line offers on a run. */
+/**
+ * The peer that `createPeer` returns. It wraps a daemon, lets a program subscribe to events by name, and offers the operations that the
+ * command line has for a run.
+ */
 
 import type { PeerDaemon } from '../daemon/contract.ts'
 import { Listeners } from '../daemon/listeners.ts'
@@ -102,13 +105,16 @@ export interface Peer extends PeerDaemon {
     spaces: AgentSpaces<Observed, Acted>,
   ): Agent<ActionOf<Acted>>
   /**
-   * The policy trained so far, for use in this program. In a search, it is the best of all candidates, which are evaluated in this thread
-   * to find it.
+   * The policy trained so far, for use in this program. In a hyperparameter search, it is the best of all candidates, which are evaluated
+   * in this thread to find it.
    */
   policy(choice?: ReplicaChoice): Promise<Policy>
   /** Evaluates the policy on whole episodes. This blocks the calling thread. */
   evaluate(choice?: EvaluationChoice): Promise<EvaluatedPolicy>
-  /** Exports the policy to `path`, which is a folder for the format tfjs. In a search, the winning settings are written beside it. */
+  /**
+   * Exports the policy to `path`, which is a folder for the format tfjs. In a hyperparameter search, the winning settings are written
+   * beside it.
+   */
   export(path: string, choice?: ExportChoice): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }
@@ -288,7 +294,7 @@ export class ProgramPeer implements Peer {
     return this.stop()
   }
 
-  /** Commits to `daemon`, and forwards its events from now on. */
+  /** Forwards the daemon's events and its end from now on. After this call, `agent` can no longer replace the daemon. */
   #begin(daemon: PeerDaemon): void {
     if (this.#begun) return
     this.#begun = true

@@ -8,7 +8,7 @@ import { policyOf } from '../policies/trained-policy.ts'
 import { loadPolicy as loadExport, type Policy } from '../policy.ts'
 import { isCheckpoint } from '../store/checkpoint-file.ts'
 
-/** Which replica of a data folder is meant: the best one (the default), the newest, or the mean of those kept. */
+/** Which weights to load from a data folder: `best` (the default), the newest (`self`), or the `mean` of the kept checkpoints. */
 export interface ReplicaChoice {
   readonly of?: WhichReplica
 }

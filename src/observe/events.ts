@@ -20,7 +20,7 @@ export interface SwarmTotals {
   readonly stepsPerSecond: number | null
 }
 
-/** The kernels of the engine `wasm`. */
+/** Which build of the numerical kernels the engine `wasm` computes with. */
 export interface KernelsInUse {
   /** `avx512` and `avx2` are native; `wide`, `relaxed` and `deterministic` are WebAssembly. */
   readonly build: string
@@ -70,8 +70,9 @@ export type PeerEvent =
       readonly swarm?: SwarmTotals
     } & InfoMetrics)
   /**
-   * One event per peer whose snapshot was averaged in. `distance` is the norm of the difference divided by the norm of this peer's
-   * parameters. `staleness` is in updates, and `bytes` is the size of the frame.
+   * One event per peer whose snapshot (a copy of its weights) was averaged in. `distance` is the norm of the difference divided by the norm
+   * of this peer's parameters. `staleness` counts the updates that the sender has made since the snapshot, and `bytes` is the size of its
+   * message.
    */
   | {
       readonly event: 'mix'
@@ -116,7 +117,9 @@ export type PeerEvent =
   | { readonly event: 'warning'; readonly code: string; readonly message: string; readonly traceback?: string }
   | { readonly event: 'checkpoint'; readonly path: string }
   | { readonly event: 'solved'; readonly steps: number; readonly seconds: number; readonly returnMean: number }
-  /** Sent before `stopped` by a peer that has trained, and by a launcher whose hosts have finished. */
+  /**
+   * Sent before `stopped` by a peer that has trained, and by a launcher (the process that was given `--hosts`) whose hosts have finished.
+   */
   | ({ readonly event: 'summary' } & RunSummary)
   | { readonly event: 'stopped'; readonly reason: string; readonly steps: number }
   | { readonly event: 'error'; readonly code: string; readonly message: string }
@@ -151,7 +154,7 @@ export interface PeerStatus extends InfoMetrics {
   /** The size of the graph along which peers average, such as "4 peers and 4 edges". Absent if they use no graph. */
   readonly graph?: string
   readonly engine: string
-  /** Absent with another engine, with a training loop, and in the status of older daemons. */
+  /** Absent unless the engine is `wasm`. Also absent with a custom training loop, and in the status of older daemons. */
   readonly kernels?: KernelsInUse | undefined
   /** How the peer uses its machine, and what limits its speed. Absent if it steps no environments. */
   readonly machine?: MachineUse | undefined
@@ -179,8 +182,10 @@ export interface PeerStatus extends InfoMetrics {
   /** The reason for `way`, as a code such as `slow_steps`. */
   readonly reason?: string
   /**
-   * The peer's rounds with a common start: the number of peers, r, the `factor` by which the common step exceeds the mean change, and the
-   * share of its time that the peer waits. Null if it is in no rounds at present, and absent if the run has none.
+   * In rounds with a common start, peers train separately from the same weights and then all take one common step. `r` measures how much
+   * their changes differ (1 if they are equal, about `peers` if they are independent), `factor` is the common step divided by the mean
+   * change, and `waiting` is the share of its time that this peer waits. Null if it is in no rounds at present, and absent if the run has
+   * none.
    */
   readonly rounds?: Readonly<Record<'peers' | 'r' | 'factor' | 'waiting', number>> | null
   /**
@@ -202,7 +207,7 @@ export interface PeerStatus extends InfoMetrics {
   readonly summary?: RunSummary
   /** All trusted peers that have trained or were launched, this one included. Absent if this is the only one. */
   readonly contributions?: readonly Contribution[]
-  /** Absent if the run is not a search. */
+  /** Absent if the run is not a hyperparameter search. */
   readonly search?: SearchStatus
   /** With shared rollouts, the share of the peer's time that is spent in environments. Absent if it is unknown. */
   readonly collecting?: number
@@ -228,7 +233,7 @@ export interface PeerStatus extends InfoMetrics {
     readonly returnMean: number | null
     readonly mixes: number
     readonly refused: number
-    /** The peer's trust score, from 1 (no faults seen) down to 0. While the peer is `muted`, its frames are ignored. */
+    /** The peer's trust score, from 1 (no faults seen) down to 0. While the peer is `muted`, the weights that it sends are ignored. */
     readonly trust: number
     readonly muted: boolean
     /** The number of updates of the peer's replica, from its last heartbeat. Null before the first heartbeat. */
@@ -250,8 +255,8 @@ export interface PeerStatus extends InfoMetrics {
 }
 
 /**
- * False for a `mix` event that reports a member of a gradient-averaging group. Its zero distance and staleness would hide those of other
- * peers in a mean.
+ * False for a `mix` event that reports a member of a gradient-averaging group. Members have identical weights, so their distance and
+ * staleness of 0 would distort a mean over the other peers.
  */
 export function isSnapshotMix({ strategy }: Extract<PeerEvent, { event: 'mix' }>): boolean {
   return strategy !== 'gradients'

@@ -16,8 +16,8 @@ export const MAX_RETURN_POINTS = 200
 export const MAX_RETURN_CURVES = 100
 
 /**
- * The numbers of `mix` events and of other events that are kept for the dashboard's log. They have separate limits because the mixes of 50
- * peers fill a list in seconds.
+ * The numbers of `mix` events (one for each averaging with another peer) and of other events that are kept for the dashboard's log. They
+ * have separate limits because the mixes of 50 peers fill a list in seconds.
  */
 export const MAX_EVENTS_KEPT = 500
 export const MAX_NOTABLE_EVENTS_KEPT = 500
@@ -31,10 +31,10 @@ export const STATUS_EVERY_PERIODS = 4
 /** The most bytes that may be queued for a page that does not read. Beyond this its connection is closed, and it may reconnect. */
 export const MAX_UNSENT_BYTES = 1_048_576
 
-/** Open event streams: a few pages of a few people. */
+/** The most event streams that may be open at once: enough for a few people with a few pages each. */
 export const MAX_STREAMS = 16
 
-/** HTTP connections at once: a browser opens six. */
+/** The most HTTP connections at once. One browser opens up to six. */
 export const MAX_HTTP_CONNECTIONS = 64
 
 /** The largest body of a command, in bytes. A command holds only a peer id. */
@@ -49,7 +49,7 @@ export const REQUEST_ARRIVAL_MS = 5_000
 /** Bytes of the token that commands need: 256 bits cannot be guessed. */
 export const TOKEN_BYTES = 32
 
-// The record of a run, for its report
+// The record of a run: the history that a peer keeps in its data folder, for reports
 
 /** The numbers of evaluations, events of each kind, daemon starts and mixes that a record keeps: more than a person would read. */
 export const MAX_RECORDED_EVALUATIONS = 512
@@ -84,7 +84,7 @@ export const MAX_NAMES_IN_LINE = 3
 /** The number of `info` metrics in the progress line, besides the success rate. The line is for a glance, and `status` shows them all. */
 export const MAX_INFOS_IN_LINE = 4
 
-// The history of a search
+// The history of a hyperparameter search
 
 /** The number of search candidates whose curves are kept. More lines could not be told apart. */
 export const MAX_MEMBERS_KEPT = 48
@@ -95,8 +95,11 @@ export const MAX_MEMBERS_KEPT = 48
  */
 export const MAX_MEMBER_POINTS = 100
 
-/** The number of copy events that are kept. This covers 48 candidates that each copy in about half of ten selections. */
+/**
+ * The number of copy events, in which a candidate takes over a better one's weights, that are kept. This covers 48 candidates that each
+ * copy in about half of a run's ten selection rounds.
+ */
 export const MAX_COPIES_KEPT = 300
 
-/** The number of recent copies in the lineage diagram. Their arrows are then still 8 pixels apart on a phone. */
+/** The number of recent copies in the diagram of who copied whom. Their arrows are then still 8 pixels apart on a phone. */
 export const MAX_COPIES_DRAWN = 40

@@ -6,7 +6,7 @@ import { summaryLines } from './summary-text.ts'
 
 const STATES: Readonly<Partial<Record<HostRow['state'], Contribution['state']>>> = { stopped: 'finished', failed: 'failed' }
 
-/** `stored` has the last known steps of other trusted peers, by id. A peer that is heard counts with its heartbeat. */
+/** `stored` has the last known steps of other trusted peers, by id. A peer's heartbeats replace that figure if they report more steps. */
 export function contributionsOf(status: PeerStatus, stored: Readonly<Record<string, number>>): Contribution[] {
   const all = new Map<string, Contribution>()
   const add = (key: string, news: Contribution) => {
@@ -44,8 +44,9 @@ export function ofWholeRun(status: PeerStatus, contributions: readonly Contribut
 }
 
 /**
- * The summary of a run whose launcher does not train: that of the peer with the most steps, with the run's `steps`. It has a reason only
- * if `isOver`. Undefined if no peer has a summary.
+ * The summary of a `--hosts` run in which only the hosts train. It is the summary of the peer with the most steps, but with the whole run's
+ * `steps`. It says why the run ended only if `isOver`. `taking` tells the user how to get the best policy. Undefined if no peer has a
+ * summary.
  */
 export function summaryOfHosts(
   peers: readonly Pick<HostRow, 'steps' | 'summary'>[],

@@ -1,7 +1,8 @@
 /**
  * Evaluates the policy in parallel with training: at intervals of this peer's environment steps, or by default as often as a share of the
  * run's time allows. Evaluations run one at a time on a copy of the replica, each with new episodes, so they cost the learner only a
- * snapshot. If they take longer than the interval, some are skipped.
+ * snapshot. If they take longer than the interval, some are skipped. The policy is also compared with two baselines: random actions, and
+ * the best constant action.
  */
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import type { Baseline, EvaluationPlan, EvaluationReturns, ReplicaEvaluator } from '../ports/evaluator.ts'
@@ -33,12 +34,12 @@ export type EvaluationListener = (evaluated: EvaluatedReplica) => void | Promise
 
 interface EvaluationsOptions extends PeerContext {
   readonly evaluator: ReplicaEvaluator
-  /** Null: `budget` decides when to evaluate. */
+  /** The environment steps between evaluations. If null, `budget` decides when to evaluate. */
   readonly everySteps: number | null
   /** A seed specific to the run and this peer, from which each evaluation's seed is derived. */
   readonly seed: number
   readonly budget?: EvaluationBudget
-  /** Whether random and constant actions may be played. */
+  /** Whether the baselines (random and constant actions) may be played in the environment. */
   readonly playsBaselines?: boolean | undefined
 }
 
@@ -72,7 +73,7 @@ export class Evaluations {
   get learned(): boolean | null {
     const [{ comparison }, last] = [this, this.history.at(-1)]
     if (comparison === null || last === undefined) return null
-    // The comparison may be of an earlier replica.
+    // The comparison may have used earlier weights. If those won, that result stands unless a baseline clearly beats the latest evaluation.
     return [comparison.random, comparison.constant].every((other) => (comparison.isWon ? !beats(other, last) : beats(last, other)))
   }
 
@@ -131,8 +132,9 @@ export class Evaluations {
   }
 
   /**
-   * Until the policy has won, it is compared again whenever the run's time has doubled. A comparison may overdraw the budget, which then
-   * delays the next evaluations, since those would otherwise leave it no time.
+   * Until the policy beats the baselines, it is compared with them again whenever the run's time has doubled. A comparison may take more
+   * than the time left for evaluations, because regular evaluations would never leave enough for one. The next evaluations are then
+   * delayed.
    */
   #isComparisonDue(): boolean {
     const { budget, playsBaselines } = this.#options
@@ -159,7 +161,8 @@ export class Evaluations {
     const { steps } = learner.progress()
     this.#nextSteps = everySteps === null ? steps + 1 : (Math.floor(steps / everySteps) + 1) * everySteps
     const turn = this.#made++
-    // The first play includes the evaluator's start, but is always followed by a confirming one, whose time then counts.
+    // The very first timing includes the evaluator's start-up. That does no harm: a first result is the best so far, so it is confirmed by
+    // a second evaluation, whose timing replaces it.
     const play = async (stream: string) => {
       const beganAtMs = budget?.elapsedMs ?? 0
       const played = await evaluator.evaluate(replica, seededRandom(seed, stream, turn).uint32(), plan)

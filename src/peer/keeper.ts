@@ -35,7 +35,7 @@ export interface KeeperOptions {
   readonly evaluates?: boolean
   readonly addresses: () => readonly string[]
   readonly othersSteps?: () => StepsByPeer
-  /** Absent or null: the run keeps no time. */
+  /** The run's elapsed time, for schedules that follow the clock. Absent or null if the run has none. */
   readonly runClock?: { readonly elapsedMs: number } | null
   /** The path of a stored file, for messages. */
   readonly pathOf: (name: string) => string
@@ -97,7 +97,7 @@ export class Keeper {
     }
   }
 
-  /** See `CheckpointWriter.forgetTrainingBest`. */
+  /** Call when the environment has changed. The next scored checkpoint then replaces a best one that was chosen by training returns. */
   forgetTrainingBest(): Promise<void> {
     return this.#writer.forgetTrainingBest()
   }
@@ -164,7 +164,7 @@ export class Keeper {
     const { run, ports, othersSteps, runClock, pathOf, emit } = this.#options
     try {
       const saved = await this.#state()
-      // The learner has the time at which its last update began, which may be minutes ago.
+      // Save the current elapsed time. The learner's own value is from when its last update began, which may be minutes ago.
       const state = runClock ? { ...saved, [RUN_TIME_FIELD]: Float64Array.of(runClock.elapsedMs) } : saved
       const facts = this.#facts(
         savedCounters(state),
@@ -172,7 +172,8 @@ export class Keeper {
         null,
       )
       const { version, steps } = facts
-      // A later time alone is worth a last checkpoint, but must not replace a checkpoint that has the replay buffer.
+      // The final checkpoint is written even if only the elapsed time has changed, unless there is a replay buffer: the final checkpoint
+      // may lack the buffer, and would supersede one that has it.
       const isLater = isLast && Boolean(runClock) && !run.learner.progress().statistics['replay/size']
       const isSame = steps === this.#saved.steps && version === this.#saved.version && !isLater
       // The state that a failed learner left behind may be older than the last checkpoint.
@@ -242,8 +243,8 @@ export class Keeper {
 }
 
 /**
- * True for games and meta-learning trials. Their 100-episode mean varies more by chance than by learning, so the highest mean would pick an
- * early checkpoint.
+ * True for two-player games, and for meta-learning over random variants of an environment. Their 100-episode mean varies more by chance
+ * than by learning, so the highest mean would pick an early checkpoint.
  */
 function isMostlyLuck(manifest: RunManifest): boolean {
   return manifest.environment?.players === 2 || hasTrials(manifest.environment?.options ?? {})

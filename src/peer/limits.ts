@@ -1,14 +1,14 @@
 /** Limits of a peer's reporting, observing and stopping, each with its unit and the reason for its value. */
 
 /**
- * Milliseconds between two snapshots that an observer downloads. That keeps a dashboard current, and costs a few KiB a second for a small
- * model.
+ * Milliseconds between two downloads of the weights by an observer, which is a peer that follows a run without training. That keeps a
+ * dashboard current, and costs a few KiB a second for a small model.
  */
 export const OBSERVE_PERIOD_MS = 5_000
 
 /**
- * An observer waits this many times as long as its last download took, so that it never monopolises a source peer's download slots or
- * bandwidth.
+ * An observer waits this many times as long as its last download took, so that it never monopolises the download slots or the bandwidth of
+ * the peer that serves it.
  */
 export const OBSERVE_REST = 10
 

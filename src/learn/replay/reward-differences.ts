@@ -1,7 +1,8 @@
 /**
- * Judges the differences between real rewards and those of `compute_reward`. A difference, such as a rare penalty, is assumed to be
- * independent of the goal, and is kept under other goals. If differences coincide with reaching or with missing the goal, they depend on
- * it, and relabelling must stop.
+ * Hindsight replay (HER) relabels a step with another goal, and gets the new reward from the environment's `compute_reward`. This class
+ * watches for real steps whose reward differs from what `compute_reward` gives. Such a difference, for example a rare penalty, is assumed
+ * to be independent of the goal, and is kept when the step is relabelled. If differences coincide with reaching or with missing the goal,
+ * they depend on it, and relabelling must stop.
  */
 import type { GoalWarning } from '../../ports/goals.ts'
 import type { StateFields } from '../state.ts'
@@ -19,8 +20,8 @@ const COMPARED_STEPS = 10
 const DEPENDENT_GAP = 0.8
 
 /**
- * Relabelling stops if `compute_reward` gave no finite number for this many steps, and for at least half of all. A lost process can explain
- * fewer.
+ * Relabelling stops if `compute_reward` gave no finite number for this many steps, and for at least half of all. A crash of the
+ * environment's process can explain fewer.
  */
 const UNANSWERED_STEPS = 1_000
 

@@ -25,7 +25,10 @@ export function sumTreeBytes(capacity: number): number {
   return 2 * leavesFor(capacity) * Float64Array.BYTES_PER_ELEMENT
 }
 
-/** An upper bound on a replay buffer's bytes. A uniform buffer takes less, with one byte per slot in place of the sum tree. */
+/**
+ * An upper bound on a replay buffer's bytes. A uniform buffer takes less, with one byte per slot in place of the sum tree. The infos that
+ * hindsight replay may store (step-infos.ts) are not counted.
+ */
 export function replayBytes({ capacity, observationSize, bytes, maskSize = 0, actionWidth = 0, hindsight }: ReplaySize): number {
   // The 4-byte words per slot: reward, discount, next slot, hindsight replay's successor and reward difference, and each value of an
   // action.

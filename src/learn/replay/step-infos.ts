@@ -1,6 +1,7 @@
 /**
- * Stores the encoded infos of a replay buffer's steps for `compute_reward`, in a ring of bytes that is allocated with the first info. If
- * infos are long, the ring overwrites them before the replay buffer overwrites their steps.
+ * Stores the encoded `info` of each step in a replay buffer, because hindsight replay passes it to `compute_reward`. The infos are in a
+ * ring of bytes that is allocated with the first info. If infos are long, the ring overwrites them before the replay buffer overwrites
+ * their steps.
  */
 import { MAX_GOAL_INFO_BYTES } from '../../envs/goals/infos.ts'
 import { allocateShared } from '../../util/memory.ts'

@@ -112,7 +112,7 @@ export class SumTree {
 
   /**
    * Draws one leaf from each of `indices.length` equal strata of the total, in order. This is `find` for all draws at once, level by level.
-   * Separate descents would wait for memory at every step; together they take a quarter of the time.
+   * A single descent waits for a cache miss at every level. Descending together overlaps those waits, and takes a quarter of the time.
    */
   sample(random: Random, indices: Int32Array): void {
     const nodes = this.#nodes

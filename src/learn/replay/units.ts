@@ -10,7 +10,7 @@ import { log, pow } from '../../util/maths.ts'
 
 /**
  * Makes the environment return raw observations, and returns the scaling that normalises them later, or null if there is none. Throws
- * `wrapper` if a later wrapper prevents this.
+ * `wrapper` if another wrapper changes the observations after normaliseObservations.
  */
 export function deferScaling({ scaling }: WrappedVector, { algorithm, wrappers }: LearnerSettings): Scaling | null {
   if (scaling !== null) {
@@ -31,7 +31,10 @@ export function deferScaling({ scaling }: WrappedVector, { algorithm, wrappers }
  */
 const STORED_GAMMAS = [0.5, 0.9999] as const
 
-/** The gamma with which transitions are stored. */
+/**
+ * The gamma with which transitions are stored. It may differ from `gamma` if step counts must be recovered later: in a hyperparameter
+ * search over gamma, and for multi-step returns under the wrapper normaliseValues.
+ */
 export function storedGamma(gamma: number, { search, wrappers }: LearnerSettings, nStep: number): number {
   const [least, most] = STORED_GAMMAS
   if (search?.space.gamma !== undefined) return Math.min(Math.max(gamma, least), most)
@@ -39,7 +42,7 @@ export function storedGamma(gamma: number, { search, wrappers }: LearnerSettings
 }
 
 export class RewardUnits {
-  /** The gamma used for learning, which a search may change. */
+  /** The gamma used for learning, which a hyperparameter search may change. */
   gamma: number
   readonly #stored: number
   readonly #nStep: number
@@ -56,8 +59,9 @@ export class RewardUnits {
   }
 
   /**
-   * Whether a constant is subtracted from each step's reward. A discount of 0 does not reveal a transition's step count, so a terminating
-   * transition must then have only one step. Once false, this stays false.
+   * True while the wrapper normaliseValues subtracts a constant from each step's reward, which requires each transition's step count. The
+   * discount 0 of a terminating transition does not reveal that count, so such a transition must then have only one step. This turns false
+   * for good once episode lengths have varied.
    */
   get countsSteps(): boolean {
     return this.#wrappers.values?.lengthsVary === false

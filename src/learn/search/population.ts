@@ -26,8 +26,8 @@ export function populationOf(parts: LearnerParts): Population | null {
 }
 
 /**
- * The indices in RATE_PLACES for the creator's additional candidates. The one that remains when a first peer joins takes index 1, which
- * leaves index 0 to that peer.
+ * The run's creator has one candidate with the user's hyperparameters, and three that draw their learning rate at these indices of
+ * RATE_PLACES. When a second peer joins early, only the first of the three remains. It has index 1, which leaves index 0 to that peer.
  */
 const CREATOR_PLACES = [1, 0, 2]
 
@@ -69,13 +69,16 @@ export class Population {
     this.#trainee.tune(this.#current.values)
   }
 
-  /** Restarts all candidates from the replica that the learner has just adopted. */
+  /** Restarts all candidates from the weights that have just been loaded into the learner. */
   adopted(): void {
     const state = this.#trainee.read(this.#current.values, this.#parts.core.scheduleSteps)
     this.#roster.members = this.#roster.members.map((member) => ({ ...member, state: { ...state, values: member.values } }))
   }
 
-  /** Runs one iteration of the current candidate, and ends its turn if that is due. Throws `diverged` if no candidate makes progress. */
+  /**
+   * Runs one iteration of the current candidate, and ends its turn if that is due. Throws `diverged` after more than MOST_DIVERGENCES
+   * divergences in a row.
+   */
   update(): void {
     const { core } = this.#parts
     try {
@@ -131,8 +134,8 @@ export class Population {
   }
 
   /**
-   * Gives a joiner's first candidate the learning rate position `place`. Its second candidate, if any, takes the position after the next
-   * joiner's.
+   * Redraws the learning rate of a joining peer's first candidate at index `place` of RATE_PLACES. Its second candidate, if any, takes
+   * `place + 2`, because the next peer to join gets `place + 1`.
    */
   #place(place: number): void {
     const random = this.#random('place')
@@ -275,7 +278,7 @@ export class Population {
     return returns
   }
 
-  /** A stream derived from the step and event counts, so that there is no random state to save. */
+  /** A random generator seeded from the step and event counts, so that there is no random state to save. */
   #random(purpose: string): SeededRandom {
     return seededRandom(this.#parts.settings.actorSeed, purpose, this.#parts.core.steps, this.#roster.eventCount)
   }

@@ -1,7 +1,7 @@
 /**
- * The selection rule of population-based training, as pure functions [DexPBT, arXiv 2305.12127]. Scores only nominate. A candidate is
- * compared with what the others scored after no more steps than its own, so neither speed nor an early start counts. A check on fresh
- * episodes then decides.
+ * The selection rule of population-based training, as pure functions [DexPBT, arXiv 2305.12127]. Past scores only suggest which rival a
+ * candidate might copy. The candidate is compared with what the others scored after no more steps than its own, so neither speed nor an
+ * early start counts. Both then play the same fresh episodes, and that check decides whether it copies the rival.
  */
 import type { Finding, Score } from '../../ports/search.ts'
 import { CHECK_ERRORS, CLAIM_ERRORS, LEAST_MEMBERS, NOMINATION_ERRORS, SELECTIONS } from './limits.ts'
@@ -36,7 +36,7 @@ export function nominees<Other extends { readonly scores: readonly Score[] }>(
   horizonSteps: number,
   pick: number,
 ): Nominee<Other>[] {
-  // Allow half a turn of slack, because a turn ends with an update, a little after its nominal steps.
+  // Allow half a turn (the steps between two scores) of slack, because a turn ends with an update, a little after its nominal steps.
   const steps = own.steps + turnSteps(horizonSteps, LEAST_MEMBERS) / 2
   const rivals = others.flatMap((other) => {
     const claim = other.scores.findLast((score) => score.steps <= steps)

@@ -8,7 +8,7 @@ import type { SearchValues } from '../../ports/search-space.ts'
 import { type StateFields, savedSnapshot } from '../state.ts'
 
 export interface Candidate extends Pick<CandidateStatus, 'member' | 'values' | 'scores'> {
-  /** The state after the candidate's last turn or copy. It is never modified, so candidates may share it. */
+  /** The state after the candidate last trained, or copied another. It is never modified, so candidates may share it. */
   readonly state: CandidateState
   /** True if the candidate's latest score was earned with its current values, and late enough in the run to be judged. */
   readonly isDue: boolean
@@ -23,7 +23,7 @@ export interface Roster {
   /** The latest events. `eventCount` counts all events so far. */
   events: SearchEvent[]
   eventCount: number
-  /** The divergences since the last finished turn. */
+  /** How often training has diverged since a candidate last finished its turn in the learner. */
   divergences: number
   /** Mean steps of an episode in the last evaluation; null before the first. */
   episodeSteps: number | null

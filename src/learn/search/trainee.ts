@@ -1,6 +1,6 @@
 /**
- * The learner as a search's population uses it: candidates are loaded into it and read back, and are evaluated in separate environments in
- * the learner's thread.
+ * Lets the candidates of a hyperparameter search share one learner. It loads a candidate's weights and optimiser state into the learner,
+ * and reads them back. It also evaluates candidates, in the learner's thread but not in the training environments.
  */
 
 import { momentKinds } from '../../engines/optimisers.ts'

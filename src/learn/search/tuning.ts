@@ -27,8 +27,8 @@ export function spreadValues(space: SearchSpace, count: number, random: SeededRa
 
 /**
  * The `drawn` values, with the learning rate redrawn at position `place` of RATE_PLACES. They are unchanged if `place` is beyond that list,
- * or the rate is not searched. At the ends of the range, the other values are the `given` ones: such a candidate wins only if the given
- * rate is far off, and should not then lose through an unlucky draw.
+ * or the rate is not searched. If the rate is at an end of its range, the other values are the user's (`given`). Such a candidate tests
+ * whether the user's rate is far off, and unlucky draws of the other values would spoil that test.
  */
 export function placed(space: SearchSpace, given: SearchValues, drawn: SearchValues, place: number, random: SeededRandom): SearchValues {
   const [{ learningRate }, share] = [space, RATE_PLACES[place]]

@@ -1,6 +1,6 @@
 /**
- * Shared rollouts for an algorithm that corrects with importance weights. Every peer makes one update from each rollout, whichever peer
- * collected it, in the order of arrival. A rollout that is too old by its turn is dropped.
+ * Shared rollouts for an algorithm that corrects for other peers' policies with importance weights. Every peer makes one update from each
+ * rollout, whichever peer collected it, in the order of arrival. A rollout that is too old by its turn is dropped.
  */
 import type { RolloutFormat, SharedExperience } from '../../ports/experience.ts'
 import { seededRandom } from '../../util/random.ts'

@@ -1,8 +1,8 @@
 /**
  * A replay buffer that draws a fixed share of each batch from other peers' transitions. Each sending peer (author) has its own small
  * buffer, so that none can displace another's transitions or outweigh them with invented TD errors. Priorities count only within one
- * author's buffer, and importance weights only within the rows drawn from it. If there are more authors than sections in the batch, they
- * take turns. With a share of 0, only this peer's own buffer is used.
+ * author's buffer, and importance weights only within the rows drawn from it. The batch has a few equal sections for authors. If there are
+ * more authors than sections, they take turns. With a share of 0, only this peer's own buffer is used.
  */
 import type { SharedExperience, SharedTransitions, TransitionFormat } from '../../ports/experience.ts'
 import type { Random } from '../../ports/random.ts'
@@ -59,14 +59,18 @@ export class ForeignReplay implements Sharing {
     return this.#own[this.#drawn.length]!.slots
   }
 
-  /** Other peers' steps that add updates: none here, because their transitions only fill part of the batches that own steps call for. */
+  /**
+   * The number of other peers' steps that should trigger extra updates. It is always 0 here: only this peer's own steps trigger updates,
+   * and other peers' transitions merely fill part of each batch.
+   */
   heard(): number {
     return 0
   }
 
   /** Fills the batch. */
   sample(random: Random, beta: number): void {
-    // Skip authors with fewer transitions than rows, which would be drawn repeatedly. A transition takes two slots.
+    // Skip authors with fewer transitions than rows, which would be drawn repeatedly. An author's transition takes two slots, one for its
+    // observation and one for the next.
     const ready = [...this.#authors.values()].filter((memory) => memory.size >= 2 * this.#rowsOfOne)
     const places = Math.min(this.#places, ready.length)
     this.#drawn = Array.from({ length: places }, (_, place) => ready[(this.#turn + place) % ready.length]!)

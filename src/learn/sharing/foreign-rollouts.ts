@@ -1,7 +1,7 @@
 /**
- * Other peers' rollouts, for an algorithm that corrects with importance weights. The newest rollout of each sending peer (author) waits for
- * its turn. At most one in any 1 / share consecutive updates uses another peer's rollout, and at most one in any 1 / MAX_AUTHOR_SHARE uses
- * one author's.
+ * Other peers' rollouts, for an algorithm that corrects for their policies with importance weights. The newest rollout of each sending peer
+ * (author) waits for its turn. At most one in any 1 / share consecutive updates uses another peer's rollout, and at most one in any 1 /
+ * MAX_AUTHOR_SHARE uses one author's.
  */
 import type { Space } from '../../envs/types.ts'
 import type { RolloutFormat, SharedExperience, SharedRollout } from '../../ports/experience.ts'

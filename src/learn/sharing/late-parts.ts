@@ -1,8 +1,9 @@
 /**
- * Corrects a late part of a shared rollout so that it counts as if it had arrived in time, for an algorithm that clips the ratio to the
- * behaviour policy. The updates since then have used up the clip range, so the part could only pull the policy back. Its log-probabilities
- * are therefore shifted by as much as this replica's have changed since. The remaining ratio is the difference between the replicas,
- * through which the clip keeps them together. [The proximal policy of Hilton et al. 2021, arXiv 2110.00641, without its importance weights]
+ * With shared rollouts, each peer collects parts of a rollout, and a part may arrive after the iteration that it was collected for. That
+ * matters to PPO, which clips the probability ratio to the behaviour policy: the updates made since have used up the clip range, so the
+ * late part could only pull the policy back. Its log-probabilities are therefore shifted by as much as this peer's policy has changed them
+ * since. The ratio that remains reflects only how the two peers' policies differed, so the clip still keeps those close together. [The
+ * proximal policy of Hilton et al. 2021, arXiv 2110.00641, without its importance weights]
  */
 import { type Arena, copyArena, type EngineNetwork } from '../../engines/engine.ts'
 import type { Actions, PolicyHead } from '../networks/heads/head.ts'

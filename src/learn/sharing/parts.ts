@@ -1,11 +1,12 @@
 /**
  * Queues the parts of shared rollouts, which peers send each other, until there are enough for an iteration. All peers that have the same
- * parts choose the same ones, in the same order. "Steps" here are positions in the schedules, which all peers of a run count alike.
+ * parts choose the same ones, in the same order. A `steps` value says how far training had got, by the step count that drives schedules
+ * such as the learning rate's. All peers of a run count it alike.
  */
 import type { RolloutPart, SharedRollout } from '../../ports/experience.ts'
 import { SPARE_WAITING_ROLLOUTS } from '../limits.ts'
 
-/** A rollout of a few steps, with its collector and its position in that collector's sequence. */
+/** A rollout of a few steps, with the peer that collected it (its "collector") and its number among that peer's parts. */
 export interface Part extends SharedRollout {
   readonly part: RolloutPart
 }

@@ -1,7 +1,7 @@
 /**
  * A replay buffer that trusted peers fill together: each transition is collected once, and all peers learn from it. Other peers'
- * transitions are kept in a second buffer, and each batch draws from both in proportion to their sizes. Other peers' steps call for updates
- * just as own steps do.
+ * transitions are kept in a second buffer, and each batch draws from both in proportion to their sizes. Other peers' steps trigger updates
+ * just as this peer's own do.
  */
 import type { SharedExperience, SharedTransitions, TransitionFormat } from '../../ports/experience.ts'
 import type { Random } from '../../ports/random.ts'
@@ -49,7 +49,7 @@ export class SharedReplay implements Sharing {
   sample(random: Random, beta: number): void {
     const { own, batch } = this.#options
     const rows = batch.slots.length
-    // Each transition of another peer takes two slots.
+    // Each transition of another peer takes two slots, one for its observation and one for the next.
     const theirs = this.#others.ready ? this.#others.size / 2 : 0
     this.#foreign = Math.min(rows - 1, Math.round((rows * theirs) / (own.size + theirs)))
     const split = this.#split(this.#foreign)

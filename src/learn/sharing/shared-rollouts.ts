@@ -4,9 +4,9 @@
  * whatever the others do not deliver in time, and a fast peer collects more. A late part counts for the next rollout, and one that is too
  * old is dropped.
  *
- * Values come from this peer's critic. Log-probabilities stay those of the behaviour policies, which the algorithm uses to correct for
- * them. PPO's clip then also keeps each replica near the others' policies. With a replica's own log-probabilities instead, replicas drift
- * apart between averaging rounds and end worse than one peer alone.
+ * Values come from this peer's critic. Log-probabilities stay those of the policies that collected the steps, so that the algorithm can
+ * correct for the difference. PPO's clip then also keeps each replica near the others' policies. With a replica's own log-probabilities
+ * instead, replicas drift apart between averaging rounds and end worse than one peer alone.
  */
 
 import type { Arena } from '../../engines/engine.ts'
@@ -63,15 +63,15 @@ export class SharedRollouts implements RolloutSource, Sharing {
   /** The buffer into which this peer's collector writes. */
   readonly #experience: Experience
   /**
-   * This peer's environments as a multiple of the manifest's number. Each such set makes its own parts, so that all peers' parts have the
-   * same shape.
+   * How many times the run's agreed number of environments this peer steps. Each set of that many environments makes its own parts, so that
+   * all peers' parts have the same shape.
    */
   readonly #groups: number
   /** Steps of one part. */
   readonly #partRows: number
   readonly #parts: Parts
   readonly #late: LateParts | null
-  /** The buffers at the full, unshrunk size of a rollout. */
+  /** The buffers at a rollout's full size. After `shrink`, only their beginnings are used. */
   readonly #room: Pick<SharedRollouts, 'rows' | 'observations' | 'actions' | 'masks' | 'absent' | 'logProbs'>
   readonly #whole: Trajectory
   /** Views of `#whole`, one per part. */
@@ -164,8 +164,8 @@ export class SharedRollouts implements RolloutSource, Sharing {
     this.#chosen = chosen
     this.#complete(parameters)
     if (this.#heard.size > 0) this.#late?.correct(chosen, this.logProbs, parameters, steps)
-    // A peer that has fallen behind in the schedules catches up with those whose parts it learned from, by at most one extra rollout per
-    // iteration.
+    // If the parts come from peers that are further in their schedules (learning rate and so on), this peer's step count catches up with
+    // theirs, by at most one extra rollout per iteration.
     const newest = chosen.reduce((most, { part }) => Math.max(most, part.steps), 0)
     this.othersSteps += Math.min(2 * this.rows, Math.max(this.rows, newest - steps))
     return true
@@ -228,7 +228,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
     const experience = this.#experience
     const { moments } = this.#options.environment
     this.#mergeNormalisers(moments)
-    // Fast workers may get ahead of a slow one only as far as this rollout is likely to need their steps.
+    // Fast environment workers may step ahead of a slow one, but only by as many parts as this rollout will probably need from this peer.
     const missing = Math.ceil((this.rows / this.#partRows - this.#parts.waiting) / this.#groups)
     this.#collector.collect(parameters, steps, experience, Math.floor((missing - 1) * (1 - this.#foreignShare)))
     this.#largestReward = largestReward(experience.rewards, this.#largestReward)
@@ -247,8 +247,8 @@ export class SharedRollouts implements RolloutSource, Sharing {
   }
 
   /**
-   * Merges the normaliser statistics that came with parts; parameter averaging brings the same, only later. A joiner keeps its adopted
-   * statistics until the received ones have more samples.
+   * Merges the normaliser statistics that came with other peers' parts. Parameter averaging would deliver them too, but later. A peer that
+   * has just joined keeps the statistics that it downloaded with the weights, until the received ones have more samples.
    */
   #mergeNormalisers(moments: readonly RunningMoments[]): void {
     if (!this.#isHeardNew) return

@@ -17,7 +17,7 @@ export interface Sharing {
   readonly format: ExperienceFormat
   /** The steps that were dropped because they arrived too late (`Progress.lateSteps`). */
   readonly lateSteps?: number
-  /** Implements `offerExperience` of the Learner port, as `take` implements `takeExperience`. */
+  /** This peer's experience that is ready to be sent to others, or null if there is none. `most` limits the number of transitions. */
   offer(most: number): SharedExperience | null
   take(author: string, experience: SharedExperience): boolean
   describe(statistics: Record<string, number>): void
@@ -99,7 +99,7 @@ export function arePlausible(rewards: Float32Array, largestOwn: number): boolean
   return rewards.every((reward) => Math.abs(reward) <= bound)
 }
 
-/** Drops the map's first entry, the least recently heard peer, if the map has more than MAX_FOREIGN_AUTHORS entries. */
+/** Drops the entry that was inserted first, if the map has more than MAX_FOREIGN_AUTHORS peers. */
 export function forgetOldest<Author>(byAuthor: Map<Author, unknown>): void {
   if (byAuthor.size <= MAX_FOREIGN_AUTHORS) return
   const [oldest] = byAuthor.keys()

@@ -33,8 +33,8 @@ export function copiedFrom(memory: PrioritisedReplay, slots: Int32Array, format:
 }
 
 /**
- * Stores transitions in two slots each. The buffer's capacity must be even, so that an observation and its successor are overwritten
- * together.
+ * Stores each transition in two slots: its observation, and the next one. The buffer's capacity must be even, so that an observation and
+ * its successor are overwritten together.
  */
 export function storeIn(memory: PrioritisedReplay, transitions: SharedTransitions): void {
   const { observations, nextObservations, nextMasks = null, actions, rewards, discounts, tdErrors } = transitions

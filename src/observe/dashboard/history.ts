@@ -10,7 +10,10 @@ export interface Point {
   readonly stepsPerSecond: number | null
   readonly returnMean: number | null
   readonly consensusDistance: number | null
-  /** This and `stalenessMs` are means over the snapshots averaged since the previous point. */
+  /**
+   * How old other peers' weights were when this peer averaged with them, in their sender's updates (`stalenessMs`: in milliseconds). Both
+   * are means since the previous point.
+   */
   readonly staleness: number | null
   readonly stalenessMs: number | null
   readonly peers: number
@@ -101,7 +104,10 @@ export class Returns {
   }
 }
 
-/** The latest events. `mix` events have their own list, because hundreds of them would push out all others. */
+/**
+ * The latest events. `mix` events, one for each averaging with another peer, have their own list, because hundreds of them would push out
+ * all others.
+ */
 export class Journal {
   readonly #mixes: TimedEvent[] = []
   readonly #notable: TimedEvent[] = []
@@ -128,7 +134,7 @@ export function keep<T>(list: T[], item: T, limit: number): void {
   if (list.length > limit) list.shift()
 }
 
-/** The mean staleness of the snapshots averaged since the last `take`. */
+/** The mean age of the other peers' weights that were averaged in since the last `take`, in updates and in milliseconds. */
 export class MixMeans {
   #updates = new Mean()
   #milliseconds = new Mean()

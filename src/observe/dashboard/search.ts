@@ -1,5 +1,6 @@
 /**
- * Records a search for the dashboard. It is separate from Recorder, which browser tabs also use although they never take part in a search.
+ * Records a hyperparameter search for the dashboard. It is separate from Recorder, which browser tabs also use although they never take
+ * part in a search.
  */
 import { movesSearch, SearchHistory } from '../search/history.ts'
 import { type SearchView, searchView } from '../search/view.ts'

@@ -26,8 +26,8 @@ export interface Observed {
   /** The CPU time of the learner thread in milliseconds, or null if it is unknown. */
   learnerCpuMs(): number | null
   /**
-   * The run's manifest and this peer's local settings, without secrets. `consensus` has two levels of the relative consensus distance: up
-   * to `target` learning is unaffected, and from `danger` on it suffers.
+   * The run's manifest and this peer's local settings, without secrets. `consensus` has two levels of the consensus distance, which is how
+   * far the peers' weights are apart, relative to their norm: up to `target` learning is unaffected, and from `danger` on it suffers.
    */
   readonly facts: {
     readonly manifest: unknown

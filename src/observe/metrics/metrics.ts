@@ -1,6 +1,7 @@
 /**
- * One peer's values for the metrics of `metric-specs.ts`, in Prometheus' text format. Totals and gauges are read at each scrape. Only
- * mixes, refusals and a search's copies are counted as they happen.
+ * One peer's values for the metrics of `metric-specs.ts`, in Prometheus' text format. Totals and gauges are read at each scrape. Only three
+ * kinds of event are counted as they happen: averaging with another peer (`mix`), refusing a message, and a search candidate copying
+ * another.
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'

@@ -1,4 +1,7 @@
-/** A report's charts as plain values, and the charts that single-run and comparison reports share, with one line per record. */
+/**
+ * A report's charts as plain values, and the charts that single-run and comparison reports share, with one line for each run's recorded
+ * history (`RunRecord`).
+ */
 import type { RecordedPoint, RunRecord } from './run-record.ts'
 
 export type LinePoint = readonly [seconds: number, steps: number, value: number]
@@ -76,7 +79,10 @@ const DASHES = ['solid', 'dashed', 'dotted'] as const
 /** Points of a line in a small chart, which has about as many pixels. */
 const MAX_SMALL_POINTS = 300
 
-/** The significant digits of each value in the page. That is more than an axis shows, and a third of the full size. */
+/**
+ * The significant digits of each value in the page. That is more than an axis shows, and takes a third of the characters of an unrounded
+ * number.
+ */
 const DIGITS = 6
 
 export function lineStyle(number: number): { readonly stroke: string; readonly dash: string } {
@@ -95,7 +101,8 @@ export function pointsOf<T extends { readonly seconds: number; readonly steps: n
 }
 
 /**
- * The points of the record's return curve, which starts earlier than the general curves. Old records lack it, and use the general curves.
+ * The points of the record's return curve. It is sampled from earlier on than `curves`, which has a point for each `stats` event. Old
+ * records lack it, so their returns are taken from `curves`.
  */
 export function returnPoints({ returns, curves }: RunRecord): LinePoint[] {
   const points: readonly Pick<RecordedPoint, 'seconds' | 'steps' | 'returnMean'>[] =

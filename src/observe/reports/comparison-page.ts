@@ -69,7 +69,10 @@ function comparisonData(settings: readonly Setting[]): ReportData | null {
   }
 }
 
-/** The run's return curve. An observer has no returns or steps of its own, so the longest curve of another peer is used. */
+/**
+ * The run's return curve. A peer that only observed the run has no returns or steps of its own, so the longest curve of another peer is
+ * used.
+ */
 function runReturns(record: RunRecord): LinePoint[] {
   const own = returnPoints(record)
   const [heard] = record.peers.all.sort((a, b) => b.points.length - a.points.length)

@@ -1,4 +1,7 @@
-/** The settings in which runs differ: those of their manifests, under the names that `--set` takes, and then those of their peers. */
+/**
+ * The settings in which runs differ: first those that all peers of a run share (its manifest), under the names that `--set` takes, and then
+ * each peer's local ones.
+ */
 import { flattened } from './report-tables.ts'
 import type { RunReport } from './run-report.ts'
 

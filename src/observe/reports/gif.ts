@@ -1,4 +1,4 @@
-/** Animated GIFs of a few colours, such as `rasterise` makes: each frame with a palette of its own. */
+/** Encodes rendered frames as an animated GIF. Each frame gets its own palette of at most 256 colours. */
 // gifenc is a CommonJS package, so its functions come as one object.
 import gifenc from 'gifenc'
 

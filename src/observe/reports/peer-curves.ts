@@ -3,7 +3,7 @@ import type { PeerStatus } from '../events.ts'
 import { MAX_RECORDED_PEERS, MAX_RETURN_POINTS } from '../limits.ts'
 import { Spaced } from '../spaced.ts'
 
-/** The time in the record, that peer's step count, and its mean return. */
+/** The recording peer's uptime in seconds, the other peer's step count, and that peer's mean return. */
 type PeerPoint = readonly [seconds: number, steps: number, returnMean: number]
 
 /** A piece of one peer's curve, or all of it. */
@@ -40,7 +40,10 @@ export class PeerCurves {
     })
   }
 
-  /** Adds points to a peer's curve. At the limit of peers, a named (trusted) peer replaces an unnamed one. */
+  /**
+   * Adds points to a peer's curve. Once MAX_RECORDED_PEERS curves are kept, a new peer gets one only if it has a name, as only trusted
+   * peers do, and can replace an unnamed one.
+   */
   add({ id, name, points }: PeerCurve): void {
     let kept = this.#peers.get(id)
     if (kept === undefined) {

@@ -1,4 +1,7 @@
-/** The schema of one line of a record file. It checks only what the reader relies on, and a line that fails counts as damaged. */
+/**
+ * The schema of one line of the file in which a peer records its run's history (run-record.ts). It checks only what the reader relies on,
+ * and a line that fails counts as damaged.
+ */
 import * as z from 'zod'
 
 const statisticsSchema = z.record(z.string(), z.number().nullable())

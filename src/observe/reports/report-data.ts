@@ -22,7 +22,7 @@ import type { RunReport } from './run-report.ts'
 /** The most peers that get a row in the presence timeline. */
 const MAX_PRESENT = 16
 
-/** `search` is null if the run is not a search. */
+/** Returns null if no curves were recorded. `search` is null if the run is not a hyperparameter search. */
 export function reportData({ record, meanings }: Pick<RunReport, 'record' | 'meanings'>, search: SearchView | null): ReportData | null {
   if (record === null || (record.curves.points.length === 0 && record.returns.points.length === 0)) return null
   const own: Drawn[] = [{ record, label: ownLabel(record), ...lineStyle(0) }]

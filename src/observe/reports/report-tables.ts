@@ -1,4 +1,7 @@
-/** The tables of a report as HTML cards. A table without data gives an empty string. Every value goes through `escaped`. */
+/**
+ * The tables of a report as HTML cards. A table without data gives an empty string, except that of the warnings, which says "None." All
+ * text is escaped.
+ */
 import type { PeerEvent } from '../events.ts'
 import { compact, count, date, distance, duration, mean, peerLabel, percent, plural } from '../format.ts'
 import type { SearchView } from '../search/view.ts'
@@ -14,7 +17,7 @@ export function card(title: string, about: string, head: readonly Cell[], rows: 
   return rows.length === 0 ? '' : `<section><h2>${escaped(title)}</h2>${tableMarkup(title, about, head, rows)}</section>`
 }
 
-/** A card that is closed until it is clicked; the summary is its title. */
+/** A card that shows only its title until it is clicked. */
 function folded(title: string, about: string, head: readonly Cell[], rows: Rows): string {
   return rows.length === 0
     ? ''

@@ -43,7 +43,7 @@ export interface RecordedRun {
 }
 
 export interface RecordedPoint extends Point {
-  /** The number of snapshots averaged since the previous point. `mixDistance` is their mean distance. */
+  /** How often other peers' weights were averaged in since the previous point. `mixDistance` is their mean relative distance from ours. */
   readonly mixes: number
   readonly mixDistance: number | null
   /** The steps of all known peers. Absent in records of 0.2.0. */
@@ -178,7 +178,7 @@ export class RunRecord {
       .join('')
   }
 
-  /** Records what is new in a search. Returns the line to append, or an empty string. */
+  /** Records what is new in a hyperparameter search. Returns the line to append, or an empty string. */
   takeSearch(status: PeerStatus, seconds: number): string {
     const news = this.search.take(status, seconds)
     return news === null ? '' : this.#text({ kind: 'search', ...news })

@@ -18,7 +18,7 @@ export interface ReportedCheckpoint {
   readonly bytes: number
 }
 
-/** The facts that a replica provides even without a record. */
+/** The facts that are saved with the weights, and so are known even if the run's history was not recorded. */
 export interface ReplicaFacts {
   readonly run: string
   readonly peer: string | null
@@ -52,7 +52,7 @@ export interface RunReport {
   readonly name: string | null
   /** Whether a daemon holds the data folder. */
   readonly running: boolean
-  /** As in `PeerStatus`. */
+  /** What the run has achieved so far. `contributions` lists the trusted peers that have trained, if there are several. */
   readonly summary?: RunSummary | undefined
   readonly contributions?: readonly Contribution[] | undefined
   readonly replica: ReplicaFacts

@@ -1,6 +1,6 @@
 /**
  * A simulation as one HTML page that needs nothing else: curves of return, consensus distance and bytes, and a timeline of what went wrong.
- * Pure: from values and the texts of the page's parts to the text of the page.
+ * These are pure functions: the caller supplies the results, styles and scripts, and gets the HTML.
  */
 import { compact, count, distance, duration, mean, plural } from '../format.ts'
 import type { SearchNews } from '../search/history.ts'
@@ -41,7 +41,7 @@ export function simulationPage(report: SimulationReport, parts: PageParts): stri
   return page(report, `${tileList(tiles(report))}\n<div id="plots"></div>`, data(report), parts)
 }
 
-/** The page for a simulated search. It is drawn like a run's report, so `parts` must be those of the report page. */
+/** The page for a simulated hyperparameter search. It is drawn like a run's report, so `parts` must be those of the report page. */
 export function simulatedSearchPage(report: SimulationReport, history: SearchNews, parts: PageParts): string {
   const search = searchView(history)
   const faults = report.faults.map((fault) => [number(duration(fault.seconds)), faultLabel(fault)])

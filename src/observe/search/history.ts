@@ -1,7 +1,7 @@
 /**
- * What a peer has learned about a search, in constant memory: the scores and hyperparameter values of each candidate ("member"), and the
- * copies between candidates. A status has only the current candidates and their latest data, so it must be sampled repeatedly. Times are
- * when this peer learned of something.
+ * What a peer has learned about a hyperparameter search, in constant memory: the scores and values of each candidate (`member` in the
+ * code), and the copies, in which one candidate takes over another's weights. A peer's status has only the current candidates and their
+ * latest data, so it must be sampled repeatedly. Times are when this peer learned of something.
  */
 import type { Copy, SearchStatus } from '../../ports/search.ts'
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'

@@ -1,6 +1,7 @@
 /**
- * The lineage diagram of a search, which scales to any width. It has one lane per candidate and one arrow per copy, in order. A lane takes
- * the colour of the candidate from which its weights descend, which shows whose descendants took over.
+ * The diagram of who copied whom in a hyperparameter search, as SVG that scales to any width. It has one lane per candidate (`member` in
+ * the code), and an arrow for each time that a candidate took over another's weights, in order. A lane takes the colour of the candidate
+ * from which its weights descend, which shows whose descendants took over.
  */
 import { count } from '../format.ts'
 import { MAX_COPIES_DRAWN } from '../limits.ts'

@@ -1,4 +1,4 @@
-/** Text about a search, shared by the terminal, the dashboard and the report. */
+/** Text about a hyperparameter search, shared by the terminal, the dashboard and the report. A `member` in the code is a candidate. */
 import type { Copy, SearchStatus } from '../../ports/search.ts'
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
 import type { PeerStatus } from '../events.ts'

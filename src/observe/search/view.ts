@@ -1,6 +1,6 @@
 /**
- * What the dashboard and the report show of a search, as plain values: charts, tables and the lineage diagram. Each page only lays them
- * out.
+ * What the dashboard and the report show of a hyperparameter search, as plain values: charts, tables, and a diagram of which candidate
+ * (`member` in the code) copied which. Each page only lays them out.
  */
 import type { SearchRange } from '../../ports/search-space.ts'
 import { count, duration, mean } from '../format.ts'

@@ -1,4 +1,4 @@
-/** Terminal text about a run's hosts: a table of their peers, what went wrong, and what a result is missing. */
+/** Terminal text about the machines of `--hosts`: a table of their peers, what went wrong, and which hosts could not be reached. */
 import type { HostStatus } from '../../ports/hosts.ts'
 import { listed } from '../../util/listed.ts'
 import { count, duration, harmless, mean } from '../format.ts'

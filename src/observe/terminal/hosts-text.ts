@@ -1,4 +1,7 @@
-/** The one table of a run that was started with `--hosts`: the launcher, the peers that it launched, and whoever else has joined. */
+/**
+ * The table of peers for a run that was started with `--hosts`: this peer, those that it launched on the hosts, and any others that have
+ * joined.
+ */
 import type { HostRow } from '../../ports/hosts.ts'
 import type { PeerStatus } from '../events.ts'
 import { count, harmless, mean, peerLabel } from '../format.ts'
@@ -17,7 +20,7 @@ export function hostsText(status: PeerStatus, launched: readonly HostRow[], most
     count(figures?.steps ?? null),
     mean(figures?.returnMean ?? null),
   ]
-  // A peer may be heard before its host has reported its id.
+  // A launched peer's heartbeat may arrive before its host has reported its id, so a starting peer is also matched by name.
   const isLaunched = ({ id, name }: Heard) => launched.some((peer) => peer.id === id || (peer.state === 'starting' && peer.name === name))
   const others = status.peers.filter((heard) => heard.state === 'alive' && !isLaunched(heard))
   const rows = [

@@ -18,7 +18,7 @@ export interface SimulationProgress {
   readonly columns: number
   /** Whether to draw a progress bar, as in a terminal. */
   readonly bar: boolean
-  /** True in a search, where the consensus distance is not shown because replicas are meant to differ. */
+  /** True in a hyperparameter search. The distance between the peers' weights is then not shown, because they are meant to differ. */
   readonly searches?: boolean
 }
 
@@ -53,7 +53,7 @@ export interface AttackersNoticed {
   readonly count: number
   /** Snapshots that honest peers refused. */
   readonly refused: number
-  /** The number of honest peers that muted at least one peer. */
+  /** The number of honest peers that muted at least one peer, that is, ignored it because too many of its messages were refused. */
   readonly mutedBy: number
 }
 

@@ -15,7 +15,7 @@ const TRUSTS: Readonly<Record<TrustScope, string>> = {
   none: "no other peer, because it does not have the run's secret; it only averages",
 }
 
-/** Describes whom a peer trusts. The mention of averaging is dropped in a search, which does not average. */
+/** Describes whom a peer trusts. The mention of averaging is dropped in a hyperparameter search, which does not average. */
 export function trustsText(trusts: TrustScope, search: PeerStatus['search']): string {
   return search === undefined ? TRUSTS[trusts] : TRUSTS[trusts].replace(/(, and|; it) only averages$/, '')
 }

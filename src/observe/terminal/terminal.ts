@@ -54,11 +54,14 @@ export interface Greeting {
   readonly kernels?: PeerStatus['kernels']
   /** Advice on using the cores that the peer leaves idle. Absent if there are none. */
   readonly idleCores?: string | undefined
-  /** The number of episodes per trial. Absent if the run has no trials or the number is unknown. */
+  /**
+   * In meta-learning, the number of episodes on one variant of the environment that form a trial. Absent in other runs, or if the number is
+   * unknown.
+   */
   readonly trialEpisodes?: unknown
   /** The size of the graph along which peers average. Absent if they use no graph. */
   readonly graph?: string
-  /** Absent if the run is not a search. */
+  /** Absent if the run is not a hyperparameter search. */
   readonly search?: PeerStatus['search']
   /** True if the peer only follows the run. Absent means that it trains. */
   readonly observing?: boolean

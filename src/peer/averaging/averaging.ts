@@ -1,7 +1,7 @@
 /**
  * One peer's parameter averaging. It runs the rounds of the manifest's strategy, and connects the parts that they need: encoding and
- * validating parameter frames, choosing partners, clipping, and scaling the learning rate with the number of peers. Nothing happens before
- * `start`, or if the strategy has no rounds.
+ * validating parameter frames (the messages that carry a peer's weights), choosing partners, clipping, and scaling the learning rate with
+ * the number of peers. Nothing happens before `start`, or if the strategy has no rounds.
  */
 import { type CodecModel, codecNamed, payloadBytes } from '../../average/codecs.ts'
 import { robustRule } from '../../average/combine.ts'
@@ -38,7 +38,10 @@ interface AveragingOptions extends PeerContext, Pick<GateOptions, 'strictQuotas'
   readonly keepDeltas: boolean
   /** Whether this peer currently uses only its own rollouts, in a run where each peer decides whether to share them. */
   readonly collectsAlone: () => boolean
-  /** This peer's synchronous cooperation (gradient averaging or rounds with a common start), or null if the run has none. */
+  /**
+   * The group with which this peer trains in step, by averaging gradients (peer/gradients) or parameter changes (peer/rounds). Null if the
+   * run has no such groups.
+   */
   readonly beside: () => Beside | null
   /** Called when a partner does not respond or cannot be connected to. */
   readonly onUnreached: (peer: PeerId) => void
@@ -186,7 +189,7 @@ export class Averaging {
     return this.#gate.admits(id)
   }
 
-  /** The pairwise exchanges that are not yet settled, or never were. Empty if the strategy makes no exchanges. */
+  /** The pairwise exchanges for which it is not known that both peers applied their half. Empty if the strategy makes no exchanges. */
   ledger(): readonly LedgerEntry[] {
     return this.#strategy?.ledger?.() ?? []
   }
@@ -206,8 +209,8 @@ export class Averaging {
   }
 
   /**
-   * Creates the detector of slow peers. Returns null if frames are too large to sketch on this thread, or contain different coordinates in
-   * each round.
+   * Creates the detector that tells slow peers from dishonest ones by sketches (small random projections) of their weights. Returns null if
+   * frames are too large to sketch on this thread, or if the codec sends different coordinates in each round.
    */
   #laggards(): Laggards | null {
     const { run, random, codec, frameBytes } = this.#context

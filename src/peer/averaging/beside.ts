@@ -1,11 +1,12 @@
 /**
- * Parameter averaging alongside synchronous cooperation (peer/gradients and peer/rounds). A peer does not average with the other members of
- * its synchronous group, which already have the same parameters. It averages with outside peers between two synchronous rounds,
- * so their contribution becomes part of the next round's start and is never multiplied by the step factor.
+ * Parameter averaging for a peer that also trains in step with a group (peer/gradients and peer/rounds). A peer does not average with the
+ * other members of its synchronous group, which already have the same parameters. It averages with outside peers between two synchronous
+ * rounds, so their contribution becomes part of the next round's start and is never multiplied by the factor with which a round enlarges
+ * the members' mean change.
  *
- * Synchronous steps weaken clipping in two ways. They move a replica further than its own updates do, which widens the clip radius, and the
- * other members are missing from the outlier comparison. So each averaging step is bounded again here, as if the members took part in it
- * and each had moved only by its own updates.
+ * Clipping (clip.ts) limits how far an outside peer can move this one, and synchronous steps weaken it in two ways. They move a replica
+ * further than its own updates do, which widens the clip radius, and the other members are missing from the outlier comparison. So each
+ * averaging step is bounded again here, as if the members took part in it and each had moved only by its own updates.
  */
 import { CLIP_FACTOR } from '../../average/limits.ts'
 import { clipFactor, crowdFactor } from '../../average/robust.ts'
@@ -22,8 +23,8 @@ export interface Beside {
 }
 
 /**
- * The largest allowed norm of an averaging step with outside peers whose differences have these `norms`. `otherMembers` is the number of other
- * group members, and `ownMove` is the distance that this peer's own updates cover in one period.
+ * The largest allowed norm of an averaging step with outside peers whose differences have these `norms`. `otherMembers` is the number of
+ * other group members, and `ownMove` is the distance that this peer's own updates cover in one period.
  */
 export function mostBeside(norms: readonly number[], otherMembers: number, ownMove: number): number {
   const crowd = Array.from({ length: otherMembers }, () => ownMove)

@@ -1,8 +1,9 @@
 /**
  * Self-centred clipping limits how far other peers' snapshots can move this peer (average/robust.ts). A caller first asks for clip factors,
- * and then reports what it averaged. A peer has one instance for all its averaging, because the radius is learned from how far its own
- * updates move it between any two averaging steps (mixes). The radius is the same if a codec sends only a fraction of the coordinates,
- * because each coordinate then drifts for proportionally more rounds before it is sent.
+ * and then reports what it averaged. A difference that is longer than the clip radius is scaled down to it. A peer has one instance for all
+ * its averaging, because the radius is learned from how far its own updates move it between any two averaging steps (mixes). The radius is
+ * the same if a codec sends only a fraction of the coordinates, because each coordinate then drifts for proportionally more rounds before
+ * it is sent.
  */
 import { CROWD_LEAST, FAR_AUTHORS, FAR_FACTOR, FAR_LEAST_OTHERS, FAR_MAJORITY, FAR_STRIKES } from '../../average/limits.ts'
 import {

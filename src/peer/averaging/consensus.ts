@@ -2,9 +2,9 @@
  * Estimates how far the swarm's replicas are apart (the consensus distance) from the differences that this peer is about to average. The
  * estimate controls the averaging period under `--period auto`, and triggers a warning at the level where learning is known to suffer.
  *
- * Two replicas from a swarm of N are sqrt(2 N / (N - 1)) times the consensus distance apart. The sketches in heartbeats give an estimate
- * too, but they are seconds old, whereas these differences are fresh. Taking the median over senders keeps a few dishonest peers from
- * distorting the estimate.
+ * Two replicas from a swarm of N are sqrt(2 N / (N - 1)) times the consensus distance apart. The sketches (small random projections of the
+ * weights) in heartbeats give an estimate too, but they are seconds old, whereas these differences are fresh. Taking the median over
+ * senders keeps a few dishonest peers from distorting the estimate.
  */
 
 import { BEARABLE_MOVES, CONSENSUS_MEMORY_MIXES, OTHER_CONSENSUS_LEVELS } from '../../average/limits.ts'

@@ -4,9 +4,9 @@
  * advances along that trajectory, or comes closer. A replica with flipped signs, reversed steps or huge values lies off the trajectory and
  * stays far, and a replayed one does not move. A peer that lies this rarely can move a replica no further than an honest one.
  *
- * The trajectory is stored as sketches of this peer's earlier replicas, more densely for recent ones. The sketch key must be secret, or a
- * peer could forge a replica that only appears to be near the trajectory. Being slow only spares a sender the loss of trust: its difference
- * is still clipped.
+ * The trajectory is stored as sketches (small random projections) of this peer's earlier replicas, more densely for recent ones. The sketch
+ * key must be secret, or a peer could forge a replica that only appears to be near the trajectory. Being slow only spares a sender the loss
+ * of trust: its difference is still clipped.
  */
 import { squaredDistance } from '../../average/distance.ts'
 import { FAR_AUTHORS, LATE_MIXES, LATE_PACE, LATE_WAY, MAX_PLACE_STRIDE, NEARER, PLACE_DENSITY } from '../../average/limits.ts'

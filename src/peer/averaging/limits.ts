@@ -6,7 +6,9 @@
 export const MAX_NORMALISER_AUTHORS = 64
 export const NORMALISER_AGE_MS = 600_000
 
-/** The largest parameter frame that is gossiped. libp2p's gossipsub silently drops anything over 4 MiB. */
+/**
+ * The largest parameter frame (a peer's encoded weights) that is gossiped, in bytes. libp2p's gossipsub silently drops anything over 4 MiB.
+ */
 export const MAX_GOSSIP_FRAME_BYTES = 1_048_576
 
 /**
@@ -16,9 +18,10 @@ export const MAX_GOSSIP_FRAME_BYTES = 1_048_576
 export const ARRIVING_MS = 10_000
 
 /**
- * The averaging steps per `broadcast` round for a peer that is not in lock step, including the step that ends the round. Each costs a
- * snapshot. With A2C and a period of 40, eight peers solve CartPole in 21,000 steps with one averaging step per round, 19,000 with two,
- * four or eight, and 18,000 in lock step. Four gives attackers the least influence.
+ * The averaging steps per `broadcast` round, including the step that ends the round. Each step costs a snapshot. There is only one in lock
+ * step, where a simulation makes all peers average at the same instant. With A2C and a period of 40, eight peers solve CartPole in 21,000
+ * steps with one averaging step per round, 19,000 with two, four or eight, and 18,000 in lock step. Four gives attackers the least
+ * influence.
  */
 export const MIXES_PER_ROUND = 4
 
@@ -37,8 +40,8 @@ export const PROGRAM_ROUND_MS = 2_000
 export const MOMENT_REACH = 10
 
 /**
- * For this many rounds after averaging with a peer, that peer counts towards the learning-rate multiplier. Randomly chosen partners recur
- * within that time.
+ * For this many rounds after averaging with a peer, that peer counts towards the number of peers by which the learning rate is raised
+ * (scaling.ts). Randomly chosen partners recur within that time.
  */
 export const RATE_MEMORY_ROUNDS = 10
 
@@ -48,11 +51,14 @@ export const RATE_MEMORY_ROUNDS = 10
  */
 export const MOST_AUTO_PERIOD_UPDATES = 10_000
 
-/** The largest factor by which rounds with a common start shorten rollouts. A factor of 8 learned worse than 4 on Reacher and MinAtar. */
+/**
+ * In rounds with a common start (peer/rounds), peers train separately from the same weights and then combine their changes. This is the
+ * largest factor by which each peer's rollouts are then shortened. A factor of 8 learned worse than 4 on Reacher and MinAtar.
+ */
 export const MAX_SPLIT = 4
 
 /**
- * Rounds with a common start do not shrink a minibatch below this many samples, because the optimiser step would then cost more than the
- * gradient.
+ * Rounds with a common start (peer/rounds) do not shrink a minibatch below this many samples, because the optimiser step would then cost
+ * more than the gradient.
  */
 export const LEAST_SPLIT_BATCH = 128

@@ -32,7 +32,7 @@ export interface Mixed {
   readonly moments?: MixedMoments
 }
 
-/** Prepares a frame's optimiser moments for averaging. `draw` is the frame's round, and `weight` is the weight of its parameters. */
+/** Prepares a frame's optimiser moments for averaging. `draw` is the frame's round number, and `weight` is the weight of its parameters. */
 export function weighted(moments: Moments | null, draw: number, weight: number): Pick<Mixed, 'moments'> {
   return moments === null ? {} : { moments: { ...moments, draw, weight } }
 }
@@ -96,7 +96,10 @@ export class Mixing {
     return { delta, others: others.map(({ weight, steps }) => ({ weight, steps })) }
   }
 
-  /** Applies the outer optimiser to `delta`. A late delta belongs to a round that is already over, and is returned unchanged. */
+  /**
+   * Applies the outer optimiser, which adds momentum and a step factor to a whole round's change, to `delta`. A delta whose snapshot is
+   * older than one that has already been averaged is returned unchanged.
+   */
   async #withOuterStep(delta: Float32Array, own: TakenSnapshot): Promise<Float32Array> {
     const { moves, compute, run, scaler } = this.#options
     const outer = { ...(run.manifest.averaging.outer ?? NO_OUTER_STEP), learningRate: scaler.now().stepFactor }

@@ -56,8 +56,8 @@ export class OwnMoves {
   }
 
   /**
-   * Records that `delta`, computed from `snapshot`, was added to the replica. A late delta, or one `within` a round, is added to the
-   * existing reference; any other starts a new reference.
+   * Records that `delta`, computed from `snapshot`, was added to the replica. The delta is added to the existing reference if the round is
+   * not over (`within`), or if a later snapshot has already been averaged. Otherwise it starts a new reference.
    */
   mixed(snapshot: TakenSnapshot, delta: Float32Array, within = false): Promise<void> {
     return this.#inTurn(async () => {

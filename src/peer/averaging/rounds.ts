@@ -1,7 +1,7 @@
 /**
- * Schedules averaging rounds: every `period` updates but at most once per `minPeriodMs`, or in lock step when a caller drives them. The
- * strategy decides what a round does. Training never waits for a round: the learner hands out a copy and later adds a delta, both at update
- * boundaries. While the learner is paused, rounds continue on a timer.
+ * Schedules averaging rounds: every `period` updates but at most once per `minPeriodMs`, or in lock step when a caller such as a simulation
+ * starts each one with `once`. The strategy decides what a round does. Training never waits for a round: the learner hands out a copy and
+ * later adds a delta, both at update boundaries. While the learner is paused, rounds continue on a timer.
  */
 import { nextShift } from '../../average/partners.ts'
 import type { Progress } from '../../ports/learner.ts'
@@ -36,7 +36,7 @@ export interface RoundsOptions extends Pick<PeerContext, 'clock' | 'learner' | '
 export class Rounds {
   readonly #options: RoundsOptions
   #shift = 0
-  /** The time from which this peer no longer counts as newly arrived. Null before its first round. */
+  /** Until this time the peer counts as new, and may jump directly to the other peers' round number. Null before its first round. */
   #arrivedAtMs: number | null = null
   /** The number of rounds that this peer has made. */
   count = 0

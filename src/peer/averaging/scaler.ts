@@ -1,7 +1,7 @@
 /**
- * Applies scaling.ts to a running peer. It counts the peers that were averaged with in the last RATE_MEMORY_ROUNDS rounds and are still
- * present. When the learning-rate multiplier or the rollout size changes, it tells the learner, which applies the change from its next
- * update.
+ * Adapts a running peer's learning rate and rollout size to the number of peers, by the rules in scaling.ts. It counts the peers that were
+ * averaged with in the last RATE_MEMORY_ROUNDS rounds and are still present. When the learning-rate multiplier or the rollout size changes,
+ * it tells the learner, which applies the change from its next update.
  */
 import { hasRounds } from '../../cooperation/manifest.ts'
 import type { Learner } from '../../ports/learner.ts'
@@ -54,9 +54,9 @@ export class Scaler {
   }
 
   /**
-   * Call after a round with a common start, before the learner continues. `peers` is the number of peers in the common step, or null to
-   * keep the previous number. `work` is how many iterations the next round has time for, and may be fractional. Returns the number of
-   * iterations to run.
+   * Call after a round with a common start (peer/rounds), in which peers train from the same weights and then all take one common step, and
+   * before the learner continues. `peers` is the number of peers in the common step, or null to keep the previous number. `work` is how
+   * many iterations the next round has time for, and may be fractional. Returns the number of iterations to run.
    */
   async stepped(peers: number | null, work: number): Promise<number> {
     this.#common = { peers: peers ?? this.#common?.peers ?? 1, work }

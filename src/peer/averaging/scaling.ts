@@ -6,14 +6,16 @@
  *   destabilise it.
  * - Rollout size: it is divided by the largest power of two that exceeds neither the number of peers nor the manifest's `shrink`. All peers
  *   together then collect about as much per iteration as one would alone.
- * - Period: it is longer while rollouts are shared. Above `stretch` peers, it also grows in proportion to their number.
- * - Step factor: the outer optimiser's learning rate.
+ * - Period: in a run that shares rollouts only while that is faster, it is longer while they are shared. Above `stretch` peers, it also
+ *   grows in proportion to their number.
+ * - Step factor: the multiplier for a whole round's change (the outer optimiser's learning rate).
  *
  * Other peers count towards the first two only while averaging reduces noise, which requires that their replicas agree and that they learn
  * from different samples.
  *
- * In rounds with a common start, the step factor comes from average/rounds/step.ts, and the peer count is that of the last round. Rollouts
- * are then divided among the peers even if the manifest has no `shrink`.
+ * In rounds with a common start, where peers train from the same weights and then all take one common step, the step factor comes from
+ * average/rounds/step.ts, and the peer count is that of the last round. Rollouts are then divided among the peers even if the manifest has
+ * no `shrink`.
  */
 
 import { RATE_RISE } from '../../average/limits.ts'
@@ -78,8 +80,8 @@ export type ScaledManifest =
 
 export function scaling(manifest: ScaledManifest, { present, mixed }: PeerCounts, measured: Measurements): Scaling {
   const { rate, shrink = 1, stretch, outer = NO_OUTER_STEP } = manifest.averaging
-  // In an adaptive run, the manifest's averaging settings are meant for peers that do not share rollouts. While peers do share them, all
-  // make the same updates, and averaging only corrects drift.
+  // In an `adaptive` run, peers share rollouts only while that is faster. The manifest's averaging settings are meant for peers that do not
+  // share rollouts. While peers do share them, all make the same updates, and averaging only corrects drift.
   const poolsForNow = pooling(manifest) === 'adaptive' && !measured.collectsAlone
   const peers = measured.common?.peers ?? (measured.replicasAgree && !poolsForNow ? mixed : 1)
   const wanted = rate === undefined ? 1 : Math.min(rate.cap, Math.max(1, Math.sqrt(peers / rate.from)))
@@ -113,7 +115,7 @@ function sizes(
 function mostSplit(manifest: ScaledManifest): number {
   const { shrink } = manifest.averaging
   if (manifest.program) return shrink ?? 1
-  // A meta-learning rollout must contain whole trials, so it is never shortened.
+  // A meta-learning rollout must contain whole trials (series of episodes on one variant of the environment), so it is never shortened.
   if (hasTrials(manifest.environment?.options ?? {})) return 1
   const { rolloutLength = 0, gamma = 1, lambda = 1 } = manifest.algorithm?.hyperparameters ?? {}
   return Math.min(shrink ?? MAX_SPLIT, Number(rolloutLength) * (1 - Number(gamma) * Number(lambda)))

@@ -31,7 +31,9 @@ export class GroupChoice {
     return this.#stopped !== null && this.#options.clock.now() < this.#stopped.untilMs ? this.#stopped.reason : null
   }
 
-  /** The facts about a group of this peer and `others`, or null if something has not been measured yet. */
+  /**
+   * The timings and link speed that predict the speed of a group of this peer and `others`, or null if something has not been measured yet.
+   */
   factsWith(others: readonly PeerId[], link: Link | null = this.#presence.link): GroupFacts | null {
     const { group, parameterCount: values } = this.#options.learner.describe()
     const [ownMs, othersMs] = [this.#times.iterationMs, this.#presence.iterationMs(others)]
@@ -40,7 +42,10 @@ export class GroupChoice {
       : { ...group!, values, link, ownMs, othersMs, overlap: this.#times.overlap }
   }
 
-  /** The reason not to be in this group, or null if the group is worthwhile. In lock step messages take no time, so any group is. */
+  /**
+   * The reason not to be in this group, or null if the group is worthwhile. When a simulation drives the peers in lock step, messages take
+   * no time, so every group is worthwhile.
+   */
   against(group: GroupFacts | null): Reason | null {
     if (group === null || !Number.isFinite(group.link.latencyMs)) return 'none_ready'
     return this.#options.driven ? null : (chooseCooperation(this.#options.run.cooperation, { group }).rejected?.gradients ?? null)

@@ -1,6 +1,6 @@
 /**
- * Gradient averaging among trusted peers. A group makes the same updates as one learner with all the members' samples. A peer joins
- * only if that is worthwhile (choice.ts). Members whose state differs first copy the group's, and then all run the iteration (iteration.ts).
+ * Gradient averaging among trusted peers. A group makes the same updates as one learner with all the members' samples. A peer joins only if
+ * that is worthwhile (choice.ts). Members whose state differs first copy the group's, and then all run the iteration (iteration.ts).
  */
 import { groupMs, soonerWithOneMore, speedupOf } from '../../cooperation/group-time.ts'
 import { staysOutWarning } from '../../cooperation/texts.ts'

@@ -1,6 +1,6 @@
 /**
- * One member's side of a group's iteration. It first synchronises its state with the other members, and then runs the learner's iteration,
- * which calls the all-reduces.
+ * One member's side of an iteration of gradient averaging. It first synchronises its state with the other members, and then runs the
+ * learner's iteration, which calls the all-reduces.
  */
 import type { StateDigest } from '../../ports/group.ts'
 import type { Exchange } from '../group/exchange.ts'
@@ -11,7 +11,8 @@ import type { PeerContext } from '../membership/context.ts'
 type Context = Pick<PeerContext, 'learner' | 'network' | 'clock' | 'signal' | 'run'>
 
 /**
- * The plan's source member sends its state to the members whose state differs. Returns false if this peer fails to get the group's state.
+ * The member that the iteration's plan names as `source` sends its state to the members whose state differs. Returns false if this peer
+ * fails to get the group's state.
  */
 export async function agreeOnState({ learner, network }: Context, exchange: Exchange, mailbox: Mailbox): Promise<boolean> {
   const { tag, cards, source } = exchange.plan
@@ -41,7 +42,8 @@ export async function mixOutsiders({ learner, run }: Context, exchange: Exchange
 
 /**
  * Runs the learner's iteration, and returns its state summary with the milliseconds that each all-reduce took. Returns null if the learner
- * was paused or the peer is stopping. If most members have waited `patienceMs` for this member's rollout, it gives what it has.
+ * was paused or the peer is stopping. If most members have waited `patienceMs` for this member's rollout, it ends the rollout early with
+ * the steps that it has.
  */
 export async function learnInGroup(
   { learner, network, clock, signal }: Context,

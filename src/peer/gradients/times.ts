@@ -1,6 +1,6 @@
 /**
- * Measures this peer's iteration time: from the learner's progress when it trains alone, and from the duration of each stage when it is in
- * a group.
+ * Measures how long this peer needs for an iteration (a rollout and its updates): from the learner's progress when it trains alone, and
+ * from the duration of each stage when it is in a gradient-averaging group.
  */
 import { TIMING_NOISE } from '../../cooperation/limits.ts'
 import { USUAL_COLLECTING } from '../../learn/limits.ts'
@@ -44,7 +44,10 @@ export class Times {
     return this.spent === null ? undefined : this.spent.collecting + this.spent.updating + this.spent.waiting
   }
 
-  /** The fraction of this peer's iteration that can pass during all-reduces: collecting ahead, or waiting for its step rate limit. */
+  /**
+   * The fraction of this peer's iteration that can pass during all-reduces: collecting the next rollout, or waiting for its step rate
+   * limit.
+   */
   get overlap(): number {
     const { iterationMs } = this
     if (iterationMs === null || !(this.#collectsAhead || iterationMs < TIMING_NOISE * this.#leastMs)) return 0
@@ -52,8 +55,9 @@ export class Times {
   }
 
   /**
-   * A speed that is too low would make any group look worthwhile, and a member cannot measure its speed alone again. So the first result
-   * waits until the process has warmed up, and the median leaves out a single stall.
+   * Measures the iteration time from the learner's progress outside a group. Too long a time would make any group look worthwhile, and
+   * could not be corrected once this peer is a member. So the first result waits until the process has warmed up, and the median leaves out
+   * a single stall.
    */
   alone({ steps, holding }: Progress, nowMs: number): void {
     const mark = this.#mark

@@ -124,7 +124,7 @@ export class Exchange {
         if (gathered.named & (1 << rank) && parts.delete(id)) this.#options.mailbox.refused++
       gathered = await gather()
     }
-    // For the range of a dropped member, this peer's own gradient is used.
+    // A dropped member sends no sum for its range, so this peer's own values are used there.
     const values = own.values.slice()
     for (const [id, part] of gathered.parts) range(id, values).set(part.values)
     return { ...gathered.sum, values }

@@ -43,7 +43,7 @@ export abstract class Group implements Way, TurnTaker {
   #requestAgainMs = JOIN_REQUEST_AGAIN_MS.first
   #reportedAtMs = Number.NEGATIVE_INFINITY
 
-  /** Only peers with the same `way` and `engine` form a group. */
+  /** Only peers with the same `way` (whether they reduce gradients or parameter changes) and the same compute `engine` form a group. */
   constructor(options: WayContext, way: GroupWay, engine = '') {
     this.options = options
     this.#way = way
@@ -86,8 +86,8 @@ export abstract class Group implements Way, TurnTaker {
   async once(): Promise<boolean> {
     const { turns, clock, driven } = this.options
     this.presence.say(this.isWilling() ? this.#members : [], this.iterationMs)
-    // In lock step, peers announce themselves and then send join requests within one instant of virtual time. Yield twice to let both
-    // arrive.
+    // When a simulation drives them in lock step, peers announce themselves and then send join requests within one instant of virtual time.
+    // Yield twice to let both arrive.
     for (let turn = 0; driven && turn < 2 && !this.#isCalled(); turn++) await clock.sleep(0)
     if (!this.#isCalled() && turns.holder !== this) return false
     if (this.#exchange === null) await this.presence.connect(this.presence.peers().slice(0, 2 * MAX_GROUP_PEERS))
@@ -232,7 +232,8 @@ export abstract class Group implements Way, TurnTaker {
   async #requestToJoin(group: readonly PeerId[]): Promise<Plan | null> {
     const mailbox = this.mailbox
     this.#part()
-    // A peer whose presence has not arrived yet may be admitted first, so the request names every connected peer that it has room for.
+    // A newcomer is admitted only if it can reach every member. The group may meanwhile admit a peer whose presence message has not arrived
+    // here, so the request lists as many connected peers as fit into it.
     const card = this.#card(this.presence.reached([...new Set([...group, ...this.presence.peers(), ...this.options.view()])]))
     const isWelcome = (message: Message): message is Message<'welcome'> =>
       message.kind === 'welcome' && message.plan.cards.some(({ id, serial }) => id === card.id && serial === card.serial)

@@ -1,12 +1,18 @@
-/** Limits of a group: each with its unit and the reason for its value. */
+/** Limits of a group of trusted peers that train in step (group.ts), each with its unit and the reason for its value. */
 
 /** The most parameters for gradient averaging. A group's state, with three float32 per parameter, must fit in one message. */
 export const MAX_PARAMETERS = 8_000_000
 
-/** The room for a message's `sums` besides the normalisers, in bytes: three float64 for each of 16,384 minibatches. */
+/**
+ * The bytes that a message allows for `sums`, the statistics that members add up, not counting those of the normalisers: three float64 for
+ * each of 16,384 minibatches.
+ */
 export const SUMS_BYTES = 400_000
 
-/** Milliseconds between repeats of an unchanged presence message, and until another peer's presence expires. */
+/**
+ * Milliseconds between repeats of an unchanged presence message, in which a peer announces its group and speed, and until another peer's
+ * presence expires.
+ */
 export const PRESENCE_MS = { every: 2_000, kept: 7_000 }
 
 /** The largest presence message, in bytes. It lists the ids of a full group. */
@@ -25,8 +31,9 @@ export const KEPT_MESSAGES = 8
 export const DEADLINE = { iterations: 2, leastMs: 1_000, firstMs: 5_000 }
 
 /**
- * How long most members wait for another member's rollout before that member gives what it has: the time of `iterations` iterations plus
- * `leastMs`. They fill a shorter wait with collecting ahead, and every new rollout length allocates buffers.
+ * How long most members wait for another member's rollout before that member ends it early: the time of `iterations` iterations plus
+ * `leastMs`. Ending it sooner would not pay, because waiting members can collect their next rollout meanwhile, and every new rollout length
+ * allocates buffers.
  */
 export const PATIENCE = { iterations: 0.25, leastMs: 20 }
 

@@ -1,6 +1,6 @@
 /**
- * Sends and buffers the messages of a group, over long-lived streams. It accepts messages only from mutually trusted
- * peers, and every wait has a deadline.
+ * Sends and buffers the messages of a group of peers that train in step (group.ts), over long-lived streams. It accepts messages only from
+ * mutually trusted peers, and every wait has a deadline.
  */
 import type { Channel, PeerId } from '../../ports/network.ts'
 import { within } from '../../util/deadline.ts'

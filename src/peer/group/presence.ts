@@ -1,6 +1,6 @@
 /**
- * Tracks, from gossip, which trusted peers can be in a group, how fast they are, and which groups they form. It also measures the links
- * to them.
+ * Tracks, from gossip, which trusted peers can be in a group that trains in step (group.ts), how fast they are, and which groups they form.
+ * It also measures the links to them.
  */
 import type { Link } from '../../cooperation/group-time.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'

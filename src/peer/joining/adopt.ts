@@ -1,7 +1,7 @@
 /**
  * Copies a source peer's snapshot into this peer's learner. The snapshot is requested, downloaded, verified, and compared with the sketches
- * in other peers' heartbeats. If a source peer fails, the next one is tried. A snapshot near the rest of the swarm is preferred to one that
- * is far from it.
+ * (small random projections of the weights) in other peers' heartbeats. If a source peer fails, the next one is tried. A snapshot near the
+ * rest of the swarm is preferred to one that is far from it.
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'

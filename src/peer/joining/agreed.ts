@@ -1,4 +1,7 @@
-/** Builds the manifest fields that every new run has, and chooses the way of cooperating that they depend on. */
+/**
+ * Builds the fields that the manifest of every new run has, whether a built-in learner or a custom training loop trains it. Some depend on
+ * how the peers will cooperate (sharing rollouts, averaging and so on), so that is chosen here too.
+ */
 import { isPlainAveraging } from '../../average/outer.ts'
 import { chooseCooperation, takesPresetShrink } from '../../cooperation/choose.ts'
 import type { Facts } from '../../cooperation/types.ts'
@@ -16,8 +19,8 @@ export function agreedBy(
   self: PeerId,
 ) {
   const { strategy, partner, stretch } = resolveAveraging(newRun, model, self)
-  // An explicit `--partner` that equals the default is not a change. That is checked here because the default depends on the model's size,
-  // which the settings do not know.
+  // Averaging settings that the user changed affect how the peers cooperate, but a `--partner` that equals the default is not a change.
+  // That is checked here because the default depends on the model's size, which the settings do not know.
   const isUnchanged =
     String(newRun.cooperation.changed) === 'partner' &&
     partner === resolveAveraging({ ...newRun, strategy: 'auto', partner: null }, model, self).partner

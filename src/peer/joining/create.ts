@@ -86,13 +86,15 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
     ...(cooperation.experience && { experience: cooperation.experience }),
     ...(newRun.search === undefined ? {} : { search: newRun.search }),
   }
-  // The creator's learner names a file by the nonce, so the plan has the nonce that will be written.
+  // For older protocols, writing a manifest encodes schedule settings into its nonce (wire/horizon.ts). The creator's learner names a file
+  // by the nonce before the manifest is written, so the plan must already have the final nonce.
   return { plan: horizonAsRead(horizonAsWritten(withProtocol(plan))), cooperation }
 }
 
 /**
- * The samples times epochs in one round with a common start. With one update per rollout, a longer common step has the same effect as a
- * higher learning rate. So the result is 0 if such a run already raises its learning rate with the number of peers.
+ * The samples times epochs in one round with a common start, in which peers train from the same weights and then take one enlarged common
+ * step. For an algorithm with one update per rollout, that step only acts like a higher learning rate. If such a run already raises its
+ * learning rate with the number of peers, these rounds gain nothing, so the result is 0.
  */
 function samplesPerRound({ algorithm, period, rate }: NewRun, { environments, rolloutLength, epochs }: NewRun['hyperparameters']): number {
   const passes = algorithmNamed(algorithm).shrinks ? Number(epochs) : rate === null ? period : 0

@@ -1,6 +1,7 @@
 /**
- * The joining peer's side of /grapevine/state/1. It reads another peer's manifest and downloads its frozen snapshot, verifying each chunk
- * on arrival. A dishonest or failing peer causes a GrapevineError within a deadline, and unverified data is never returned.
+ * The joining peer's side of /grapevine/state/1. It reads another peer's manifest and downloads a fixed copy of its weights (a snapshot),
+ * verifying each chunk on arrival. A dishonest or failing peer causes a GrapevineError within a deadline, and unverified data is never
+ * returned.
  */
 import { pipe } from 'it-pipe'
 import type { Clock } from '../../ports/clock.ts'

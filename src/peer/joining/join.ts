@@ -113,7 +113,7 @@ export async function catchUp(
     if (offer.version <= version) return null
     const snapshot = await download(peer, offer, run, ports, signal, check.sketcher)
     if (check.judge(snapshot) === 'far') {
-      // This peer's own checkpoint is the better choice.
+      // Weights that are far from the swarm's may be corrupt or hostile, so this peer keeps its own checkpoint.
       warn(FAR_SOURCE, farSource(peer, 'not taken: this peer resumes from its own checkpoint'))
       return null
     }
@@ -288,8 +288,8 @@ function mostTelling(failures: readonly unknown[], addresses: readonly string[])
 }
 
 /**
- * Throws `cannot_join` if the run needs too much memory. A joiner cannot reduce the run's sizes, so the message gives only the total. An
- * observer is exempt, because it fills no rollout or replay buffer.
+ * Throws `cannot_join` if the run needs too much memory. A joiner cannot reduce the run's sizes, so the message gives only the total. A
+ * peer that only observes is exempt, because it fills no rollout or replay buffer.
  */
 function checkFits(manifest: Manifest, settings: PeerSettings, { workers }: PeerPorts): void {
   const misfit = settings.observe ? null : whyTooLarge(manifest, settings, workers.memoryBytes)

@@ -1,14 +1,14 @@
 /** Limits of creating and joining runs and of snapshot downloads, each with its unit and the reason for its value. */
 
-/** A frozen snapshot is kept this long for the joiner that asked for it. */
+/** A source peer copies ("freezes") its weights for each joiner, and keeps that copy for this long after the joiner's last request. */
 export const FROZEN_SNAPSHOT_MS = 60_000
 
 /** The most snapshot downloads served at once. Each holds a copy of the model. */
 export const MAX_DOWNLOADS_SERVED = 2
 
 /**
- * Milliseconds from dialling an address to receiving its manifest. Dialling and identify can take up to 9 s, and a user will wait for about
- * 10.
+ * Milliseconds from dialling an address to receiving its manifest. Dialling and libp2p's identify exchange can take up to 9 s at worst, but
+ * a user will wait only about 10 s in all.
  */
 export const ANSWER_TIMEOUT_MS = 8_000
 
@@ -30,8 +30,8 @@ export const NO_RUN_RETRY_MS = 500
 export const CATCH_UP_TIMEOUT_MS = 5_000
 
 /**
- * Milliseconds for finding a source peer that offers a snapshot, excluding the time to freeze it. Half of this per address is plenty on any
- * link that is fast enough for averaging.
+ * Milliseconds for finding a source peer that offers a snapshot, excluding the time to copy and hash it. That allows for two addresses,
+ * because 15 s is plenty on any link that is fast enough for averaging.
  */
 export const JOIN_TIMEOUT_MS = 30_000
 
@@ -65,7 +65,7 @@ export const DOWNLOAD_BASE_MS = 30_000
 export const DOWNLOAD_BYTES_PER_SECOND = 1_048_576
 
 /**
- * The most ranges of a download that are requested at once. These 504 KiB sustain DOWNLOAD_BYTES_PER_SECOND if a request takes half a
+ * The most byte ranges of a download that are requested at once. These 504 KiB sustain DOWNLOAD_BYTES_PER_SECOND if a request takes half a
  * second.
  */
 export const MOST_RANGES_AT_ONCE = 8
@@ -77,7 +77,10 @@ export const MOST_RANGES_AT_ONCE = 8
 export const QUICK_RANGES = 16
 export const QUICK_RANGE_MS = 1_000
 
-/** How often a joiner repeats a request for a range or a snapshot after a reset. Resets occur when either side stalls for a few seconds. */
+/**
+ * How often a joiner repeats a request for a range or a snapshot after its stream was reset. Resets occur when either side stalls for a few
+ * seconds.
+ */
 export const RESET_RETRIES = 2
 
 /** Memory that one parameter takes in a peer: parameters, gradient, two moments, snapshots, a frozen copy and messages, 4 bytes each. */
@@ -109,5 +112,8 @@ export const REPLICA_OVERHEAD_BYTES = 1_048_576
 /** Milliseconds to wait for a busy source peer before trying another. Serving a small model takes less. */
 export const BUSY_PATIENCE_MS = 2_000
 
-/** How long the creator at a rendezvous may take from listening to having a run. In that time it starts and times its environments. */
+/**
+ * At a rendezvous (the address where the processes of a cluster job meet), how long the creator may take from listening to having a run. In
+ * that time it starts and times its environments.
+ */
 export const CREATING_MS = 300_000

@@ -98,8 +98,8 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
 type Context = Pick<Obtaining, 'settings' | 'ports' | 'folder' | 'signal' | 'warn'>
 
 /**
- * Whether to resume the stored run. At a rendezvous, the creator resumes it if it matches the command's settings. A joiner decides later,
- * from the run that it finds there.
+ * Whether to resume the stored run. At a rendezvous (the address where the processes of a cluster job meet), the creator resumes the run if
+ * it matches the command's settings. A joiner decides later, from the run that it finds at that address.
  */
 function isContinued({ manifestBytes }: Checkpoint, settings: PeerSettings): boolean {
   const { run, rendezvous, continues } = settings

@@ -1,4 +1,7 @@
-/** The serving side of download.ts, for any protocol: creates the offer for a body, and answers requests for its ranges. */
+/**
+ * The serving side of download.ts, for any protocol: creates the offer (size and digests) for the bytes to be downloaded, called the body,
+ * and answers requests for ranges of them.
+ */
 
 import type { Replica } from '../../ports/replica.ts'
 import type { Compute } from '../../ports/workers.ts'

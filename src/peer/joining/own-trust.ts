@@ -36,7 +36,7 @@ export async function rememberAccess(settings: PeerSettings, run: string, storag
 
 /**
  * Whether this peer may copy the replica of `peer`. `isNamed` is true if the user chose that peer to join through. Rejects if the peer's
- * credential is needed and it sends none.
+ * credential (its proof of the run's secret) is needed and it sends none.
  */
 export type MayGiveReplica = (peer: PeerId, isNamed: boolean, signal: AbortSignal) => Promise<boolean>
 

@@ -46,7 +46,8 @@ export async function programRun(manifestBytes: Uint8Array, manifest: ProgramMan
   const learner = await ports.workers.program?.(manifest.program)
   if (learner === undefined) throw noProgram(manifest.program.task)
   const first = await learner.snapshot()
-  // Use zeros as the initial parameters, so that all peers' sketches have the same origin and can be compared.
+  // Heartbeats summarise a peer's weights relative to the initial ones. Each loop starts with other weights, so all peers use zeros
+  // instead, which keeps the summaries comparable.
   return runOf(manifestBytes, manifest, null, learner, joined, { ...first, parameters: new Float32Array(first.parameters.length) })
 }
 

@@ -1,6 +1,6 @@
 /**
- * Checks whether an existing run matches this peer's settings for a new run. Peers that meet at a rendezvous are all started with such
- * settings.
+ * Checks whether an existing run matches this peer's settings for a new run. The processes of a cluster job are all started with such
+ * settings and meet at one address (a rendezvous), where one creates the run and the others join it.
  */
 
 import { hasRounds, pooling } from '../../cooperation/manifest.ts'

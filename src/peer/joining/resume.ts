@@ -1,7 +1,8 @@
 /**
  * Resumes the run in a data folder by loading its newest intact checkpoint into a learner. If a trusted peer has newer weights, they are
- * copied, so that a long-absent peer does not drag the swarm back. Everything else (steps, moments, normalisers, schedules) stays this
- * peer's own. A peer that cannot trust any other copies weights only from the peer that the user had it join through.
+ * copied, so that a long-absent peer does not drag the swarm back. The position in the schedules and that peer's normaliser statistics come
+ * with them, while this peer keeps its own step count and optimiser moments. A peer that cannot trust any other copies weights only from
+ * the peer that the user had it join through.
  *
  * Throws `no_checkpoint` or `bad_checkpoint` from the store, `cannot_join` if this machine can no longer run the manifest, and `state` if
  * the checkpoint does not fit the settings.
@@ -50,11 +51,11 @@ export async function resumeRun(
   })
   signal.throwIfAborted()
   await run.learner.restoreState(state)
-  // In a search, a peer keeps its own candidates, however far ahead other peers are.
+  // In a hyperparameter search, a peer keeps its own candidates, however far ahead other peers are.
   if ('search' in run.manifest) return { run, caughtUp: null }
   const given = 'join' in settings.run ? settings.run.join : link
   const { storage } = ports
-  // Launched hosts may have trained further and finished, so that no peer responds. Use the newest checkpoint fetched from them.
+  // The peers of `--hosts` may have trained further and finished, so that no peer responds. Use the newest checkpoint fetched from them.
   const fetched = (await leadingFetched(storage, facts, 'newest'))?.checkpoint
   if (fetched !== undefined) await run.learner.adopt(savedSnapshot(fetched.state, {}))
   const rule = replicaRule(run, ports, await grantedTrust(settings, run.id, storage), await knownSecret(settings.run, run.id, storage))

@@ -4,8 +4,8 @@ import type { PeerPorts } from '../run/run.ts'
 import { JOIN_ATTEMPTS, JOIN_RETRY_MS } from './limits.ts'
 
 /**
- * Calls `attempt` up to JOIN_ATTEMPTS times while the remote peer turns it away. Throws the last error, any other error immediately, or the reason
- * of `signal`.
+ * Calls `attempt` up to JOIN_ATTEMPTS times while the remote peer turns it away. Throws the last attempt's error, any other kind of error
+ * immediately, or the reason of `signal`.
  */
 export async function retryJoin<T>(attempt: () => Promise<T>, { clock, random, log }: PeerPorts, signal: AbortSignal): Promise<T> {
   for (let left = JOIN_ATTEMPTS - 1; ; left--) {

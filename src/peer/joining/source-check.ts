@@ -1,7 +1,7 @@
 /**
- * Checks whether a source peer's snapshot is close to the rest of the swarm. While it joins, a peer receives heartbeats with sketches of
- * their senders' replicas, which reveal a snapshot that is far from all of them. Only the latest heartbeat from each of at most
- * MAX_BEACONS_COMPARED senders is kept.
+ * Checks whether a source peer's snapshot is close to the rest of the swarm. While it joins, a peer receives heartbeats with sketches
+ * (small random projections) of their senders' replicas, which reveal a snapshot that is far from all of them. Only the latest heartbeat
+ * from each of at most MAX_BEACONS_COMPARED senders is kept.
  */
 import { isFarFrom, Sketcher } from '../../average/sketch.ts'
 import type { PeerEvent } from '../../observe/events.ts'
@@ -30,7 +30,7 @@ export class SourceCheck {
   readonly #bytes = new Map<PeerId, Uint8Array>()
   readonly sketcher: Sketcher
   readonly #initial: Float32Array
-  /** The replicas of a search are far apart on purpose. */
+  /** In a hyperparameter search the peers' weights are far apart on purpose, so they are not judged. */
   readonly #isSearch: boolean
 
   /** Subscribes to heartbeats, until the running peer replaces this subscription with its own. */

@@ -1,7 +1,7 @@
 /**
- * The source peer's side of /grapevine/state/1. It serves the manifest to any peer that asks, and a frozen copy of the replica, in ranges,
- * to each joiner. A copy is kept until its joiner finishes or disconnects, or for FROZEN_SNAPSHOT_MS after its last request. At most
- * MAX_DOWNLOADS_SERVED copies exist at once; further joiners get `busy`.
+ * The source peer's side of /grapevine/state/1. It serves the manifest to any peer that asks, and a fixed ("frozen") copy of its weights,
+ * in byte ranges, to each joiner. A copy is kept until its joiner finishes or disconnects, or for FROZEN_SNAPSHOT_MS after its last
+ * request. At most MAX_DOWNLOADS_SERVED copies exist at once; further joiners get `busy`.
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'
@@ -16,7 +16,7 @@ import { FROZEN_SNAPSHOT_MS, MAX_DOWNLOADS_SERVED } from './limits.ts'
 import { answerDownload, type Offered, refusal } from './offered.ts'
 
 interface StateServerOptions extends PeerContext {
-  /** This peer's current round number and frame count. */
+  /** This peer's current averaging round, and the number of snapshots that it has encoded for averaging. */
   readonly order: () => { readonly epoch: number; readonly sequence: number }
 }
 
@@ -60,7 +60,7 @@ export class StateServer {
     }
     switch (request.kind) {
       case 'manifest':
-        // The joiner builds its learner before it asks for the weights, and this peer may stop in the meantime.
+        // Send other peers' addresses now, because this peer may stop while the joiner builds its learner, before it asks for the weights.
         this.#introduce(peer, 'manifest')
         return this.#manifest(request.offset, request.length)
       case 'snapshot':

@@ -1,7 +1,7 @@
 /**
- * What a peer knows about each other peer (an "author" of messages): when it was last heard, its last heartbeat, its parameter frame that
- * is waiting to be averaged, and which of its messages were rejected.
- * Memory is bounded: the least recently heard peer is forgotten first, and the oldest waiting frame is dropped if there are too many.
+ * What a peer knows about each other peer (an "author" of messages): when it was last heard, its last heartbeat, its parameter frame
+ * (encoded weights) that is waiting to be averaged, and which of its messages were rejected. Memory is bounded: the least recently heard
+ * peer is forgotten first, and the oldest waiting frame is dropped if there are too many.
  */
 import type { PeerState } from '../../observe/events.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -18,7 +18,7 @@ export interface PendingFrame {
   readonly moments: Moments | null
   readonly normalisers: readonly Normaliser[]
   readonly version: number
-  /** The frame's round number, which also selects its coordinates. */
+  /** The frame's round number, which also selects its coordinates if the codec sends only some. */
   readonly epoch: number
   readonly bytes: number
   readonly receivedAtMs: number
@@ -36,7 +36,10 @@ export interface Author {
   /** Change `state` and `beacon` only through `Authors.change`. */
   readonly state: PeerState
   heardAtMs: number
-  /** The (incarnation, sequence) of the peer's last accepted frame. An honest peer never reuses such a pair. */
+  /**
+   * The number of the peer's last accepted frame: its incarnation, which rises at each restart, and a sequence number. An honest peer never
+   * reuses such a pair.
+   */
   frame: Order | null
   readonly beacon: Beacon | null
   /** Null until the peer's first heartbeat. */

@@ -84,8 +84,8 @@ export class Beacons {
 
   /**
    * Waits for one heartbeat period, and longer if more peers are discovered meanwhile. Otherwise a newcomer, which knows few peers, would
-   * send as often as in a small swarm. [RFC 3550, section 6.3.6] With `isCalm`, it also waits for slow rounds, because there is nothing new
-   * to report before they finish.
+   * send as often as in a small swarm. [RFC 3550, section 6.3.6] With `isCalm`, it also waits for a few averaging rounds, up to a limit,
+   * because there is nothing new to report before they finish.
    */
   async #pause(signal: AbortSignal): Promise<void> {
     const { clock, random, ownRounds } = this.#options
@@ -171,8 +171,9 @@ export class Beacons {
   }
 
   /**
-   * The estimated root mean square distance of the swarm's replicas from their mean, or null until another peer's sketch is known.
-   * `identical` lists the peers known to have this peer's parameters, whose sketches differ only because they are older.
+   * The estimated root mean square distance of the swarm's replicas from their mean, or null until another peer's sketch (the small random
+   * projection of its weights in each heartbeat) is known. `identical` lists the peers known to have this peer's parameters, whose sketches
+   * differ only because they are older.
    */
   consensusDistance(identical: readonly PeerId[] = []): number | null {
     const { authors, clock } = this.#options

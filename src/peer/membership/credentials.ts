@@ -1,6 +1,6 @@
 /**
- * Establishes trust between peers. Each publishes its credential (wire/credential.ts), and records in trusted.ts what the others'
- * credentials prove.
+ * Establishes trust between peers. Each publishes its credential (wire/credential.ts), which has its name and may prove that it knows the
+ * run's secret, and records in trusted.ts what the others' credentials prove.
  *
  * Credentials have their own gossip topic, which untrusted peers also forward and older versions do not subscribe to. A credential is
  * published with the first few heartbeats after a peer joins, and with every CREDENTIAL_EVERY_BEACONS-th heartbeat. A trusted newcomer's

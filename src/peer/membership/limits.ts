@@ -7,12 +7,15 @@
 export const MAX_AUTHORS = 4096
 
 /**
- * The sample size for the median that is taken over partners in every round. The median of 32 lies between the swarm's quartiles 99 % of
- * the time.
+ * In every averaging round, a peer aligns its round number with the median of at most this many other peers' numbers. The median of 32 lies
+ * between the swarm's quartiles 99 % of the time.
  */
 export const SAMPLED_PARTNERS = 32
 
-/** The most accepted frames waiting to be averaged. 64 frames of at most 1 MiB bound the memory that untrusted peers can make us hold. */
+/**
+ * The most accepted frames (other peers' encoded weights) waiting to be averaged. 64 frames of at most 1 MiB bound the memory that
+ * untrusted peers can make us hold.
+ */
 export const MAX_PENDING_FRAMES = 64
 
 /**
@@ -23,8 +26,9 @@ export const BEACON_PERIOD_MS = 2_000
 export const BEACON_PERIOD_PER_PEER_MS = 50
 
 /**
- * Replaces BEACON_PERIOD_PER_PEER_MS in runs with the partner rule `groups`, so that at most 10 heartbeats a second are received, as in a
- * swarm of 20. Such peers depend less on heartbeats, because they report missing partners to each other (missing.ts).
+ * Replaces BEACON_PERIOD_PER_PEER_MS in runs with the partner rule `groups`, which is meant for large swarms, so that at most 10 heartbeats
+ * a second are received, as in a swarm of 20. Such peers depend less on heartbeats, because they report missing partners to each other
+ * (missing.ts).
  */
 export const CALM_BEACON_PERIOD_PER_PEER_MS = 100
 
@@ -73,7 +77,7 @@ export const SILENT_AFTER_PERIODS = 3
  */
 export const MAX_EPOCH = 4_294_967_296
 
-/** Digest and sketch in beacons are refreshed at most this often. */
+/** A heartbeat has a digest and a sketch (a small random projection) of the sender's weights. They are refreshed at most this often. */
 export const SKETCH_PERIOD_MS = 2_000
 
 /**
@@ -88,7 +92,9 @@ export const RECENT_MIX_MS = 30_000
 /** Milliseconds for dialling a peer. A refusal, a different network or a different version shows within this time. */
 export const DIAL_TIMEOUT_MS = 5_000
 
-/** Milliseconds for one direct request. A range is at most 65,000 bytes, which takes 1 s even at 64 KiB/s. */
+/**
+ * Milliseconds for one direct request. A download is requested in ranges of at most 65,000 bytes, each of which takes 1 s even at 64 KiB/s.
+ */
 export const REQUEST_TIMEOUT_MS = 5_000
 
 /** A peer warns its user after it has had only relayed connections for this long. By then a direct connection is unlikely to succeed. */
@@ -119,7 +125,10 @@ export const RELAYED_TURN_MS = 15_000
 /** The most announced addresses that are used per peer. */
 export const MAX_ADDRESSES_PER_AUTHOR = 8
 
-/** A peer is muted when its trust score falls below this, which takes three consecutive messages that no honest peer would send. */
+/**
+ * A peer is muted (its weights and experience are ignored) when its trust score falls below this, which takes three consecutive messages
+ * that no honest peer would send.
+ */
 export const MUTE_BELOW = 0.2
 
 /** A muted peer is unmuted when its trust score recovers to this, eight minutes after the third offence. */
@@ -136,7 +145,8 @@ export const DEFAULT_PENALTY = 0.5
  * - `rate_limited`: excess messages are dropped anyway, so only a flood mutes the sender.
  * - `rate_limited_total`, `quota`: exceeding a shared limit is no single peer's fault.
  * - `far`: a peer that stays far from all others (average/limits.ts) is dishonest or has diverged, and is muted immediately.
- * - `far_donor`: a source peer may only seem far because the heartbeats are old.
+ * - `far_donor`: weights downloaded from a peer may only seem far from the swarm's, because the heartbeats that they are compared with are
+ *   old.
  * - `implausible_experience`: implausible rewards may be a real discovery.
  * - `stale_beacon`, `stale_version`: two messages with the same number may come from a restored backup rather than an attack.
  */
@@ -160,8 +170,8 @@ export const TOTAL_BEACON_RATE = { perSecond: 50, burst: 1_200 }
 export const HOLDING_PERIOD_MS = 200
 
 /**
- * The number of heartbeats with which a credential is published after a peer joins. The first may go out before gossip has a path to that
- * peer, and another may be lost.
+ * The number of heartbeats with which a credential (a peer's name and proof of the run's secret) is published after a peer joins. The first
+ * may go out before gossip has a path to that peer, and another may be lost.
  */
 export const CREDENTIAL_REPEATS = 3
 

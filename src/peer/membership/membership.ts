@@ -35,8 +35,8 @@ export class Membership {
   readonly #relayed: Relayed
   readonly #credentials: Credentials | null
   /**
-   * Handles missing-peer notices in runs with the partner rule `groups`, which is meant for large swarms. Null in other runs, whose older
-   * peers would not understand the notices.
+   * Handles missing-peer notices in runs with the partner rule `groups`, which is meant for large swarms. Null in other runs, where peers
+   * of older versions may take part and would not understand the notices.
    */
   readonly #missing: Missing | null
   /** New neighbours that are about to be sent a heartbeat. */
@@ -125,7 +125,7 @@ export class Membership {
     return this.#relayed.isAlone
   }
 
-  /** The consensus distance estimated from heartbeats, or null while it is unknown. */
+  /** How far the peers' weights are from their mean, as estimated from heartbeats, or null while it is unknown. */
   consensusDistance(identical?: readonly PeerId[]): number | null {
     return this.#beacons.consensusDistance(identical)
   }

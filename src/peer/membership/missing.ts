@@ -33,7 +33,10 @@ export class Missing {
   readonly #own = new Gcra({ perSecond: BEACON_RATE_PER_SECOND, burst: OWN_BEACON_BURST })
   readonly #perWitness = new KeyedGcra({ perSecond: BEACON_RATE_PER_SECOND, burst: BEACON_BURST }, MAX_AUTHORS)
   readonly #total = new Gcra(TOTAL_BEACON_RATE)
-  /** For each reported peer: its incarnation, and the peers that have reported it since it was last heard. */
+  /**
+   * For each reported peer: its incarnation (a number that rises at each restart), and the peers that have reported it since it was last
+   * heard.
+   */
   readonly #witnesses = new Map<PeerId, { readonly incarnation: number; readonly ids: Set<PeerId> }>()
   /** The peers that were reported missing but then responded, with the time and their incarnation then. */
   readonly #excused = new Map<PeerId, { readonly atMs: number; readonly incarnation: number }>()

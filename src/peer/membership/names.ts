@@ -2,8 +2,8 @@
 import type { PeerId } from '../../ports/network.ts'
 
 /**
- * How many characters of its id are appended to a name that several peers share. With a hundred such peers, two collide in one swarm in
- * 2,000.
+ * How many characters of its id are appended to a name that several peers share. If a hundred peers share a name, the chance that two also
+ * get the same suffix is about 1 in 2,000.
  */
 const ID_CHARACTERS = 4
 

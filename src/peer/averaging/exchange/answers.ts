@@ -1,6 +1,7 @@
 /**
  * The responder's side of pairwise exchanges. It accepts a proposal if no other exchange is in progress, and queues a `patient` proposal
- * until its round comes. It applies its half on `commit`, and answers later queries about the result.
+ * (one from the partner that the partner rule assigns for a round) until that round comes. On `commit` it moves its weights by its half of
+ * the difference between the two peers, and answers later queries about the result.
  */
 import type { PeerId } from '../../../ports/network.ts'
 import { within } from '../../../util/deadline.ts'
@@ -139,7 +140,8 @@ export class Answers {
     outcomes.dropBefore(peer, id.incarnation)
     const exchange = slots.begin({ role: 'responder', partner: peer, id, draw, paired: patient, aside })
     exchange.cancelExpiry = context.clock.after(exchangeTimeoutMs(frameBytes), () => slots.end(exchange))
-    // If our own proposal is replaced by this one, its frame can be reused, because no difference has been applied since.
+    // If our own proposal is replaced by this one, the encoded snapshot that we made for it can be reused, because no difference has been
+    // applied since.
     exchange.making = (before?.draw === draw ? before.making : null) ?? context.ownFrame(draw)
     const ready = exchange.making.then((own) => {
       exchange.own = own

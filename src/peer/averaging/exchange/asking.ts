@@ -1,6 +1,6 @@
 /**
- * Sends the requests of the exchange protocol. A request is repeated while the response is `wait`, and a large frame is fetched in ranges,
- * a few at a time. A partner that is known only through gossip is dialled when it is needed.
+ * Sends the requests with which two peers exchange their weights. A request is repeated while the response is `wait`, and a large frame
+ * (the encoded weights) is fetched in ranges, a few at a time. A partner that is known only through gossip is dialled when it is needed.
  */
 import type { Clock } from '../../../ports/clock.ts'
 import type { Network, PeerId } from '../../../ports/network.ts'

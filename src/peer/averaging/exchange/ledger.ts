@@ -1,5 +1,6 @@
 /**
- * A record of pairwise exchanges that were left unsettled. The responder applies its half first, and the initiator applies its own on
+ * In a pairwise exchange, two peers each move by half the difference between their weights. This is the record of the exchanges that were
+ * left unsettled, meaning that perhaps only one side moved. The responder applies its half first, and the initiator applies its own on
  * learning of that. The swarm's mean therefore drifts by exactly the halves that a responder applied and its initiator never did. The
  * ledgers of all peers together account for that drift.
  */
@@ -7,7 +8,9 @@ import type { PeerId } from '../../../ports/network.ts'
 import { MAX_LEDGER_ENTRIES } from './limits.ts'
 
 export interface LedgerEntry {
-  /** A swarm-wide id of the exchange: the initiator's id, its incarnation, and the exchange's number. */
+  /**
+   * A swarm-wide id of the exchange: the initiator's id, its incarnation (a number that rises at each restart), and the exchange's number.
+   */
   readonly exchange: string
   readonly partner: PeerId
   readonly role: 'initiator' | 'responder'

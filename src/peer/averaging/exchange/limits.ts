@@ -1,4 +1,7 @@
-/** Limits of pairwise exchanges and push-sum messages, each with its unit and the reason for its value. */
+/**
+ * Limits of pairwise exchanges and push-sum messages, each with its unit and the reason for its value. In an exchange, two peers swap their
+ * encoded weights ("frames") and each moves by half the difference. It is "settled" once both are known to have done so.
+ */
 
 /**
  * An exchange may take 10 s, plus 2 s per MiB of frame size (both frames at 1 MiB/s). A slower one is abandoned, so that other peers get
@@ -13,21 +16,21 @@ export const EXCHANGE_BYTES_PER_SECOND = 1_048_576
  */
 export const FRAME_BYTES_PER_WORK_SECOND = 8_388_608
 
-/** The number of ranges of a frame that are requested at once, so that the next ones are in flight while one is being read. */
+/** The number of byte ranges of a frame that are requested at once, so that the next ones are in flight while one is being read. */
 export const RANGES_AT_ONCE = 4
 
 /** How many times over a partner may request a frame's bytes: once, and once more to replace losses. */
 export const MAX_PULLS = 2
 
 /**
- * Milliseconds to wait for the partner that the rule assigns, in addition to the transfer time. This covers several rounds of a
- * synchronised swarm, and limits the delay that a slow partner causes.
+ * Milliseconds to wait for the partner that the partner rule assigns for a round, in addition to the transfer time. This covers several
+ * rounds of a synchronised swarm, and limits the delay that a slow partner causes.
  */
 export const PAIR_BASE_MS = 1_000
 
 /**
- * The most rounds by which a partner may lag and still be waited for. With `exponential`, n peers that start together can be log2 n rounds
- * apart, which is 8 for 256 peers.
+ * The most rounds by which a partner may lag and still be waited for. With the partner rule `exponential`, n peers that start together can
+ * be log2 n rounds apart, which is 8 for 256 peers.
  */
 export const MAX_ROUNDS_WAITED = 8
 

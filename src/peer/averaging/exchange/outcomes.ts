@@ -1,7 +1,8 @@
 /**
- * The responder's log of committed exchanges. It keeps each agreed clip factor until the initiator confirms that the exchange is settled.
- * Beyond MAX_OUTCOMES, the oldest entry moves to the ledger. The responder can then no longer be sure about that initiator's exchanges up
- * to that one.
+ * The log of the pairwise exchanges in which this peer, as responder, has applied its half of the difference. An initiator whose reply was
+ * lost asks again, so the agreed clip factor is kept until the initiator confirms that it has applied its own half. Beyond MAX_OUTCOMES,
+ * the oldest entry moves to the ledger of unsettled exchanges (ledger.ts). For that initiator's exchanges up to that one, a missing entry
+ * then no longer proves that nothing was applied.
  */
 import type { PeerId } from '../../../ports/network.ts'
 import type { ExchangeId } from '../../../wire/exchange.ts'

@@ -1,7 +1,7 @@
 /**
- * Tracks the exchange in progress, in either direction, and the proposals that wait for it to end. When it ends, the first waiting proposal
- * whose round has come goes next. A second slot holds an exchange with a slow partner (answer-times.ts), which mostly waits for the
- * network. There are never two exchanges with the same partner.
+ * Tracks the pairwise exchange of weights that is in progress, whichever side proposed it, and the proposals that wait for it to end. When
+ * it ends, the first waiting proposal whose round has come goes next. A second slot holds an exchange with a slow partner
+ * (answer-times.ts), which mostly waits for the network. There are never two exchanges with the same partner.
  */
 import type { Clock } from '../../../ports/clock.ts'
 import type { PeerId } from '../../../ports/network.ts'

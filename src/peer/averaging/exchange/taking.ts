@@ -1,4 +1,7 @@
-/** Handles the partner's frame in a pairwise exchange: fetches it, validates it, computes the difference, and applies half of that. */
+/**
+ * Handles the partner's frame (its encoded weights) in a pairwise exchange: fetches it, validates it, computes the difference, and applies
+ * half of that.
+ */
 import { scalePass } from '../../../average/threaded-passes.ts'
 import type { PeerId } from '../../../ports/network.ts'
 import type { Moments } from '../../../ports/replica.ts'
@@ -26,7 +29,7 @@ export interface Offered {
   /** The first range of the frame. */
   readonly head: Uint8Array
   readonly frameBytes: number
-  /** Selects the coordinates that both frames contain. */
+  /** The round number. If the codec sends only some coordinates, it selects those that both frames contain. */
   readonly draw: number
 }
 

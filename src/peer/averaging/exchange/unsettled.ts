@@ -1,6 +1,7 @@
 /**
- * The initiator's follow-up work after a commit. If the reply to a commit was lost, the initiator asks again at growing intervals, until it
- * learns the result or the responder restarts. Once it has applied its half, it tells the responder that the result can be forgotten.
+ * The initiator's follow-up work in a pairwise exchange, after `commit` has told the responder to apply its half of the difference between
+ * their weights. If the reply to a commit was lost, the initiator asks again at growing intervals, until it learns the result or the
+ * responder restarts. Once it has applied its half, it tells the responder that the result can be forgotten.
  */
 import type { PeerId } from '../../../ports/network.ts'
 import type { ExchangeId } from '../../../wire/exchange.ts'
@@ -22,7 +23,7 @@ import { exchangeName } from './outcomes.ts'
 export interface Committed {
   readonly partner: PeerId
   readonly id: ExchangeId
-  /** The partner's incarnation when it accepted the exchange. */
+  /** The partner's incarnation (a number that rises at each restart) when it accepted the exchange. */
   readonly incarnation: number
   /** The clip factor that this peer asked for. */
   readonly factor: number
@@ -175,8 +176,8 @@ export class Unsettled {
       try {
         await ask(this.#options, partner, { kind: 'settled', settled })
       } catch {
-        // A lost confirmation is harmless, because the responder's log drops old entries by itself. Only a simulation retries, to keep
-        // exact accounts.
+        // A lost confirmation is harmless, because the responder's log drops old entries by itself. Only a simulation retries, because it
+        // checks the ledgers against the drift of the swarm's mean.
         if (ledger.keepsDeltas) continue
       }
       this.told(partner, settled)

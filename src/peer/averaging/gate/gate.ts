@@ -1,13 +1,14 @@
 /**
- * Validates received parameter snapshots. Nothing is averaged unless it passes here, and snapshots are rejected nowhere else. Data sent
- * alongside one, such as a push-sum weight, is checked where it is read. The checks run in this order:
+ * Validates received parameter snapshots, which arrive encoded as "frames". Nothing is averaged unless it passes here, and snapshots are
+ * rejected nowhere else. Data sent alongside one, such as a push-sum weight, is checked where it is read. The checks run in this order:
  *
  * 1. Before the frame is read. A gossiped frame must not be this peer's own, and its sender must not be muted (trust.ts) or over its rate
  *    limit (quota.ts). For a frame that is fetched by request, only the announced length is checked, before the download.
  * 2. Without reading the payload: the frame must decode, and its author must be the authenticated sender. Its run, codec, element count and
  *    byte length must match the manifest.
  * 3. With one pass over the payload: the digest must match, the normalisers must have the run's sizes, and all values and moments must be
- *    valid. Its (incarnation, sequence) must be newer than the sender's last accepted one, and its norm at most MAX_NORM_RATIO times ours.
+ *    valid. It must be newer than the sender's last accepted frame, by incarnation (which rises at each restart) and then by sequence
+ *    number, and its norm at most MAX_NORM_RATIO times ours.
  * 4. A valid frame is still not averaged if its sender has since left, if too many senders share its IP address (quota.ts), or if it
  *    contains other coordinates than the frame that it is compared with.
  *
@@ -47,7 +48,10 @@ export interface VerifyOptions {
   readonly anyOrder?: boolean
   /** If given, the result is the difference from these parameters [n]. */
   readonly mine?: Float32Array
-  /** The draw that the frame must have, so that it contains the same coordinates as `mine`. If absent, any draw is accepted. */
+  /**
+   * The round number that the frame must have. If the codec sends only some coordinates, that number selects them, and they must be those
+   * of `mine`. If absent, any round is accepted.
+   */
   readonly draw?: number
 }
 

@@ -1,4 +1,4 @@
-/** Limits on snapshots that others send: each with its unit and the reason for its value. */
+/** Limits on the parameter snapshots ("frames") that other peers send, each with its unit and the reason for its value. */
 
 /**
  * A frame is rejected if its norm exceeds this multiple of our own parameters' norm. Honest replicas of one run never differ by a factor of
@@ -24,7 +24,7 @@ export const FLOOD_BYTE_RATE = { perSecond: 16_777_216, burst: 33_554_432 }
 export const MAX_AUTHORS_PER_ADDRESS = 4
 export const MAX_AUTHORS_PER_SUBNET = 8
 
-/** Milliseconds after its last accepted snapshot at which a sender loses its slot in the quota. */
+/** Milliseconds after its last accepted snapshot at which a sender no longer counts towards the limits per address and subnet. */
 export const QUOTA_MEMORY_MS = 60_000
 
 /**

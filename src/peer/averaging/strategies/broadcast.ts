@@ -6,10 +6,10 @@
  * are evenly spaced, `mine` is this peer's snapshot as of the moment when theirs arrived (average/forward.ts). Each snapshot is used once.
  * With the partner rule `ring` or a graph, only the neighbours' snapshots are used.
  *
- * Peers that are not in lock step receive snapshots at any time, so they average MIXES_PER_ROUND times per round, and k counts the senders
- * of the whole round. A sender that publishes constantly is included in only every third of these steps. The less a snapshot waits, the
- * closer replicas stay: for random walks, the squared distance is 1.6 times that of lock step with one step per round, 1.2 times with two,
- * and the same with four.
+ * Unless a simulation makes all peers average at the same instant (lock step), peers receive snapshots at any time, so they average
+ * MIXES_PER_ROUND times per round, and k counts the senders of the whole round. A sender that publishes constantly is included in only
+ * every third of these steps. The less a snapshot waits, the closer replicas stay: for random walks, the squared distance is 1.6 times that
+ * of lock step with one step per round, 1.2 times with two, and the same with four.
  */
 import { robustDelta } from '../../../average/combine.ts'
 import { squaredDistance } from '../../../average/distance.ts'
@@ -47,7 +47,8 @@ export const broadcast: Strategy = {
     const waits =
       (robust !== 'clip' && robust !== 'none') || !isPlainAveraging(run.manifest.averaging.outer ?? NO_OUTER_STEP) || run.manifest.program
     const mixesPerRound = waits ? 1 : MIXES_PER_ROUND
-    // If the codec sends only some coordinates, each is averaged too rarely for the drift within one round to matter.
+    // If the codec sends only some coordinates, each is averaged so rarely that the drift within one round does not matter, and snapshots
+    // are not extrapolated.
     const whole = codec.coordinates(run.parameterCount) === null
     network.subscribe(topic, context.frameBytes, (author, bytes) => receive(context, author, bytes))
 

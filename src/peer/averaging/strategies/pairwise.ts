@@ -1,7 +1,7 @@
 /**
  * The `pairwise` strategy. Once per round, a peer proposes an exchange to the partner that the partner rule assigns; either both apply half
  * the difference, or neither does. If the partner is busy or absent, random others are tried. The same happens if it is slow, while the
- * exchange with it continues in the background. Once all exchanges are settled, the swarm's mean is exactly preserved.
+ * exchange with it continues in the background. An exchange that both sides have applied preserves the swarm's mean exactly.
  */
 import { GRAPH_RULE, graphNamed, graphNeighbours } from '../../../average/partners/graph.ts'
 import { PAIR_RULES, randomPartner } from '../../../average/partners.ts'
@@ -39,7 +39,8 @@ async function propose(context: StrategyContext, exchanges: Exchanges, lockStep:
   const { network, random } = context
   const choice = context.partner()
   if (choice === null) return
-  // A pair needs only one exchange per round. The peer that reaches the round first proposes it, or in lock step the one with the lower id.
+  // A pair needs only one exchange per round. The peer that reaches the round first proposes it, or, if a simulation starts all peers'
+  // rounds at once (lock step), the one with the lower id.
   if (choice.mutual && (lockStep ? choice.id < network.id : exchanges.turns.hasAnswered(choice.id, context.epoch()))) return
   const tried = new Set<PeerId>()
   for (let next: PeerId | null = choice.id; next !== null && tried.size <= FALLBACK_PARTNERS; ) {

@@ -1,4 +1,7 @@
-/** One peer's view of its push-sum weight. Simulations use it to check that no weight is lost. */
+/**
+ * In push-sum averaging (push-sum.ts), each peer holds a scalar weight and sends half of it along with its parameters. These types show
+ * where one peer's weight is. Simulations use them to check that no weight is lost.
+ */
 
 /** A push-sum message: half of the sender's weight, and its parameters. */
 export interface Push {

@@ -1,6 +1,7 @@
 /**
  * The interface of an averaging strategy: what one peer does in each round. Other files decide when a round starts (rounds.ts), which
- * frames are valid (gate/gate.ts), and how far untrusted peers' snapshots may move this peer (clip.ts).
+ * frames (encoded snapshots of a peer's weights) are valid (gate/gate.ts), and how far untrusted peers' snapshots may move this peer
+ * (clip.ts).
  *
  *   const strategy = {
  *     name: 'mine',
@@ -38,13 +39,13 @@ export interface RunningStrategy {
    */
   takeIn?(): Promise<void>
   counters(): Readonly<Record<string, number>>
-  /** The pairwise exchanges that are not yet settled, or never were. */
+  /** The pairwise exchanges for which it is not known that both peers applied their half of the difference. */
   ledger?(): readonly LedgerEntry[]
   /** The state of this peer's push-sum weight. */
   mass?(): Mass
 }
 
-/** Options for a round that a caller drives in lock step. Otherwise both are absent. */
+/** Options for a round in lock step, where a caller such as a simulation starts the peers' rounds itself. Otherwise both are absent. */
 export interface RoundOptions {
   /** The only peer to average with; the partner rule's choice when absent. */
   readonly partner?: PeerId
@@ -64,7 +65,7 @@ type SharedWithStrategies =
 export interface StrategyContext extends Pick<FrameContext, SharedWithStrategies> {
   /** The manifest's partner rule, or the peer id that it gives instead. */
   readonly rule: string
-  /** Set in simulations, which compare the deltas of never-settled exchanges with the drift of the swarm's mean. */
+  /** Set in simulations, which compare the deltas that only one side of an exchange applied with the drift of the swarm's mean. */
   readonly keepDeltas: boolean
   readonly clip: Clip
   readonly robust: RobustRule
