@@ -8,11 +8,11 @@
  *
  * Pass observations as the environment returns them (Float32Array, row-major); the policy normalises and stacks them as in training. A
  * discrete action is a number, and a continuous action is a new Float32Array. A composite action is also a Float32Array, with its discrete
- * values first. With `act(observation, { actionMask })`, masked actions are never chosen. A policy that was trained with `trialEpisodes`
- * also takes `{ reward, episodeStart }`.
+ * values first. With `act(observation, { actionMask })`, masked actions are never chosen. A meta-learning policy, which was trained with
+ * `trialEpisodes` to adapt over several episodes, also takes `{ reward, episodeStart }`.
  *
  * Errors are GrapevineErrors. Loading throws `bad_policy`, `bad_network` or `policy_unreachable`, and `act` throws `shape`, `observation`,
- * `seed`, `action_mask` or `reward`.
+ * `seed` or `reward`.
  */
 import { layout } from './engines/layout/layout.ts'
 import { type Policy, policyOf } from './policies/trained-policy.ts'

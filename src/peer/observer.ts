@@ -1,9 +1,9 @@
 /**
- * Follows a run without training, whatever its strategy. Every OBSERVE_PERIOD_MS, the observer copies the snapshot of a random training
- * peer, as a joiner does: it downloads and verifies the snapshot, and compares it with the other peers' heartbeats. It never sends
- * parameters, so it affects no other replica, and costs other peers only an occasional download. Its heartbeats mark it as an observer, so
- * that others do not average with it.
- * A failed download is counted, and the next peer is tried. If no peer can serve a snapshot, the observer keeps its current replica.
+ * Follows a run without training, whatever its averaging strategy. Every OBSERVE_PERIOD_MS, the observer copies the snapshot of a random
+ * training peer, as a joiner does: it downloads and verifies the snapshot, and compares it with the summaries of their parameters that the
+ * other peers send in their heartbeats. It never sends parameters, so it affects no other replica, and costs other peers only an occasional
+ * download. Its heartbeats mark it as an observer, so that others do not average with it. A failed download is counted, and the next peer
+ * is tried. If no peer can serve a snapshot, the observer keeps its current replica.
  */
 
 import { Sketcher } from '../average/sketch.ts'
@@ -74,7 +74,7 @@ export class Observer {
       .map(({ author }) => author)
   }
 
-  /** Returns whether the peer's snapshot was adopted. One that is far from the swarm is not. */
+  /** Returns whether the peer's snapshot was adopted. A snapshot whose parameters are far from those of the other peers is refused. */
   async #take(author: Author, signal: AbortSignal): Promise<boolean> {
     const { run, clock, authors, snapshots } = this.#context
     const offer = await requestOffer(this.#context, author.id, maxBodyBytes(run), signal)

@@ -54,9 +54,12 @@ export interface EvaluationChoice {
   readonly everySteps: number | null
   /** The learner's settings. */
   readonly settings: LearnerSettings
-  /** The share of the run's time for evaluations and baselines that the peer schedules. If absent, it schedules none. */
+  /**
+   * The share of the run's time that the peer may spend on evaluations and baselines which it schedules itself. If absent, it schedules
+   * none.
+   */
   readonly timeShare?: number
-  /** Whether random and constant actions may be played. */
+  /** Whether the baselines may be evaluated: policies that take random or constant actions, to compare the trained policy with. */
   readonly playsBaselines?: boolean
 }
 
@@ -66,8 +69,8 @@ export interface PeerOptions {
   /** Whether this peer may average gradients. The default is true. */
   readonly averageGradients?: boolean | undefined
   /**
-   * The number of peers above which `broadcast` rounds get proportionally longer, unless the manifest gives its own. If neither does,
-   * rounds never get longer.
+   * The number of peers above which the averaging rounds of the strategy `broadcast` get proportionally longer, unless the manifest gives
+   * its own. If neither does, rounds never get longer.
    */
   readonly stretch?: number
   /** Addresses to keep trying: those given to `join` and those stored earlier. */
@@ -86,8 +89,8 @@ export interface PeerOptions {
   /** If absent, there is no evaluation. */
   readonly evaluation?: EvaluationChoice | null
   /**
-   * With `own` (the default), the peer schedules its rounds itself. With `driven`, a round happens only when `round` is called, for lock
-   * step.
+   * With `own` (the default), the peer schedules its rounds itself. With `driven`, a round happens only when `round` is called, so that the
+   * simulator can run all peers in lock step.
    */
   readonly pace?: 'own' | 'driven'
   /**
@@ -95,7 +98,10 @@ export interface PeerOptions {
    * be alive.
    */
   readonly view?: () => readonly PeerId[]
-  /** Keeps the deltas of exchanges that never settle, so that `ledger` can be compared with the drift. */
+  /**
+   * Keeps the parameter changes of pairwise exchanges that only one side applied. Such exchanges shift the swarm's mean parameters, and the
+   * kept changes let a caller check that `ledger` accounts for that shift.
+   */
   readonly keepDeltas?: boolean
   /** If true, the peer only copies other peers' snapshots, and neither trains nor averages. */
   readonly observing?: boolean
@@ -243,7 +249,10 @@ export class Peer {
     await this.#training.begin()
   }
 
-  /** Handles the heartbeats received while joining. Weights that were copied before any arrived are compared with the swarm's later. */
+  /**
+   * Handles the heartbeats received while joining. If the weights were copied before any heartbeat arrived, they could not be compared with
+   * the other peers' weights, so this arranges for that check to happen later.
+   */
   #arrive(): void {
     const { adopted, emit } = this.#options
     if (adopted == null) return
@@ -282,7 +291,10 @@ export class Peer {
     await this.evaluations?.settled()
   }
 
-  /** Resolves once the run has reached a plateau and annealed its schedules. Rejects if the peer stops first. */
+  /**
+   * Resolves once the run has reached a plateau (its evaluations have stopped rising), and its schedules have then been run quickly to
+   * their ends. Rejects if the peer stops first.
+   */
   plateau(): Promise<void> {
     return untilPlateau(this.#context, this.evaluations)
   }
@@ -320,12 +332,15 @@ export class Peer {
     )
   }
 
-  /** The pairwise exchanges that are not yet settled, or never were. Empty if the strategy makes no exchanges. */
+  /**
+   * The pairwise exchanges that are not yet known to have been applied by both sides, or never were. Empty if the strategy makes no
+   * exchanges.
+   */
   ledger(): readonly LedgerEntry[] {
     return this.#averaging.ledger()
   }
 
-  /** The state of this peer's push-sum weight, or null with other strategies. */
+  /** The state of the weight that this peer holds in push-sum averaging, or null with other strategies. */
   mass(): Mass | null {
     return this.#averaging.mass()
   }

@@ -55,8 +55,8 @@ export class Stats {
     const { learner, authors, clock } = this.#options
     const { steps, totalSteps = 0 } = learner.progress()
     const heard = swarmTotals({ steps, stepsPerSecond: this.stepsPerSecond }, authors, clock.now())
-    // `totalSteps`, which ends the run, can be higher. It includes peers that left before a resume, and steps that a crashed peer's own
-    // counter lost.
+    // The learner's `totalSteps`, which it counts to end the run at a step budget, can be higher than the sum from heartbeats. That count
+    // includes peers that left before this one resumed, and steps that a peer reported but then lost in a crash.
     return { ...heard, steps: Math.max(heard.steps, totalSteps) }
   }
 

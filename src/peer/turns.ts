@@ -1,6 +1,7 @@
 /**
- * Gradient averaging and rounds with a common start both need to control the learner's pace. Only one of them controls it at a time, and
- * parameter averaging is applied between their iterations.
+ * Two ways of cooperating need to control when the learner trains: gradient averaging, and rounds with a common start (in which all peers
+ * train from the same parameters and then combine their changes). Only one of them has control at a time, and parameter averaging is
+ * applied between their iterations.
  */
 import type { PeerId } from '../ports/network.ts'
 import type { Beside } from './averaging/beside.ts'
@@ -50,7 +51,7 @@ export class Turns implements Beside {
     return this.#inTurn(async () => (this.holder === null ? add() : this.holder.absorb(delta)))
   }
 
-  /** Adds to the squared distance that this peer's own updates have covered. */
+  /** Adds to the squared distance by which this peer's own updates have moved its parameters. */
   moved(squares: number): void {
     this.#ownSquares += squares
   }

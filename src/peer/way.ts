@@ -1,6 +1,6 @@
 /**
- * The lifecycle of a way of cooperating. A peer calls `start`, `run` and `arrive` in this order, and stops the way by aborting its
- * context's signal.
+ * The lifecycle of a way of cooperating with other peers, such as parameter averaging, gradient averaging or shared experience. A peer
+ * calls `start`, `run` and `arrive` in this order, and stops the way by aborting its context's signal.
  */
 
 import type { Facts } from '../cooperation/types.ts'

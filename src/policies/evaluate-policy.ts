@@ -24,7 +24,10 @@ export interface PolicyPlay extends EvaluationOptions {
 }
 
 export interface PlayedPolicy extends PolicyFile {
-  /** The time limit of training in steps. Set if that limit is still applied although the environment differs from that of training. */
+  /**
+   * The episode time limit (in steps) that was used in training. Set if that limit is still applied although the environment differs from
+   * that of training.
+   */
   readonly keptLimit?: number
 }
 

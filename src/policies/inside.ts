@@ -90,7 +90,10 @@ export function gaussianIn({ facts: { action }, output }: Seen): MeanAndStd {
   return { mean, std }
 }
 
-/** The critic's value, in the units of the environment's rewards. Throws `usage` if the policy file lacks the critics or the scale. */
+/**
+ * The critic's value, in the units of the environment's rewards. Throws `usage` if the policy file lacks SAC's critics, or the factor by
+ * which rewards were scaled in training.
+ */
 export function valueIn(seen: Seen): number {
   const q = learnedQ(seen)
   return inRewardUnits(seen, q === null ? (seen.output('value')?.[0] ?? softValue(seen)) : largest(q))
@@ -131,7 +134,8 @@ function inRewardUnits({ facts: { rewardScale, valueOffset, wrappers }, observat
       'local',
       "This policy's file is of an earlier version, without the scale of its values; export it again.",
     )
-  // A forbidden action must keep its infinite Q value. The scale is 0 until returns have varied, and would turn that value into NaN.
+  // A forbidden action must keep its infinite Q value. The reward scale is 0 until returns have varied in training, and multiplying by it
+  // would turn that value into NaN.
   if (!Number.isFinite(learned)) return learned
   return learned * (rewardScale ?? 1) + (valueOffset ? offsetAt(valueOffset, observation) : 0)
 }

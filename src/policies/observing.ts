@@ -20,7 +20,10 @@ export function choicesIn(action: PolicyFacts['action']): readonly number[] {
   return action.kind === 'discrete' ? [action.n] : action.kind === 'composite' ? action.choices : []
 }
 
-/** The number of floats that the first stage takes: the observation plus, in a trial, the last action, reward and episode flag. */
+/**
+ * The number of floats that the first stage takes: the observation plus, for a policy trained in meta-learning trials (several episodes of
+ * one task), the last action, its reward, and a flag for the end of an episode.
+ */
 export function observedWidth({ observationShape, trialEpisodes, action }: PolicyFacts): number {
   const feedback = choicesIn(action).reduce((sum, n) => sum + n, OUTCOME_SIZE + (action.kind === 'discrete' ? 0 : action.size))
   return product(observationShape) + (trialEpisodes === undefined ? 0 : feedback)

@@ -55,8 +55,10 @@ export function* playPictures(
     let ended: PlayedEpisode | null = null
     // A vector environment resets within the step that ends an episode, so the frame is rendered inside that step, before the reset.
     const filmed = afterEachStep(single, () => (picture = single.render!()))
-    // Without a mask in `info`, all discrete actions are allowed. Except in meta-learning trials, the vector has the interface for
-    // several agents, which reports the end of a whole game. So losing a life in Atari does not end the episode, as in evaluation.
+    // Any environment with discrete actions is treated as masked; if its `info` has no mask, all actions are allowed. The last argument
+    // gives the vector the multi-agent interface, which reports the end of a whole game. Losing a life in Atari then does not end the
+    // recording, just as it does not end an evaluation episode. Meta-learning trials (several episodes of one task) do not use that
+    // interface.
     const episodes = vectorOfSingles([filmed], () => choicesOf(single.actionSpace) > 0, !hasTrials(options))
     const vector = inTrials(episodes, id, options)
     runner = new EpisodeRunner(playedVector(policy.facts, vector, opponent), network, engine, (_, episodeReturn, steps) => {

@@ -1,8 +1,8 @@
 /**
  * Plays a policy for a viewer, one step at a time. The player has its own environment and random stream, and frozen normalisers, so
  * training is not affected. Actions are sampled as in training; value-based policies act greedily. With several agents, the reported
- * network outputs are the first agent's, and the return is the mean over the agents. In a game the policy plays the fixed opponent. This
- * module handles neither timing nor messages.
+ * network outputs are the first agent's, and the return is the mean over the agents. In a two-player game, the policy plays against the
+ * run's evaluation opponent. This module handles neither timing nor messages.
  */
 
 import type { Engine } from '../engines/engine.ts'

@@ -28,11 +28,14 @@ export interface ActOptions {
    * nothing takes its first value.
    */
   readonly actionMask?: ArrayLike<number | boolean> | readonly (ArrayLike<number | boolean> | null)[] | undefined
-  /** Marks the first observation of an episode. This acts like `reset`, except that within a trial the recurrent state is kept. */
+  /**
+   * Marks the first observation of an episode. This acts like `reset`, except that a meta-learning policy keeps its recurrent state
+   * throughout a trial, which is a series of `trialEpisodes` episodes of one task.
+   */
   readonly episodeStart?: boolean
   /**
-   * The reward for the last action, even if that action ended an episode. A policy with `trialEpisodes` needs the reward after its first
-   * action; other policies ignore it.
+   * The reward for the last action, even if that action ended an episode. A meta-learning policy (trained with `trialEpisodes`) takes the
+   * reward as an input, and needs it in every call after its first action; other policies ignore it.
    */
   readonly reward?: number | undefined
 }
@@ -118,7 +121,7 @@ class NetworkPolicy implements TrainedPolicy {
   readonly facts: PolicyFacts
   readonly #forward: Pass
   readonly #stages: readonly Stage[]
-  /** The current observation (`#width` values), followed in a trial by the last action, reward and episode flag. */
+  /** The current observation (`#width` values), followed for a meta-learning policy by the last action, reward and episode flag. */
   readonly #observed: Float32Array
   readonly #width: number
   readonly #sampled: Float32Array

@@ -28,8 +28,8 @@ export interface EvaluationReturns extends InfoMetrics {
 }
 
 /**
- * Actions that ignore the observation: random ones, or a constant one. A number from 0 to below 1 is the constant action's position among
- * the allowed discrete actions, or between the bounds of continuous ones.
+ * Actions that ignore the observation: random ones, or a constant one. A number in [0, 1) selects the constant action: it is the action's
+ * relative position in the list of allowed discrete actions, or between the lower and upper bounds of continuous ones.
  */
 export type Baseline = 'random' | number
 

@@ -97,8 +97,8 @@ export interface SharedRollout {
   /** [T * B], 0 or 1 */
   readonly truncated: Uint8Array
   /**
-   * [T * B]. 1 marks a step of an absent agent (also marked as terminated), or in a game a move that all losses ignore. Omitted if there
-   * are no such steps.
+   * [T * B]. 1 marks a step of an absent agent (also marked as terminated), or in a game a move that is left out of all loss terms. Omitted
+   * if there are no such steps.
    */
   readonly absent?: Uint8Array
   /** For a game, [T * B]. 1 means that the other player moves next. */

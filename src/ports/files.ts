@@ -19,12 +19,13 @@ export interface StatedEnvironment {
   /** Set for a turn-based two-player game. */
   readonly players?: 2 | undefined
   /**
-   * Set for a game that version 0.2.0 would play wrongly: either it declares that its players move simultaneously, or only `last()` returns
-   * its rewards.
+   * Set for a turn-based PettingZoo game that Grapevine 0.2.0 would play wrongly: either the game declares that its players move
+   * simultaneously, or its rewards are available only through PettingZoo's `last()`.
    */
   readonly unconventional?: true | undefined
   /**
-   * For an environment pickled by version 0.3.0 or later: whether its digest covers more data than version 0.2.0's digest did, or the same.
+   * Set for a Python environment that Grapevine 0.3.0 or later pickled. Version 0.2.0 left most of a pickle's data out of the digest by
+   * which peers compare environments. This says whether the current digest covers `more` data than that one, or the `same`.
    */
   readonly coversData?: 'same' | 'more' | undefined
   /** For a game: the opponent against which returns are measured. If absent, the opponent plays randomly. */

@@ -26,14 +26,19 @@ export interface Share {
   readonly share: number
   /** This member's index in the group, in the order of peer ids. */
   readonly rank: number
-  /** Whether the other members are waiting for this member's rollout. Absent where the learner cannot learn that while it collects. */
+  /**
+   * Whether the other members are waiting for this member's rollout. Absent if the learner has no way to find that out while it collects.
+   */
   readonly isLate?: () => boolean
 }
 
 /** Combines this member's contribution with those of the others. `own` is valid until the result arrives. */
 export type AllReduce = (own: Part) => Promise<Part>
 
-/** What a peer asks of its learner. `begin` runs a whole iteration. */
+/**
+ * What a peer asks of its learner. `stand` makes it wait between two iterations, `save` and `load` read and replace its `GroupState`, and
+ * `begin` runs a whole iteration.
+ */
 export type GroupCall =
   | { readonly kind: 'stand' }
   | { readonly kind: 'save' }
@@ -56,7 +61,7 @@ export interface StateDigest {
    */
   readonly ownSteps: number
   readonly movedSquares: number
-  /** How long the learner worked since the iteration before. The platform that runs the learner adds this. */
+  /** How long the learner worked since the previous iteration. The platform that runs the learner adds this. */
   readonly worked?: Worked
 }
 
@@ -82,11 +87,17 @@ export interface GroupDescription {
   readonly exchanges: number
   /** The time that an iteration's steps take at this learner's `maxStepsPerSecond`. Absent if it has no such limit. */
   readonly throttledMs?: number
-  /** True with a policy lag, which lets the learner collect its next rollout while it waits for an all-reduce. */
+  /**
+   * True if the learner may use steps from its previous policy (a policy lag), and so can collect its next rollout while it waits for an
+   * all-reduce.
+   */
   readonly collectsAhead?: boolean
 }
 
-/** A group's steps per second over those of its fastest member alone, and what limits that `factor` most. */
+/**
+ * `factor` is a group's steps per second divided by those that its fastest member would make alone. `limit` names what holds that factor
+ * back most.
+ */
 export interface Speedup {
   readonly factor: number
   readonly limit: 'members' | 'slower_members' | 'slower_together' | 'waiting'

@@ -23,7 +23,7 @@ export interface HostPeer {
   readonly cause: string | null
   /** The exceptions since the peer was last started. */
   readonly exceptions: readonly Raised[]
-  /** The peer's own summary, so far or at its end. */
+  /** The peer's summary of its results: the current one, or the final one if the peer has ended. */
   readonly summary?: RunSummary | undefined
 }
 
@@ -39,7 +39,7 @@ export interface HostStatus {
   readonly ageSeconds: number | null
 }
 
-/** A launched peer in its launcher's table. */
+/** One row of the status table that the launching peer shows for the peers that it launched. */
 export interface HostRow extends Partial<Pick<HostPeer, 'steps' | 'returnMean' | 'summary'>> {
   readonly name: string
   /** The peer id, or null if the peer has not joined the run. */

@@ -48,7 +48,10 @@ export interface LearnerSettings {
   /** If absent, the first backend that works on this machine is used. */
   readonly backend?: BackendName
   readonly deterministic: boolean
-  /** The value of `--cores`. If absent, the numbers of workers and threads are not planned automatically. */
+  /**
+   * The number of CPU cores that this peer may use (`--cores`). If absent, the numbers of workers and threads are not planned
+   * automatically.
+   */
   readonly cores?: number
   /** The value of `--max-memory`. The planned workers must fit within it. */
   readonly memoryLimitBytes?: number | null | undefined
@@ -97,12 +100,15 @@ export type HorizonCounts = 'peer' | 'total'
 export interface Horizon {
   readonly horizonSteps: number
   /**
-   * If absent, the schedules count the steps that the replica has learned from. With shared rollouts or rounds with a common start, that
-   * includes other peers' steps.
+   * If absent, the schedules count the steps that the replica has learned from. If peers share rollouts or combine their parameter changes
+   * in synchronous rounds, that includes other peers' steps.
    */
   readonly horizonCounts?: HorizonCounts
-  /** The schedules end after this much of the run's time. With `horizonCounts` they end at `horizonSteps` if those come first; without, steps do not count. */
+  /**
+   * The schedules end after this many seconds of the run's elapsed time. If `horizonCounts` is also set, they end at `horizonSteps` if that
+   * comes first. Otherwise steps do not count.
+   */
   readonly horizonSeconds?: number
-  /** The run has no budget, so its schedules slow down and never end. */
+  /** Set if the run has no step or time budget. Its schedules then advance ever more slowly and never end. */
   readonly horizonOpen?: true
 }

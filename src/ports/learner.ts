@@ -54,7 +54,10 @@ export interface Progress extends TrainingInfo {
    * fault. Without actor threads, this is null until an environment fails.
    */
   readonly actors: { readonly restarts: number; readonly lastFault: string | null } | null
-  /** The number of absurd rewards and observations that were replaced, and a description of the last one. Absent if there were none. */
+  /**
+   * The number of rewards and observations that were replaced because their values were absurd, and a description of the last one. Absent
+   * if there were none.
+   */
   readonly absurd?: { readonly count: number; readonly last: string }
   /** The CPU time of the learner's thread in milliseconds, or null if it is unknown. */
   readonly cpuMs: number | null
@@ -80,7 +83,10 @@ export interface LearningSigns {
   readonly atBounds: number
 }
 
-/** The state from which all peers begin a round with a common start. */
+/**
+ * The state from which all peers begin a round. In a round, each peer trains alone from this state, and the peers then combine their
+ * changes.
+ */
 export interface RoundStart {
   readonly parameters: Float32Array
   /** These statistics completely replace those of the learner's normalisers. */
@@ -133,9 +139,15 @@ export interface LearnerCalls {
   setRateFactor(factor: number): Promise<void>
   /** Reports other peers' step counts, for the schedules and limits that count them. */
   setOthersSteps(others: OthersSteps): Promise<void>
-  /** For schedules that follow the run's clock, in milliseconds. An earlier time than the last one is ignored. */
+  /**
+   * Reports the run's elapsed time in milliseconds, for schedules that end after a set duration. A time earlier than the last one is
+   * ignored.
+   */
   setRunTime(ms: number): Promise<void>
-  /** Moves the schedules ahead by `share` of what is left of them. It starts at 0, and is not saved in checkpoints. */
+  /**
+   * Sets the fraction of the schedules' remaining steps that is skipped, so that a run can anneal early. Each call replaces the previous
+   * `share`, which starts at 0 and is not saved in checkpoints.
+   */
   shortenSchedules(share: number): Promise<void>
   /** Empties the window of recent episodes, because the environment has changed. Episodes that began before the change do not enter it. */
   restartEpisodeWindow(): Promise<void>
@@ -189,8 +201,9 @@ export interface Learner extends LearnerCalls {
    */
   iterate(iterations: number): Promise<RoundWork | null>
   /**
-   * Like `iterate`, but for a group. An iteration (`begin`) calls `allReduce` for each of its sums and gradients. A learner that is released
-   * in the middle of an iteration finishes it alone. Requires `group` in the learner's description.
+   * Like `iterate`, but for a group of peers that average their gradients. An iteration (`begin`) calls `allReduce` for each of its sums
+   * and gradients. A learner that is released in the middle of an iteration finishes it alone. Requires `group` in the learner's
+   * description.
    */
   inGroup?(call: GroupCall, allReduce?: AllReduce): Promise<GroupResult | null>
   /** Asks the learner to end the rollout of its group's current iteration with the steps that it has. */

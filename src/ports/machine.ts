@@ -40,7 +40,7 @@ export type MachineReason =
 export type Chosen = 'actors' | 'threads' | 'environments' | 'rolloutLength'
 
 export interface MachinePlan {
-  /** `--cores` */
+  /** The number of CPU cores that this peer may use (`--cores`). */
   readonly cores: number
   /** The processes (Python) or threads (modules) that step one vector environment. For a module, 1 means the learner's own thread. */
   readonly workers: number

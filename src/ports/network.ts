@@ -121,8 +121,8 @@ export interface NetworkCounters {
 }
 
 /**
- * The traffic in large gossip messages over an interval of `ms`: the bytes that were due to all responsive neighbours, and the bytes
- * actually sent.
+ * The traffic in large gossip messages over an interval of `ms`: the bytes that should have been sent to all responsive neighbours, and the
+ * bytes actually sent.
  */
 export interface Load {
   readonly ms: number

@@ -2,10 +2,13 @@
 import type { StatedEnvironment } from './files.ts'
 import type { Activation, NetworkSpec, Slice } from './model.ts'
 
-/** A value lacks `mean`, and `centre` for each step that is left, discounted by `gamma`. */
+/**
+ * What must be added to the critic's rescaled output to get a return in the environment's units: `mean`, plus `centre` for each step that
+ * is left in the episode, discounted by `gamma`. Both were subtracted in training.
+ */
 export interface ValueOffset {
   readonly mean: number
-  /** The constant that was taken from every reward in training. */
+  /** The constant that was subtracted from every reward in training. */
   readonly centre: number
   readonly gamma: number
   /** The number of steps after which every episode terminates, or null if none does. */
@@ -158,8 +161,9 @@ export interface PolicyFacts {
    */
   readonly channelsFirst?: readonly { readonly from: number; readonly size: number; readonly channels: number }[]
   /**
-   * For meta-learning, the number of episodes in a trial. The feedback of envs/trials/feedback.ts is then appended to each observation
-   * before `observe` is applied. Absent if there are no trials.
+   * For meta-learning, the number of episodes in a trial, over which the policy keeps its recurrent state. The last action, its reward and
+   * an end-of-episode flag (envs/trials/feedback.ts) are then appended to each observation before `observe` is applied. Absent if there are
+   * no trials.
    */
   readonly trialEpisodes?: number
   readonly observe: readonly ObservationStage[]
@@ -190,7 +194,7 @@ export interface PolicyFacts {
   readonly version: number
   /** The environment steps of the peer that saved the parameters. */
   readonly steps: number
-  /** The mean return in an evaluation, or null if the policy was not evaluated. */
+  /** The mean return in an evaluation or, if there was none, of the latest training episodes. Null if neither is known. */
   readonly returnMean: number | null
 }
 

@@ -1,4 +1,4 @@
-/** A source of random bits: seeded in tests, the simulator and with `--deterministic`, the system's elsewhere. */
+/** A source of random bits. It is seeded in tests, in the simulator and with `--deterministic`. Otherwise it is the operating system's. */
 export interface Random {
   /** Uniform integer in [0, 2^32). */
   uint32(): number

@@ -1,6 +1,6 @@
 /**
- * The types of population-based training (`--search`) that the learner, the peer and the displays share. A "member" here is one candidate
- * of the search. All values can be structured-cloned.
+ * The types of population-based training (`--search`) that the learner, the peer and the displays share. Fields named `member` or `members`
+ * refer to the candidates of the search. All values can be structured-cloned.
  */
 
 import type { SearchSpace, SearchValues } from './search-space.ts'
@@ -96,9 +96,15 @@ export interface CandidateState {
 export type SearchCall =
   /** Sets the number of peers in the search, including this one. */
   | { readonly kind: 'peers'; readonly peers: number }
-  /** Tells a joining peer's learner, before its first step, how many peers joined before it. */
+  /**
+   * Tells a joining peer's learner, before its first step, how many peers joined earlier. That determines its candidates' first learning
+   * rates.
+   */
   | { readonly kind: 'place'; readonly place: number }
-  /** Returns the candidate's state as of its last training turn or copy. */
+  /**
+   * Returns the candidate's state as of the end of its last turn at training (a peer trains its candidates in turn), or of its last copy
+   * from another candidate.
+   */
   | { readonly kind: 'give'; readonly member: number }
   /**
    * Evaluates another peer's candidate, whose reported mean return is `claimed`, against the local candidate `member`, which copies it if

@@ -2,7 +2,10 @@
 export interface Storage {
   /** The bytes of `name`, or null when there is no such file. */
   read(name: string): Promise<Uint8Array | null>
-  /** Replaces `name` whole: temporary file in the same folder, fsync, rename, fsync of the folder. `secret` files get mode 0600. */
+  /**
+   * Replaces `name` atomically. On disk, that means writing and syncing a temporary file, renaming it, and syncing the folder. There,
+   * `secret` files get mode 0600.
+   */
   write(name: string, bytes: Uint8Array, options?: { readonly secret?: boolean }): Promise<void>
   /** Appends to `name`, without fsync. */
   append(name: string, bytes: Uint8Array): Promise<void>

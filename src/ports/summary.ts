@@ -10,7 +10,9 @@ export interface RunSummary {
   /** The mean returns of random actions and of the best of a few constant actions. Null if they were not measured. */
   readonly randomMean: number | null
   readonly constantMean: number | null
-  /** Whether the policy beats both baselines beyond noise. Null if they were not measured. */
+  /**
+   * Whether the policy beats both random and constant actions by more than the noise of the measurement. Null if those were not measured.
+   */
   readonly learned: boolean | null
   /** Whether the return was still rising. Null if there are too few measurements. */
   readonly improving: boolean | null
@@ -18,7 +20,7 @@ export interface RunSummary {
   readonly steps: number
   /** The end that was reached: `steps`, `minutes`, `plateau`, `solved`, `success`, `stopped` or `failed`. Null while the run continues. */
   readonly reason: string | null
-  /** The same in sentences. Once the run has ended, the last one gives the next step. */
+  /** This summary in sentences for the user. Once the run has ended, the last sentence suggests what to do next. */
   readonly lines: readonly string[]
 }
 

@@ -11,7 +11,7 @@ import { underOurNames } from './hyperparameters.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
 import { canSearch } from './search/choice.ts'
 
-/** `sets` holds the hyperparameters from each source, under the names that the user typed. */
+/** `sets` holds the hyperparameters from each source (flags or a settings file), under the names that the user typed. */
 export function chooseAlgorithm(
   environment: string,
   { algo, preset = DEFAULT_PRESET, search }: Pick<GivenSettings, 'algo' | 'preset' | 'search'>,
@@ -20,7 +20,8 @@ export function chooseAlgorithm(
 ): { readonly algorithm: string; readonly reason: AlgorithmReason } {
   const isClassic = preset === CLASSIC_PRESET
   const usual = isClassic ? classicAlgorithm(environment) : bestAlgorithm(environment)
-  // With the classic preset, A2C is tried first, because it was the default of earlier releases.
+  // `others` are the fallbacks if the usual algorithm refuses the settings. The classic preset reproduces earlier releases, so except in a
+  // search it prefers their default, A2C.
   const others = isClassic && !search ? [FIRST_DEFAULT_ALGORITHM, DEFAULT_ALGORITHM] : [DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM]
   const able = [usual, ...others].filter(
     (id) => (!game || algorithmNamed(id).games) && presetNames(id, environment).includes(preset) && canSearch(id, search),

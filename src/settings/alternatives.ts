@@ -1,5 +1,7 @@
 /**
- * The other runs that the same command can create: with a slow environment, from a SAC policy, and under the defaults of earlier releases.
+ * The run that a command creates also depends on things outside the command: slow environment steps or an initial policy from SAC can
+ * switch it to SAC, an initial policy can rule out hindsight replay, and earlier releases had other defaults. This file derives those
+ * alternative runs.
  */
 
 import { algorithmNamed, FEWEST_STEPS_ALGORITHM } from '../learn/algorithms/registry.ts'
@@ -54,7 +56,7 @@ function withoutHindsight(newRun: NewRun): NewRun | null {
 function withSac(newRun: NewRun, reason: NewRun['reason']): NewRun | null {
   const given = withoutDefaults(newRun.asked.given)
   if (newRun.reason !== 'general' || (given.algo ?? given.preset) !== undefined) return null
-  // SAC would accept these, but they were written for PPO's network and rollouts.
+  // SAC would accept the user's network, wrappers or rollout length, but they were written for PPO's network and rollouts.
   if (newRun.network !== undefined || newRun.wrappers !== undefined) return null
   const { rolloutLength } = algorithmNamed(FEWEST_STEPS_ALGORITHM).hyperparameters
   if (newRun.given?.includes('rolloutLength') && newRun.hyperparameters.rolloutLength !== rolloutLength?.initial) return null

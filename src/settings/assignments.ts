@@ -79,7 +79,10 @@ export function environmentOptions(assigned: Assigned, inPython: boolean): Reado
   return inPython ? readArguments(options) : options
 }
 
-/** The environment's options before the settings are validated, without trials, for checks that play single episodes. */
+/**
+ * The environment's options before the settings are validated, for checks that play single episodes. The option that joins several episodes
+ * into a meta-learning trial is left out.
+ */
 export function earlyOptions(sets: readonly unknown[]): Readonly<Record<string, unknown>> {
   return withoutTrials(environmentOptions(earlyAssignments(sets), true))
 }
@@ -92,8 +95,8 @@ export function earlyAssignments(sets: readonly unknown[]): Assigned {
 
 /**
  * Whether a peer that joins or resumes a run may set `name`. That holds for local settings, and for environment options that are a range or
- * contain `{index+N}`. With `namesTask` (the user named the run's Python environment), all environment options are allowed, because every
- * peer gives them and they are compared.
+ * contain `{index+N}`, the placeholder for an instance's number. With `namesTask` (the user named the run's Python environment), all
+ * environment options are allowed, because every peer gives them and they are compared.
  */
 export function isOwnAssignment(name: string, assigned: Assigned, namesTask: boolean): boolean {
   if (OWN_ASSIGNMENTS.includes(name)) return true

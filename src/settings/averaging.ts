@@ -21,12 +21,15 @@ export interface AveragingChoice {
   readonly expect?: number
   readonly codec: string
   readonly robust: string
-  /** The partner rule, or null for the strategy's default. */
+  /** The rule by which a peer picks the peers that it averages with, or null for the strategy's default. */
   readonly partner: string | null
   /** With the strategy `server`, the peer with which all others exchange. Null means the creator. */
   readonly server: string | null
   readonly period: number
-  /** The relative consensus distance that peers maintain by adapting their periods. If null, the period is fixed. */
+  /**
+   * The relative consensus distance (how far the replicas are apart) that peers maintain by adapting the number of updates between two
+   * averaging rounds. If null, the period is fixed.
+   */
   readonly periodTarget: number | null
   /** How the learning rate rises with the number of peers. If null, it does not. */
   readonly rate: RateRule | null
@@ -42,16 +45,25 @@ export interface AveragingChoice {
   readonly name: string
 }
 
-/** With most algorithms, eight peers tolerate twice the learning rate. */
+/**
+ * The default limit on the factor by which the learning rate rises with the number of peers. With most algorithms, eight peers tolerate
+ * twice the learning rate.
+ */
 export const DEFAULT_RATE_CAP = 2
 
-/** The largest `rateFrom` and `rateCap`. No swarm has been measured beyond these, so a larger number is probably a typo. */
+/**
+ * The largest `rateFrom` (the number of peers above which the learning rate rises) and `rateCap` (the most that it is multiplied by). No
+ * swarm has been measured beyond these, so a larger number is probably a typo.
+ */
 const MAX_RATE_PEERS = 1_000
 const MAX_RATE_CAP = 64
 /** The largest `shrink`. A larger divisor would leave nothing of a rollout. */
 const MAX_SHRINK = 64
 
-/** The default outer momentum. It helped a little in measurements at a period of 20 updates, whereas 0.9 often broke training. */
+/**
+ * The default momentum of `--outer nesterov`, the optimiser step that follows averaging. It helped a little in measurements at a period of
+ * 20 updates, whereas 0.9 often broke training.
+ */
 const DEFAULT_OUTER_MOMENTUM = 0.5
 
 /** The default seed with `--deterministic`. The same command must give the same run, so the seed cannot be random. */
@@ -68,7 +80,7 @@ interface AveragingDefaults extends Pick<AveragingChoice, 'strategy' | 'period' 
 
 /**
  * Removes the settings that equal their defaults, because giving a default must change nothing. `ofRun` has the defaults that depend on the
- * run. `env` is kept, because a training loop has no default environment.
+ * run. `env` is always kept, because with a user's own training loop there is no default environment.
  */
 export function withoutDefaults(given: GivenSettings, ofRun: Readonly<Record<string, unknown>> = {}): GivenSettings {
   const isDefault = (name: string, value: unknown) => name !== 'env' && (value === FLAGS[name]?.default || value === ofRun[name])
@@ -122,7 +134,10 @@ function strategyNeeded({ partner, robust }: GivenSettings): string | null {
   return partner !== undefined && RULES_OF_PAIRS.includes(partner) ? 'pairwise' : null
 }
 
-/** The preset's learning rate rule, changed by --set. `rateRule=none` removes it, and `rateFrom` or `rateCap` alone turns it on. */
+/**
+ * The preset's rule for raising the learning rate with the number of peers, as changed by --set. `rateRule=none` removes it, and `rateFrom`
+ * or `rateCap` alone turns it on.
+ */
 function rateRule(assigned: Assigned, preset: RateRule | null, faults: Faults): RateRule | null {
   const from = assignedBetween('rateFrom', assigned, 1, MAX_RATE_PEERS, faults)
   const cap = assignedBetween('rateCap', assigned, 1, MAX_RATE_CAP, faults)

@@ -1,4 +1,7 @@
-/** Turns the settings of a new run into a request for `chooseCooperation`, and refuses settings that conflict with `--outer rounds`. */
+/**
+ * Turns the settings of a new run into a request for `chooseCooperation`, and refuses settings that conflict with `--outer rounds` (rounds
+ * in which all peers train from the same parameters and then combine their changes).
+ */
 
 import type { CooperationRequest } from '../cooperation/types.ts'
 import { sourceOf } from '../envs/source.ts'
@@ -27,7 +30,8 @@ export function cooperationRequest(
   const preset = [undefined, CLASSIC_PRESET, MODERN_PRESET].includes(given.preset) ? [] : ['preset']
   const request = {
     search: Boolean(given.search),
-    // `given` holds `auto` only if that is not the default. It then keeps its meaning from earlier releases, `adaptive`.
+    // Defaults were removed from `given`, so it holds `auto` only where the default is `none`. There, `auto` keeps its meaning from earlier
+    // releases, `adaptive`: share rollouts for as long as that helps.
     share: given['share-experience'] === 'auto' ? 'adaptive' : (given['share-experience'] ?? 'auto'),
     sharesByDefault: defaultShare(task) === 'auto',
     outer: given.outer ?? 'auto',

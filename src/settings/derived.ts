@@ -21,9 +21,14 @@ export interface Derived {
   /** `actors` and `threads` are the values that `auto` gave on this machine. */
   readonly actors?: number
   readonly threads?: number
-  /** First and final values of the schedules whose final value follows the first. */
+  /**
+   * The initial and final values of each hyperparameter schedule whose final value was not given, and so is derived from its initial value.
+   */
   readonly schedules?: Assigned
-  /** With an adaptive preset, the hyperparameters that follow from the budget and the other hyperparameters. */
+  /**
+   * If the preset adapts to the run: the hyperparameters that it derives from the run's step or time budget and from the other
+   * hyperparameters.
+   */
   readonly fitted?: Assigned
   /** The algorithm's default search space, centred on the run's values. */
   readonly search?: string

@@ -1,7 +1,7 @@
 /**
  * Decides whether a new run uses hindsight replay, and with which algorithm. It is used wherever possible, unless `hindsight` is false. If
  * a goal-conditioned environment cannot use it, that is an error if the user asked for it. Otherwise it is only a warning, because earlier
- * releases trained such runs.
+ * releases trained such runs without hindsight replay, and their commands must keep working.
  */
 import { goalsOf, makeVectorEnv } from '../envs/registry.ts'
 import { hasTrials } from '../envs/trials/option.ts'

@@ -1,7 +1,7 @@
 /**
  * Handles peers that are reachable only through a relay. Gossip does not run over relayed connections, so every second heartbeat is sent to
- * these peers directly; a relay has no capacity for anything larger. A peer with only relayed connections trains alone. Its user is warned
- * each time that has lasted for RELAYED_ONLY_AFTER_MS.
+ * each of these peers as a request. A relay has no capacity for larger messages, such as parameters. A peer with only relayed connections
+ * trains alone. Its user is warned each time that has lasted for RELAYED_ONLY_AFTER_MS.
  */
 
 import { RELAYED_ONLY } from '../../observe/terminal/status-text.ts'
@@ -45,7 +45,7 @@ export class Relayed {
     if (this.#beacons++ % 2 === 0) this.hand(beacon, relayedPeers(this.#options.network))
   }
 
-  /** Sends a heartbeat directly to these peers only. */
+  /** Sends a heartbeat to each of `peers` as a request, without gossip. */
   hand(beacon: Uint8Array, peers: Iterable<PeerId>): void {
     const { network, signal } = this.#options
     for (const id of peers) {

@@ -1,7 +1,8 @@
 /**
- * The time of a run whose schedules end after `horizonSeconds`. It passes while any peer that learns is up, and stands while none is.
- * A peer goes on from the time in its checkpoint, and takes over a later one from the trusted peers that it is connected to, so a new or restarted
- * peer is as far as the others. A peer that can trust nobody believes only the one whose weights it copied. No wall clock is read.
+ * Keeps the elapsed time of a run whose hyperparameter schedules end after a set duration (`horizonSeconds`). That time passes while at
+ * least one training peer is up, and stands still otherwise. A peer resumes from the time in its checkpoint, and adopts any later time that
+ * a connected trusted peer reports, so a new or restarted peer catches up with the others. A peer that cannot trust any other accepts the
+ * time only from the peer whose weights it copied. No wall clock is read.
  */
 import type { PeerId } from '../../ports/network.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -10,11 +11,16 @@ import { runTimeProtocol } from '../../wire/protocol.ts'
 import type { PeerContext } from './context.ts'
 import { REQUEST_TIMEOUT_MS } from './limits.ts'
 
-/** Between two reports to the learner, and two looks for peers to ask: a thousandth of a run of four minutes. */
+/**
+ * Milliseconds between two reports of the time to the learner, and between two checks for peers that are due to be asked. This is about a
+ * thousandth of a four-minute run.
+ */
 const LOOK_PERIOD_MS = 250
-/** Until a peer is asked again. Clocks come apart only where a machine has slept. */
+/**
+ * Milliseconds until a peer is asked for its time again. This can be long, because the peers' times diverge only if a machine has slept.
+ */
 const ASK_PERIOD_MS = 30_000
-/** The same after a request failed: the peer may not have finished starting. */
+/** Milliseconds until a peer is asked again after a failed request. This is short, because the peer may just not have finished starting. */
 const RETRY_MS = 3_000
 const TIME_BYTES = 8
 const REQUEST = Uint8Array.of(0)
@@ -25,7 +31,10 @@ export class RunClock {
   readonly #dueAtMs = new Map<PeerId, number>()
   #source: PeerId | undefined
   #knownMs: number
-  /** When the run's time was `#knownMs`, by the peer's clock; null: it does not pass here, before the start or in an observer. */
+  /**
+   * This peer's clock reading when the run's time was `#knownMs`. Null while the time does not advance on this peer: before `start`, and
+   * always in an observer (a peer that does not train).
+   */
   #knownAtMs: number | null = null
 
   constructor(context: PeerContext) {
@@ -37,7 +46,10 @@ export class RunClock {
     return this.#knownMs + (this.#knownAtMs === null ? 0 : this.#context.clock.now() - this.#knownAtMs)
   }
 
-  /** Resolves once the learner knows the time. `source`: the peer whose weights were copied; it was trusted with those, or the user chose it. */
+  /**
+   * Resolves once the learner knows the time. `source` is the peer whose weights this one copied. Its time is accepted, because it was
+   * either trusted to supply the weights or chosen by the user.
+   */
   async start(source: PeerId | undefined): Promise<void> {
     const { network, run, clock, observing, learner } = this.#context
     this.#source = source
@@ -51,10 +63,11 @@ export class RunClock {
     await learner.setRunTime(this.elapsedMs)
   }
 
-  /** Keeps the time up to date, also the learner's, until the peer stops. */
+  /** Keeps asking other peers for the time, and reporting it to the learner, until this peer stops. */
   async run(): Promise<void> {
     const { learner } = this.#context
-    // Two loops, because a learner answers only between two updates, which may be minutes apart.
+    // The loops are separate so that asking peers never waits for the learner, which answers only between updates. Those may be minutes
+    // apart.
     await Promise.all([this.#repeat(() => this.#askDue()), this.#repeat(() => learner.setRunTime(this.elapsedMs))])
   }
 
@@ -78,7 +91,7 @@ export class RunClock {
     return trusted.may(peer, 'give', 'time') || (trusted.scope === 'none' && peer === this.#source)
   }
 
-  /** Never rejects. Peers up to version 0.3.0 do not answer. */
+  /** Asks `peer` for the run's time, and adopts it if it is later than ours. Never rejects. Peers up to version 0.3.0 do not answer. */
   async #ask(peer: PeerId): Promise<void> {
     const { network, run, clock, signal } = this.#context
     this.#dueAtMs.set(peer, clock.now() + ASK_PERIOD_MS)

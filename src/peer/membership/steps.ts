@@ -14,7 +14,7 @@ export class SwarmSteps {
   constructor(context: PeerContext, stored: StepsByPeer = {}) {
     this.#context = context
     this.#byPeer = new Map(Object.entries(stored))
-    // A launcher gives every peer the same list, so it can include this peer.
+    // A peer that launches others with `--hosts` gives them all the same stored counts, so these can include the count of this peer.
     this.#byPeer.delete(context.network.id)
   }
 

@@ -17,7 +17,7 @@ export function paceAfter({ pace, beacon: last }: Pick<Author, 'pace' | 'beacon'
   }
 }
 
-/** `own` holds this peer's figures. Those of banned and muted peers are not counted. */
+/** Adds the other peers' figures to this peer's (`own`). Peers that are banned, or muted for sending invalid messages, are not counted. */
 export function swarmTotals(own: SwarmTotals, authors: Authors, nowMs: number): SwarmTotals {
   let { steps, stepsPerSecond } = own
   for (const author of authors.values()) {

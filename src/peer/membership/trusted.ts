@@ -17,8 +17,9 @@ import { MAX_AUTHORS } from './limits.ts'
 export type Granted = boolean | 'loopback'
 
 /**
- * Whom this peer can trust. A peer without the secret can only have joined a run that always shares rollouts by trusting all peers, so it
- * keeps doing so when it resumes.
+ * Whom this peer can trust: all peers, those that prove the run's secret (`invited`), or none. A run that always shares rollouts needs
+ * trust, so a peer without the secret can only have joined it by trusting all peers. Such a peer keeps trusting all of them when it
+ * resumes.
  */
 export function trustScope(manifest: RunManifest, trustsAll: boolean, hasSecret: boolean): TrustScope {
   if (trustsAll) return 'all'
@@ -44,14 +45,16 @@ export const RIGHTS = {
   'requested replica': { give: 'trusted if any' },
   /** Shared rollouts and transitions. */
   experience: { give: 'mutual', get: 'trusted' },
-  /** Any message of a group: gradients, parameter changes, states and statuses. */
+  /** Any message within a group of peers that train in step: gradients, parameter changes, states and statuses. */
   group: { give: 'mutual', get: 'mutual' },
   /** A peer's best policy. */
   policy: { give: 'mutual', get: 'trusted' },
-  /** The messages of a search: a candidate's reported scores and its state, and a joiner's position. */
+  /**
+   * The messages of a hyperparameter search: a candidate's reported scores and its state, and a joiner's position in the order of joining.
+   */
   member: { give: 'mutual', get: 'trusted' },
   name: { give: 'trusted' },
-  /** The run's time, which moves the schedules and ends the run. */
+  /** The run's elapsed time, which drives the hyperparameter schedules and the end of a run with a time budget. */
   time: { give: 'trusted' },
 } as const satisfies Record<string, { give: Circle; get?: Circle }>
 
@@ -91,7 +94,10 @@ export class TrustedPeers {
     return this.#proved.has(peer) || (this.all && !this.#isElsewhere(peer))
   }
 
-  /** Whether `peer` is trusted and, as far as we know, trusts this peer. Older versions send no credential, and are assumed to. */
+  /**
+   * Whether `peer` is trusted and, as far as we know, trusts this peer. Older versions send no credential, and are assumed to trust this
+   * peer.
+   */
   isMutual(peer: PeerId): boolean {
     return this.has(peer) && this.#unproved.get(peer)?.trustsAll !== false
   }
@@ -114,7 +120,10 @@ export class TrustedPeers {
     return this.may(peer, 'give', 'name') ? (this.#trustOf(peer)?.name ?? null) : null
   }
 
-  /** Records a peer's credential, unless one from the same or a later incarnation is known. Returns whether it was new. */
+  /**
+   * Records a peer's credential, unless one from the same or a later start (`incarnation`) of that peer is known. Returns whether it was
+   * new.
+   */
   note(peer: PeerId, credentialState: KnownCredential): boolean {
     if (credentialState.incarnation <= (this.#trustOf(peer)?.incarnation ?? -1)) return false
     this.#proved.delete(peer)

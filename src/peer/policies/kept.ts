@@ -26,7 +26,10 @@ export interface KeptOptions {
   readonly run: string
   readonly shape: PolicyShape
   readonly roster: Roster
-  /** This peer's encoded credential, to send with each request. It is empty if the other peers already get it by gossip. */
+  /**
+   * This peer's encoded credential (its proof of the run's secret), to send with each request. It is empty if the other peers already get
+   * it by gossip.
+   */
   readonly credential: Uint8Array
   readonly signal: AbortSignal
 }
@@ -50,7 +53,7 @@ export class KeptPolicies {
   /** The latest fetch in progress from each peer. */
   readonly #fetching = new Map<PeerId, Promise<string | null>>()
   #saved: { readonly text: string; readonly written: Promise<void> } | null = null
-  /** The most replicas that one policy file can contain. */
+  /** The most replicas that one policy file can contain. In a hyperparameter search, the file also holds the peer's candidates. */
   readonly #replicas: number
   /** The bytes downloaded so far. */
   bytes = 0
@@ -99,8 +102,8 @@ export class KeptPolicies {
   }
 
   /**
-   * Fetches after any fetch in progress from the same peer, whose policy may be older. If the peer did not respond to that one, it is not
-   * tried again.
+   * Fetches after any fetch in progress from the same peer, whose policy may be older. If the peer did not respond to that fetch, this one
+   * fails too without a new request.
    */
   #inTurn(id: PeerId): Promise<string | null> {
     const turn = (this.#fetching.get(id) ?? Promise.resolve(null)).then((problem) =>

@@ -1,7 +1,7 @@
 /**
- * Collects a swarm's best policies, for `--of swarm`. A running peer serves its own best policy to trusted peers, and stores theirs. It
- * fetches them soon after a peer joins, every minute, on request, and when either peer stops. Its data folder therefore has them after all
- * peers have stopped, in whatever order.
+ * Collects the best policy of each trusted peer, so that `--of swarm` can later choose among them. A running peer serves its own best
+ * policy to trusted peers, and stores theirs. It fetches them soon after a peer joins, every minute, on request, and when either peer
+ * stops. Its data folder therefore has them after all peers have stopped, in whatever order.
  */
 import { savedCandidates } from '../../learn/search/saved.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -111,8 +111,8 @@ export class SwarmPolicies {
   }
 
   /**
-   * The policy that `--of best` would pick if a checkpoint were written now; none is written. In a search, it also includes the current
-   * state of all candidates.
+   * The better of the stored best checkpoint and the current replica, which is what `--of best` would pick if a checkpoint were written
+   * now. No checkpoint is written. In a hyperparameter search, the result also includes the current state of all candidates.
    */
   async #best(): Promise<Checkpoint> {
     const { peer, ports, keeper } = this.#options

@@ -1,6 +1,7 @@
 /**
  * /grapevine/policy/1, by which a peer fetches a trusted peer's best policy. The policy is a checkpoint file, downloaded like a snapshot
- * (wire/state.ts): an `offer`, then `range` and `done`. The protocol adds two one-byte request kinds that wire/state.ts does not use.
+ * (wire/state.ts): the server describes the file in an `offer`, and the client requests it `range` by `range` and then says `done`. The
+ * protocol adds two one-byte request kinds that wire/state.ts does not use.
  */
 import { PROTOCOL_VERSION } from '../../wire/protocol.ts'
 

@@ -1,6 +1,7 @@
 /**
- * Stops taking part in rounds with a common start once `chooseCooperation` has rejected most of the recent ones, and retries with
- * exponential backoff.
+ * Decides when a peer stops taking part in rounds with a common start, in which all peers train from the same parameters and then combine
+ * their changes. `chooseCooperation` judges each round as good or poor. Once the poor rounds outnumber the good ones by POOR_ROUNDS, the
+ * peer stops, and retries later with exponential backoff.
  */
 import { chooseCooperation } from '../../cooperation/choose.ts'
 import { BACKOFF_MS } from '../../cooperation/limits.ts'
@@ -9,8 +10,8 @@ import { POOR_ROUNDS, R_WEIGHT } from './limits.ts'
 
 export class RoundsBackoff {
   /**
-   * The running mean of r, which measures how much the peers' policy changes differ (average/rounds/step.ts). Null before the first common
-   * step.
+   * The running mean of r, which measures how much the peers' policy changes differ: from 1 if they are equal to the number of peers if
+   * they are unrelated (average/rounds/step.ts). Null until this peer's change has first been combined with others.
    */
   r: number | null = null
   /** By how many the poor rounds outnumber the good ones. */

@@ -1,13 +1,18 @@
 /**
- * A member's contribution to a round, as the numbers of an all-reduce. `sums` has the NOTED figures and then the normalisers. `values` has
- * the change, followed by the starting parameters while those may differ between members.
+ * Packs a group member's result of one training round into the two arrays that the members exchange. `sums` has the figures listed in
+ * NOTED, and then the normaliser statistics. `values` has the member's parameter change. While the members may have started from different
+ * parameters, the starting parameters follow the change.
  */
 import type { Part } from '../../ports/group.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Normaliser } from '../../ports/replica.ts'
 import { MAX_COUNT } from './limits.ts'
 
-/** `steps` were made in the round. `scheduleSteps` and `digest` are those of its start. The times are running means (pace.ts). */
+/**
+ * `steps` counts the environment steps of the round. `scheduleSteps` is the position of the hyperparameter schedules at the round's start,
+ * and `digest` is a hash of the starting parameters. `iterationMs` and `waitMs` are running means of the member's time per iteration and of
+ * its wait for the others (pace.ts).
+ */
 const NOTED = ['steps', 'scheduleSteps', 'digest', 'iterationMs', 'waitMs'] as const
 
 type Noted = Readonly<Record<(typeof NOTED)[number], number>>
@@ -26,7 +31,10 @@ export function packed(own: Contributed): Part {
   return { weight: 1, sums: Float64Array.from([...NOTED.map((name) => own[name]), ...moments]), values }
 }
 
-/** The numbers must be finite, and as many as those of `packed(like)`. Returns null if no peer can have counted or measured them. */
+/**
+ * The inverse of `packed`. The numbers must be finite, and as many as those of `packed(like)`. Returns null if they are impossible: a count
+ * or time that is negative or above MAX_COUNT, a fractional count, or a negative sum of squares.
+ */
 export function unpacked(author: PeerId, { sums, values }: Part, like: Contributed): Contributed | null {
   const noted = Object.fromEntries(NOTED.map((name, i) => [name, sums[i]])) as Noted
   let end: number = NOTED.length

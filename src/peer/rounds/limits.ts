@@ -1,12 +1,18 @@
-/** Limits of rounds with a common start: each with its unit and the reason for its value. */
+/**
+ * Limits of rounds with a common start, in which all peers train from the same parameters and then combine their changes. A peer's "work"
+ * is the number of iterations (rollout plus updates) that it makes in a round, and may be a fraction.
+ */
 
 /**
- * A peer that has finished its work waits for a member for twice the time of a round, plus this many milliseconds for a busy machine or a
- * lost TCP segment.
+ * A peer that has finished its work waits for another member of its group for twice the time of a round, plus this many milliseconds for a
+ * busy machine or a lost TCP segment.
  */
 export const LEAST_DEADLINE_MS = 500
 
-/** A peer that needs this many times a round's length for its least work holds the others up. */
+/**
+ * A peer counts as too slow for rounds if even its smallest amount of work (LEAST_WORK) takes more than this many times the length of a
+ * round.
+ */
 export const MOST_OVERRUN = 4 / 3
 
 /** The largest step count or time in a contribution. No run reaches it, and sums of such counts stay exact in float64. */
@@ -15,7 +21,10 @@ export const MAX_COUNT = 1e14
 /** A round lasts at least this many times the median wait that peers report: waiting then takes an eighth of the time. */
 export const WAITS_PER_ROUND = 7
 
-/** Most iterations in a round on a slow link: beyond that, the peers' changes are mostly the same. */
+/**
+ * The longest round, in iterations of the fastest peer. Rounds get longer on a slow link, but beyond this length the peers' parameter
+ * changes are mostly the same, so combining them gains little.
+ */
 export const MOST_WORK = 16
 
 /** The smallest fraction of an iteration that a slow peer makes. */
@@ -47,8 +56,8 @@ export const MOST_TIME_RISE = 2
 export const LAG_ROUNDS = 2
 
 /**
- * A peer falls back to parameter averaging once its poor rounds outnumber its good ones by this many. It needs up to twenty rounds to find
- * its pace.
+ * A peer falls back to parameter averaging once its poor rounds outnumber its good ones by this many. The number is high because a peer
+ * needs up to twenty rounds to adjust its work to the speed of the others.
  */
 export const POOR_ROUNDS = 50
 

@@ -1,7 +1,8 @@
 /**
- * Decides how long a round with a common start lasts, and how much work this peer does in it so that all peers finish together. Work is
- * counted in iterations of the size that scaling.ts gives. A round lasts for one iteration of the fastest peer, or longer if too much of it
- * would be spent waiting. The caller measures the times.
+ * In a round with a common start, all peers train from the same parameters and then combine their changes. This class decides how long a
+ * round lasts, and how much work this peer does in it so that all peers finish together. Work is counted in iterations (one rollout and its
+ * updates), whose size depends on the number of peers (averaging/scaling.ts). A round lasts for one iteration of the fastest peer, or
+ * longer if too much of it would be spent waiting. The caller measures the times.
  */
 import type { Contributed } from './contribution.ts'
 import { LEAST_WORK, MOST_TIME_RISE, MOST_WORK, TIME_WEIGHT, WAITS_PER_ROUND, WHOLE_TOLERANCE, WORK_TOLERANCE } from './limits.ts'

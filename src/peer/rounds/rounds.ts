@@ -1,9 +1,10 @@
 /**
- * Rounds with a common start: a group that reduces one parameter change in each iteration, where it cannot reduce every gradient. Each
- * member trains alone for as long as the others do (pace.ts), and all compute the next start from all changes (start.ts).
+ * Rounds with a common start, for groups of peers that cannot average every gradient. In a round, each member trains alone from the same
+ * parameters (the start), for as long as the others do (pace.ts). The members then exchange their parameter changes, and each computes the
+ * next start from all of them (start.ts).
  *
- * While the starting parameters may differ, contributions include them, so that replicas agree again and newcomers catch up. If no other
- * peer is ready, or rounds do not help (backoff.ts), the learner trains without waiting.
+ * While the members' starts may differ, each sends its start along with its change, so that replicas agree again and newcomers catch up. If
+ * no other peer is ready, or rounds do not help (backoff.ts), the learner trains without waiting.
  */
 
 import { squaredDistance, sumOfSquares } from '../../average/distance.ts'
@@ -27,7 +28,7 @@ import { type NextRound, nextRound } from './start.ts'
 
 type TimedWork = RoundWork & { readonly beganAtMs: number; readonly endedAtMs: number }
 
-/** The digest that a member announces if it does not know that of its next start. */
+/** The placeholder that a member announces instead of the hash of its next starting parameters, if it does not know that hash. */
 const UNKNOWN = 0
 
 export function roundsOf(context: WayContext): Way | null {
@@ -73,7 +74,8 @@ export class CommonRounds extends Group {
   status(): Pick<PeerStatus, 'rounds'> {
     const [step, pace, peers] = [this.#step, this.#pace, 1 + this.otherMembers().length]
     if (step === null || pace === null || peers === 1) return { rounds: null }
-    // r is a mean over past rounds, which may have had more peers.
+    // r measures how much the members' changes differ, and is at most the number of peers. It is capped here because it is a mean over past
+    // rounds, which may have had more peers.
     return { rounds: { peers, r: Math.min(this.#backoff.r ?? step.r, peers), factor: step.factor, waiting: pace.waiting } }
   }
 
@@ -93,12 +95,15 @@ export class CommonRounds extends Group {
     return this.#pace?.roundMs || 1
   }
 
-  /** A group in its first round has not timed one yet. */
+  /**
+   * The longest iteration time that `members` report. It has a lower bound, because a group in its first round has not timed an iteration
+   * yet.
+   */
   protected iterationMsOf(members: readonly PeerId[]): number {
     return Math.max(DEADLINE.leastMs, ...this.presence.iterationMs(members))
   }
 
-  /** Gradient averaging has priority, so this peer takes no rounds while that controls the learner. */
+  /** Gradient averaging has priority, so this peer takes part in no rounds while gradient averaging controls the learner. */
   protected isWilling(): boolean {
     const { turns, learner, run } = this.options
     return (
@@ -108,7 +113,10 @@ export class CommonRounds extends Group {
     )
   }
 
-  /** A member's work does not depend on the plan, so it begins while the statuses travel. */
+  /**
+   * Starts this round's training early. The training does not depend on the group's plan (who takes part), so it can run while the members
+   * exchange the statuses from which they compute that plan.
+   */
   protected async prepare(): Promise<StateSummary> {
     const outside = this.takeOutside()
     if (outside !== null) await this.options.learner.mix(outside)
@@ -144,7 +152,8 @@ export class CommonRounds extends Group {
     pace.worked(workedMs)
     turns.moved(squaredDistance(work.start, work.end))
 
-    // A newcomer has an undivided iteration to finish before its first round.
+    // Before its first round, a newcomer must finish an iteration of the size that it used alone. That takes `split` times as long as the
+    // group's smaller iterations, so the deadline is longer when the group has new members.
     const roundsMs = DEADLINE.iterations * Math.max(pace.roundMs, ...cards.map(({ iterationMs }) => iterationMs))
     exchange.deadlineMs = isNew ? scaler.now().split * roundsMs + DEADLINE.firstMs : roundsMs + LEAST_DEADLINE_MS
     this.#counts.commonLate += Number(exchange.dropParted())
@@ -181,8 +190,8 @@ export class CommonRounds extends Group {
   }
 
   /**
-   * Sets the start and the size of the next round. If `next` is null, the learner keeps its parameters. `step` is null if this peer took no
-   * common step.
+   * Sets the start and the size of the next round. If `next` is null, the learner keeps its parameters. `step` is null if this peer's
+   * change was not combined with any other.
    */
   async #prepareNext(next: NextRound | null, step: CommonStep | null, pace: RoundPace): Promise<void> {
     const { learner, scaler, onFailure } = this.options

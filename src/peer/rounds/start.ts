@@ -1,6 +1,7 @@
 /**
- * Computes the next round's starting parameters from the contributions to this round. The function is pure, so peers with the same
- * contributions in the same order get bit-identical results.
+ * Computes the next round's starting parameters from the peers' contributions to this round, which are the changes that their training made
+ * to their parameters. The changes are combined into a common step, which is their mean times a step factor. The function is pure, so peers
+ * with the same contributions in the same order get bit-identical results.
  *
  * The peers' starts can differ if a message reached only some of them, or if one averaged with an untrusted peer. The starts are then
  * averaged, and the common step is added to their mean, so their difference is never multiplied by the step factor. A start that lags by

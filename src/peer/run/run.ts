@@ -42,11 +42,14 @@ export interface PeerPorts {
 export interface Run {
   /** Run id: SHA-256 of the manifest's bytes, hex. */
   readonly id: string
-  /** First bytes of the run id, as frames carry them. */
+  /** First bytes of the run id, which identify the run in messages between peers. */
   readonly prefix: Uint8Array
   readonly manifest: RunManifest
   readonly manifestBytes: Uint8Array
-  /** How the run's peers cooperate. Only the process that created the run knows all the reasons. */
+  /**
+   * How the run's peers cooperate. The manifest does not record every reason for that choice, so only the process that created the run
+   * knows them all.
+   */
   readonly cooperation: Cooperation
   readonly choice?: ChoiceText
   /** Null if a custom training loop, which has its own environment, does the learning. */
@@ -54,16 +57,19 @@ export interface Run {
   readonly learner: Learner
   /** True if this peer joined the run, and false if it created it. */
   readonly joined: boolean
-  /** The run's time in the checkpoints that this peer resumed from; absent: it did not resume. */
+  /** The run's elapsed time according to the checkpoints that this peer resumed from. Absent if the peer did not resume. */
   readonly resumedAtMs?: number
   readonly parameterCount: number
   /** The number of values in each normaliser of the run's wrappers, innermost first. */
   readonly normaliserSizes: readonly number[]
-  /** The initial parameters in canonical order. Every sketch describes the difference from these. */
+  /**
+   * The initial parameters in canonical order. The sketch (compact summary) of a replica in a heartbeat describes its difference from
+   * these.
+   */
   readonly initial: Float32Array
 }
 
-/** `first`: the learner's snapshot before any update. */
+/** `first` is the learner's snapshot before any update. */
 export function runOf(
   manifestBytes: Uint8Array,
   manifest: RunManifest,
@@ -89,8 +95,8 @@ export function runOf(
 }
 
 /**
- * The name of the file in a data folder that holds a run's `set_attr` calls. It uses the nonce, because a new run's learner starts before
- * the run has an id.
+ * The name of the file in a data folder that holds a run's `set_attr` calls. The name uses the manifest's random nonce instead of the run
+ * id, because a new run's learner starts before the run has an id.
  */
 export function attributesName({ nonce }: Pick<Manifest, 'nonce'>): string {
   return `attributes-${nonce}.json`
@@ -98,7 +104,7 @@ export function attributesName({ nonce }: Pick<Manifest, 'nonce'>): string {
 
 /**
  * Combines the manifest and the local settings into the learner's settings. `joined` is false if this peer created the run. Throws
- * `program_learns`.
+ * `program_learns` if the run is trained by a user's own training loop.
  */
 export function learnerSettings(
   run: Omit<Manifest, 'initialDigest'> | ProgramManifest,
@@ -127,7 +133,8 @@ export function learnerSettings(
     // An observer steps no environment.
     ...(settings.observe ? {} : { cores: settings.cores, chosen: settings.chosen, memoryLimitBytes: settings.memoryLimitBytes }),
     threads: settings.threads,
-    // A search uses no actor threads, because they would keep the previous candidate's hyperparameters.
+    // A hyperparameter search trains its candidates in turn. It uses no actor threads, because they would keep the previous candidate's
+    // hyperparameters.
     actors: manifest.search === undefined ? settings.actors : 0,
     ...(manifest.search && { search: { space: manifest.search, self, isCreator: !joined } }),
     maxStepsPerSecond: settings.maxStepsPerSecond,

@@ -16,7 +16,7 @@ export class Snapshots {
   readonly #clock: Clock
   #turn: Promise<unknown> = Promise.resolve()
   #latest: TakenSnapshot | null = null
-  /** The snapshots that `recent` has returned. Their callers may keep them, so their memory is never recycled. */
+  /** The snapshots that `recent` has handed out for reuse. Its callers may keep them, so their memory is never recycled. */
   readonly #shared = new WeakSet<TakenSnapshot>()
   #isLatestReleased = false
 
@@ -52,7 +52,10 @@ export class Snapshots {
     return next
   }
 
-  /** The caller of `take` will not read these parameters again, so their memory may be reused. At most once for each snapshot. */
+  /**
+   * Declares that the caller of `take` will not read the snapshot's parameters again, so that their memory may be reused. Call this at most
+   * once for each snapshot.
+   */
   release(snapshot: TakenSnapshot): void {
     if (snapshot === this.#latest) this.#isLatestReleased = true
     else this.#recycle(snapshot)
@@ -62,7 +65,7 @@ export class Snapshots {
     if (!this.#shared.has(snapshot)) giveBack(snapshot.parameters)
   }
 
-  /** Lends the learner's own arrays to `work`, uncopied; no other snapshot is taken before it has settled. */
+  /** Lends the learner's own arrays to `work`, uncopied; no other snapshot is taken until `work` has settled. */
   lend<T>(work: (snapshot: Snapshot) => Promise<T>): Promise<T> {
     const next = this.#turn.then(async () => work(await this.#learner.snapshot()))
     this.#turn = next.catch(() => undefined)

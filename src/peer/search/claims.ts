@@ -1,6 +1,7 @@
 /**
- * Publishes and receives claims: gossiped reports of each trusted peer's search candidates ("members") and their scores. A claim is never
- * taken on trust; it only nominates a candidate for local evaluation. Reported hyperparameters are clamped to the search space.
+ * Publishes and receives claims: gossiped reports of each trusted peer's candidates in a hyperparameter search (`members` in the code) and
+ * their scores. A claim is never taken on trust; it only nominates a candidate for local evaluation. Reported hyperparameters are clamped
+ * to the search space.
  */
 import { withinSpace } from '../../learn/search/space.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'
@@ -17,7 +18,7 @@ export class Claims {
   readonly #space: SearchSpace
   readonly #heard = new Map<PeerId, Claim>()
   readonly #rate = new KeyedGcra(CLAIM_RATE, MAX_AUTHORS)
-  /** This peer's and other peers' copy events, keyed so that duplicates collapse. */
+  /** The records of one candidate copying another, from this peer and the others, keyed so that duplicates collapse. */
   readonly #copies = new Map<string, Copy>()
   #ownCopies: readonly Copy[] = []
   #sequence = 0
@@ -42,7 +43,7 @@ export class Claims {
     await network.publish(claimTopic(run.id), encodeClaim({ incarnation, sequence: this.#sequence++, members, copies: this.#ownCopies }))
   }
 
-  /** Records a copy event of one of this peer's candidates. */
+  /** Records that one of this peer's candidates has copied the weights and hyperparameters of another candidate. */
   copied(copy: Copy): void {
     this.#ownCopies = [...this.#ownCopies, copy].slice(-CLAIMED_COPIES)
     this.#note(copy)

@@ -9,10 +9,13 @@
  */
 export const LOOK_MS = 2_000
 
-/** An unchanged claim is published again after this many checks, for peers that missed it. */
+/** An unchanged claim is published again after this many periods of LOOK_MS, for peers that missed it. */
 export const LOOKS_PER_CLAIM = 15
 
-/** How many times a claim is repeated after a peer joins, because its subscription may not be known at first. */
+/**
+ * How many times a claim is repeated after a peer joins, because at first the newcomer may not be known to subscribe to claims, and would
+ * miss them.
+ */
 export const CLAIM_REPEATS = 2
 
 /** The shortest interval between this peer's claims, in milliseconds. The learner reports progress no more often than this. */
@@ -22,8 +25,8 @@ export const CLAIM_GAP_MS = 100
 export const CLAIM_RATE = { perSecond: 20, burst: 60 }
 
 /**
- * Milliseconds that a joiner waits to be told its position in the order of joining. That is ample, since its source peer has just sent it a
- * whole snapshot.
+ * Milliseconds that a joiner waits to be told its position in the order of joining, which determines its first learning rates. That is
+ * ample, since its source peer has just sent it a whole snapshot.
  */
 export const PLACE_TIMEOUT_MS = 2_000
 
@@ -37,8 +40,8 @@ export const MAX_CLAIMANTS = 256
 export const KEPT_COPIES = 160
 
 /**
- * The most peers whose candidates are checked after each score of a local candidate. Each check takes two evaluations, but one dishonest
- * peer must not be able to use up a selection.
+ * The most peers whose candidates are checked after each score of a local candidate. The number is small because each check takes two
+ * evaluations. It is above 1 so that a single dishonest peer cannot keep honest ones from being checked.
  */
 export const CHECKS_PER_SCORE = 3
 
@@ -47,5 +50,5 @@ export const CHECKS_PER_SCORE = 3
  */
 export const BARRED_SELECTIONS = 2
 
-/** The most doublings of a peer's exclusion, which then lasts about a dozen times `horizonSteps`. */
+/** The most doublings of a peer's exclusion, which then lasts about a dozen times the run's step budget (`horizonSteps`). */
 export const MOST_DOUBLINGS = 6

@@ -1,7 +1,7 @@
 /**
- * A peer's part in a hyperparameter search, whose candidates ("members") live in its learner (learn/search/population.ts). It tells the
- * learner the number of trusted peers, and reports the candidates' events. It offers them to other peers, and has them check the other
- * peers' candidates that are ahead. The learner never waits for any of this.
+ * A peer's part in a hyperparameter search. The candidates (`members` in the code) live in the peer's learner (learn/search/population.ts).
+ * This class tells the learner the number of trusted peers, and emits the candidates' events. It offers the candidates to other peers for
+ * download, and has the learner evaluate other peers' candidates that report a higher score. The learner never waits for any of this.
  */
 
 import type { PeerId } from '../../ports/network.ts'
@@ -65,8 +65,8 @@ export class Search implements Way {
   }
 
   /**
-   * A joiner asks `source`, whose weights it copied, for its position in the order of joining. Without an answer, it keeps the
-   * hyperparameters that it sampled.
+   * A joiner asks `source`, whose weights it copied, for its position in the order of joining, which determines its candidates' first
+   * learning rates. Without an answer, the joiner keeps the hyperparameters that it sampled.
    */
   async arrive(source: PeerId | undefined): Promise<void> {
     const { learner, observing, trusted, membership } = this.#context

@@ -1,7 +1,7 @@
 /**
- * Selection between the peers of a search. If other peers' claims show that a local candidate ("member") is behind, a better candidate is
- * downloaded and the learner evaluates it. The learner keeps training during the download. A peer whose claim proves false is excluded for
- * a while: its candidates are neither copied nor used for ranking.
+ * Selection between the peers of a hyperparameter search. If other peers' claims (their reported scores) show that a local candidate
+ * (`member` in the code) is behind, a better candidate is downloaded and the learner evaluates it. The learner keeps training during the
+ * download. A peer whose claim proves false is excluded for a while: its candidates are neither copied nor used for ranking.
  */
 import { nominees, turnSteps } from '../../learn/search/rule.ts'
 import type { PeerId } from '../../ports/network.ts'

@@ -1,6 +1,7 @@
 /**
- * /grapevine/search/1, which transfers search candidates ("members") between trusted peers, and tells joiners their position in the order
- * of joining. A candidate is serialised before its score is published, so no request waits for the learner.
+ * /grapevine/search/1, which transfers the candidates of a hyperparameter search (`members` in the code) between trusted peers. It also
+ * tells a joiner its position in the order of joining, which determines the joiner's first learning rates. A candidate is serialised before
+ * its score is published, so no request waits for the learner.
  */
 import type { PeerId } from '../../ports/network.ts'
 import type { CandidateState } from '../../ports/search.ts'
@@ -72,10 +73,11 @@ export class CandidateServer {
 export async function downloadCandidate(context: PeerContext, peer: PeerId, member: number): Promise<CandidateState> {
   const { network, clock, authors, trusted, run, signal } = context
   if (!network.peers().some(({ id }) => id === peer)) await reachPeer(context, authors.get(peer)?.beacon?.addresses ?? [])
-  // Trust is checked after connecting, because only a connection shows whether the peer is on this machine.
+  // Trust is checked after connecting, because it may be limited to peers on this machine, and only a connection shows where the peer is.
   if (!trusted.may(peer, 'give', 'member')) throw notTrusted(peer)
   const over = { network, clock, protocol: SEARCH_PROTOCOL }
-  // The factor 2 allows for two optimiser moments, which are as large as the parameters and the target parameters together.
+  // A snapshot has up to two parameter vectors (parameters and target). A candidate adds two optimiser moments of the same size, hence the
+  // factor 2.
   const maxBytes = 2 * maxBodyBytes(run) + normaliserBytes(run.normaliserSizes)
   const offer = await askForOffer(over, peer, Uint8Array.of(MEMBER, member), maxBytes, signal)
   return decodeCandidate(await downloadBody(over, peer, offer, signal), run.parameterCount)

@@ -1,6 +1,6 @@
 /**
- * Stops sharing rollouts once `chooseCooperation` has rejected that for several time windows in a row, and retries later. The caller
- * measures the windows.
+ * Stops sharing rollouts once `chooseCooperation` has found that sharing did not help in several time windows in a row, and retries later.
+ * The caller measures the windows.
  */
 import { chooseCooperation } from '../../cooperation/choose.ts'
 import { BACKOFF_MS } from '../../cooperation/limits.ts'
@@ -20,8 +20,8 @@ export class SharingBackoff {
     const isSharing = this.against === null
     const facts = { window: isSharing ? window : { ownSteps: 1, othersSteps: 0, collecting: window.collecting } }
     const { way, reason } = chooseCooperation({ way: 'rollouts', reason: 'manifest' }, facts)
-    // Retry as soon as another peer starts asking, so that all peers retry together. The parts of a peer that does not share soon become
-    // too old to use.
+    // Retry as soon as another peer starts asking for our rollouts, so that all peers retry together. Retrying alone would fail: the policy
+    // of a peer that does not share falls behind, so its rollouts soon become too old to use.
     const isDue = ++this.#windows * SHARING_WINDOW_MS >= this.#backoffMs || (asked && !this.#wasAsked)
     this.#wasAsked = asked
     if (way === 'rollouts') this.#reset(null, BACKOFF_MS.first)

@@ -1,8 +1,11 @@
-/** Limits of sharing experience: each with its unit and the reason for its value. */
+/**
+ * Limits of sharing experience. With sampled experience, peers exchange a small selection of their data now and then. With shared rollouts,
+ * each peer sends all that it collects, in "parts" of a few steps, from which every peer assembles its rollouts.
+ */
 
 /**
- * The updates between two exchanges of sampled experience. One peer's rollouts are used at most once in 20 updates, and 100 batches have
- * room for all offered transitions.
+ * The updates between two exchanges of sampled experience. One other peer may supply at most a twentieth of a learner's samples. So its
+ * rollouts are used at most once in 20 updates, and it takes up to 100 batches to use all the transitions of one exchange.
  */
 export const EXPERIENCE_PERIOD_UPDATES = { transitions: 100, rollout: 20 } as const
 
@@ -13,8 +16,8 @@ export const EXPERIENCE_PERIOD_UPDATES = { transitions: 100, rollout: 20 } as co
 export const EXPERIENCE_PACE = 5
 
 /**
- * The number of peers asked for experience at a time. At a twentieth each, four fill the largest allowed share of foreign experience, a
- * fifth.
+ * The number of peers asked for experience at a time. Each may supply a twentieth of a learner's samples and all together a fifth, so four
+ * are enough.
  */
 export const EXPERIENCE_PULLS = 4
 
@@ -29,7 +32,7 @@ export const KEPT_PARTS = 32
 
 /**
  * The rate limit for one peer's requests for rollout parts. Older versions send one request per part, and workers produce several parts
- * every PART_PACE_MS. It is below the limit for all requests.
+ * every PART_PACE_MS. The rate is below the network's limit on a peer's requests of all kinds.
  */
 export const PART_REQUEST_RATE = { perSecond: 350, burst: 700 }
 
@@ -40,8 +43,8 @@ export const PART_REQUEST_RATE = { perSecond: 350, burst: 700 }
 export const PART_PACE_MS = 10
 
 /**
- * How many parts per group of environments a peer with workers offers at a time: one collected during the pause, and one while it waits for
- * the learner.
+ * How many parts a peer with several environment workers offers at a time. One is collected during the pause of PART_PACE_MS, and one while
+ * the peer waits for its learner's answer. A peer that steps n times the run's number of environments offers n times as many.
  */
 export const PARTS_AT_ONCE = 2
 
@@ -58,14 +61,18 @@ export const MAX_PARTS_UNSEEN = 64
 
 /**
  * The timeout of a request for parts is `times` the longest recent wait, which decays by `fading` per response. It is at least `leastMs`,
- * because a busy machine can stall for that long. With the usual 5 s timeout, a part would be too old to learn from.
+ * because a busy machine can stall for that long. If a lost request were repeated only after the usual 5 s timeout, its parts would be too
+ * old to learn from.
  */
 export const PART_DEADLINE = { times: 2, fading: 0.9, leastMs: 250 } as const
 
 /** How many failed requests for parts are retried immediately. A lossy link rarely loses three in a row. */
 export const QUICK_RETRIES = 2
 
-/** Milliseconds over which a peer judges whether sharing rollouts helps. The learner's timings cover the same span. */
+/**
+ * Milliseconds over which a peer judges whether sharing rollouts helps. The learner's measure of the time that it spends collecting covers
+ * the same span.
+ */
 export const SHARING_WINDOW_MS = 10_000
 
 /**

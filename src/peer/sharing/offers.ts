@@ -108,9 +108,9 @@ export class Offers {
   }
 
   /**
-   * The offers to send: all that are newer than `after`, or without `all` the oldest of those. A new requester starts with the newest
-   * offer, or with `all`, every offer from the newest policy. Without those, its rollouts would permanently complete later than the other
-   * peers'.
+   * The offers to send. A requester names the last offer that it has (`after`). With `all` it gets every newer offer, and otherwise the
+   * oldest of those. A new requester gets the newest offer, or with `all`, every offer that the newest policy collected. If it missed
+   * those, it would complete each shared rollout later than the other peers, from then on.
    */
   #due({ after, all = false }: ExperienceRequest): readonly Offer[] {
     const offers = this.#offers

@@ -1,8 +1,9 @@
 /**
- * Shared rollouts. Each part of a rollout reaches every trusted peer as soon as it is collected, because a request for new parts is held
- * until there is one. A response contains all parts collected since the last, so a slow link or a busy machine delays parts by one round
- * trip without building up a queue. A request's timeout adapts to recent response times, so a lost request costs only a few parts' time. In
- * an adaptive run, parts are fetched only while that helps (backoff.ts). Untrusted peers are neither asked nor answered.
+ * Shared rollouts: peers send each other what they collect, in parts of a few steps, and each learns from all parts. A part reaches every
+ * trusted peer as soon as it is collected, because a request for new parts is held until there is one. A response contains all parts
+ * collected since the last, so a slow link or a busy machine delays parts by one round trip without building up a queue. A request's
+ * timeout adapts to recent response times, so a lost request costs only a few parts' time. Unless the run always shares rollouts, parts are
+ * fetched only while that speeds up training (backoff.ts). Untrusted peers are neither asked nor answered.
  */
 
 import { chooseCooperation } from '../../cooperation/choose.ts'

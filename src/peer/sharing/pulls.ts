@@ -1,7 +1,7 @@
 /**
  * The receiving side of shared experience. It requests a peer's next batches ("offers"), validates them, and passes them to the learner. A
  * response that violates the protocol is rejected as `bad_experience`, and one with impossible rewards as `implausible_experience`. Both
- * lower the sender's trust score, and a muted peer is not asked.
+ * lower the sender's trust score, and a peer that is muted for a low score is not asked.
  */
 import type { SharedExperience } from '../../ports/experience.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -36,7 +36,7 @@ export class Pulls {
     this.#most = most
   }
 
-  /** Other peers that are there, may give experience and are not muted. */
+  /** The other peers that are present, are trusted to send experience, and are not muted for sending invalid messages. */
   others(): PeerId[] {
     const { network, authors, clock, view, trusted } = this.#options
     const nowMs = clock.now()

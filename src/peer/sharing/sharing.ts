@@ -7,7 +7,7 @@ import { SampledSharing } from './sampled.ts'
 export function sharingOf(context: WayContext): Way | null {
   const { run, learner, trusted, observing, emit } = context
   const isPooled = run.cooperation.way === 'rollouts'
-  // A peer that can never trust another neither serves nor asks.
+  // A peer that can never trust another neither serves nor requests rollouts.
   if (isPooled && trusted.scope === 'none')
     return { facts: () => ({ trustedPeers: 0 }), start: () => (observing ? undefined : emit(aloneWarning('untrusted'))) }
   const format = learner.describe().experience

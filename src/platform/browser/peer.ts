@@ -127,7 +127,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     knownAddresses: invited.addresses,
     waitForPeers: 0,
     trust: settings.trust,
-    // A tab has no secret of its own. It only forwards other peers' credentials.
+    // A tab does not hold the run's secret, with which peers prove that they can be trusted. It only forwards other peers' proofs.
     credential: { secret: null, name: null },
     adopted,
     onUsurped: () => leave('While this tab slept, another one replaced it; reload the page to take part as one more peer.'),

@@ -6,7 +6,10 @@ import { DEFAULT_MIN_PERIOD_MS } from '../../settings/limits.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import type { Invitation } from '../../wire/invitation.ts'
 
-/** A tab averages as often as a daemon, but less often above BROADCAST_PEERS peers, because phones share one wireless link. */
+/**
+ * Up to BROADCAST_PEERS peers, a tab averages as often as a daemon. With more peers it averages less often, because tabs may run on phones
+ * that share one wireless link.
+ */
 export const tabPace = { minPeriodMs: DEFAULT_MIN_PERIOD_MS, stretch: BROADCAST_PEERS }
 
 /** The checkpoint interval in milliseconds. It is short because tabs are closed without notice more often than daemons. */

@@ -1,9 +1,10 @@
 /**
  * The Learner port in the caller's own thread, paced by an injected clock. Every update takes `updateMs` on that clock, however long it
- * really takes. The simulator runs peers this way on virtual time, so a slow peer is one with a larger `updateMs`. In rounds with a common
- * start, a shortened rollout takes proportionally less time. In gradient averaging, the first stage of an iteration takes the member's
- * share of `updateMs`, and the other stages take none. With a policy lag, the time that the member has waited since its last rollout is
- * deducted, up to the USUAL_COLLECTING part of that share.
+ * really takes. The simulator runs peers this way on virtual time, so a slow peer is one with a larger `updateMs`. There are two exceptions
+ * for peers that train in step. In rounds that start from common parameters, a shortened rollout takes proportionally less time. In
+ * gradient averaging, an iteration is divided into stages by its all-reduces: the first stage takes `updateMs` times this member's share of
+ * the group's rollout, and the others take no time. If the member may collect its next rollout while it waits for the group (a policy lag),
+ * that wait is deducted from the first stage, up to the fraction USUAL_COLLECTING of the stage.
  */
 
 import {
@@ -158,7 +159,7 @@ export class InlineLearner extends CalledByName implements Learner {
   #begin(): void {
     if (this.#running || this.#core.exhausted) return
     this.#running = true
-    // Do not report `solved` as news if it was already set in a restored state.
+    // If a restored state was already solved, that needs no immediate progress report.
     this.#solvedReported = this.#core.solved !== null
     this.#next()
   }

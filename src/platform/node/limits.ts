@@ -15,8 +15,8 @@ export const MAX_DEFAULT_FOLDERS = 256
 export const LOCK_REREAD_MS = 50
 
 /**
- * An unreadable takeover guard file that is older than this many milliseconds was left by a crash. Removing a stale lock takes only a few
- * milliseconds.
+ * A process holds a guard file while it removes a stale lock (lock.ts). An unreadable guard file that is older than this many milliseconds
+ * was left by a crash. Removing a stale lock takes only a few milliseconds.
  */
 export const TAKEOVER_MAX_MS = 2_000
 
@@ -51,8 +51,8 @@ export const LOCK_MAX_MS = 2 * LOCK_QUIET_MS
 export const MAX_SOCKET_PATH_BYTES = 100
 
 /**
- * The longest request line to the daemon, in bytes. An agent sends observations as JSON, and a 480 x 640 colour image takes 3.7 million
- * bytes.
+ * The longest request line to the daemon, in bytes. A user's program that runs its own environment loop (an agent) sends observations as
+ * JSON, and a 480 x 640 colour image takes 3.7 million bytes.
  */
 export const MAX_CONTROL_REQUEST_BYTES = 4_194_304
 
@@ -89,8 +89,8 @@ export const LEARNER_STOP_MS = 500
 export const INLINE_PASS_BYTES = LARGE_BYTES
 
 /**
- * The time that one preflight stage may take (importing a module, creating its environment, a reset), in milliseconds: a thousand times
- * what a small environment needs.
+ * The time that one stage of the check before a run may take (importing a module, creating its environment, a reset), in milliseconds: a
+ * thousand times what a small environment needs.
  */
 export const PREFLIGHT_MS = 10_000
 
@@ -207,8 +207,8 @@ export const HELPER_GARBAGE_BYTES = 67_108_864
 
 /**
  * The main thread runs a full garbage collection after it and the helper thread have allocated this many bytes of shared memory. Minor
- * collections miss these arrays, because they survive a whole exchange. A full collection takes tens of milliseconds and discards compiled
- * code, but without it a peer was seen to grow by 8 MiB with each exchange of 4 MB.
+ * collections miss these arrays, because they stay in use for a whole exchange of parameters with another peer. A full collection takes
+ * tens of milliseconds and discards compiled code, but without it a peer was seen to grow by 8 MiB with each exchange of 4 MB.
  */
 export const PASSED_GARBAGE_BYTES = 268_435_456
 

@@ -1,7 +1,7 @@
 /**
- * The notes folder, which GRAPEVINE_NOTES names. An environment's processes and threads write their tracebacks there (in Python, the
- * bridge's caller.py does). A launched peer keeps the folder in its data folder, and adds its outcome for its host to report. Failures to
- * read or write notes are ignored.
+ * The notes folder, which GRAPEVINE_NOTES names. An environment's processes and threads write their tracebacks there (in Python, caller.py
+ * does that). A peer that was launched with `--hosts` keeps the folder in its data folder. It also records there how it ended, which its
+ * host reports to the launching peer. Failures to read or write notes are ignored.
  */
 import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

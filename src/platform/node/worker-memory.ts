@@ -8,8 +8,8 @@ import { readdir, readFile } from 'node:fs/promises'
 const KIB = 1_024
 
 /**
- * Returns bytes, and never rejects. A result above `roomBytes` is exact. A smaller result may count pages that forks share once per
- * process, because that figure is much cheaper to read.
+ * Returns bytes, and never rejects. A result above `roomBytes` is exact. A smaller result may be too high: it counts a page that forked
+ * processes share once for each of them, because that figure is much cheaper to read.
  */
 export async function workersMemory(roomBytes: number): Promise<number> {
   if (process.platform !== 'linux') return 0

@@ -209,7 +209,7 @@ class Graph {
     return this.node('Reshape', [x, this.constant(BigInt64Array.from([0, ...shape], BigInt), [shape.length + 1])])
   }
 
-  /** One GRU step, with the same equations as maths/gru.ts. */
+  /** One GRU step, with the same equations as engines/gru.ts. */
   #remember({ kernel, bias, stateKernel, stateBias }: Extract<GraphLayer<Slice>, { kind: 'memory' }>, x: string, units: number): string {
     this.input('memory', FLOAT, [units])
     const seen = this.node('Add', [this.node('MatMul', [x, this.slice(kernel)]), this.slice(bias)])

@@ -34,8 +34,8 @@ type Trained = Pick<PolicyFacts, 'environment' | 'wrappers' | 'network'>
 
 /**
  * Returns the id and options of the environment to create. `stored` is true if the policy comes from this machine's own data folder, whose
- * arguments can be trusted. Throws `unnamed` if the user still has to name something, `network_mismatch` if the spaces do not fit, and the
- * environment registry's errors.
+ * arguments can be trusted. Throws `unnamed` if the policy needs custom code or files that the user has not named on this machine,
+ * `network_mismatch` if the spaces do not fit, and the environment registry's errors.
  */
 export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, stored: boolean): { id: string; options: Options } {
   const { environment, wrappers, network } = trained
@@ -45,7 +45,8 @@ export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, s
   const kept = { ...environment, options: untyped }
   const named = choice.id === undefined || stored ? null : optionsForNamed(kept)
   if (id === environment.id && named === null) requireNamed(kept, {}, stored)
-  // A network trained on trials needs the trial feedback among its inputs in any environment, so this option is always kept.
+  // In meta-learning, a trial is a series of episodes in which the network also sees its last action and reward. A network that was trained
+  // that way needs those inputs in any environment, so this option is always kept.
   const trials = hasTrials(untyped) ? { [TRIAL_EPISODES]: untyped[TRIAL_EPISODES] } : {}
   const options =
     id === environment.id ? asTrained(environment, { ...(named ?? optionsHere(kept, {})), ...typed }) : { ...trials, ...typed }
@@ -80,14 +81,16 @@ export function playedHere<Policy extends PolicyFile>(
 /** Describes the local environment as a manifest would, as far as it can be compared with `trained`. */
 function statedHere(trained: StatedEnvironment, { id, options }: { id: string; options: Options }): StatedEnvironment {
   const spec = findEnvironment(id, options)
-  // Older runs store paths in their options where newer runs store digests.
+  // Older runs store file paths in their options where newer runs store digests. So an option that equals the trained one as it is stays
+  // unconverted.
   const { [ONE_AGENT]: _, ...stated } = manifestOptions(id, options)
   const shown = Object.entries(stated).map(([name, value]) => [name, options[name] === trained.options[name] ? options[name] : value])
   const here = { id, version: hasVersion(spec, trained.version) ? trained.version : spec.version, options: Object.fromEntries(shown) }
   if (trained.files === undefined && here.version === trained.version) return here
   const listing = listFiles(spec, options, { include: [], exclude: [] }, trained.files?.excluded)
   if (listing === null) return here
-  // Files are not opened just because the run lists them as included. Their local digests are unknown, so they count as unchanged.
+  // The run may list extra files that its creator added with `--include`. They are not opened here, because only the local user may name
+  // files. Their local digests are therefore unknown, and they count as unchanged.
   const listed = new Set(listing.files.digests.map(([name]) => name))
   const isIncluded = (name: string) => trained.files?.included?.some((path) => path === '.' || `${name}/`.startsWith(`${path}/`))
   const unknown = (trained.files?.digests ?? []).filter(([name]) => !listed.has(name) && isIncluded(name))

@@ -36,7 +36,10 @@ import { type EnvironmentChoice, playedEnvironment } from './played-environment.
 export const REPLICAS = ['best', 'self', 'mean'] as const
 export type WhichReplica = (typeof REPLICAS)[number]
 
-/** `best` and `newest` include what was fetched from hosts; `own best` and `self` do not. */
+/**
+ * `best` and `newest` also consider checkpoints that were fetched from peers launched with `--hosts`. `own best` and `self` consider only
+ * the folder's own peer.
+ */
 export type AnyReplica = WhichReplica | 'own best' | 'newest'
 
 export interface SavedPolicy extends PolicyFile {
@@ -51,8 +54,8 @@ export interface SavedPolicy extends PolicyFile {
 }
 
 /**
- * The spaces of the environment `choice` complete a checkpoint's policy, but the returned facts still name the environment of training.
- * `run` is a prefix of the id of a run in the data folder; if empty, the most recently saved run is used.
+ * A checkpoint does not store its spaces, so they are read from the environment that `choice` selects, but the returned facts still name
+ * the environment of training. `run` is a prefix of the id of a run in the data folder; if empty, the most recently saved run is used.
  */
 export async function loadSavedPolicy(path: string, of: AnyReplica, choice: EnvironmentChoice = {}, run = ''): Promise<SavedPolicy> {
   const found = await stat(path).catch(() => null)

@@ -1,4 +1,7 @@
-/** A tab has only built-in environments, which start no processes and have no `{index}` in their options to replace. */
+/**
+ * Browser substitute for tracking environment instances. A tab has only built-in environments, so there are no child processes to clean up,
+ * and no `{index}` placeholders in the options to replace with an instance's number.
+ */
 export function openInstance<Options, Made>(options: Options, make: (options: Options) => Made): { readonly made: Made; close(): void } {
   const made = make(options)
   return { made, close: () => (made as { close?(): void }).close?.() }

@@ -5,7 +5,10 @@
 import type { KernelBuild, KernelExports, Kernels } from '../../../engines/wasm/kernels/load.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 
-/** The wide build is left out because it needs V8 flags that a page cannot set. */
+/**
+ * The builds of the WebAssembly kernels that a tab can use. The `wide` build, which is tuned for wider vector instructions, is left out
+ * because it needs V8 flags that a page cannot set.
+ */
 const BUILDS = ['relaxed', 'deterministic'] as const
 const modules = new Map<KernelBuild, WebAssembly.Module>()
 

@@ -1,6 +1,7 @@
 /**
- * Sends the steps of several agents to their learner, one episode after another. The oldest open episode is streamed as it happens, and
- * later episodes are buffered until it ends. If too many steps are buffered, the oldest episode is truncated at its last observation.
+ * Sends the steps of several agents (environment loops in a user's program) to their learner, one episode after another. The oldest open
+ * episode is streamed as it happens, and later episodes are buffered until it ends. If too many steps are buffered, the oldest episode is
+ * truncated at its last observation.
  */
 import { Channel, type Line, policiesOf, RESTING, stepsOf, TAKEN, TOLD, type Told, type ToldPolicy } from '../../../envs/agents/channel.ts'
 import { AHEAD_POLL_MS, AHEAD_STEPS, AHEAD_WAIT_MS, WAITING_STEPS } from './limits.ts'
@@ -23,9 +24,9 @@ export class Episodes {
   /** The episodes that are not completely sent yet, oldest first. */
   #episodes: readonly Episode[] = []
   #policy: ToldPolicy | null = null
-  /** The fast forward pass, which all agents share. */
+  /** The WebAssembly forward pass for large networks, which all agents share. */
   readonly quickPass = new QuickPass(() => {
-    // A new object makes the agents rebuild their policy, now with the fast pass.
+    // Agents rebuild their policy when this object changes, so copying it makes them switch to the WebAssembly pass.
     if (this.#policy !== null) this.#policy = { ...this.#policy }
   })
   #agents = 0

@@ -1,4 +1,7 @@
-/** The learner thread's side of agents: it publishes the current policy in its standalone form, and whether the learner is paused. */
+/**
+ * The learner thread's side of training with agents, which are environment loops in a user's program. It sends them the current policy in a
+ * form that they can run themselves, and tells them whether the learner is paused.
+ */
 
 import { actingPart, layout } from '../../../engines/layout/layout.ts'
 import { findOwnModel } from '../../../engines/own-models.ts'

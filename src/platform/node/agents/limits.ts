@@ -15,7 +15,10 @@ export const AHEAD_WAIT_MS = 100
 /** The interval between checks whether the learner has caught up, in milliseconds. */
 export const AHEAD_POLL_MS = 2
 
-/** The number of other agents' steps that may be buffered before the episode that holds them up is truncated: a quarter of a rollout. */
+/**
+ * Episodes reach the learner one at a time, so the steps of concurrent episodes are buffered. Once this many are buffered, the episode that
+ * is being sent is truncated. It is a quarter of a rollout.
+ */
 export const WAITING_STEPS = 256
 
 /** The parameter count above which a forward pass in plain TypeScript takes more than a millisecond. */

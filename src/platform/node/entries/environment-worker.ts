@@ -82,7 +82,8 @@ function serve(request: Request | undefined): unknown {
 }
 
 /**
- * The final infos of the rows whose flag is 1, and the `goalInfo` of every row. Returns undefined if there are none, which saves a message.
+ * The final infos of the rows whose episode has ended (`flagOf` is 1), and every row's `goalInfo`, which hindsight replay needs to
+ * recompute rewards. Returns undefined if there are none, which saves a message.
  */
 function finalInfos(flagOf: (row: number) => number): FinalInfos | undefined {
   const found: FinalInfos[number][] = []

@@ -32,7 +32,7 @@ async function prepare({ settings, beats }: EvaluatorData) {
     evaluate(replica: Pick<Replica, 'parameters' | 'normalisers'>, seed: number, plan?: EvaluationPlan): EvaluationReturns {
       const playing = playBoth(evaluator, replica, seed, plan)
       for (;;) {
-        // Called here so that built-in environments also increment the counter, and exit if the thread was asked to.
+        // Called here so that built-in environments also increment the counter, and so that the thread exits if it was asked to.
         beforeCall()
         const { done, value } = playing.next()
         if (done === true) return value

@@ -1,4 +1,7 @@
-/** Entry of the thread that finds a module's files: imports it, creates and resets one instance, and reports what was imported and read. */
+/**
+ * Entry point of the thread that finds the files that a custom environment module uses. The thread imports the module, creates and resets
+ * one instance, and reports which files were imported and read.
+ */
 import { realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { workerData } from 'node:worker_threads'

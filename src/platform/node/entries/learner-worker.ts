@@ -1,8 +1,8 @@
 /**
  * Entry point of the learner thread, which owns the replica, collects rollouts and makes updates. It handles the main thread's calls
- * between updates. It sleeps on the mailbox while it is paused, and while it waits for its group with nothing left to collect ahead.
- * Otherwise it never waits for the main thread. After updates it reports progress at most every PROGRESS_INTERVAL_MS,
- * and at once when `solved` is first set or a pause begins.
+ * between updates. It sleeps on the mailbox (a shared counter of messages) while it is paused, and while it waits for the other peers of
+ * its group and has no steps left to collect in advance. Otherwise it never waits for the main thread. After updates it reports progress at
+ * most every PROGRESS_INTERVAL_MS, and at once when `solved` is first set or a pause begins.
  *
  * An update may take minutes, so the thread publishes its state in shared memory between updates. It does so before it answers a call, so
  * that the published state is never older than an answer. Otherwise it publishes every LEAVE_EVERY_MS, or less often if the state is large.
@@ -49,7 +49,7 @@ import { plainError } from '../threads/thread-errors.ts'
 
 const { port, mailbox } = workerData as LearnerThreadData
 
-/** A pending call of `reach`. */
+/** A pending call of `reach`, which is answered once the update count reaches `updates`. */
 interface Waiter {
   readonly updates: number
   readonly id: number
@@ -87,7 +87,7 @@ class LearnerThread {
   /** The smallest update count that a pending `reach` waits for. */
   #nextReach = Number.POSITIVE_INFINITY
 
-  /** `agents` is null unless agents drive the environment. */
+  /** `agents` is null unless a user's program runs the environment loop itself and sends its steps to this learner. */
   constructor(core: LearnerCore, pace: StepPace, watch: RolloutWatch, agents: LearningSide | null) {
     this.#core = core
     this.#agents = agents
@@ -173,8 +173,8 @@ class LearnerThread {
     if (nowMs >= this.#leaveAtMs) this.#leave()
     this.#watch.begun(nowMs)
     const solvedNow = core.solved !== null && !this.#solvedReported
-    // With agents and shared rollouts, report each update at once. Collecting the next part waits for the user's program, which may never
-    // step again.
+    // If a user's program supplies the steps and rollouts are shared, report each update at once. A later report may never come, because
+    // the next call of `update` waits for that program's steps.
     const isLastNews = this.#agents !== null && this.#together && core.updates > this.#reportedUpdates
     if (!solvedNow && !isLastNews && nowMs - this.#reportedAtMs < PROGRESS_INTERVAL_MS) return
     this.#report()
@@ -184,7 +184,8 @@ class LearnerThread {
 
   #drain(): void {
     this.#handled = Atomics.load(mailbox, MESSAGES)
-    // The total comes first, so that a `release` among the messages has the last word.
+    // Handle the result of an all-reduce before the messages. A `release` among them must take effect last, so that it frees the learner
+    // from its group.
     if (Atomics.exchange(mailbox, REDUCED, 0) === 1)
       this.#orderStage(this.#reducing!.id, { kind: 'continue', total: readPart(this.#reducing!.buffer) })
     for (let packet = receiveMessageOnPort(port); packet !== undefined; packet = receiveMessageOnPort(port)) {
@@ -220,7 +221,10 @@ class LearnerThread {
     }
   }
 
-  /** Queues a stage of the call `id`. A stage that ends with a contribution asks for an all-reduce, and any other answers the call. */
+  /**
+   * Queues one stage (the work up to the next all-reduce) of the group call `id`. If the stage yields this member's contribution, the main
+   * thread is asked for an all-reduce. Otherwise the stage's result answers the call.
+   */
   #orderStage(id: number, order: GroupOrder): void {
     const orderedAtMs = performance.now()
     const settle = (answered: GroupAnswer | null) => {
@@ -252,7 +256,7 @@ class LearnerThread {
 
   #run(): void {
     this.#holding = this.#core.exhausted
-    // Do not report `solved` as news if it was already set in a restored state.
+    // If a restored state was already solved, that needs no immediate progress report.
     this.#solvedReported = this.#core.solved !== null
     this.#watch.begun(performance.now())
   }

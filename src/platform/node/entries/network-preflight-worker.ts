@@ -1,6 +1,6 @@
 /**
- * Entry point of the preflight thread for a custom network. It builds the model and runs one forward and one backward pass. A shared Int32
- * holds the current stage.
+ * Entry point of the preflight thread, which tries out a custom network before a run starts. It builds the model and runs one forward and
+ * one backward pass. A shared Int32 holds the current stage, so that the main thread can say where a hang or crash happened.
  */
 import { workerData } from 'node:worker_threads'
 import { tryOut } from '../../../engines/own-preflight.ts'

@@ -1,6 +1,6 @@
 /**
- * Entry point of the preflight thread for an environment. It imports what the user named with --env and tries it out. A shared Int32 holds
- * the current stage.
+ * Entry point of the preflight thread, which imports the environment that the user named with --env and tries it out before a run starts. A
+ * shared Int32 holds the current stage, so that the main thread can say where a hang or crash happened.
  */
 import { workerData } from 'node:worker_threads'
 import { surveyEnvironment } from '../../../envs/module/survey.ts'
@@ -23,7 +23,7 @@ async function withEnvironment<T>(path: string, options: Options, use: (id: stri
     enterStage('import')
     return await use(namedSource(path) === null ? path : (await loadOwnModule(path, options)).id)
   } finally {
-    // The next instance may need the same port.
+    // Close now, because an instance may hold a network port that the next instance needs.
     closeInstances()
   }
 }

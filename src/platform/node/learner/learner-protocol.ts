@@ -21,12 +21,13 @@ export const MESSAGES = 0
 export const STEPPING = 1
 /**
  * The mailbox entry that becomes 1 once the thread may compile kernels, which must wait until libp2p is loaded. V8's flags are shared by
- * all threads, and Node 26 aborts if Noise's WebAssembly is compiled with the flags of the wide kernels.
+ * all threads, and Node 26 aborts if the WebAssembly of libp2p's encryption (Noise) is compiled while the flags for our `wide` kernel build
+ * are set.
  */
 export const MAY_COMPILE = 2
 /** The mailbox entry that the main thread sets to 1 when the total of an all-reduce is in shared memory (shared-part.ts). */
 export const REDUCED = 3
-/** The mailbox entry that is 1 while the learner's group waits for its rollout. */
+/** The mailbox entry that is 1 while the other peers of a gradient-averaging group wait for this learner's rollout. */
 export const LATE = 4
 export const MAILBOX_WORDS = 5
 
@@ -76,7 +77,7 @@ export type LearnerReply =
     }
   /** The shared memory in which the learner publishes its state from now on. */
   | { readonly kind: 'shared'; readonly shared: SharedState }
-  /** The iteration of the call `id` needs an all-reduce. `buffer` holds the contribution, and is null if it is the same as before. */
+  /** The iteration of the call `id` needs an all-reduce. `buffer` holds the contribution, and is null if the previous buffer was reused. */
   | { readonly kind: 'reduce'; readonly id: number; readonly buffer: SharedArrayBuffer | null }
   | { readonly kind: 'answer'; readonly id: number; readonly value: unknown; readonly progress: Progress | null }
   | { readonly kind: 'refused'; readonly id: number; readonly error: PlainError }

@@ -60,8 +60,8 @@ export async function startPlanned(settings: LearnerSettings, start: (planned: L
 }
 
 /**
- * Whether the user's vector environment must not be divided by the plan: it has a fixed size, or the run is deterministic, and its rows may
- * share a random stream.
+ * Whether the user's vector environment must not be divided by the plan: it has a fixed size, or the run is deterministic. The rows of a
+ * vector may share a random stream, so dividing it could make results depend on the machine.
  */
 function staysWhole({ environment: { id, options }, deterministic }: LearnerSettings): boolean {
   const vector = sourceOf(id).inPython ? findEnvironment(id, options).vector : undefined
@@ -91,7 +91,11 @@ async function workloadOf(settings: LearnerSettings, cores: number): Promise<Wor
   }
 }
 
-/** With a replay buffer, the steps that are made during updates depend on timing, and in a search they would be another candidate's. */
+/**
+ * Whether the environments keep stepping while the learner updates. They do with `policyLag` 1, which allows steps from the previous
+ * policy. They also do with a replay buffer, except in three cases: in a deterministic run, because the steps made during an update depend
+ * on timing; in a hyperparameter search, because those steps could end up with another candidate; and with actor threads.
+ */
 function collectsAhead(settings: LearnerSettings): boolean {
   const { policyLag, updatesPerStep } = settings.algorithm.hyperparameters
   return policyLag === 1 || (updatesPerStep !== undefined && !settings.deterministic && !settings.search && actorsOf(settings) === 0)
@@ -137,7 +141,8 @@ async function bearsCompany({ environment: { id, options }, modules: [module] }:
 
 function withPlan(settings: LearnerSettings, plan: MachinePlan): LearnerSettings {
   const { environment, deterministic, modules } = settings
-  // Custom environments often draw from Python's global generators, which the instances of a process would share.
+  // Custom environments often draw from Python's global generators, which the instances of a process would share. A deterministic run keeps
+  // those generators separate, so that results do not depend on the number of processes.
   const inPython = {
     processes: plan.workers,
     ...(plan.halves && { [IN_HALVES]: true }),

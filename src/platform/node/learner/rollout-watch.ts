@@ -41,7 +41,7 @@ export class RolloutWatch implements StepWatch {
     this.#move(1)
   }
 
-  /** Signals that a call of one instance begins. This restarts the hang timeout, so each call gets the full time. */
+  /** Signals that a call of one environment instance begins. This restarts the hang timeout, so each call gets the full time. */
   called(): void {
     this.#move(2)
   }

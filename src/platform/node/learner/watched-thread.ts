@@ -66,8 +66,8 @@ export function allowKernels(thread: RaisedThread | null = ahead): void {
 }
 
 /**
- * Starts a learner thread, or takes the one from `raiseAhead`. Calling this before the settings are known hides a third of the learner's
- * start-up time. A caller that does not use the thread must terminate its worker.
+ * Starts a learner thread, or takes the one from `raiseAhead`. Calling this before the settings are known lets a third of the learner's
+ * start-up overlap with other work. A caller that does not use the thread must terminate its worker.
  */
 export function raiseLearnerThread(): RaisedThread {
   const thread = ahead ?? startThread()

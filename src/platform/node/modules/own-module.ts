@@ -26,7 +26,7 @@ import { usedFilesOf } from './used-files.ts'
 /**
  * Reads, imports and registers the module, and returns its environment's id. Throws `environment_module` with the reason, or for a Python
  * environment whatever `chooseTask` throws. `options` are needed because a Python environment may not be creatable without them. `tried`
- * holds the results of a preflight.
+ * holds what an earlier check of the environment found.
  */
 export async function loadOwnModule(
   path: string,

@@ -33,9 +33,10 @@ export function timedVector(vector: VectorEnvironment): { readonly vector: Vecto
 }
 
 /**
- * Warms up the JIT in a preflight thread by stepping an environment that does nothing. Unoptimised, the code around a module takes up to
- * 0.1 ms a step, which would make even the cheapest modules look slow enough for worker threads. The user's module is not used for this,
- * because a rare hang in it would fail the preflight of a run that could survive the hang.
+ * Warms up the JIT in the thread that checks and times an environment before a run (the preflight), by stepping an environment that does
+ * nothing. Unoptimised, the code around a module takes up to 0.1 ms a step, which would make even the cheapest modules look slow enough for
+ * worker threads. The user's module is not used for this, because a rare hang in it would fail the preflight of a run that could survive
+ * the hang.
  */
 export function warmUp(): void {
   registerEnv(IDLE, { make: idle, maxEpisodeSteps: 10, masked: false })

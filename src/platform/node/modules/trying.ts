@@ -45,7 +45,8 @@ export function tryOut(id: string, trying: Trying): Preflight {
     const isGame = takesTurns(id, trying.options)
     const goals = goalsOf(id, trying.options)
     if (sourceOf(id).kind === 'module') warmUp()
-    // Time a game for longer. Its first moves are slow enough to suggest worker threads, although most games then take microseconds a move.
+    // Time a game for longer. Its first moves are slow enough to make worker threads look worthwhile, although most games then take
+    // microseconds a move.
     const { masked, stepMs, times, saves } = stepped(id, trying, 1, isGame ? CHECK_STEPS : PREFLIGHT_STEPS)
     const { maxEpisodeSteps } = findEnvironment(id, trying.options)
     return {
@@ -75,8 +76,8 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Pre
     survey = surveyEnvironment(id, options, { instances, depth: 'repeat', nowMs })
   } catch (error) {
     enter('check')
-    // The contract check would add nothing if the user's own function threw, or if failed instances are recreated out of its sight, as in
-    // Python.
+    // The contract check (`problemsOf`) tests single instances against the environment interface. It would add nothing if the user's own
+    // function threw, or in Python, where a failed instance is recreated without the check noticing.
     const found =
       error instanceof GrapevineError && !sourceOf(id).inPython && error.data.besideOthers !== true && error.code !== 'game'
         ? problemsOf(id, options, PREFLIGHT_STEPS, 1)
@@ -84,10 +85,11 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Pre
     return { id, problems: found.length > 0 ? found : [problemOf(error, path)], masked: false }
   }
   const { stepMs, masked, actionSpace, observationSpace, outside } = seen
-  // Shared state may be the cause of any other finding, so report it first, with at most one fault.
+  // State that instances share with each other may be the cause of any other finding, so report it first, with at most one fault.
   if (survey.differs === 'state') return { id, problems: [sharedStateText(id), ...faults.slice(0, 1)], masked }
   const steps = Math.min(CHECK_STEPS, Math.ceil(PREFLIGHT_STEPS_MS / stepMs))
-  // A Python instance that fails is recreated out of the contract check's sight, so its faults would look like nondeterminism.
+  // Skip the contract check (`problemsOf`) for a Python environment with faults. A failed instance is recreated without the check noticing,
+  // so the faults would look like nondeterminism.
   const found = sourceOf(id).inPython && faults.length > 0 ? [] : problemsOf(id, options, steps, instances)
   const [fault] = faults
   const isMove = sourceOf(id).inPython && fault?.includes(' raised ') && !masked && choicesOf(actionSpace) > 0

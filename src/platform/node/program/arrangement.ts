@@ -1,6 +1,7 @@
 /**
- * Maps the parameter vector that a program shares with its daemon to the parameter vector of the run. The two differ if the program lists
- * its tensors in another order, or has buffers that the run was created without.
+ * Maps the parameter vector that a user's training loop (the program) shares with its daemon to the parameter vector of the run. The two
+ * differ if the program lists its tensors in another order, or has buffers (tensors that are not trained, as in PyTorch) that the run was
+ * created without.
  */
 
 import { programSlices } from '../../../engines/layout/slices.ts'

@@ -2,7 +2,7 @@
  * The Learner port for a user's training loop (the "program"). After an update, at a "boundary", the program writes its parameters to the
  * shared memory and gets an immediate answer with the pending averaging steps ("mixes"), which it adds to its parameters. Between
  * boundaries, the daemon's replica is the program's last parameters plus the mixes since. So neither side waits for the other, except in
- * rounds with a common start (rounds.ts).
+ * rounds with a common start (rounds.ts), in which all peers train from the same parameters and then combine their changes.
  */
 import * as z from 'zod'
 import { programSlices } from '../../../engines/layout/slices.ts'
@@ -363,8 +363,8 @@ export class ProgramLearner implements Learner {
 }
 
 /**
- * A variance may have fallen since the snapshot from which a mix was computed. Where the mixes would make a variance negative, they are
- * dropped.
+ * Protects the tensors that hold variances, as in batch normalisation. A variance may have fallen since the snapshot from which a mix was
+ * computed. Where the pending mixes (averaging steps) would make a variance negative, they are dropped.
  */
 function keepPositive(variances: readonly Slice[], replica: Float32Array, pending: Float32Array): void {
   for (const { offset, length } of variances)

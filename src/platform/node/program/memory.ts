@@ -1,4 +1,7 @@
-/** The file that a program and its daemon share: two vectors [n] of float32, one written by each side. */
+/**
+ * The file that a user's training loop (the program) and its daemon share: two float32 vectors as long as the program's parameters, one
+ * written by each side.
+ */
 import { closeSync, fstatSync, openSync, readSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { programSlices } from '../../../engines/layout/slices.ts'

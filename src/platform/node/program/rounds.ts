@@ -1,7 +1,8 @@
 /**
- * Lets a user's training loop take part in rounds with a common start. This works only if each boundary that the loop reports ends an
- * iteration. The answer to the boundary that ends a round is withheld until the next round begins; the previous answer has told the loop to
- * wait for it.
+ * Lets a user's training loop take part in rounds with a common start, in which all peers train from the same parameters and then combine
+ * their changes. The loop reports to the daemon after updates, and each such report (a "boundary") gets an answer. Rounds work only if
+ * every boundary ends an iteration. The answer to the boundary that ends a round is withheld until the next round begins; the previous
+ * answer has told the loop to wait for it.
  */
 import { type ControlledCore, IterationControl } from '../../../learn/iteration-control.ts'
 import type { RoundWork } from '../../../ports/learner.ts'

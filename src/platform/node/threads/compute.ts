@@ -65,8 +65,8 @@ export class ThreadCompute implements Compute {
     options?: CallOptions,
   ): Promise<ResultOf<ComputeCalls, Name>['result']> {
     const { result } = await this.#thread().call(name, args, options)
-    // Count garbage here too: a peer without partners never calls `pass`, but still copies its parameters for heartbeats, joiners and
-    // checkpoints.
+    // Count garbage here too: a peer that has nobody to average with never calls `pass`, but still copies its parameters for heartbeats,
+    // joiners and checkpoints.
     this.#garbage.add(arrayBytes(result) + takeMadeBytes())
     return result
   }

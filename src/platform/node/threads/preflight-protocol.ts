@@ -30,7 +30,7 @@ export interface Preflight {
   /** Set for a turn-based two-player game that passed the check. */
   readonly players?: 2
   readonly goals?: Goals
-  /** The time of one step in milliseconds. Only the quick check sets this. */
+  /** The time of one step in milliseconds. Only the quick check before a run sets this, and not the full one of `envs --check`. */
   readonly stepMs?: number
   /** The measured cost of a step, for planning workers. Only the quick check sets this. */
   readonly cost?: StepCost | null

@@ -18,8 +18,8 @@ import { stepMsOf } from './preflight.ts'
 const STEP_BYTES = 16
 
 /**
- * A part of a shared rollout is at most this many times the size of its steps, because it also holds next observations, action masks and
- * normaliser statistics.
+ * A part of a shared rollout (the steps that a peer sends in one message) is at most this many times the size of its steps, because it also
+ * holds next observations, action masks and normaliser statistics.
  */
 const PART_ROOM = 3
 
@@ -36,8 +36,8 @@ type Sizes = {
 }
 
 /**
- * Measures what is needed to decide whether peers should share experience. Returns null if the environment failed during the trial. Throws
- * if the task does not fit into memory.
+ * Measures what is needed to decide whether peers should share experience. Returns null if the environment failed while it was timed.
+ * Throws if the task does not fit into memory.
  */
 export async function timeTask(
   task: Task,
@@ -96,7 +96,7 @@ export function updatesOf(hyperparameters: object): { readonly batch: number; re
 
 /** Milliseconds of one optimiser step on `batch` samples. */
 async function timeUpdate(spec: NetworkSpec, batch: number): Promise<number> {
-  // Critics that normalise batches see each sample together with its next step.
+  // Critics with batch normalisation evaluate each sample and its next step in one batch, which is twice as large.
   const most = spec.critics === undefined ? batch : 2 * batch
   const network = (await createEngine('wasm', { deterministic: false })).build(spec, most)
   const { critics } = network

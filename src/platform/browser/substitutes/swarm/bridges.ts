@@ -1,4 +1,7 @@
-/** Browser substitute that returns no addresses, because a page cannot list its machine's network interfaces. */
+/**
+ * Browser substitute for finding the addresses of this machine's virtual network bridges, such as Docker's. It returns none, because a page
+ * cannot list network interfaces.
+ */
 export function bridgeHosts(): ReadonlySet<string> {
   return new Set()
 }

@@ -63,7 +63,8 @@ export class CountedTcp {
         counts = (webSocketOf(connection) as Counted).counts
         // Expose the byte counts as `socket`, as TCP connections do, so that silent connections can be detected.
         Object.assign(connection, { socket: counts })
-        // Both tabs dialled, but the multiplexer, like the handshake, needs one of them to be the inbound side.
+        // In a WebRTC connection both tabs count as the dialler, but the multiplexer, like the handshake, needs one of them to be the
+        // inbound side.
         if (more?.initiator === false) makeInbound(connection)
         return options.upgrader.upgradeOutbound(connection, more)
       }

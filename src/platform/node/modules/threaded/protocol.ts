@@ -28,7 +28,7 @@ export const sharedWords = (count: number) => new Int32Array(new SharedArrayBuff
 export interface WorkerJob {
   readonly module: OwnModule
   readonly masked: boolean
-  /** The options of each instance, with `{index}` filled in. */
+  /** The options of each instance, with the placeholder `{index}` replaced by the instance's number. */
   readonly options: readonly Readonly<Record<string, unknown>>[]
   /** The number that fault messages use for this worker's first instance. If null, an instance that throws is not recreated. */
   readonly first: number | null

@@ -48,7 +48,8 @@ export function threadedVector(module: OwnModule, { id, count, options, masked, 
     for (const index of indices) releaseIndex(index)
   })
   try {
-    // Claim the indices here, so that an instance's index does not depend on which thread starts first.
+    // Reserve the numbers that replace `{index}` in the options here, so that an instance's number does not depend on which thread starts
+    // first.
     while (hasIndex(options) && indices.length < count) indices.push(claimIndex())
     for (let i = 0; i < workers; i++) {
       const [from, to] = [Math.floor((i * count) / workers), Math.floor(((i + 1) * count) / workers)]
@@ -134,7 +135,10 @@ class Threads implements Transport {
     return this.#lanes[lane]!.worker.isDone
   }
 
-  /** Whether the worker may be hanging. The hang watchdog can detect that only while the caller waits for this worker alone. */
+  /**
+   * Whether the worker may be hanging. The caller should then wait for this worker alone, because the hang watchdog sees no hang while
+   * other workers make progress.
+   */
   isOverdue(lane: number): boolean {
     return this.#lanes[lane]!.worker.look() >= OVERDUE_MS
   }
