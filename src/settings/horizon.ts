@@ -1,4 +1,6 @@
-/** A new run's horizon: where its schedules end, and whose steps count towards that. */
+/**
+ * A new run's horizon: where its hyperparameter schedules end, and whether each peer's own steps or all peers' steps count towards that.
+ */
 
 import { CLASSIC_PRESET } from '../learn/presets.ts'
 import type { Horizon } from '../ports/learner-settings.ts'
@@ -22,20 +24,21 @@ export function secondsOf(minutes: number): number {
 }
 
 /**
- * The horizon for schedules that end with the run: at its step limit, at its time limit, at the first of both, or never. A search and the
- * classic preset use only steps. `presetSteps` is used if no step limit is given.
+ * The horizon for schedules that end with the run: at its step limit, at its time limit, at the first of both, or never. The horizon is
+ * always a number of steps in a hyperparameter search, with the classic preset (the defaults of version 0.2.0), and with `n_timesteps`.
+ * `presetSteps` is used if no step limit is given.
  */
 export function horizonOfRun(given: GivenSettings, assigned: Assigned, presetSteps: number): Horizon {
   const { until, deterministic, search, preset } = given
   const end = horizonAtEnd(given, assigned)
   if (search || preset === CLASSIC_PRESET || 'n_timesteps' in assigned) return end ?? { horizonSteps: presetSteps }
-  // A time limit that only backs up a goal (`solved` or `success`) is not a budget.
+  // With a goal (`solved` or `success`), a time limit only ends a run that misses the goal, so the schedules ignore that limit.
   const minutes = deterministic || until?.kind === 'solved' || until?.kind === 'success' ? undefined : until?.minutes
   if (minutes !== undefined) return { horizonSteps: presetSteps, ...end, horizonSeconds: secondsOf(minutes) }
   return end ?? { horizonSteps: presetSteps, horizonOpen: true }
 }
 
-/** Whether these settings tie the schedules to the end of the run, also where a preset has a horizon. */
+/** Whether these settings tie the schedules to the end of the run, even if the preset has a horizon of its own. */
 export function endsWithRun(set: Assigned): boolean {
   return (
     'n_timesteps' in set || Object.entries(set).some(([name, value]) => !name.startsWith(ENVIRONMENT_PREFIX) && linearFrom(value) !== null)
@@ -66,7 +69,10 @@ export function chosenHorizon(usual: Horizon, assigned: Assigned, given: GivenSe
   }
 }
 
-/** `horizonSeconds` or `horizonOpen`, from the user's `--set` values or else from `usual`. */
+/**
+ * `horizonSeconds` (the schedules end after that time) or `horizonOpen` (they never end), from the user's `--set` values or else from
+ * `usual`.
+ */
 function beyondSteps(
   usual: Partial<Horizon>,
   { horizonCounts }: Horizon,

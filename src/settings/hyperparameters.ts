@@ -15,12 +15,15 @@ import { conversionsOf } from './sb3/conversions.ts'
 import { entryDefaults, isEntry, linearFrom } from './sb3/entry.ts'
 import { membersOf } from './sb3/policy-kwargs.ts'
 
-/** A conversion may read the result of another: n_envs and train_freq give the update ratio, and that gives the target period. */
+/**
+ * A conversion may read the result of another: n_envs and train_freq give the update ratio, and that ratio is needed to convert the
+ * interval between target network updates.
+ */
 const CONVERSION_PASSES = 3
 
 interface Context {
   readonly algorithm: string
-  /** The values of all sources together, under the typed names and, as far as they are translated yet, under ours. */
+  /** The values of all sources together, under the typed names and, once they have been translated, under ours. */
   readonly given: Assigned
   readonly preset: Assigned
   /** If true, a plain number means a constant value without a schedule, as in Stable-Baselines3. */
@@ -34,10 +37,10 @@ interface Refused {
 }
 
 /**
- * Translates the settings of Stable-Baselines3, rl-zoo3 and CleanRL, and ours in snake_case, so that a manifest holds only our names. Later
- * `sets` override earlier ones under any name. All settings without an equivalent are reported as one fault. It is also a fault if one set
- * gives a hyperparameter different values under two names. Without `faults`, such settings are dropped silently. `preset` holds the
- * hyperparameters that apply if none is given.
+ * Translates the settings of Stable-Baselines3, rl-zoo3 and CleanRL, and ours in snake_case, so that the run's manifest (the settings that
+ * all peers share) holds only our names. Later `sets` override earlier ones under any name. All settings without an equivalent are reported
+ * as one fault. It is also a fault if one set gives a hyperparameter different values under two names. Without `faults`, such settings are
+ * dropped silently. `preset` holds the hyperparameters that apply if none is given.
  */
 export function underOurNames(
   algorithm: string,

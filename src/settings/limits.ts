@@ -11,8 +11,8 @@ export const DEFAULT_CHECKPOINT_SECONDS = 60
 export const MAX_CHECKPOINT_SECONDS = 86_400
 
 /**
- * The default minimum interval between a peer's averaging rounds, in milliseconds. A fast engine makes `period` updates in a few
- * milliseconds, and would flood the network.
+ * The default minimum interval between a peer's averaging rounds, in milliseconds. A fast learner makes the updates between two rounds
+ * (`--period`) in a few milliseconds, and would flood the network.
  */
 export const DEFAULT_MIN_PERIOD_MS = 200
 
@@ -26,7 +26,8 @@ export const MAX_MIN_PERIOD_MS = 3_600_000
 export const MAX_PERIOD_UPDATES = 1_000_000
 
 /**
- * The default limit on the memory that a run may need on this peer, in bytes. A model of 256 MiB with its target and moments fits in 2 GiB.
+ * The default limit on the memory that a run may need on this peer, in bytes. A model of 256 MiB with its target network and optimiser
+ * moments fits in 2 GiB.
  */
 export const DEFAULT_MAX_MEMORY_BYTES = 2_147_483_648
 
@@ -39,16 +40,16 @@ export const MAX_ADDRESSES_GIVEN = 64
 /** The largest value of `--until minutes`: a year. */
 export const MAX_UNTIL_MINUTES = 525_600
 
-/** The largest value of `--expect`: as many as a peer can remember (MAX_AUTHORS in peer/membership). */
+/** The largest value of `--expect`, the expected number of peers: as many as a peer can remember (MAX_AUTHORS in peer/membership). */
 export const MAX_EXPECTED_PEERS = 4_096
 
-/** `--nice`: the lowest priority. Values below 0 need privileges. */
+/** The largest value of `--nice`, which is the lowest CPU priority. Values below 0 need privileges. */
 export const MAX_NICENESS = 19
 
 /** Seeds have 32 bits. */
 export const MAX_SEED = 4_294_967_295
 
-/** The largest value of `--wait-for-peers`. */
+/** The largest value of `--wait-for-peers`, the number of peers to wait for before training starts. */
 export const MAX_WAIT_FOR_PEERS = 64
 
 /** The range of `--max-memory`, in bytes. Not even an idle peer fits in less than 256 MiB, and more than 1 TiB is unrealistic. */
@@ -56,8 +57,8 @@ export const MIN_MAX_MEMORY_BYTES = 268_435_456
 export const MAX_MAX_MEMORY_BYTES = 1_099_511_627_776
 
 /**
- * With shared experience, the preset's averaging period is multiplied by this. Sharing alone was as fast as sharing with averaging or
- * faster (npm run bench -- exploration), and peers that average often explore alike.
+ * With shared experience, the preset's averaging period is multiplied by this. Peers that only shared experience learned at least as fast
+ * as peers that also averaged (npm run bench -- exploration), and frequent averaging makes all peers explore in the same way.
  */
 export const SHARING_PERIOD_TIMES = 10
 
@@ -69,7 +70,10 @@ export const LOG_STD_INIT_RANGE = [-10, 5] as const
 /** The largest value of `--set frameStack`. Atari uses 4, and beyond a few dozen frames a network gains little. */
 export const MAX_FRAME_STACK = 64
 
-/** The most units of the GRU (`--set memory`). Its weights grow quadratically, and the largest in use for such tasks have 1,024 units. */
+/**
+ * The most units of the GRU (`--set memory`). Its weights grow quadratically, and the largest that are common in reinforcement learning
+ * have 1,024 units.
+ */
 export const MAX_MEMORY_UNITS = 4_096
 
 /** The largest value of `--cores`. No machine has more, so a larger number is a typo. */

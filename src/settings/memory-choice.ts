@@ -1,4 +1,7 @@
-/** The settings that conflict with a recurrent layer, which `--set memory` or trials add. */
+/**
+ * Finds the settings that conflict with a recurrent layer (GRU). `--set memory` adds that layer, and so does `--set trialEpisodes`, which
+ * joins several episodes into one trial through which the recurrent state lasts, as in RL².
+ */
 
 import { DEFAULT_ENGINE, ENGINES } from '../engines/capabilities.ts'
 import { algorithmNamed, algorithmsWith } from '../learn/algorithms/registry.ts'

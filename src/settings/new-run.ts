@@ -1,6 +1,6 @@
 /**
- * Proposes a new run for `start`: the user's flags and `--set` values, applied over the preset for the algorithm and environment. The
- * manifest is built from the proposal.
+ * Proposes a new run for `start`: the user's flags and `--set` values, applied over the preset for the algorithm and environment. The run's
+ * manifest, which holds the settings that all peers share, is built from the proposal.
  */
 
 import { OTHER_CONSENSUS_LEVELS } from '../average/limits.ts'
@@ -53,13 +53,19 @@ export interface NewRun extends Omit<Task, 'horizonSteps' | 'cooperation'>, Aver
   /** The user's input, kept so that alternatives.ts can propose other runs from it. */
   readonly asked: Asked
   readonly reason: AlgorithmReason
-  /** True if the preset is adaptive. The hyperparameters that the user did not give are then final only after `planTask`. */
+  /**
+   * True if the preset adapts its sizes to the environment and the step budget. The hyperparameters that the user did not give are then
+   * final only after `planTask`.
+   */
   readonly adapts?: true
   /** In a game, the opponent against which returns are measured. Absent for the default opponent. */
   readonly opponent?: string
   /** Why a goal-conditioned environment gets no hindsight replay, as a sentence. */
   readonly hindsightWarning?: string
-  /** The measured times of the task. Null if timing failed, and absent if it was not timed. */
+  /**
+   * Timings of the task on this machine, such as the duration of an environment step. Null if timing failed, and absent if it was not
+   * timed.
+   */
   readonly times?: TaskTimes | null
 }
 
@@ -68,7 +74,10 @@ export interface NewProgramRun extends AveragingChoice {
   readonly program: ProgramSpec
 }
 
-/** The default `shrink` for a training loop: the largest factor by which its rollouts get shorter. It matches that of our own PPO. */
+/**
+ * The default `shrink` for a training loop: the largest factor by which its rollouts get shorter as more peers join. Our own PPO uses the
+ * same factor.
+ */
 const PROGRAM_SHRINK = 8
 
 export const DEFAULT_ENVIRONMENT = RUN_FLAGS.env.default
@@ -207,7 +216,7 @@ function proposeFor(
   if ((Object.keys(choices).length > 0 || definition.actions !== 'any') && canTry) faults.try(() => planTask(task))
   const searched = isValid && given.search
   // The schedules end with the run if the user's settings tie them to it, if the task has no tuned preset with its own horizon, or in a
-  // search, which spreads its selections over the run's steps.
+  // hyperparameter search, which spreads its selections (where worse candidates copy better ones) over the run's steps.
   const isScheduled =
     sets.some(endsWithRun) || Object.entries(own).some(([name, value]) => value !== null && definition.hyperparameters[name]?.endsWithRun)
   const horizonSteps = base?.horizonSteps ?? 1
@@ -244,8 +253,8 @@ function proposeFor(
 }
 
 /**
- * The values on which the default search ranges are centred. Without a preset, continuous actions get no entropy bonus by default, so
- * explicitly setting it to 0 must not widen a range.
+ * The values on which the default search ranges are centred. Without a tuned preset, continuous actions get an entropy coefficient of 0 by
+ * default. A 0 in that case is replaced by the general preset's value, so that the search range does not widen to include 0.
  */
 function searchCentre(task: Task, general: Preset, faults: Faults): Assigned {
   const planned = (one: Task) => (faults.count > 0 ? undefined : faults.try(() => planTask(one).hyperparameters))
@@ -275,7 +284,7 @@ function gameChoiceFaults(algorithm: string, choices: TaskChoices, { actors }: G
   ]
 }
 
-/** A run of the user's training loop, which takes no settings of the built-in learners. */
+/** Proposes a run that the user's training loop trains. Settings of the built-in learners are faults. */
 export function proposeProgramRun(
   program: ProgramSpec,
   given: GivenSettings,

@@ -56,7 +56,7 @@ export function scaledIn(values: unknown, assigned: Assigned): Assigned {
   if (algorithm === undefined) return {}
   const printed = mapOf(hyperparameters) as Assigned
   const given = underOurNames(algorithm, [assigned])
-  // The output of release 6a90513 has no `derived` section, so it does not say which values the user gave.
+  // The output of early versions has no `derived` section, so it does not say which values the user gave.
   const schedules = derived === undefined ? printed : (mapOf(mapOf(derived).schedules) as Assigned)
   const following = schedulesOf(algorithm).filter(
     ([first, final]) => typeof schedules[first] === 'number' && typeof schedules[final] === 'number' && schedules[final] === printed[final],
@@ -110,13 +110,14 @@ function newRunOf(manifest: Map, settings: Map, { fitted }: Map) {
   const { rule = 'none', from, cap } = mapOf(rate)
   const { id: algo, hyperparameters, horizonSteps, horizonCounts, horizonSeconds, horizonOpen } = mapOf(algorithm)
   const [module] = listOf(settings.modules)
-  // "this peer" is the run's creator, which has no id yet.
+  // `--dry-run` prints "this peer" if the server is the run's creator, whose id is not known yet.
   const served = strategy === 'server' ? { server: partner === 'this peer' ? undefined : partner } : { partner }
   // A run of the user's training loop refuses --share-experience.
   const unshared = algo === undefined ? undefined : 'none'
   const base = fitted !== undefined ? MODERN_PRESET : presetOf(manifest)?.adapts ? CLASSIC_PRESET : undefined
   const { environments, rolloutLength } = presetOf(manifest, base)?.hyperparameters ?? {}
-  // Drop rollout sizes that equal their defaults. A peer may add environments only if the user did not choose those sizes.
+  // Drop rollout sizes that equal their defaults. If kept, they would count as the user's choice, and a peer could then no longer add
+  // parallel environments to suit its machine.
   const defaults: Map = { environments, ...(fitted === undefined ? { rolloutLength } : mapOf(fitted)) }
   const printed = Object.entries({ ...addedDefaults(algo), ...mapOf(hyperparameters) })
   const given = printed.filter(([key, value]) => value !== defaults[key] || listOf(settings.chosen).includes(key))
@@ -152,8 +153,8 @@ function withSearch(newRun: Map & { readonly set: Map }, { manifest, derived }: 
 }
 
 /**
- * The values of hyperparameters that were added in later releases, as a manifest that omits them means them. A preset must not fill these
- * in.
+ * The values of hyperparameters that were added in later releases, which an older manifest implies by omitting them. A preset must not
+ * replace these values.
  */
 function addedDefaults(id: unknown): Map {
   const known = ALGORITHMS.find((name) => name === id)

@@ -24,7 +24,7 @@ import { asNumber, oneOf, type Read, shown, unknown, wholeNumber } from './value
 
 const MAX_PORT = 65_535
 
-/** Reads a codec's name, and returns it in canonical form. */
+/** Reads the name of a codec, which says how parameters are compressed for sending, and returns it in canonical form. */
 export function readCodec(value: unknown): Read<string> {
   const choice = typeof value === 'string' ? readCodecName(value) : null
   return choice === null ? { fault: unknown('codec', value, CODEC_FORMS) } : { value: choice.name }
@@ -55,7 +55,10 @@ export function readShare(value: unknown): Read<number | 'auto' | 'adaptive' | '
   return { fault: `must be a number above 0 and at most ${MAX_FOREIGN_SHARE}, all, adaptive, auto or none, not ${shown(value)}` }
 }
 
-/** Reads a partner rule. A graph must be written out as edges; the command line has already replaced a graph file by its edges. */
+/**
+ * Reads a partner rule, which says who averages with whom. A graph must be written out as edges; the command line has already replaced a
+ * graph file by its edges.
+ */
 export function readPartner(value: unknown): Read<string> {
   if (!isGraph(value)) return oneOf('partner rule', value, PARTNER_RULES)
   const read = readGraph(value.slice('graph:'.length).replaceAll(' ', '\n'))
@@ -252,7 +255,8 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
     ) {
       return { fault: `takes finite numbers, text, true, false or null for ${key}, not ${shown(given)}` }
     }
-    // `trialEpisodes` is stored as an environment option, although it is written without the prefix.
+    // `trialEpisodes` (how many episodes are joined into one trial, as in RL²) is stored as an environment option, although the user writes
+    // it without `env.`.
     assignments.push([key === TRIAL_EPISODES ? `env.${key}` : key, given as HyperValue])
   }
   return { value: Object.fromEntries(assignments) }

@@ -23,7 +23,10 @@ export type RunChoice =
   | { readonly resume: true; readonly runDigits?: string }
   | { readonly join: readonly string[]; readonly runId?: string; readonly secret?: string; readonly proposed?: ProposedRun }
 
-/** A run to create. A joiner at a rendezvous has one too: the run that it would have created had it arrived first. */
+/**
+ * A run to create. With `--rendezvous`, the first process to arrive creates the run and the others join it. Each of those joiners also has
+ * a proposed run: the one that it would have created had it arrived first.
+ */
 export type ProposedRun = { readonly newRun: NewRun } | { readonly program: NewProgramRun }
 
 export function chooseRun(

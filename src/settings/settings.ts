@@ -39,9 +39,9 @@ import { withSearchText } from './search/read.ts'
 
 export type Until = UntilGiven | { readonly kind: 'forever' }
 
-/** Most local flags have a field through flag-table.ts. The fields below need more than one flag's value. */
+/** Most local flags are copied unchanged into a field of `CopiedSettings` (flag-table.ts). The fields below are computed. */
 export interface PeerSettings extends CopiedSettings {
-  /** The run to create, resume or join. With `continues`, it applies only if the data folder holds no run. */
+  /** The run to create, resume or join. With `--continue`, it applies only if the data folder holds no run. */
   readonly run: RunChoice
   /** Custom environments, for the learner's thread. */
   readonly modules: readonly OwnModule[]
@@ -63,7 +63,7 @@ export interface PeerSettings extends CopiedSettings {
   /** The requirements file that hosts install. */
   readonly requirements?: string
   readonly cores: number
-  /** The counts that the user gave, which the machine's plan must not change. */
+  /** The settings that the user gave explicitly, and that automatic tuning for this machine must therefore not change. */
   readonly chosen: readonly Chosen[]
   /** The number of engine threads. It is only an upper limit unless `chosen` lists it. */
   readonly threads: number
@@ -74,7 +74,7 @@ export interface PeerSettings extends CopiedSettings {
   readonly trustGiven?: true
   readonly until: Until
   readonly minPeriodMs: number
-  /** False turns gradient averaging off. If absent, the peer averages gradients where that pays. */
+  /** False turns gradient averaging off. If absent, the peer averages gradients whenever that speeds training up. */
   readonly averageGradients?: false
   /** The limit on environment steps per second, or null for none. */
   readonly maxStepsPerSecond: number | null
@@ -141,8 +141,8 @@ function actorCount({ actors, deterministic }: GivenSettings, cores: number): nu
 }
 
 /**
- * The number of engine threads, by default the cores that actor threads leave free. The machine's plan starts only as many of them as the
- * run's batches can use.
+ * The number of engine threads, by default the cores that actor threads leave free. This default is an upper limit: a peer starts only as
+ * many threads as the run's batch size can keep busy.
  */
 function engineThreads({ threads }: GivenSettings, actors: number, cores: number): number {
   return typeof threads === 'number' ? threads : Math.min(MAX_THREADS, Math.max(1, cores - actors))
@@ -179,7 +179,8 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const available = sources.cores ?? 1
   const share = coresOfRank(available, sources.variables ?? {})
   const cores = given.cores ?? (beside === undefined ? (share ?? available) : coresOfEach(share ?? available, beside + 1))
-  // Actor threads are of no use to an observer or to agents, and cannot run a custom model.
+  // Actor threads cannot run a custom model. They are also of no use to an observer, which does not learn, or with agents, which are the
+  // user's own programs that step their environments themselves.
   const threadCores = (given.observe === true && hosts === undefined) || given.network !== undefined || isAgents ? 1 : cores
   const actors = actorCount(given, threadCores)
   if (actors === 'not deterministic')
@@ -219,7 +220,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       'usage',
       `${flag('search')} needs an environment that can be played at any time, and agents step theirs themselves; leave it out.`,
     )
-  // An observing launcher accepts the flags about learning, because it passes them on to its hosts.
+  // With `--hosts`, an observer accepts the flags about learning, because it passes them on to the peers that it launches.
   if (given.observe === true && hosts === undefined) refuseLearning(sources.command, given, faults)
   if (sources.program != null) refuseOwnLearner(given, assigned, faults)
   const rendezvous = sources.command === 'start' ? rendezvousOf(given, sources.variables ?? {}, faults) : null
@@ -238,7 +239,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       ...(copiedSettings(given) as CopiedSettings),
       run,
       modules: sources.modules ?? [],
-      // These exclude a new run's defaults, because a resumed run may not have them.
+      // The default options of a new run are left out, because a run that is resumed with these settings may not have those options.
       environmentOptions: environmentOptions(assigned, !('newRun' in run) || sourceOf(run.newRun.environment).inPython),
       networkModule: sources.networkModule ?? null,
       program: sources.program ?? null,

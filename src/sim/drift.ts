@@ -1,6 +1,7 @@
 /**
- * Accounts for the swarm's mean at the end of a simulation: the weight of every replica, and how far unsettled exchanges and crashes have
- * moved the mean.
+ * Computes the mean of the swarm's replicas at the end of a simulation, and how much of its drift has a known cause. Averaging preserves
+ * the mean, except if only one side of a pairwise exchange applies it (the exchange is then unsettled), or a crashed peer rejoins with
+ * other parameters. In push-sum averaging, each replica and message has a weight, and the weighted mean is preserved.
  */
 import { driftOf } from '../peer/averaging/exchange/ledger.ts'
 import type { SimulatedNode } from './node.ts'
@@ -38,8 +39,8 @@ function pushes(nodes: readonly SimulatedNode[]): readonly { readonly weight: nu
 }
 
 /**
- * Settles the exchanges that crashed peers left open, if their initiators did apply them. An initiator lists such an exchange only until it
- * has confirmed it, so this must be called after every round.
+ * Settles the exchanges that crashed peers left open, if their initiators did apply them. An initiator keeps its record of an exchange only
+ * until it has confirmed the result, so this must be called after every round.
  */
 export function settleCrashed(nodes: readonly SimulatedNode[]): void {
   const crashed = nodes.filter((node) => node.crashed)

@@ -35,7 +35,7 @@ export interface FaultSurroundings {
   readonly clock: VirtualClock
   readonly wires: FaultyWires
   readonly nodes: readonly SimulatedNode[]
-  /** Call after a cut. Connections across it are closed after the keep-alive timeout. */
+  /** Call after a cut. Connections across the cut are closed after the keep-alive timeout. */
   readonly watchSevered: () => void
   readonly onFault: (record: FaultRecord) => void
 }

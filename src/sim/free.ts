@@ -1,7 +1,7 @@
 /**
  * Free-running mode: every peer runs independently, with its own heartbeats, rounds, dialling and joining, on a network with latency and
- * faults. One round of the simulation is the time that `period` updates take. If the step rate is limited, these are the updates of the
- * first peer that is up.
+ * faults. One round of the simulation is the time that `period` updates take, where `period` is the run's number of updates between
+ * averaging steps. If the step rate is limited, these are the updates of the first peer that is up.
  */
 import { seededRandom } from '../util/random.ts'
 import { Faults } from './faults.ts'

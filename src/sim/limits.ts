@@ -7,8 +7,8 @@ export const MAX_NODES = 4_096
 export const MAX_ROUNDS = 1_000_000
 
 /**
- * The fewest parameters of a replica that does not learn. A joiner checks that its network fits the environment, and the smallest output
- * layer takes five.
+ * The fewest parameters of a replica that does not learn. A joining peer checks that the network fits the environment, so even such a
+ * replica needs an output layer. For CartPole that takes five parameters, and one more is left for the free vector that makes up the rest.
  */
 export const MIN_DIMENSION = 6
 
@@ -55,14 +55,14 @@ export const FORWARD_HOLD_MS = 400
 export const MESH_DEGREE = 6
 
 /**
- * A peer with more than FLOOD_NEIGHBOURS forwards heartbeats on a timer with this period, at the first tick that is at least one whole
- * period after their arrival.
+ * A peer with more than FLOOD_NEIGHBOURS forwards heartbeats on a timer with this period in milliseconds, at the first tick that is at
+ * least one whole period after their arrival.
  */
 export const BEACON_BEAT_MS = 1_000
 
 /**
- * The most peers that a restarted peer dials at once, equal to the connections that it keeps. In a larger swarm, it dials FIRST_CONNECTIONS
- * random peers.
+ * A restarted peer dials all running peers if there are at most this many, which equals KEPT_CONNECTIONS. In a larger swarm, it dials
+ * FIRST_CONNECTIONS random peers.
  */
 export const REJOIN_ADDRESSES = 20
 

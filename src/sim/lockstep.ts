@@ -1,10 +1,11 @@
 /**
- * Lock-step mode: all peers make `period` updates, and then one averaging step, all with the same list of peers. Averaging takes no time.
+ * Lock-step mode: in each round, all peers make `period` updates and then one averaging step, and all see the same list of peers. Averaging
+ * takes no time.
  *
  * With `pairwise` and the partner rule `random`, a step is n/2 consecutive exchanges, each between a uniformly random pair. With other
  * partner rules, it is one exchange for each pair that the rule forms. With any other strategy, all peers make their round simultaneously.
- * Experience is shared at its own interval of updates, even within a round. Peers that average gradients, or use rounds with a common
- * start, do so in every iteration.
+ * Experience is shared at its own interval of updates, even within a round. Peers that form a synchronous group do one all-reduce after
+ * another while they train: of every gradient, or (in rounds with a common start) of one parameter change per training iteration.
  */
 
 import { matching, pairRuleNamed, partnerBy } from '../average/partners.ts'
@@ -91,8 +92,8 @@ async function experience(clock: VirtualClock, hub: LockstepHub, nodes: readonly
 }
 
 /**
- * Runs gradient averaging or rounds with a common start, until each participating peer has made as many steps as a single peer would by
- * update `number`.
+ * Runs gradient averaging or rounds with a common start, until each participating peer has made as many environment steps as a peer that
+ * trains alone makes in `number` updates.
  */
 async function commonRounds(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[], number: number): Promise<void> {
   const round = async ({ learner, peer }: SimulatedNode) => {

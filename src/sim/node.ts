@@ -61,7 +61,7 @@ export class SimulatedNode {
   #nextCore: PacedCore | null = null
   /** The sum, over all restarts, of the parameters after rejoining minus those lost in the crash. */
   #taken: Float64Array | null = null
-  /** The exchanges that were unsettled when the node crashed. */
+  /** The pairwise exchanges that were unsettled when the node crashed: it did not know whether both sides had applied them. */
   #ledgerBefore: LedgerEntry[] = []
   /** Counts starts and crashes, so that a restart which keeps failing to join is cancelled by the next crash. */
   #turns = 0
@@ -105,8 +105,8 @@ export class SimulatedNode {
   }
 
   /**
-   * The update count for pacing rounds. A peer that shares its iterations with others makes more updates than its own steps would give, so
-   * the count is capped by its steps.
+   * The update count by which the simulator times its rounds. A peer that splits each training iteration with other peers makes more
+   * updates per own environment step than it would alone, so the count is capped at what its steps would give alone.
    */
   get pacedUpdates(): number {
     const {
@@ -124,7 +124,7 @@ export class SimulatedNode {
     return into
   }
 
-  /** The node's unsettled exchanges, including those from before any crash, with their deltas. */
+  /** The node's unsettled exchanges, including those from before any crash, with the parameter changes that they made. */
   get ledger(): readonly LedgerEntry[] {
     return [...this.#ledgerBefore, ...(this.#life?.peer.ledger() ?? [])]
   }
@@ -151,7 +151,7 @@ export class SimulatedNode {
     return this.#bytesBefore + (this.network?.counters().bytesOut ?? 0)
   }
 
-  /** Creates the ports for a start or restart, and starts the network. */
+  /** Creates what the peer depends on (network, clock, storage and workers) for a start or restart, and starts the network. */
   async open(): Promise<PeerPorts> {
     const { clock } = this
     const { seed, updateMs, makeCore, settings: own } = this.#context
@@ -187,7 +187,8 @@ export class SimulatedNode {
   /** A copy of `run` with a new learner for this node. */
   async ownCopy(run: Run, ports: PeerPorts): Promise<Run> {
     const learner = await ports.workers.learner(learnerSettings(run.manifest, this.#context.settings, this.id, this.index > 0))
-    // Set the joining position directly, because all peers start at once, before any has heard of another.
+    // In a hyperparameter search, a learner must know how many peers joined before it. Tell it directly, because all simulated peers start
+    // at once, before any has heard of another.
     await learner.search({ kind: 'place', place: this.index - 1 })
     return { ...run, learner: this.#disguised(learner) }
   }
@@ -203,7 +204,7 @@ export class SimulatedNode {
       averageGradients: settings.averageGradients,
       knownAddresses,
       waitForPeers: 0,
-      // An attacker takes no part in rounds with a common start, which are for trusted peers.
+      // Synchronous rounds, in which all peers continue from the same parameters, are only for trusted peers, so an attacker stays out.
       trust: this.honest || !hasRounds(run.manifest),
       emit: (event) => emit(this.index, event),
     })
@@ -284,6 +285,6 @@ export function simulatedPeerId(seed: number, index: number): PeerId {
   const random = seededRandom(seed, 'identity', index)
   const key = Uint8Array.from({ length: 32 }, () => random.uint32() & 255)
   const id = peerIdText(Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20, ...key))!
-  // V8 interns property names, and then compares them by address in every peer's maps.
+  // Using the id as a property name makes V8 intern the string, so that every peer's maps can compare it by address, which is faster.
   return Object.keys({ [id]: true })[0]!
 }

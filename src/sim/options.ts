@@ -130,7 +130,8 @@ export function resolveSimulation(flags: SimulateFlags, newRun: readonly Fault[]
   const asked = resolveSettings({
     command: 'start',
     addresses: [],
-    // Replicas that do not learn never move by themselves, so there is no radius to clip by and no common step.
+    // Replicas that do not learn never move by themselves. Robust averaging (`robust`) would then have no movement to derive its clipping
+    // radius from, and the outer optimiser (`outer`) would have no training progress to apply, so both default to none.
     flags: {
       ...(given.learning === 'off' && !asksForSearch(ofStart.search) ? { robust: 'none', outer: 'none' } : {}),
       ...ofStart,
@@ -234,7 +235,7 @@ function checkTogether(given: Given, ofStart: Readonly<Record<string, unknown>>,
   }
 }
 
-/** Defaults `minPeriodMs` to 0. Simulated time is free, so rounds can come as often as `period` says. */
+/** Defaults `minPeriodMs`, the least time between averaging rounds, to 0, so that simulated rounds come as often as `period` says. */
 function withoutPace(set: unknown): unknown {
   const first = 'minPeriodMs=0'
   if (set === undefined) return [first]

@@ -83,7 +83,8 @@ export class Recorder {
 
   /**
    * The unexplained drift of the swarm's mean: norm(mean now - initial mean - ledger), divided by the replicas' initial root mean square
-   * norm. The push-sum weight error is returned instead if it is larger. Null if the initial replicas were zero, or `account` is null.
+   * norm. The ledger is the drift that crashes and half-applied exchanges explain (drift.ts). The push-sum weight error is returned instead
+   * if it is larger. Null if the initial replicas were zero, or `account` is null.
    */
   meanDrift(account: Account | null): number | null {
     if (this.#norm0 === 0 || account === null) return null

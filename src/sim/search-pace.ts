@@ -1,6 +1,6 @@
 /**
- * Extra settings for a simulated search: schedules that end when the simulation does, and a step rate that gives peers time to hear each
- * other's scores.
+ * Extra settings for a simulated hyperparameter search: schedules that end when the simulation does, and a step rate that gives peers time
+ * to hear each other's scores.
  */
 import { planTask } from '../learn/task-plan.ts'
 import type { NewRun } from '../settings/new-run.ts'
@@ -18,12 +18,15 @@ export function stepsPerUpdate(newRun: NewRun): number {
 }
 
 /**
- * The fixed-point iterations for finding the horizon. Default batch sizes grow with its square root, so each pass halves the error in its
- * logarithm.
+ * The number of fixed-point iterations for finding the horizon, the step count at which schedules end. The horizon depends on the default
+ * batch sizes, which in turn grow with its square root, so each pass halves the error in the horizon's logarithm.
  */
 const HORIZON_PASSES = 6
 
-/** Sets the run's horizon to the steps of this many rounds. A search spreads its selections over the horizon. */
+/**
+ * Sets the run's horizon to the steps of this many rounds. A search spreads its selections (where worse candidates copy better ones) over
+ * the horizon.
+ */
 export function endingAfter(rounds: number, newRun: NewRun): NewRun {
   let ending = newRun
   for (let pass = 0; pass < HORIZON_PASSES; pass++)

@@ -1,4 +1,4 @@
-/** Records a simulated search as its first live peer sees it. It only reads state, so the simulation stays bit-identical. */
+/** Records a simulated hyperparameter search as the first running peer sees it. Recording does not change the simulation's results. */
 import type { SearchHistory } from '../observe/search/history.ts'
 import { peerStatus } from '../peer/status.ts'
 import type { SimulatedNode } from './node.ts'

@@ -36,11 +36,12 @@ export interface SimulationSummary {
   /** Rounds made. */
   readonly rounds: number
   readonly seed: number
-  /** The consensus distance at the start, and after each round. */
+  /** The consensus distance (the replicas' root mean square distance from their mean) at the start, and after each round. */
   readonly consensusDistance: readonly number[]
   /**
    * With learning off, the unexplained drift of the swarm's mean: norm(final mean - initial mean - ledger) / initial root mean square norm.
-   * For push-sum, the mean is weighted and includes messages in transit. Null with learning on, or if a push-sum peer crashed.
+   * The ledger is the drift that crashes and half-applied exchanges explain. For push-sum, the mean is weighted and includes messages in
+   * transit. Null with learning on, or if a push-sum peer crashed.
    */
   readonly meanDrift: number | null
   /** Mean return of the last 100 episodes of each peer. */
@@ -154,7 +155,7 @@ async function measure(
   return { summary, curves, averaging: swarm.averaging }
 }
 
-/** All peers share one engine and its memory. Each has its own network in it. */
+/** All peers share one engine and its memory. Each peer has its own neural network in that engine. */
 async function coreMaker({ learning }: SimulateSettings): Promise<(settings: LearnerSettings) => Promise<PacedCore>> {
   if (!learning) return async (settings) => new StillCore(settings)
   const engine = await createEngine('wasm', { deterministic: true })

@@ -59,7 +59,7 @@ export async function populate(context: SwarmContext, { known, ...surroundings }
       nodes.filter((node) => node.honest).map((node) => node.replica(new Float32Array(node.core!.description.parameterCount)))
     return { attack: made, knowledge: { index: place, attackers, honest, random: seededRandom(seed, 'attacker', index) } }
   }
-  // Only `meanDrift` reads the deltas of exchanges, and it is not reported where peers learn.
+  // The parameter changes of exchanges are needed only for the summary's `meanDrift`, which is not reported if peers learn.
   const peerOptions = { ...surroundings.peerOptions, keepDeltas: !settings.learning }
   const shared: NodeContext = {
     clock,
@@ -72,7 +72,7 @@ export async function populate(context: SwarmContext, { known, ...surroundings }
     ...surroundings,
     peerOptions,
   }
-  // A graph numbers peers by the order of their ids.
+  // A partner graph numbers the peers in the order of their ids, so sort the ids to make those numbers equal the nodes' indices.
   const ids = Array.from({ length: settings.nodes }, (_, index) => simulatedPeerId(seed, index))
   if (settings.graph) ids.sort()
   const nodes: SimulatedNode[] = ids.map((id, index) => new SimulatedNode(shared, index, id))

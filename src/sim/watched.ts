@@ -1,6 +1,6 @@
 /**
- * Presents a simulated swarm to the dashboard. The creator is shown as "this peer". Details about other peers that it could not know in a
- * real swarm are read from them directly. Watching only reads state, so the simulation stays bit-identical.
+ * Presents a simulated swarm to the dashboard. The peer that created the run is shown as "this peer". Details about other peers that it
+ * could not know in a real swarm are read from them directly. Watching only reads state, so it does not change the simulation's results.
  */
 import { consensusLevels } from '../average/period.ts'
 import type { Link, Observed } from '../observe/dashboard/source.ts'
@@ -127,8 +127,8 @@ export class WatchedSwarm implements Observed {
   }
 
   /**
-   * Handles a simulated peer's event. There are thousands of `mix` events a second, so only some of the creator's are passed on; the rest
-   * appear as links between peers.
+   * Handles a simulated peer's event. Each averaging step emits a `mix` event, thousands a second, so only some of the creator's are passed
+   * on; the rest appear as links between peers.
    */
   take({ node, seconds: _, ...event }: NodeEvent): void {
     if (event.event === 'mix') {

@@ -1,7 +1,7 @@
 /**
- * Stores the candidates ("members") of a search in the policy file that a peer serves to trusted peers. Candidate N has two tensors.
- * `member/N/parameters` holds its weights. `member/N/numbers` holds its steps, its hyperparameters sorted by name, and each normaliser's
- * count, means and sums of squares.
+ * Stores the candidates of a hyperparameter search in the policy file that a peer serves to trusted peers. Candidate number N (the field
+ * `member`) has two tensors. `member/N/parameters` holds its weights. `member/N/numbers` holds its steps, its hyperparameters sorted by
+ * name, and each normaliser's count, means and sums of squares.
  */
 import type { LearnerState, Normaliser } from '../ports/replica.ts'
 import type { SearchSpace, SearchValues } from '../ports/search-space.ts'

@@ -84,8 +84,8 @@ export class CheckpointWriter {
   #best: { readonly score: number; readonly isEvaluated: boolean } | null = null
 
   /**
-   * `run`: id in hex. If the peer `evaluates`, an evaluated checkpoint beats every other, because training returns may be of an environment
-   * that `set_attr` has made easier.
+   * `run` is the run's id in hex. If the peer `evaluates`, an evaluated checkpoint beats any that has only training returns, because a
+   * curriculum may have made the training environment easier (with `set_attr`).
    */
   constructor(storage: Storage, run: string, evaluates = false) {
     this.#evaluates = evaluates
@@ -115,8 +115,8 @@ export class CheckpointWriter {
   }
 
   /**
-   * Stores an encoded checkpoint as the run's best, if its score is at most `slack` below the best so far. It only needs to contain the
-   * replica.
+   * Stores an encoded checkpoint as the run's best, if its score is at most `slack` below the best so far. `slack` lets a later checkpoint
+   * win if the difference is only noise. The checkpoint needs to contain only the replica, without the training state.
    */
   async keepBest(bytes: Uint8Array, facts: CheckpointFacts, slack = 0): Promise<void> {
     const score = scoreOf(facts)

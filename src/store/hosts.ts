@@ -1,6 +1,7 @@
 /**
- * What a launcher's data folder stores about a run's hosts, in `swarm/RUN/hosts/`: a JSON file with each host's last status, and the files
- * fetched from each peer. Any command may write them, even while a daemon is running. An unreadable file counts as absent.
+ * What a launcher (a peer that starts other peers with `--hosts`) stores about those hosts, in its data folder's `swarm/RUN/hosts/`: a JSON
+ * file with each host's last status, and the files fetched from each peer. Any command may write them, even while a daemon is running. An
+ * unreadable file counts as absent.
  */
 import * as z from 'zod/mini'
 import type { HostPeer, HostRow } from '../ports/hosts.ts'
@@ -96,7 +97,7 @@ export function saveRestartAdvice(storage: Storage, run: string, advice: string)
   return storage.write(`${folderOf(run)}/${RESTART_FILE}`, new TextEncoder().encode(`${advice}\n`))
 }
 
-/** Null if the launcher was of a version that stored none. */
+/** The advice from `saveRestartAdvice`, or null if there is none because the launcher was an older version. */
 export async function loadRestartAdvice(storage: Storage, run: string): Promise<string | null> {
   const bytes = await storage.read(`${folderOf(run)}/${RESTART_FILE}`)
   return bytes && new TextDecoder().decode(bytes).trim()

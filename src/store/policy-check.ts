@@ -1,6 +1,6 @@
 /** Validates the parts of a policy file's metadata (`PolicyFacts`) that acting depends on. The file may come from an untrusted source. */
 
-/** The most values in one observation or action. The limit on a network's size (learn/limits.ts) is lower. */
+/** The most values in one observation or action. A policy's own limit, MAX_GRAPH_FLOATS in learn/limits.ts, is at least as strict. */
 const MAX_VALUES = 16 * 1_048_576
 
 /** The name of the first malformed field, or null if there is none. The network is validated later, when its layout is computed. */

@@ -12,8 +12,8 @@ import { malformedField } from './policy-check.ts'
 const FORMAT = 'grapevine policy 1'
 
 /**
- * The prefix of the tensor names of `PolicyFile.critics`. It differs from a replica's `critics/`, so that no run loads these tensors as
- * initial weights.
+ * The prefix of the tensor names of `PolicyFile.critics`, SAC's Q-networks. It differs from the prefix `critics/` that they have during
+ * training, so that no run loads these tensors as initial weights.
  */
 export const CRITICS_PREFIX = 'soft-q/'
 

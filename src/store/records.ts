@@ -1,6 +1,7 @@
 /**
- * The run records in a data folder's `records/`, which only reports use. Each run has one file, numbered in the order in which the runs
- * started here. A record is kept while its run has a checkpoint, and the latest KEPT_RECORDS are always kept.
+ * The run records in a data folder's `records/`: logs in JSON Lines, which are used only to make reports. Each run has one file, numbered
+ * in the order in which the runs started here. A record is kept while its run has a checkpoint, and the latest KEPT_RECORDS are always
+ * kept.
  */
 import type { Storage } from '../ports/storage.ts'
 import { listCheckpoints } from './checkpoints.ts'

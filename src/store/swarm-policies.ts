@@ -1,7 +1,7 @@
 /**
  * What a data folder stores about a run's trusted peers, in `swarm/RUN/`. `peers.json` lists them with their last known addresses; it is
  * only a hint, so an unreadable list counts as empty. `PEER.safetensors` is each peer's best checkpoint, without the state that only
- * training needs. In a search, it includes that peer's candidates.
+ * training needs. In a hyperparameter search, it includes that peer's candidates.
  */
 import * as z from 'zod/mini'
 import type { LearnerState } from '../ports/replica.ts'

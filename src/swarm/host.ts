@@ -1,7 +1,7 @@
 /**
- * Implements the network port with libp2p: TCP, Noise, yamux and gossipsub. `createSwarm` opens nothing, and `start` begins listening.
- * `stop` closes all connections within a second, and leaves no socket, stream or timer behind. A network can be started and stopped only
- * once.
+ * Implements the `Network` interface with libp2p: TCP, Noise, yamux and gossipsub. `createSwarm` opens nothing, and `start` begins
+ * listening. `stop` closes all connections within a second, and leaves no socket, stream or timer behind. A network can be started and
+ * stopped only once.
  */
 
 import { setMaxListeners } from 'node:events'
@@ -75,7 +75,7 @@ export interface SwarmOptions {
   readonly log: Log
 }
 
-/** In addition to the errors that the port documents, the network's `start` throws `address_in_use` or `cannot_listen`. */
+/** In addition to the errors that the `Network` interface documents, the network's `start` throws `address_in_use` or `cannot_listen`. */
 export function createSwarm(options: SwarmOptions): Network {
   return new Swarm(options)
 }

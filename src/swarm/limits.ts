@@ -137,9 +137,9 @@ export const MAX_IDENTIFY_BYTES = 8_192
 
 /**
  * Bytes of discarded encryption buffers after which a young-generation garbage collection is triggered, which takes about a millisecond. A
- * buffer that survives two such collections is promoted, and only a full collection frees it, so a low threshold also has a cost. Three
- * exchanges of 4 MB among 8 peers took 0.22 s of CPU time each with 6 MiB, 0.20 s with this value, and 0.21 s with 40 MiB (medians of two
- * runs of 12, with heap growth allowed; see util/garbage.ts).
+ * buffer that survives two such collections is promoted, and only a full collection frees it, so a low threshold also has a cost. With 8
+ * peers, three parameter exchanges of 4 MB took 0.22 s of CPU time each with a threshold of 6 MiB, 0.20 s with this value, and 0.21 s with
+ * 40 MiB (medians of two runs of 12, with heap growth allowed; see util/garbage.ts).
  */
 export const ENCRYPTION_GARBAGE_BYTES = 16_777_216
 
@@ -151,7 +151,10 @@ export const ENCRYPTION_GARBAGE_BYTES = 16_777_216
  */
 export const REQUEST_PIECE_BYTES = 2 * 65_519 - 12
 
-/** Milliseconds to wait for the first byte of a request or response. After that, it must keep making progress. Lodestar also allows 5 s. */
+/**
+ * Milliseconds to wait for the first byte of a request or response. After that, it must keep making progress. Lodestar, an Ethereum client
+ * built on libp2p, also allows 5 s.
+ */
 export const FIRST_BYTE_TIMEOUT_MS = 5_000
 
 /** The number of consecutive timers that a deadline is divided into. A stall of our own event loop then uses up at most one of them. */
@@ -173,8 +176,8 @@ export const MAX_GOSSIP_FRAME_BYTES = 4_194_304
 export const MAX_GOSSIP_BACKLOG_BYTES = 8_388_608
 
 /**
- * Messages up to this many bytes, such as heartbeats, are not treated as snapshots and are sent without pacing. Control messages in flight
- * total less than this.
+ * Messages up to this many bytes, such as a peer's heartbeats, are sent without congestion control. Larger ones count as snapshots of
+ * parameters. Gossipsub's own control messages in flight total less than this.
  */
 export const SMALL_MESSAGE_BYTES = 2_048
 
@@ -281,9 +284,9 @@ export const DISCLAIM_MS = 200
 export const DISCLAIM_WAY_MS = 100
 
 /**
- * Replaces DISCLAIM_MS on a heartbeat topic with at least CROWDED_SUBSCRIBERS neighbours, as in any larger swarm. With DISCLAIM_MS, ten
- * heartbeats a second would cause twice that many IDONTWANT packets. Twice this interval must be shorter than the HISTORY_HEARTBEATS for
- * which gossipsub remembers an IDONTWANT.
+ * Replaces DISCLAIM_MS on a heartbeat topic with at least CROWDED_SUBSCRIBERS neighbours, as in any larger swarm. With DISCLAIM_MS,
+ * receiving ten peer heartbeats a second would cause twenty IDONTWANT packets a second. A message may be held for two of these intervals,
+ * which must end before gossipsub forgets an IDONTWANT, after HISTORY_HEARTBEATS times HEARTBEAT_MS.
  */
 export const CROWDED_DISCLAIM_MS = 1_000
 export const CROWDED_SUBSCRIBERS = 8
@@ -339,8 +342,8 @@ export const MAX_RESERVATIONS = 32
 export const RESERVATION_MS = 3_600_000
 
 /**
- * The most bytes (both directions together) and milliseconds of one relayed connection. These are libp2p's defaults. Heartbeats use two
- * thirds of the bytes.
+ * The most bytes (both directions together) and milliseconds of one relayed connection. These are libp2p's defaults. In that time, the two
+ * peers' heartbeats use two thirds of the bytes.
  */
 export const MAX_CIRCUIT_BYTES = 131_072
 export const MAX_CIRCUIT_MS = 120_000
@@ -392,8 +395,8 @@ export const STREAM_RATE = { perSecond: 1_000, burst: 2_000 }
 export const PING_RATE = { perSecond: 2, burst: 20 }
 
 /**
- * Requests from one peer, and from all peers together. Each costs about 1 ms on the main thread. Excess requests are delayed. 400 ranges a
- * second are 25 MiB/s.
+ * Requests from one peer, and from all peers together. Each costs about 1 ms on the main thread. Excess requests are delayed. A download
+ * fetches 63 KiB per request, so 400 requests a second allow 25 MiB/s.
  */
 export const REQUEST_RATE = { perSecond: 400, burst: 800 }
 export const TOTAL_REQUEST_RATE = { perSecond: 800, burst: 1_600 }

@@ -1,6 +1,6 @@
 /**
- * Formats a setting for a message in the syntax of the interface that started this process. Messages never spell out a flag themselves, so
- * that their advice also works from Python.
+ * Formats a setting for a message in the syntax of the interface that started this process. A message that a Python caller may see uses
+ * these functions instead of spelling out a flag, so that its advice works there too.
  *
  *                                 shell                  train, policy            loop
  *   flag('max-memory', '6GiB')    --max-memory 6GiB      max_memory="6GiB"        flags=["--max-memory", "6GiB"]
@@ -20,7 +20,7 @@ export const CALLER_VARIABLE = 'GRAPEVINE_CALLER'
 
 type Value = string | number | boolean
 
-/** The flags that `grapevine.train` does not accept, because it sets them itself or could return no policy with them. */
+/** The flags that `grapevine.train` does not accept, because it sets them itself or could not return a policy if they were given. */
 export const NOT_IN_TRAIN: readonly string[] = ['set', 'resume', 'continue', 'observe', 'network', 'program']
 
 /** The flags that are keywords of `Policy.evaluate`, and of `Swarm`. */

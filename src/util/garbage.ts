@@ -9,7 +9,8 @@ import { setFlag, withFlags } from './threads/v8-flags.ts'
 type Collect = (options: { type: 'minor' | 'major' }) => void
 
 /**
- * V8's `gc` function. It is obtained on first use, because that needs a new context and may wait for a thread that is compiling kernels.
+ * V8's `gc` function. It is obtained on first use, because that needs a new context and may wait for a thread that has V8's flags locked
+ * while it compiles WebAssembly.
  */
 let gc: Collect | null = null
 
@@ -25,7 +26,8 @@ function collectWithoutFlag({ type }: Parameters<Collect>[0]): void {
 
 /**
  * Lets this process's heaps grow to four times their live size before a full collection. Otherwise V8 counts large buffers towards its
- * limit, marks 25 MB of live objects at every second exchange of 4 MB, and discards compiled code each time.
+ * limit, and starts a full collection at every second exchange of 4 MB of parameters. Each of those marks 25 MB of live objects, and
+ * discards compiled code.
  */
 export function markSeldom(): void {
   setFlag('--heap-growing-percent=300')

@@ -1,6 +1,7 @@
 /**
  * Rate limiting by the generic cell rate algorithm, which needs one number per key and no timer. Rejected units are not counted, so a flood
- * does not lengthen its own wait. Times are monotonic milliseconds. [ITU-T I.371, annex A; as Lodestar limits requests]
+ * does not lengthen its own wait. Times are monotonic milliseconds. [ITU-T I.371, annex A; the Ethereum client Lodestar limits requests in
+ * the same way]
  */
 export interface Rate {
   /** The sustained rate, in units per second. */

@@ -35,14 +35,14 @@ function allocateBuffer(bytes: number): ArrayBufferLike {
 // one of those, V8 may discard compiled code that refers to object shapes which no longer have instances.
 
 /**
- * The sizes of large pooled buffers are rounded up to a multiple of this, so that a vector and the frame that carries it can use the same
- * buffers.
+ * The sizes of large pooled buffers are rounded up to a multiple of this, so that a parameter vector and the slightly longer message that
+ * carries it can use the same buffers.
  */
 const REUSED_MULTIPLE_BYTES = 65_536
 
 /**
- * The most spare large buffers. One exchange uses five: a snapshot, two frames, a difference, and the replica after the last averaging
- * step.
+ * The most spare large buffers. Averaging with one other peer uses five: a copy of our parameters, the messages sent and received, the
+ * difference, and our parameters after the previous averaging step.
  */
 const MOST_SPARE = 5
 

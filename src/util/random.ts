@@ -1,6 +1,6 @@
 /**
- * A seeded generator for everything but NumPy-compatible resets: sfc32 (Chris Doty-Humphrey, PractRand), 128 bits of state, 32-bit words.
- * The same key gives the same stream on every machine.
+ * A seeded random number generator: sfc32 (Chris Doty-Humphrey, PractRand), with 128 bits of state and 32-bit words. Environment resets
+ * that must match Gymnasium's use NumPy's generator instead. The same key gives the same stream on every machine.
  */
 
 /** The generator's state as four words, so that a stream can be saved and resumed. */

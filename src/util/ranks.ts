@@ -6,8 +6,8 @@
 type Variables = Readonly<Record<string, string | undefined>>
 
 /**
- * The number of processes on this node, including this one. Scripts often copy srun's number into torchrun's variable, so the two are not
- * multiplied.
+ * The number of processes on this node, including this one. Scripts often copy srun's number into torchrun's variable, so the larger of the
+ * two is used, and not their product.
  */
 export function ranksOnNode(variables: Variables): number {
   return Math.max(slurmTasks(variables) ?? 1, countOf(variables.LOCAL_WORLD_SIZE) ?? 1)

@@ -16,8 +16,8 @@ export function searchBeside(file: string): void {
 }
 
 /**
- * The node_modules folders to search, in order. npm's global packages are next to a folder of executables. The Python wheel and a clone use
- * their own Node, so the folders on PATH are considered too.
+ * The node_modules folders to search, in order. npm's global packages are next to a folder of executables. The Python wheel and a git clone
+ * of Grapevine run their own Node, which is not the one that the user installs packages with, so the folders on PATH are considered too.
  */
 export function searchedFolders({ PATH = '', npm_config_prefix, NPM_CONFIG_PREFIX } = process.env): readonly string[] {
   const isWindows = process.platform === 'win32'

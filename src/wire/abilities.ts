@@ -1,8 +1,9 @@
 /**
- * Chooses the protocol version that a manifest declares. The minor versions mean:
+ * Chooses the protocol version that a manifest (a run's shared settings) declares. The minor versions mean:
  *
  *   1.0  A reader rejects a manifest with a field that it does not know.
- *   1.1  As 1.0, and a PPO run shares rollouts while that is faster. No field says so, so that 1.0 peers can join and only average.
+ *   1.1  As 1.0, but the version number itself means that a PPO run shares rollouts whenever that is faster. A field for this would make
+ *        1.0 peers reject the manifest; without one, they can join and average parameters.
  *   1.2  From here on, unknown fields are skipped, and `needs` lists the abilities (features) that a joining peer must have.
  *
  * From 1.2 on, the version number implies no setting. A new run declares the lowest version that can describe it.
@@ -73,7 +74,8 @@ export function withProtocol<Planned extends Plan>(plan: Planned): Planned {
   const [major] = PROTOCOL_VERSION
   const needs = Object.keys(ABILITIES).filter((name) => ABILITIES[name]!(plan))
   if (needs.length > 0) return { ...plan, protocol: [major, GROWING_MINOR], needs: needs.sort() }
-  // Version 0.2.0 can safely skip `coversData`, so the field needs protocol 1.2 but no ability.
+  // `coversData` says how much of a pickled environment's data its digest covers. Version 0.2.0 can safely skip it, so the field needs
+  // protocol 1.2 but no ability.
   if (plan.environment?.coversData !== undefined) return { ...plan, protocol: [major, GROWING_MINOR] }
   return { ...plan, protocol: isPpo(plan) && sharesWhilePaying(plan) ? [major, SHARING_MINOR] : PROTOCOL_VERSION }
 }

@@ -30,8 +30,8 @@ export interface Beacon {
   /** SHA-256 of the parameters. */
   readonly digest: Uint8Array
   /**
-   * A count sketch [SKETCH_BUCKETS] of the parameters minus the initial ones. Encoding changes each value by at most 2^-11 of itself plus
-   * 2^-25 of the largest value.
+   * A count sketch [SKETCH_BUCKETS] of the parameters minus the initial ones: a random projection from which peers estimate the distances
+   * between their replicas. Encoding changes each value by at most 2^-11 of itself plus 2^-25 of the largest value.
    */
   readonly sketch: Float32Array
   readonly holding: boolean
@@ -132,7 +132,7 @@ function read(bytes: Uint8Array): Beacon {
     holding: (flags & HOLDING) !== 0,
     leaving: (flags & LEAVING) !== 0,
     observing: (flags & OBSERVING) !== 0,
-    // Released versions send the addresses in a different order.
+    // Older versions send the addresses in a different order.
     addresses: byReach(addresses),
   }
 }

@@ -4,7 +4,7 @@
  *
  * The proof is an HMAC-SHA-256, keyed with the secret, over the run id, the author's peer id and all fields. It therefore cannot be reused
  * by another peer or in another run. Unless the author trusts all peers, the name is encrypted with a key stream derived from the secret
- * and the proof (the SIV construction of RFC 5297).
+ * and the proof (the SIV construction of RFC 5297); such an author sends no name if it has no secret.
  *
  * Layout, little-endian: flags (1 byte), incarnation (8), proof (32), name (PEER_NAME_BYTES of UTF-8, padded with zeros). Unknown flags and
  * trailing bytes are ignored.

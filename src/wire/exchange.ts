@@ -1,11 +1,12 @@
 /**
- * Messages of /grapevine/exchange/1, by which two peers swap parameter frames. Either both apply half the difference, or neither does. Each
- * request gets one response. A message carries at most RANGE_BYTES of a frame at first; the receiver of a larger frame fetches the rest in
- * ranges of up to EXCHANGE_RANGE_BYTES.
+ * Messages of /grapevine/exchange/1, by which two peers swap parameter frames. Each then moves its parameters by half the difference.
+ * Either both do so or neither does, unless the initiator never learns the result. Each request gets one response. A message carries at
+ * most RANGE_BYTES of a frame at first; the receiver of a larger frame fetches the rest in ranges of up to EXCHANGE_RANGE_BYTES.
  *
  * 1. `open` offers the initiator's frame and carries its first range. `accept` does the same for the responder's frame.
  * 2. Each side fetches the rest of the other's frame with `range`.
- * 3. `commit` carries the initiator's clip factor. The responder applies its half, and replies `done` with the factor that both must use.
+ * 3. `commit` carries the initiator's clip factor, a number in [0, 1] that scales down a suspiciously large difference. The responder
+ *    applies its half, and replies `done` with the factor that both must use.
  *
  * If `done` is lost, `outcome` asks for the result, and cancels the exchange if it was never committed. `settled` lets the responder forget
  * results. `abort` cancels an uncommitted exchange. `push` carries one push-sum message, which `done` acknowledges. `wait` tells the

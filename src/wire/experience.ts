@@ -2,7 +2,7 @@
  * Messages by which peers share transitions or rollouts, over /grapevine/experience/1, or /grapevine/experience/1/masked with action masks.
  *
  * The receiver pulls. It names the last batch (offer) that it has from the sender, and gets either a whole newer batch of at most
- * MAX_EXPERIENCE_BYTES, or `nothing`. It can also ask for all newer batches, and gets as many as fit; released versions answer that request
+ * MAX_EXPERIENCE_BYTES, or `nothing`. It can also ask for all newer batches, and gets as many as fit; older versions answer that request
  * with `unknown_request`.
  *
  * Before anything is allocated, a response must have exactly the length that the run's format implies. Then every value is checked: numbers
@@ -11,8 +11,9 @@
  *
  * Layout: one byte for the kind, then the fields, little-endian. Arrays are float32, discrete actions uint32, and observations bytes if the
  * format sets `bytes`. Masks come last, with one byte per entry. In a multi-agent format, the `terminated` byte is ABSENT for a step of an
- * absent agent. In a two-player game, ABSENT and HANDED_OVER are bits added to that byte. With shared rollouts (a format with `parts`), the
- * rollout begins with its `RolloutPart`.
+ * absent agent. In a two-player game, ABSENT and HANDED_OVER (the other player moves next) are bits added to that byte. With shared
+ * rollouts (a format with `parts`), each peer collects one part of a common rollout, and the data begins with a `RolloutPart` that
+ * identifies the part.
  */
 import type {
   ExperienceFormat,

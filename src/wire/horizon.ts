@@ -1,7 +1,8 @@
 /**
- * Stores `horizonCounts`, `horizonSeconds` and `horizonOpen` of `algorithm` in a manifest. From protocol 1.2 on they are ordinary fields, which
- * older peers skip. In earlier protocols, peers reject unknown fields, so the values are encoded at the start of the nonce instead. Older peers
- * can then still join, and compute their schedules as before.
+ * Stores in a manifest the fields that say when a run's schedules end: `horizonCounts` (whose steps count), `horizonSeconds` (after a time)
+ * and `horizonOpen` (never). From protocol 1.2 on they are ordinary fields, which older peers skip. In earlier protocols, peers reject
+ * unknown fields, so the values are encoded at the start of the manifest's random nonce instead. Older peers can then still join, and
+ * compute their schedules from `horizonSteps` alone.
  */
 import type { Horizon, HorizonCounts } from '../ports/learner-settings.ts'
 import { canGrow } from './abilities.ts'
@@ -13,7 +14,10 @@ const SECONDS_DIGITS = 8
 /** The most that fits into those digits: 136 years. */
 export const MAX_HORIZON_SECONDS = 0xffff_ffff
 
-/** Stored runs depend on these values. A random nonce starts with one of them once in 2^61 runs. A mark that `isTimed` is followed by `horizonSeconds`. */
+/**
+ * The nonce prefixes that encode the fields. They must not change, because stored runs contain them. A random nonce starts with one of them
+ * once in 2^61 runs. A mark that `isTimed` is followed by `horizonSeconds`.
+ */
 const MARKS: readonly { readonly hex: string; readonly fields: Partial<Horizon>; readonly isTimed?: true }[] = [
   // "hz:peer ", "hz:total" and "hz:open ".
   { hex: '687a3a7065657220', fields: { horizonCounts: 'peer' } },

@@ -14,7 +14,10 @@ export const MAX_MANIFEST_DEPTH = 8
 /** The longest name or id in a manifest, in characters. Each is printed on one terminal line. */
 export const MAX_MANIFEST_TEXT = 200
 
-/** The most abilities that a manifest may require: far more than any version has, but few enough to list in one message. */
+/**
+ * The most abilities (features of Grapevine) that a manifest may require of a peer: far more than any version has, but few enough to list
+ * in one message.
+ */
 export const MAX_MANIFEST_ABILITIES = 64
 
 /** The longest partner graph as text, in characters. It is half of the manifest's limit. */
@@ -30,7 +33,10 @@ export const MAX_BEACON_BYTES = 1_024
 export const MAX_BEACON_ADDRESSES = 16
 export const MAX_ADDRESS_CHARACTERS = 255
 
-/** The number of values in a heartbeat's sketch. 256 buckets estimate a distance with a standard error of about 4 %. */
+/**
+ * The number of values in a heartbeat's sketch, a random projection of the parameters. 256 estimate the distance between two replicas with
+ * a standard error of about 4 %.
+ */
 export const SKETCH_BUCKETS = 256
 
 /**
@@ -47,12 +53,12 @@ export const MAX_NORMALISERS = 8
 export const MAX_NORMALISER_VALUES = 65_536
 
 /**
- * The largest response of a request protocol, in bytes, including its header. With encryption and framing, it fits in one Noise message of
- * 65,535 bytes.
+ * The largest response in a download of a manifest or snapshot (state.ts), in bytes, including its header. It also limits the requests of a
+ * pairwise exchange. With encryption and framing, it fits in one Noise message of 65,535 bytes.
  */
 export const MAX_RESPONSE_BYTES = 65_000
 
-/** The largest request, in bytes. The longest one holds a digest, an offset and a length. */
+/** The largest request for a manifest, a snapshot or experience, in bytes. The longest one holds a digest, an offset and a length. */
 export const MAX_REQUEST_BYTES = 256
 
 /** The most bytes of a download that are requested at once: 63 KiB, so that the response stays below MAX_RESPONSE_BYTES. */
@@ -103,8 +109,9 @@ export const MAX_TENSOR_HEADER_BYTES = 4_194_304
 export const MAX_TENSORS = 16_384
 
 /**
- * The most payload bytes per parameter. 5 covers any codec: int8 needs 1 per value and a 4-byte scale per slice, and a slice has at least
- * one value. 2 * 4 covers two float32 optimiser moments. 8 covers the optimiser's step count, even in a model with a single parameter.
+ * The most payload bytes per parameter. In the sum, 5 covers any codec: int8 needs 1 per value and a 4-byte scale per tensor, and a tensor
+ * has at least one value. 2 * 4 covers two float32 optimiser moments. 8 covers the optimiser's step count, even in a model with a single
+ * parameter.
  */
 export const MAX_PAYLOAD_BYTES_EACH = 5 + 2 * 4 + 8
 
@@ -134,5 +141,5 @@ export const RUN_SECRET_BYTES = 16
 export const MAX_PEER_NAME_LENGTH = 64
 export const PEER_NAME_BYTES = 3 * MAX_PEER_NAME_LENGTH
 
-/** A credential has 233 bytes; the rest is room for later fields. */
+/** The largest credential (a peer's proof that it has the run's secret), in bytes. It needs 233; the rest is room for later fields. */
 export const MAX_CREDENTIAL_BYTES = 512

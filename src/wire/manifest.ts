@@ -50,7 +50,10 @@ interface Agreed {
     readonly strategy: string
     /** The number of updates between averaging rounds. */
     readonly period: number
-    /** The relative consensus distance that peers aim for by adapting their periods. If absent, the period is fixed. */
+    /**
+     * The relative distance between replicas (consensus distance) that peers aim for by adapting their periods. If absent, the period is
+     * fixed.
+     */
     readonly periodTarget?: number | undefined
     readonly codec: string
     readonly partner: string
@@ -59,7 +62,7 @@ interface Agreed {
     readonly rate?: RateRule | undefined
     /** The largest factor by which rollouts and batches shrink as the swarm grows. If absent, they keep their size. */
     readonly shrink?: number | undefined
-    /** The number of peers, including this one, above which rounds get proportionally longer. If absent, rounds do not get longer. */
+    /** In a swarm of more peers than this, the period grows in proportion to their number. If absent, it does not. */
     readonly stretch?: number | undefined
     /** What an averaging step does to the optimiser's moments. If absent, they are left unchanged. */
     readonly moments?: MomentsPolicy | undefined
@@ -67,7 +70,10 @@ interface Agreed {
     readonly outer?: { readonly learningRate: number; readonly momentum: number } | undefined
   }
   readonly seed: number
-  /** 16 random bytes in hex, so that two runs with the same settings get different ids. horizon.ts may store a marker in the first half. */
+  /**
+   * 16 random bytes in hex, so that two runs with the same settings get different ids. horizon.ts may overwrite up to the first 12 with
+   * settings that older peers would reject as fields.
+   */
   readonly nonce: string
 }
 
@@ -93,7 +99,7 @@ export interface Manifest extends Agreed {
    * The hyperparameter ranges of a search, in which peers try different values instead of averaging. If absent, the run is not a search.
    */
   readonly search?: SearchSpace
-  /** SHA-256 (hex) of the initial parameters in canonical order, little-endian float32. */
+  /** SHA-256 (hex) of the initial parameters as little-endian float32, in the order of the network's tensors. */
   readonly initialDigest: string
 }
 

@@ -1,8 +1,9 @@
 /**
- * A notice that a peer is not responding. It is gossiped on the heartbeat topic of runs with the partner rule `groups`. The notice's sender
- * is the peer that signed the message.
+ * A notice that a peer is not responding. It is gossiped on the heartbeat topic of runs with the partner rule `groups`, which large swarms
+ * use, and in which heartbeats alone would reveal a lost peer only after minutes. The notice's sender is the peer that signed the message.
  *
- * Layout, little-endian: magic GVMI, major, minor (6 bytes in all); the missing peer's last known incarnation (8); its id (38).
+ * Layout, little-endian: magic GVMI, major, minor (6 bytes in all); the missing peer's last known incarnation, a number that rises with
+ * each restart (8); its id (38).
  */
 import type { PeerId } from '../ports/network.ts'
 import { PEER_ID_BYTES, peerIdBytes, peerIdText } from '../util/addresses/peer-id.ts'

@@ -1,6 +1,6 @@
 /**
- * The protocol names and gossip topics of this version. Peers with the same major version can train together. A minor version adds request
- * kinds and settings, which older peers answer with "unknown", and never changes a message layout.
+ * The protocol names and gossip topics of this version. Peers with the same major version can train together. A minor version may add
+ * settings and request kinds, but never changes a message layout. Older peers answer a new kind of request with `unknown_request`.
  */
 
 /** [major, minor] of the wire formats. A manifest may declare a later minor version: see abilities.ts. */
@@ -20,12 +20,18 @@ export const STATE_PROTOCOL = `/grapevine/state/${PROTOCOL_VERSION[0]}`
  */
 export const CREDENTIAL_PROTOCOL = `/grapevine/credential/${PROTOCOL_VERSION[0]}`
 
-/** The time of a run whose schedules follow the clock. The request is one byte, which is ignored; the answer is the milliseconds in 8 bytes, little-endian. */
+/**
+ * Asks how long a run has been training, which a peer must know if the schedules end after a set time. The request is one byte, which is
+ * ignored. The response is the milliseconds in 8 bytes, little-endian.
+ */
 export function runTimeProtocol(run: string): string {
   return `/grapevine/time/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
-/** The request is the milliseconds until a run that has reached a plateau ends, as a u53. The response is empty. */
+/**
+ * With `--until plateau`, tells a peer that the returns have stopped rising. The request is the milliseconds until the run ends, in 8
+ * bytes, little-endian. The response is empty.
+ */
 export function plateauProtocol(run: string): string {
   return `/grapevine/plateau/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
@@ -65,10 +71,13 @@ export function parameterTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/params`
 }
 
-/** What a group reduces: every gradient, or one parameter change in each round. */
+/** What a group of synchronously training peers combines by all-reduce: every gradient, or one parameter change in each round. */
 export type GroupWay = 'gradients' | 'rounds'
 
-/** Versions 0.2.0 and 0.3.0 have other topics and messages for both ways, so their peers only average parameters with newer ones. */
+/**
+ * The version of the group messages, which is part of their topic and protocol names. Grapevine 0.2.0 and 0.3.0 use other names and
+ * messages, so their peers never form a group with newer ones, and only average parameters with them.
+ */
 const GROUP_VERSION = 3
 
 /** Gossip topic on which a run's peers announce that they can be in a group: see group/messages.ts. */

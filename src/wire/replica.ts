@@ -2,7 +2,8 @@
  * The serialised replica that a joining peer downloads: everything that it needs to continue from its source peer's state.
  *
  * Layout, little-endian: magic GVRS, major, minor, 1 if target parameters follow, zero (8 bytes in all); number of parameters (4), zero
- * (4); version, steps (8 each); parameters and target parameters as float32 in canonical order; the normaliser section (normaliser.ts).
+ * (4); version, steps (8 each); parameters and target parameters as float32, in the order of the network's tensors; the normaliser section
+ * (normaliser.ts).
  */
 import type { Replica } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'

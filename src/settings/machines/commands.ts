@@ -1,7 +1,7 @@
 /**
- * The commands that a peer suggests to its user: to join the run, to resume it, and to create its successor. Each command has every flag
- * that matters, with paths as they were typed. A caller in Python is told which keywords to change instead. No command contains a secret,
- * because messages are also recorded as events.
+ * The commands that a peer suggests to its user: to join the run, to resume it, and to create a new run from its weights. Each command has
+ * every flag that matters, with paths as they were typed. A caller in Python is told which keywords to change instead. No command contains
+ * a secret, because the messages that quote them are also recorded as events. A launcher is a peer that starts other peers with `--hosts`.
  */
 
 import { setsOfOptions } from '../../envs/python/tasks/arguments.ts'
@@ -54,7 +54,7 @@ export function resumeCommand(settings: CommandSettings, folder: string, manifes
   return commandLine(['start'], { resume: digits ?? true, 'data-dir': folder, ...files, ...ownAccessFlags(settings) })
 }
 
-/** The command that exports the policy of the search in `folder`, to a file name that is unique to the run. */
+/** The command that exports the best policy of the hyperparameter search in `folder`, to a file name that is unique to the run. */
 export function exportCommand(
   settings: CommandSettings,
   folder: string,
@@ -64,7 +64,7 @@ export function exportCommand(
   return commandLine(['export', folder], { out: `search-${run.slice(0, NAMING_DIGITS)}.safetensors`, env, set, network })
 }
 
-/** How a launcher's hosts are restarted. Its command has relative paths, so the advice names the folder in which it was typed. */
+/** Advice on how to restart the peers of `--hosts`. The command may have relative paths, so the advice names `cwd`, where it was typed. */
 export function restartAdvice({ typed, dataDir }: CommandSettings, folder: string, cwd: string): string {
   if (caller() !== 'shell') return `make the same call with data_dir=${JSON.stringify(folder)}`
   const { resume, 'init-from': _, demonstrations: __, ...flags } = typed ?? {}
@@ -80,8 +80,8 @@ export function takingAdvice(settings: CommandSettings, folder: string, environm
 }
 
 /**
- * The command that creates a run like this one, starting from the weights in `folder`. A launcher keeps its folder, and so replaces the run
- * on its hosts.
+ * The command that creates a run like this one, starting from the weights in `folder`. With `--hosts`, the command keeps the same data
+ * folder, so that the new run replaces the old one on those hosts.
  */
 export function successorCommand(settings: CommandSettings, manifest: Manifest, folder: string, more: Flags = {}): string {
   const folders = { 'init-from': folder, demonstrations: undefined, 'data-dir': nextFolder(settings, folder) }
@@ -117,7 +117,7 @@ function similarRun(settings: CommandSettings, { environment, algorithm }: Task,
 /** Advice to repeat this peer's command with `flags`. An invite token is not repeated. */
 export function againWith(settings: CommandSettings, flags: Flags): string {
   const { run, typed, dataDir } = settings
-  // A `.py` path may be a pickled class from the call, so show a placeholder instead.
+  // A `.py` path may be a file that `train` generated from the caller's environment class, so show a placeholder instead.
   if (caller() === 'train')
     return `call train with \`${flagsText(String(flags.env).endsWith('.py') ? { ...flags, env: 'MODULE' } : flags)}\``
   if ('join' in run && run.runId !== undefined) return `add \`${flagWords(flags).join(' ')}\` to the same command`

@@ -1,7 +1,7 @@
 /**
  * The setting `hosts` lists the machines on which `start` launches peers. An entry is `[USER@]HOST[:PEERS] [python=PATH] [node=PATH]
- * [cores=N]`, or a map with these fields. Entries of one host add up, as in the node files of schedulers. A host name is only passed on to
- * ssh; it is not resolved here.
+ * [cores=N]`, or a map with these fields. If a host has several entries, their numbers of peers add up, as in the node files of schedulers.
+ * A host name is only passed on to ssh; it is not resolved here.
  */
 import { byCaller, flag } from '../../util/advice.ts'
 import type { Faults } from '../faults.ts'
@@ -12,7 +12,7 @@ export interface Host {
   /** The host's name, as ssh accepts it. */
   readonly name: string
   readonly peers: number
-  /** The Python and Node commands on that host. The defaults are `env.python` and the first Node that is found. */
+  /** The Python and Node commands on that host. The defaults are the Python of `--set env.python`, and the first Node that is found. */
   readonly python?: string
   readonly node?: string
   /** The cores for each of the host's peers. By default they share the host's cores equally. */
@@ -36,8 +36,8 @@ export function isLocal({ name }: Pick<Host, 'name'>): boolean {
 }
 
 /**
- * Whether any host is another machine. The launcher then listens on the network, unless `--listen` says otherwise, and protects its swarm
- * with a key.
+ * Whether any host is another machine. The peer that launches the others then listens on the network, unless `--listen` says otherwise, and
+ * protects its swarm with a key.
  */
 export function hasRemote(hosts: readonly Host[] = []): boolean {
   return !hosts.every(isLocal)

@@ -1,4 +1,7 @@
-/** The address of `--rendezvous`: as it was given, or from the variables of a scheduler. Pure: nothing is looked up. */
+/**
+ * Resolves `--rendezvous`, the address at which the processes of one job meet. It is either given, or derived from the environment
+ * variables of a scheduler (torchrun, SLURM or Kubernetes). No host name is looked up.
+ */
 
 import { isLoopback, readAddress } from '../../util/addresses/address.ts'
 import { flag } from '../../util/advice.ts'
@@ -49,7 +52,7 @@ export function rendezvousOf(given: GivenSettings, variables: Variables, faults:
 function scheduled(variables: Variables): string | null {
   const { MASTER_ADDR, MASTER_PORT, SLURM_JOB_ID, JOB_COMPLETION_INDEX, HOSTNAME } = variables
   const port = FIRST_AUTO_PORT + ((Number(SLURM_JOB_ID) || 0) % AUTO_PORTS)
-  // torchrun's own store listens on MASTER_PORT.
+  // torchrun itself listens on MASTER_PORT, so the next port is used.
   if (MASTER_ADDR) return `${MASTER_ADDR.includes(':') ? `[${MASTER_ADDR}]` : MASTER_ADDR}:${MASTER_PORT ? Number(MASTER_PORT) + 1 : port}`
   const nodes = variables.SLURM_STEP_NODELIST || variables.SLURM_JOB_NODELIST || variables.SLURM_NODELIST
   if (nodes) return `${firstNode(nodes)}:${port}`

@@ -60,7 +60,7 @@ function entryOf(env: unknown, registeredId: unknown, ids: readonly string[]): T
     if (only !== undefined) return { id: only }
     throw new GrapevineError('config', 'local', `it has ${ids.length} entries; choose one with ${flag('env')}`)
   }
-  // Python names a pickled environment's file after its id, or after its class followed by "-env".
+  // For an environment object from Python, `env` is a generated file, which is named after its id, or after its class followed by "-env".
   const own = /\.\w+$/.test(env) ? stemOf(env).replace(/-env$/, '') : env.replace(/^gym:(?:[\w.]+:)?/, '')
   const name = typeof registeredId === 'string' ? registeredId : own
   const names = [own, name, env.replace(/^gym:/, ''), stemOf(env)]
@@ -87,7 +87,10 @@ function settingsOf(entry: object, path: string, beside: Beside): object {
   return { algo: algorithmOf(path, beside.algo ?? given.algo), ...given, set: { ...Object.fromEntries(set), ...given.set } }
 }
 
-/** rl-zoo3 names a file after its algorithm. Throws `config` for one that Grapevine lacks, unless another is `given`. */
+/**
+ * The algorithm in the file's name, since rl-zoo3 names its files that way. Throws `config` for one that Grapevine lacks, unless another is
+ * `given`.
+ */
 function algorithmOf(path: string, given: unknown): string | undefined {
   const stem = stemOf(path).toLowerCase()
   const lacked = LACKED.exec(stem)?.[1]

@@ -13,7 +13,7 @@ import type { GivenSettings } from '../flags.ts'
 import { underOurNames } from '../hyperparameters.ts'
 import type { NamedRanges } from './read.ts'
 
-/** The flags about averaging and sharing, each with the values that a search accepts because they have no effect. */
+/** The flags about averaging and sharing experience. Each lists the values that change nothing, and that a search therefore accepts. */
 const OF_AVERAGING: Readonly<Record<string, readonly unknown[]>> = {
   strategy: ['none'],
   expect: [],

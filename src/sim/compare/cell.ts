@@ -1,6 +1,6 @@
 /**
- * One run ("cell") of a comparison. It simulates one swarm until the return threshold is reached and sustained, or the steps run out. The
- * peers are evaluated in turn at regular step intervals, even in the middle of a round.
+ * One run ("cell") of a comparison. It simulates one swarm until the return threshold is reached and sustained, or the steps run out. At
+ * regular step intervals, even between two averaging rounds, one peer is evaluated; the peers take turns.
  */
 
 import { createEngine } from '../../engines/create.ts'
@@ -60,17 +60,20 @@ export interface CellResult {
   readonly rounds: number
   /** The virtual seconds that `steps` took. Absent in older result files. */
   readonly seconds?: number
-  /** Virtual seconds until the threshold was sustained; absent: it never was. */
+  /** The virtual seconds until the threshold was reached and sustained. Absent if it never was. */
   readonly sustainedSeconds?: number
 }
 
 /** The base of the evaluation seeds, far from the seeds used in training. */
 const EVALUATION_SEED = 1_000_000
 
-/** Shared rollouts are meant for slow environments, and need time to pass. So a step takes 5 ms unless the flags say otherwise. */
+/**
+ * Shared rollouts are meant for slow environments, and can be simulated only if steps take virtual time. So a step takes 5 ms unless the
+ * flags say otherwise.
+ */
 const SLOW_TASK = { 'set.maxStepsPerSecond': '200' }
 
-/** The peers of a search make different numbers of updates per step. A common step rate keeps their step counts equal. */
+/** The peers of a hyperparameter search make different numbers of updates per step. A common step rate keeps their step counts equal. */
 const EQUAL_STEPS = { 'set.maxStepsPerSecond': String(SEARCH_STEPS_PER_SECOND) }
 
 /** The measure by which the runs of a comparison are judged. */

@@ -56,8 +56,8 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
   for (let seed = first; seed < first + seeds; seed++) {
     for (const algo of given.algo === undefined ? [usualAlgorithm(task.env, given, [...sets, ...varied])] : list(given.algo)) {
       for (const study of combinations([...listed(given, OF_LEARNING), ...searches, ...sets, ...varied])) {
-        // Use the run's length as the horizon if the environment has no preset, or if this is a search, which spreads its selections over
-        // the horizon.
+        // The horizon is the step count at which schedules end. Set it to the run's length if the environment has no preset, or in a
+        // hyperparameter search, which spreads its selections (where worse candidates copy better ones) over the horizon.
         const isSearch = asksForSearch(study.search)
         const hasHorizon = 'set.horizonSteps' in study || (hasPreset(algo, task.env) && !isSearch)
         const learning = (nodes: number): Flags => ({

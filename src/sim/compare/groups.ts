@@ -52,7 +52,9 @@ function named(name: string, value: string): string {
   return `${name.replace(/^set\./, '')} ${shown}`
 }
 
-/** A run's settings, for labels. A horizon equal to the run's length is left out, because it was set automatically. */
+/**
+ * A run's settings, for labels. A schedule length (`horizonSteps`) equal to the run's length is left out, because it was set automatically.
+ */
 function choicesOf({ env, algo, flags, steps }: Cell): Readonly<Record<string, string>> {
   const { 'set.horizonSteps': horizon, 'set.horizonCounts': counts = 'peer', ...others } = flags
   return { env, algo, ...(horizon === String(steps) && counts === 'peer' ? others : flags) }

@@ -3,7 +3,10 @@
 /** The environment steps per peer if `--until` gives none. Small environments are solved by then. */
 export const DEFAULT_STEPS = 100_000
 
-/** The number of evaluations in a single-peer run. The eight consecutive ones that show a sustained return then span a sixth of the run. */
+/**
+ * The number of evaluations in a single-peer run. A return counts as sustained by the mean of eight consecutive evaluations, which then
+ * span a sixth of the run.
+ */
 export const EVALUATIONS_OF_A_RUN = 48
 
 /** The most episodes per evaluation. A number that far above the usual one is probably a typo. */

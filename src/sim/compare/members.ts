@@ -1,4 +1,4 @@
-/** The candidates of a simulated search, which a comparison evaluates instead of the peers' replicas. */
+/** The candidates of a simulated hyperparameter search. A comparison evaluates the best of them instead of a peer's replica. */
 import { type SavedCandidate, savedCandidates } from '../../learn/search/saved.ts'
 import type { SimulatedNode } from '../node.ts'
 

@@ -36,7 +36,7 @@ const EDGE = 24
 /** The margins within a panel, in pixels, which hold its title and axis labels. */
 const MARGIN = { left: 64, right: 12, top: 30, bottom: 48 }
 const LINE = 18
-/** Characters of the command that fit into a line. */
+/** The number of characters of the command that fit into one line. */
 const COMMAND_COLUMNS = 112
 /** The approximate width of one character of the legend, in pixels. */
 const LETTER = 7.2

@@ -4,7 +4,7 @@
  */
 import { type Attack, honestMoments } from './attack.ts'
 
-/** As in the paper's experiments with a quarter of corrupt workers. */
+/** The number of standard deviations, as in the paper's experiments in which a quarter of the workers are corrupt. */
 const DEVIATIONS = 1.5
 
 export function alie(): Attack {

@@ -1,6 +1,7 @@
 /**
  * Attackers for simulations: real peers that send false data. A `lie` replaces the parameters that the peer shows to others, whatever the
- * strategy. A `forge` replaces the frames that it publishes. Attackers know all honest peers' replicas, and know about each other.
+ * averaging strategy. A `forge` replaces the parameter frames (messages with encoded parameters) that the peer publishes. Attackers know
+ * all honest peers' replicas, and know about each other.
  */
 import type { Random } from '../../ports/random.ts'
 

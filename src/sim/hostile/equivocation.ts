@@ -1,6 +1,6 @@
 /**
- * Publishes two different frames with the same sequence number, so that peers disagree about which one they accepted. The second has its
- * payload bytes reversed.
+ * An attack that publishes two different parameter messages (frames) with the same sequence number, so that peers disagree about which one
+ * they accepted. The second has its payload bytes reversed.
  */
 import { decodeFrame, encodeFrame } from '../../wire/frame.ts'
 import type { Attack } from './attack.ts'

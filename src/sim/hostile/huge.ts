@@ -1,4 +1,4 @@
-/** Shows the attacker's parameters multiplied by a million, so that one attacker dominates any plain mean. */
+/** An attack that sends the attacker's parameters multiplied by a million, so that one attacker dominates any plain mean. */
 import type { Attack } from './attack.ts'
 
 const FACTOR = 1e6

@@ -1,6 +1,6 @@
 /**
- * Inner-product manipulation: the honest peers' movement since the last snapshot, reversed and scaled up so that the overall mean moves
- * backwards. [Fall of Empires, arXiv 1903.03936]
+ * Inner-product manipulation: the honest peers' movement in parameter space since the attacker last sent parameters, reversed and scaled up
+ * so that the overall mean moves backwards. [Fall of Empires, arXiv 1903.03936]
  */
 import { type Attack, honestMoments } from './attack.ts'
 

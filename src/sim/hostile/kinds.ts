@@ -68,7 +68,7 @@ export function hostileNetwork(network: Network, attack: Attack, knowledge: Know
   })
 }
 
-/** `object` with some of its members replaced. */
+/** `object` with some of its properties replaced. */
 function withChanges<T extends object>(object: T, changes: Partial<T>): T {
   return new Proxy(object, {
     get(target, name) {

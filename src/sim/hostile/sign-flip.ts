@@ -1,4 +1,4 @@
-/** Shows the negated honest mean, which has a normal norm but points the opposite way. */
+/** An attack that sends the negated mean of the honest peers' parameters, which has a plausible norm but points the opposite way. */
 import { type Attack, honestMoments } from './attack.ts'
 
 export function signFlip(): Attack {

@@ -1,4 +1,7 @@
-/** Replays the attacker's first frame unchanged, and also resends its first parameters with new sequence numbers. */
+/**
+ * An attack that replays the attacker's first parameter message (frame) unchanged, and also resends its first parameters with new sequence
+ * numbers.
+ */
 import type { Attack } from './attack.ts'
 
 export function staleReplay(): Attack {

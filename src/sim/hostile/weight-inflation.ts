@@ -1,6 +1,6 @@
 /**
- * Flips signs, and inflates the frame's counts: it claims more updates and rounds than any other peer, and normalisers with an impossible
- * sample count and a huge mean.
+ * An attack that sends the negated honest mean, and inflates the counts in its parameter messages (frames). It claims more updates and
+ * rounds than any other peer, and normalisers with an impossible sample count and a huge mean.
  */
 import { decodeFrame, encodeFrame } from '../../wire/frame.ts'
 import type { Attack } from './attack.ts'

@@ -1,6 +1,6 @@
 /**
- * Publishes malformed frames in turn: one parameter too few, a truncated payload, a payload that does not match its digest, and the wrong
- * codec.
+ * An attack that publishes malformed parameter messages (frames), with these faults in turn: one parameter too few, a truncated payload, a
+ * payload that does not match its digest, and the wrong codec.
  */
 import { decodeFrame, encodeFrame } from '../../wire/frame.ts'
 import type { Attack } from './attack.ts'

@@ -7,7 +7,10 @@ import type { Clock } from '../../ports/clock.ts'
 import type { Random } from '../../ports/random.ts'
 import type { StreamFate, Wires } from './wires.ts'
 
-/** The fault settings of one peer's links. Traffic between two peers gets the worse of their two settings. */
+/**
+ * The fault settings of one peer's links. Traffic between two peers gets the worse of their two settings, except that only the sender's
+ * bandwidth counts.
+ */
 export interface WireState {
   /** The range from which each message's latency is drawn uniformly, or null to use the swarm's. */
   latencyMs: readonly [number, number] | null

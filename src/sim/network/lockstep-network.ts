@@ -1,8 +1,8 @@
 /**
- * The network for lock-step mode. It has no connections and takes no time: a request reaches its peer, and a published message reaches all
- * subscribers, immediately.
- * With loss, all traffic between two peers in one step succeeds or fails together. That is drawn once per step and pair, or per direction
- * for published messages. With delays, a request arrives that many steps later, and its response returns immediately.
+ * The network for the simulator's lock-step mode, in which all peers advance together in discrete steps. It has no connections and takes no
+ * time: a request reaches its peer, and a published message reaches all subscribers, immediately. With loss, all traffic between two peers
+ * in one step succeeds or fails together. That is drawn once per step and pair, or per direction for published messages. With delays, a
+ * request arrives that many steps later, and its response returns immediately.
  */
 import type {
   ChannelOptions,
@@ -171,7 +171,8 @@ class LockstepNetwork implements Network {
   }
 
   /**
-   * Channels are unavailable with loss or delays, because those are drawn per step, and a channel carries many messages within one step.
+   * Channels (long-lived streams of one-way messages) are unavailable with loss or delays, because those are drawn per step, and a channel
+   * carries many messages within one step.
    */
   get channel(): Network['channel'] {
     if (this.#hub.options.loss > 0 || this.#hub.options.delaySteps !== null) return undefined

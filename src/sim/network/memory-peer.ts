@@ -1,8 +1,8 @@
 /**
  * One peer of the in-memory network. The hub's simulated links (`Wires`) decide whether and when a message arrives; nothing else takes
- * time. Gossip travels hop by hop between connected subscribers, to all of them or as FLOOD_NEIGHBOURS describes. Each hop validates a
- * message before forwarding it, and ignores a neighbour after a few invalid messages. Beyond KEPT_CONNECTIONS, each new connection closes
- * the longest-idle one that no channel needs.
+ * time. Gossip travels hop by hop between connected subscribers, to all of them, or with more than FLOOD_NEIGHBOURS connections to only a
+ * few after a delay. Each hop validates a message before forwarding it, and ignores a neighbour after a few invalid messages. Beyond
+ * KEPT_CONNECTIONS, each new connection closes the longest-idle one that no channel (a long-lived stream of one-way messages) depends on.
  * The byte counters cover messages, requests and responses, without framing.
  */
 
@@ -36,13 +36,13 @@ export type Admit = (act: () => void) => void
 export interface Hub {
   readonly clock: Clock
   readonly wires: Wires
-  /** Whether these reach each other through a relay only. */
+  /** Whether the two peers reach each other only through a relay. */
   isRelayed(a: PeerId, b: PeerId): boolean
   /** The peer in this slot, which is the number in its `/memory/` address. */
   at(slot: number): MemoryPeer | undefined
 }
 
-/** For how long a message counts as seen, in milliseconds. Gossipsub: 2 minutes. */
+/** For how long a message counts as seen, in milliseconds. Gossipsub also uses 2 minutes. */
 const SEEN_MS = 120_000
 
 interface Message {
@@ -379,7 +379,7 @@ export class MemoryPeer implements Network {
   }
 }
 
-/** Validators must not throw; one that does costs its message and nothing else. */
+/** Runs a validator. If the validator throws, the message is ignored and its sender is not penalised. */
 function judge(validator: Validator, message: Message): ReturnType<Validator> {
   try {
     return validator(message.author, message.bytes)

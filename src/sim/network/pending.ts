@@ -13,7 +13,7 @@ export interface PendingOperation<T> {
 }
 
 export interface PendingOptions {
-  /** null: no timeout. */
+  /** Null for no timeout. */
   readonly timeoutMs: number | null
   readonly signal: AbortSignal | undefined
   /** The peer whose connection the operation depends on, or null if there is none. */

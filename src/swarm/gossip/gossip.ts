@@ -1,12 +1,13 @@
 /**
- * Implements the network port's publish and subscribe with gossipsub. Each topic has a size limit and one validator. A message's author is
- * taken from its signature.
+ * Implements `publish` and `subscribe` of the `Network` interface with gossipsub. Each topic has a size limit and one validator. A
+ * message's author is taken from its signature.
  *
  * Delivery: a published message goes immediately to every connected subscriber, whether or not that subscriber is in the gossipsub mesh.
- * The exception is a message over FLOOD_MESSAGE_BYTES with more than FLOOD_SUBSCRIBERS subscribers, which goes to only MESH_DEGREE of them.
- * This works as soon as the gossip streams are open, a few round trips after `dial`. Only forwarding through a third peer needs the mesh. A
- * new neighbour joins the mesh immediately if it has fewer than MESH_DEGREE_LOW peers, and otherwise within one gossipsub heartbeat; it can
- * miss messages forwarded before then. Lost messages are announced in the following heartbeats, and fetched.
+ * There are two exceptions. A message over FLOOD_MESSAGE_BYTES with more than FLOOD_SUBSCRIBERS subscribers goes to only MESH_DEGREE of
+ * them, and congested neighbours are skipped (outboxes.ts). Delivery works as soon as the gossip streams are open, a few round trips after
+ * `dial`. Only forwarding through a third peer needs the mesh. A new neighbour joins the mesh immediately if the mesh has fewer than
+ * MESH_DEGREE_LOW peers, and otherwise within one gossipsub heartbeat; it can miss messages forwarded before then. Lost messages are
+ * announced in the following heartbeats, and fetched.
  *
  * Forwarding is delayed briefly, because nearly all neighbours have already received the message from its author and will say so
  * (IDONTWANT). IDONTWANT is sent immediately for a large message, and in batches for small ones (holding.ts), because one IDONTWANT costs
@@ -92,7 +93,7 @@ export class Gossip {
     return service
   }
 
-  /** How many snapshot bytes were due to be sent recently, and how many were sent. Null until that has been measured. */
+  /** How many bytes of parameter snapshots were due to be sent recently, and how many were sent. Null until that has been measured. */
   get load(): Load | null {
     return this.#outboxes.load
   }

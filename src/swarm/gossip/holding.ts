@@ -1,7 +1,7 @@
 /**
- * Delays the forwarding of one topic's small messages. On each tick of a timer, the mesh neighbours get one IDONTWANT for all messages
- * received since the previous tick. A message is forwarded once every neighbour has had time to send its own IDONTWANT. Each neighbour thus
- * gets one control packet per tick, however many messages there are.
+ * Delays the forwarding of one topic's small messages. On each tick of a timer, the mesh neighbours get one IDONTWANT (gossipsub's "I
+ * already have these, do not send them") for all messages received since the previous tick. A message is forwarded once every neighbour has
+ * had time to send its own IDONTWANT. Each neighbour thus gets one control packet per tick, however many messages there are.
  */
 import type { Clock } from '../../ports/clock.ts'
 import { DISCLAIM_WAY_MS } from '../limits.ts'
@@ -40,8 +40,8 @@ export class Holding {
     while (this.#held.length > 0) {
       const beatMs = this.#context.beatMs()
       if (!(await slept(clock, beatMs, stopping))) break
-      // A message that is announced in this tick is never released in it. Even if this process stalled for long, the neighbours' IDONTWANTs
-      // have not been read yet.
+      // A message that is announced in this tick is never released in it. After a long stall of this process, its waiting time may seem to
+      // be over, although the neighbours' IDONTWANTs have not been read yet.
       const told = this.#held.slice(0, this.#held.length - this.#untold.length)
       const due = told.filter(({ sinceMs }) => clock.now() - sinceMs >= beatMs + DISCLAIM_WAY_MS)
       for (const { release } of this.#held.splice(0, due.length)) release()

@@ -1,7 +1,7 @@
 /**
- * Congestion control for gossip: decides which neighbours get a message now, so that snapshots are still fresh when they arrive over a slow
- * link.
- * - A neighbour that has not yet received the previous snapshot is skipped until it has, and then gets the newest one.
+ * Congestion control for gossip: decides which neighbours get a message now, so that snapshots (large messages with a peer's parameters)
+ * are still fresh when they arrive over a slow link. A copy is one snapshot sent to one neighbour.
+ * - A neighbour whose earlier copies are overdue is skipped until they have arrived, and then gets the next snapshot.
  * - If most copies of one snapshot are late, this peer's own uplink is slow. The next snapshot then goes to fewer neighbours, chosen in
  *   turn, and they forward it.
  * - If several peers send to a neighbour with a slow link, they back off at random so that they take turns.

@@ -54,7 +54,8 @@ export const LAST_WORD_MS = 300
 export const KEPT_CONNECTIONS = 20
 
 /**
- * A peer with this many other connections can do without ours, and will not redial us (TARGET_CONNECTIONS in peer/membership/limits.ts).
+ * A neighbour with this many connections to other peers does not need its connection to us, and will not redial us (TARGET_CONNECTIONS in
+ * peer/membership/limits.ts).
  */
 export const ENOUGH_CONNECTIONS = 8
 

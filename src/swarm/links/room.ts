@@ -1,7 +1,7 @@
 /**
- * Keeps room for new connections by closing those beyond about KEPT_CONNECTIONS. It keeps the connections to gossip mesh neighbours, recent
- * partners, members of this peer's group, relays and their clients, newcomers, and peers with few other connections. A peer is given other
- * peers' addresses before it is disconnected (introductions.ts).
+ * Keeps room for new connections by closing those beyond about KEPT_CONNECTIONS. It keeps the connections to gossip mesh neighbours, peers
+ * that recently exchanged requests with us (partners), members of this peer's all-reduce group, relays and their clients, newcomers, and
+ * peers with few other connections. A peer is given other peers' addresses before it is disconnected (introductions.ts).
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { Log } from '../../ports/log.ts'
@@ -21,7 +21,7 @@ import {
 
 export interface Neighbour {
   readonly id: PeerId
-  /** True if the neighbour is in the mesh of a topic, is a member of our group, is our relay, or uses us as its relay. */
+  /** True if the neighbour is in the mesh of a topic, is a member of our all-reduce group, is our relay, or uses us as its relay. */
   readonly isNeeded: boolean
   /** When the neighbour was first seen connected. */
   readonly sinceMs: number
@@ -119,7 +119,7 @@ export class Room {
 
   async #release({ clock, log, introduce, hangUp }: RoomContext, peer: PeerId, connections: number): Promise<void> {
     const others = await introduce(peer)
-    // The peer may have joined our group during the introduction.
+    // The peer may have joined our all-reduce group during the introduction.
     if (this.#isProtected(peer)) return
     const isFull = connections >= MAX_CONNECTIONS
     if (others === null) {

@@ -61,7 +61,7 @@ export class Traversal {
     return [...this.#observed.values()].reverse()
   }
 
-  /** Whether others can reach us directly; null: not known yet. */
+  /** Whether other peers can reach us directly, or null if that is not known yet. */
   get reachable(): boolean | null {
     const answers = [...this.#answers.values()]
     return answers.includes(true) ? true : answers.length > 0 ? false : null

@@ -14,7 +14,10 @@ import { Operation } from '../operation.ts'
 import { brokenOff, LENGTH_BYTES, writeBody } from './length-prefixed-body.ts'
 import { open, type RequestContext } from './requests.ts'
 
-/** The most messages queued for one peer. Senders wait for replies, so a longer queue means that the peer is not reading. */
+/**
+ * The most messages queued for one peer. A channel's users wait for the other peer's messages before they send more, so a longer queue
+ * means that the peer is not reading.
+ */
 const MAX_QUEUED = 16
 
 /** The most inbound streams from one peer: the current one and its replacement. */

@@ -1,6 +1,7 @@
 /**
  * Reduces a stream's yamux window updates. yamux sends one after every frame, so every heartbeat would cost a second packet. Here an update
- * is sent only after more than SMALL_MESSAGE_BYTES have been received, which is all the precision that senders need (gossip/outboxes.ts).
+ * is sent only after more than SMALL_MESSAGE_BYTES have been received, which is precise enough for senders, who use the updates to see
+ * whether a large message has arrived (gossip/outboxes.ts).
  */
 import { asError } from '../../util/errors.ts'
 import { ESTABLISHED, type YamuxStream } from '../libp2p-internals.ts'

@@ -1,4 +1,7 @@
-/** Classifies an IP address for the per-address quotas: its address range, its subnet, and whether it is public. The functions are pure. */
+/**
+ * Classifies an IP address: its address range, its subnet, and whether it is public. The range and the subnet serve to limit how many peers
+ * from one place are averaged with.
+ */
 import { ipBytes } from './ip.ts'
 
 export interface AddressRange {

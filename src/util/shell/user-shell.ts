@@ -26,7 +26,7 @@ export function userShell(platform: string = globalThis.process?.platform, env: 
   return env.SHELL && !env.PROMPT ? 'git-bash' : 'cmd'
 }
 
-/** Whether a script of the clone's package.json started this program. */
+/** Whether `npm run` started this program, in a git clone of Grapevine. */
 export function isThroughNpm(env: Variables): boolean {
   return env.npm_package_name === 'grapevine-rl' && (env.npm_lifecycle_event ?? '') !== ''
 }

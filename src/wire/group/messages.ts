@@ -1,9 +1,11 @@
 /**
- * Messages within a group. Layout: the header's length (4 bytes); the header as JSON, padded with spaces so that the body starts at
- * a multiple of 8; then the body. A body has `sums` float64 numbers, followed by the values as float32, or as float16 to be multiplied by
- * the header's `scale`. Unknown header fields are skipped.
+ * Messages within a group: peers that train synchronously, and combine their gradients or parameter changes by all-reduce. Layout: the
+ * header's length (4 bytes); the header as JSON, padded with spaces so that the body starts at a multiple of 8; then the body. A body has
+ * `sums` float64 numbers, followed by the values as float32, or as float16 to be multiplied by the header's `scale`. Unknown header fields
+ * are skipped.
  *
- * A contribution (`part`) is sent for every minibatch, so its header is binary: a length of 0, then the fields in the order of `encodePart`.
+ * A member's contribution to an all-reduce (`part`) is sent for every minibatch, so its header is binary: a length of 0, then the fields in
+ * the order of `encodePart`.
  */
 import { fromString } from 'uint8arrays/from-string'
 import * as z from 'zod/mini'
@@ -13,7 +15,7 @@ import { Reader, Writer } from '../binary.ts'
 /** The most members in a group. Each member sends to every other, so the number of messages grows with the square of this limit. */
 export const MAX_GROUP_PEERS = 16
 
-/** The largest header, a `roll` message with the status of a full group, takes 20 kB. */
+/** The limit on a header, in bytes. The largest one, a `roll` message with the statuses of a full group, takes 20 kB. */
 export const MAX_HEADER_BYTES = 32_768
 
 const amount = z.number().check(z.nonnegative())
@@ -39,8 +41,8 @@ const card = z.object({
 const tag = z.object({ iteration: count, members: digest, digest })
 
 /**
- * The plan of one iteration. `cards` are the members' statuses, sorted by id, each with that member's share of the iteration. `isNew` is
- * true if the members differ from those of the previous iteration.
+ * The plan of one iteration. `cards` are the members' statuses, sorted by id, each with that member's share of the iteration. `source` is
+ * the peer whose state all start from. `isNew` is true if the members differ from those of the previous iteration.
  */
 const plan = z.object({ tag, cards: few(card), source: peer, isNew: z.boolean() })
 
@@ -73,7 +75,7 @@ interface PartHeader {
   readonly tag: Tag
   readonly exchange: number
   readonly weight: number
-  /** One bit for each rank whose contribution the sender has refused. */
+  /** One bit for each member, by its position in the group. A set bit means that the sender has refused that member's contribution. */
   readonly refused: number
   readonly sums: number
   readonly scale?: number | undefined

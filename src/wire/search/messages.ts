@@ -1,6 +1,6 @@
 /**
- * Messages of a hyperparameter search. A "member" here is one candidate of the search. Both decoders throw `bad_search` (fault peer), and
- * skip unknown fields.
+ * Messages of a hyperparameter search. The names `member` and MEMBER in the format refer to a candidate of the search. Both decoders throw
+ * `bad_search` (fault peer), and skip unknown fields.
  *
  * A claim is a gossiped JSON message. It lists a peer's candidates with their scores, and the latest cases in which one of them copied
  * another.
@@ -42,7 +42,8 @@ const MAX_MEMBERS = 4
 const MAX_SCORES = 64
 
 /**
- * The most copy events in a claim. This covers two selections on a peer with four candidates, so no event is missed if one claim is lost.
+ * The most copy events in a claim. Worse candidates copy better ones at each selection. This covers two selections on a peer with four
+ * candidates, so no event is missed if one claim is lost.
  */
 export const CLAIMED_COPIES = 6
 
