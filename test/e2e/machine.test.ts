@@ -1,4 +1,4 @@
-/** A peer uses its machine: real daemons choose their workers. How much sooner they learn is measured by `npm run bench -- machines`. */
+/** A peer uses its machine: real daemons choose their workers. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
