@@ -8,7 +8,6 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { PeerStatus } from '../../../src/observe/events.ts'
 import { askDaemon } from '../../../src/platform/node/control.ts'
-import { residentBytes } from '../../../test/support/process-tree.ts'
 import type { Run } from '../runner/study.ts'
 import { LAUNCHER, wordsOf } from './command.ts'
 import { descendants, mainThreadSeconds } from './cpu.ts'
@@ -53,15 +52,12 @@ export async function withDaemons<T>(run: DaemonRun, use: (all: readonly [Daemon
 }
 
 class Daemon {
-  /** When it reached the threshold: from its first step, and from its start. */
-  solved = { seconds: Infinity, commandSeconds: Infinity }
   readonly dataDir = mkdtempSync(join(tmpdir(), 'grapevine-bench-'))
   readonly #child: ChildProcess
   readonly #ended: Promise<unknown>
   readonly #command = Promise.withResolvers<string>()
 
   constructor([program, ...words]: readonly string[]) {
-    const beganMs = performance.now()
     const own = ['--data-dir', this.dataDir, '--no-http', '--until', `minutes=${ORPHAN_MINUTES}`]
     const child = spawn(program!, [...words, ...own], { stdio: ['ignore', 'pipe', 'inherit'] })
     this.#child = child
@@ -70,9 +66,6 @@ class Daemon {
     createInterface(child.stdout).on('line', (line) => {
       if (before === 'Paste this to join:') this.#command.resolve(line.trim())
       before = line
-      const [, minutes = 0, seconds] = /^solved .* in (?:(\d+) min )?([\d.]+) s/.exec(line) ?? []
-      if (seconds === undefined) return
-      this.solved = { seconds: 60 * Number(minutes) + Number(seconds), commandSeconds: (performance.now() - beganMs) / 1_000 }
     })
   }
 
@@ -91,10 +84,6 @@ class Daemon {
 
   mainThreadSeconds(): number {
     return mainThreadSeconds(this.#child.pid!)
-  }
-
-  residentBytes(): number {
-    return residentBytes(this.#child.pid!)
   }
 
   async stop(): Promise<void> {
