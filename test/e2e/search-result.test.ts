@@ -50,7 +50,7 @@ test("export takes the best of all peers' members, and its settings start a run 
   const { out: text } = await said(['export', idle.dataDir, '--out', out])
   assert.match(
     text,
-    /^PEER +MEMBER +STEPS .*\nbusy .* ago.*\nwrote \S+policy\.settings-2\.yaml: learningRate=.* start --config \S+-2\.yaml'?\n$/s,
+    /^PEER +CANDIDATE +STEPS .*\nbusy .* ago.*\nwrote \S+policy\.settings-2\.yaml: learningRate=.* start --config \S+-2\.yaml'?\n$/s,
   )
   assert.equal(readFileSync(running.settings, 'utf8'), '# mine\n')
 })

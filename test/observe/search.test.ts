@@ -17,10 +17,10 @@ import { copyIn, searching } from '../support/searching.ts'
 const plain = fakeObserved(1).status()
 const at = (selections: number, name?: string) => searching(plain, selections, name)
 const MEMBERS = [
-  'MEMBER   SCORE  STEPS   gamma  learningRate',
-  'atlas/1  120.0  4,000  0.9993         0.004',
-  'birch/0  120.0  4,000  0.9993         0.002',
-  'atlas/0   40.0  4,000    0.99          3e-4',
+  'CANDIDATE  SCORE  STEPS   gamma  learningRate',
+  'atlas/1    120.0  4,000  0.9993         0.004',
+  'birch/0    120.0  4,000  0.9993         0.002',
+  'atlas/0     40.0  4,000    0.99          3e-4',
 ]
 
 function historyOf(selections: readonly number[], name?: string): SearchHistory {
@@ -34,8 +34,8 @@ test('the terminal says what is searched, lists the members, and says nothing of
   const facts = { ...status, dataDir: '/d', program: 'grapevine', joinFlags: [], dashboard: null, command: 'start' } as const
   const greeted = greeting({ ...facts, sharing: 'none: peers average' })
   assert.ok(greeted.includes('  searches     gamma 0.9..0.9999, learningRate 1e-5..0.01'))
-  assert.match(plainLine(liveStatus(status)), /; best 120\.0 of 3 members;/)
-  assert.match(plainLine(liveStatus(at(0))), /; 3 members;/)
+  assert.match(plainLine(liveStatus(status)), /; best 120\.0 of 3 candidates;/)
+  assert.match(plainLine(liveStatus(at(0))), /; 3 candidates;/)
   const screens = [statusText(status), hostsText(status, []), new Watch().lines(status, 200)]
   for (const lines of screens) assert.ok(lines.join('\n').includes(MEMBERS.join('\n')), lines.join('\n'))
   assert.doesNotMatch([greeted, ...screens].flat().join('\n'), /averag|distance|MIXES/)
@@ -52,10 +52,10 @@ test("the hosts' table keeps to its rows with many members", () => {
 test('a copy is one line', () => {
   const line = (changes: object) => eventLine({ event: 'copy', ...copyIn(plain), ...changes }, namesIn(at(3, 'bir\nch')))
   const now = 'now gamma 0.9993, learningRate 0.004'
-  assert.equal(line({}), `member atlas/1 copied bir ch/0 at 3,000 steps (mean return 88.0 against its own 9.50); ${now}`)
+  assert.equal(line({}), `candidate atlas/1 copied bir ch/0 at 3,000 steps (mean return 88.0 against its own 9.50); ${now}`)
   assert.equal(
     line({ reason: 'diverged', fromPeer: plain.peer, fromMember: 1 }),
-    `member atlas/1 copied its own earlier state at 3,000 steps (it had diverged); ${now}`,
+    `candidate atlas/1 copied its own earlier state at 3,000 steps (it had diverged); ${now}`,
   )
 })
 

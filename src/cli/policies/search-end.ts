@@ -91,7 +91,7 @@ interface Shown {
 /** Writes and prints the result. If that fails, the run still counts as done, and a warning ends with `advice` on how to get the result. */
 export async function showResult(folder: string, settings: PeerSettings, advice: string, options: Shown, io: Io): Promise<void> {
   const { json, quiet, program } = options
-  if (!json && !quiet) io.out.write('choosing the best member on fresh episodes\n')
+  if (!json && !quiet) io.out.write('choosing the best candidate on fresh episodes\n')
   try {
     const result = await concludeSearch(folder, settings, io.err, json || quiet)
     io.out.write(json ? `${JSON.stringify(resultEvent(result))}\n` : (quiet ? '' : result.best.table) + resultLines(result, program))

@@ -101,7 +101,7 @@ function tableOf(peers: readonly PeerResult[]): string {
       sourceText(row),
     ]
   })
-  const head = ['PEER', ...(isSearch ? ['MEMBER', 'STEPS'] : ['VERSION']), 'RETURN', ...ofSuccess('SUCCESS'), 'POLICY']
+  const head = ['PEER', ...(isSearch ? ['CANDIDATE', 'STEPS'] : ['VERSION']), 'RETURN', ...ofSuccess('SUCCESS'), 'POLICY']
   const isNumber = head.map((_, column) => column > 0 && column < head.length - 1)
   return `${table([head, ...rows], isNumber).join('\n')}\n`
 }

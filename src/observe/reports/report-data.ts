@@ -34,7 +34,7 @@ export function reportData({ record, meanings }: Pick<RunReport, 'record' | 'mea
     axis: 'time',
     results: scored ? search.scores : episodes,
     groups: [
-      ...(search === null ? [] : [{ title: 'Values of the members', charts: search.values }]),
+      ...(search === null ? [] : [{ title: 'Values of the candidates', charts: search.values }]),
       ...(scored ? [{ title: 'Training episodes', charts: episodes }] : []),
       ...statisticGroups(own, meanings),
       { title: 'Speed and swarm', charts: [...speedChart(own, 'Environment steps of this peer.'), ...swarmCharts(record)] },

@@ -50,7 +50,7 @@ export function simulatedSearchPage(report: SimulationReport, history: SearchNew
 ${searchCards(search)}
 ${card('Injected faults', 'The steps of the scenario.', [number('Time'), 'What happened'], faults)}
 <div id="details"></div>`
-  const groups = [{ title: 'Values of the members', charts: search.values }]
+  const groups = [{ title: 'Values of the candidates', charts: search.values }]
   const charts: ReportData = { axis: 'steps', results: search.scores, groups, namesLines: true, restarts: [], present: [], end: 0 }
   return page(report, main, charts, parts)
 }

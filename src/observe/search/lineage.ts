@@ -52,7 +52,7 @@ export function lineage({ members, copies }: SearchNews, labels: readonly string
     const halo = 'stroke="var(--card)" stroke-width="4" paint-order="stroke"'
     above.push(`<text y="${y(lane) - NAME_PIXELS}" font-size="12" fill="var(--text)" ${halo}>${escaped(label)}</text>`)
   }
-  const about = `An arrow leads from a source to the member that copied it, ${hidden === 0 ? 'in order' : `for the latest ${count(MAX_COPIES_DRAWN)} copies`} from left to right. A line has the colour of the member from which its weights descend.`
+  const about = `An arrow leads from a source to the candidate that copied it, ${hidden === 0 ? 'in order' : `for the latest ${count(MAX_COPIES_DRAWN)} copies`} from left to right. A line has the colour of the candidate from which its weights descend.`
   const size = `width="100%" height="${members.length * LANE_PIXELS}"`
   return `<p>${about}</p><svg role="img" aria-label="Who copied whom; the table of copies says the same" ${size}>${[ARROW_HEAD, ...below, ...above].join('')}</svg>`
 }

@@ -48,7 +48,7 @@ export function candidateRows({ space, members }: SearchStatus, nameOf: NameOf):
     count(one.steps),
     ...names.map((name) => valueText(one.values[name])),
   ])
-  return [['MEMBER', 'SCORE', 'STEPS', ...names.map(harmless)], ...rows]
+  return [['CANDIDATE', 'SCORE', 'STEPS', ...names.map(harmless)], ...rows]
 }
 
 /** Why a candidate copied another. */
@@ -67,5 +67,5 @@ function valuesText(values: SearchValues): string {
 export function copyText(copy: Copy, nameOf: NameOf): string {
   const [to, from] = [candidateLabel(copy.peer, copy.member, nameOf), candidateLabel(copy.fromPeer, copy.fromMember, nameOf)]
   const source = from === to ? 'its own earlier state' : from
-  return `member ${to} copied ${source} at ${plural(copy.fromSteps, 'step')} (${reasonText(copy)}); now ${valuesText(copy.values)}`
+  return `candidate ${to} copied ${source} at ${plural(copy.fromSteps, 'step')} (${reasonText(copy)}); now ${valuesText(copy.values)}`
 }

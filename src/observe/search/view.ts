@@ -41,8 +41,8 @@ export function searchView(heard: SearchNews): SearchView {
   }
   return {
     scores: chartOf({
-      title: 'Score of each member',
-      about: "Mean return on fresh episodes. After a copy, a member continues from its source's weights and steps.",
+      title: 'Score of each candidate',
+      about: "Mean return on fresh episodes. After a copy, a candidate continues from its source's weights and steps.",
       lines: lines(({ score }) => score),
     }),
     values: Object.entries(space).flatMap(valueChart),
@@ -70,7 +70,7 @@ function candidateCard({ space, members }: SearchNews, labels: readonly string[]
   })
   const about =
     'Each is a trial with its own weights and values, named by its peer and its number there. The best latest score first; it may be from before a copy.'
-  return card('Members', about, ['Member', number('Score'), number('At step'), ...names.map(number)], rows)
+  return card('Candidates', about, ['Candidate', number('Score'), number('At step'), ...names.map(number)], rows)
 }
 
 function copyCard({ space, copies }: SearchNews, nameOf: NameOf): SearchCard {
@@ -85,8 +85,9 @@ function copyCard({ space, copies }: SearchNews, nameOf: NameOf): SearchCard {
       number(reasonText(copy)),
       ...names.map((name) => number(valueText(copy.values[name]))),
     ])
-  const about = "A member takes over another's weights, optimiser state and values, and perturbs the values to those shown. Latest first."
-  return card('Copies', about, [number('Time'), 'Member', 'Copied', number('At step'), number('Why'), ...names.map(number)], rows)
+  const about =
+    "A candidate takes over another's weights, optimiser state and values, and perturbs the values to those shown. Latest first."
+  return card('Copies', about, [number('Time'), 'Candidate', 'Copied', number('At step'), number('Why'), ...names.map(number)], rows)
 }
 
 function card(title: string, about: string, head: readonly Cell[], rows: readonly (readonly Cell[])[]): SearchCard {

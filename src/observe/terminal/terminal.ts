@@ -182,7 +182,7 @@ function swarmText({ swarm, steps }: LiveStatus, text: (steps: number, perSecond
 function searchText({ search }: LiveStatus): string[] {
   if (search === undefined) return []
   const scores = search.members.flatMap((member) => latestScore(member) ?? [])
-  return [`${scores.length === 0 ? '' : `best ${mean(Math.max(...scores))} of `}${plural(search.members.length, 'member')}`]
+  return [`${scores.length === 0 ? '' : `best ${mean(Math.max(...scores))} of `}${plural(search.members.length, 'candidate')}`]
 }
 
 function namesText({ names = [] }: LiveStatus): string[] {

@@ -71,7 +71,7 @@ export class Selection {
       return await downloadCandidate(this.#context, peer, member)
     } catch (error) {
       this.counters.searchDownloadsFailed++
-      this.#context.log.info('a member of another peer could not be downloaded', { peer, reason: messageOf(error) })
+      this.#context.log.info('a candidate of another peer could not be downloaded', { peer, reason: messageOf(error) })
       if (error instanceof GrapevineError && error.fault === 'peer' && !MISHAPS.includes(error.code)) this.#bar(peer)
       return null
     }

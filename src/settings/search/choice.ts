@@ -51,7 +51,7 @@ export function withoutAveraging(given: GivenSettings, assigned: Assigned, fault
   if (typeof given.actors === 'number' && given.actors > 0)
     faults.add(
       'usage',
-      `${flag('search')} needs ${flag('actors', 0)}: actor threads would go on with another member's values; leave ${flag('actors')} out.`,
+      `${flag('search')} needs ${flag('actors', 0)}: actor threads would keep another candidate's values; leave ${flag('actors')} out.`,
     )
   const others = <T extends object>(values: T) => Object.fromEntries(Object.entries(values).filter(([name]) => !isOfAveraging(name))) as T
   return {

@@ -74,12 +74,12 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
     let selections = 1
     const page = await open(context, 1, (fake) => ({ status: () => searching(fake.status(), selections, HOSTILE) }))
     await page.waitForSelector('#scores .uplot')
-    assert.deepEqual(await texts(page, '#search-cards h2'), ['Members'])
+    assert.deepEqual(await texts(page, '#search-cards h2'), ['Candidates'])
     selections = 4
     for (const screen of SCREENS) {
       await page.setViewportSize(screen)
       await page.waitForSelector('#scores .names b:text("120.0")')
-      assert.deepEqual(await texts(page, '#search-cards h2'), ['Members', 'Who copied whom', 'Copies'])
+      assert.deepEqual(await texts(page, '#search-cards h2'), ['Candidates', 'Who copied whom', 'Copies'])
       assert.deepEqual(await texts(page, '#search-cards .named'), ['atlas/1', `${HOSTILE}/0`, 'atlas/0'])
       assert.deepEqual(await texts(page, '#values h3'), ['gamma', 'learningRate'])
       assert.deepEqual(await texts(page, '#values .curve:first-child b'), ['0.99', '0.9993', '0.9993'])

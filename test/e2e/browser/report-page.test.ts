@@ -196,7 +196,7 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
       for (const [path, lines, first] of [
         [file, ['this peer', `gpu ${EVIL}`, 'evaluation, greedy', 'evaluation, sampled'], others],
         [several, [`1 ${EVIL}`, `2 ${EVIL} (2 seeds)`], others],
-        [search, ['atlas/0', 'atlas/1', `${EVIL}/0`], ['Score of each member', 'gamma', 'learningRate', 'Mean return', 'Success rate']],
+        [search, ['atlas/0', 'atlas/1', `${EVIL}/0`], ['Score of each candidate', 'gamma', 'learningRate', 'Mean return', 'Success rate']],
       ] as const) {
         await page.goto(`file://${path}`)
         await page.waitForSelector('.uplot canvas')

@@ -105,9 +105,9 @@ function describe(event) {
     case 'evaluation':
       return `mean return ${mean(event.deterministic)} with deterministic actions, over ${event.episodes} episodes, after ${count(event.steps)} steps`
     case 'score':
-      return `member ${event.member}: mean return ${mean(event.mean)} after ${count(event.steps)} steps`
+      return `candidate ${event.member}: mean return ${mean(event.mean)} after ${count(event.steps)} steps`
     case 'copy':
-      return `member ${event.member} copied member ${event.fromMember} of ${peerLabel(event.fromPeer)} at ${count(event.fromSteps)} steps (${event.reason})`
+      return `candidate ${event.member} copied candidate ${event.fromMember} of ${peerLabel(event.fromPeer)} at ${count(event.fromSteps)} steps (${event.reason})`
     case 'checkpoint':
       return event.path
     case 'solved':
