@@ -65,6 +65,12 @@ test('what lines say is what was taken, line by line and as a whole', () => {
   }
 })
 
+test('events that a report does not show are not damage', () => {
+  const [record, event] = [new RunRecord(), { event: 'awake', message: 'This machine is kept awake.' } as const]
+  assert.deepEqual([record.take(event, 1, none), record.damaged], ['', 0])
+  assert.equal(RunRecord.parse(JSON.stringify({ kind: 'event', seconds: 1, event })).damaged, 0)
+})
+
 test('a torn line, foreign lines and wrong values are passed over and counted', () => {
   const record = new RunRecord()
   record.begin(RUN, life(0))

@@ -154,6 +154,8 @@ export class RunRecord {
             )
           : ''
       case 'listening':
+      case 'awake':
+      case 'cloned':
       case 'checkpoint':
       case 'score':
       case 'copy':
@@ -293,7 +295,8 @@ export class RunRecord {
     } else if (among(SWARM, event.event)) keep(this.swarm, recorded, MAX_RECORDED_EVENTS)
     else if (among(TROUBLE, event.event)) keepTrouble(this.trouble, recorded)
     else if (among(OUTCOMES, event.event)) keep(this.outcomes, recorded, MAX_RECORDED_EVENTS)
-    else this.damaged++
+    // Earlier versions recorded these two events, which a report does not show.
+    else if (event.event !== 'awake' && event.event !== 'cloned') this.damaged++
   }
 }
 
