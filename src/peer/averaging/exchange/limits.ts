@@ -75,9 +75,8 @@ export const GIVE_UP_MS = 600_000
 /** The most bytes of differences that are kept for exchanges with an unknown result. It fits one model of the largest size. */
 export const MAX_UNSETTLED_BYTES = 268_435_456
 
-/** Confirmations of settled exchanges are sent in batches: after SETTLED_DELAY_MS, or immediately once there are SETTLED_MANY. */
+/** Confirmations of settled exchanges are collected for this many milliseconds, and then sent in one batch. */
 export const SETTLED_DELAY_MS = 5_000
-export const SETTLED_MANY = 64
 
 /** The most never-settled exchanges that are stored individually. Only the latest few are of interest, and totals are kept for all. */
 export const MAX_LEDGER_ENTRIES = 256

@@ -8,15 +8,7 @@ import type { ExchangeId } from '../../../wire/exchange.ts'
 import { MAX_SETTLED, MAX_SETTLED_WITH_OPEN } from '../../../wire/limits.ts'
 import { type AskingPorts, ask } from './asking.ts'
 import type { Ledger, LedgerEntry } from './ledger.ts'
-import {
-  ASK_AGAIN_FIRST_MS,
-  ASK_AGAIN_LAST_MS,
-  GIVE_UP_MS,
-  MAX_OUTCOMES,
-  MAX_UNSETTLED_BYTES,
-  SETTLED_DELAY_MS,
-  SETTLED_MANY,
-} from './limits.ts'
+import { ASK_AGAIN_FIRST_MS, ASK_AGAIN_LAST_MS, GIVE_UP_MS, MAX_OUTCOMES, MAX_UNSETTLED_BYTES, SETTLED_DELAY_MS } from './limits.ts'
 import { exchangeName } from './outcomes.ts'
 
 /** An exchange for which the initiator has sent `commit`. */
@@ -151,19 +143,18 @@ export class Unsettled {
     if (ids === undefined) this.#applied.set(partner, [id])
     else ids.push(id)
     this.#appliedCount++
-    if (this.#appliedCount >= SETTLED_MANY) this.#tellSoon(0)
-    else this.#tellSoon(SETTLED_DELAY_MS)
+    this.#tellSoon()
   }
 
-  #tellSoon(delayMs: number): void {
+  #tellSoon(): void {
     const { clock, signal, onFailure } = this.#options
     if (this.#telling !== null || signal.aborted) return
-    this.#telling = clock.after(delayMs, () => {
+    this.#telling = clock.after(SETTLED_DELAY_MS, () => {
       this.#tellAll()
         .catch(onFailure)
         .finally(() => {
           this.#telling = null
-          if (this.#appliedCount > 0) this.#tellSoon(SETTLED_DELAY_MS)
+          if (this.#appliedCount > 0) this.#tellSoon()
         })
     })
   }
