@@ -25,11 +25,24 @@ const SHAPES: Readonly<Record<string, string>> = {
   http: 'string | number | false',
   delay: 'string | number',
 }
-/** Where the library differs from the command line. */
+/** Where the library differs from the command line, or where a line of `--help` is too short to be read alone. */
 const HELP: Readonly<Record<string, string>> = {
   env: 'environment: one of `listEnvironments()`, or what `registerEnv` registered',
   search: 'tune hyperparameters in place of averaging: true, or ranges such as { learningRate: [1e-5, 1e-2] }',
   partner: "partners: all, random, matching, exponential, ring, groups, or along a graph: 'graph:0-1 1-2'",
+  preset: "'default' takes the environment's tuned hyperparameters if it has any; 'classic' takes the defaults of earlier versions",
+  server: "with `strategy: 'server'`, the peer that acts as parameter server (this peer)",
+  outer: 'the outer optimiser, which turns the averaged change into a step; `rounds` makes it synchronous (auto)',
+  'share-experience': "which experience peers send to each other: 'auto', 'adaptive', 'all', 'none', or a fraction of it up to 0.2",
+  backend: 'the backend of the tfjs engine; `tensorflow` is the native one (auto)',
+  relay: 'let peers behind NAT meet through this one, which relays control messages but no parameters',
+  'strict-quotas': 'limit the peers from one IP address on private networks too, as is done for public addresses',
+  'eval-every': "environment steps between evaluations, or 0 for none (as often as 5 % of the run's time allows)",
+  mode: "'lockstep' runs all peers round by round; in 'free' each runs at its own pace (free if a setting involves time)",
+  init: 'the initial parameters: shared by all peers, or independent draws from N(0, 1) (shared)',
+  delay: 'with push-sum averaging in lock step, the rounds that a message is delayed: 2, or a range such as 1-4',
+  slow: "slow peers as COUNT:FACTOR; '2:4' makes two peers four times slower",
+  scenario: 'the faults to inject, each with its time, like the entries of a scenario file (docs/simulator.md)',
 }
 
 /** Others may be registered, or follow a pattern. */
@@ -49,7 +62,7 @@ async function choices(): Promise<string> {
   const names = shared.map((option) => `'${option.attributeName()}'`)
   return [
     '/**',
-    ' * What `createPeer` and `simulate` take, under the names of the flags in camel case.',
+    ' * What `createPeer` and `simulate` take, under the names of the flags in camel case. Defaults are in brackets.',
     ' * Made by `node scripts/flags.ts` from the flags and their schema; a test compares.',
     ' */',
     '',

@@ -1,5 +1,5 @@
 /**
- * What `createPeer` and `simulate` take, under the names of the flags in camel case.
+ * What `createPeer` and `simulate` take, under the names of the flags in camel case. Defaults are in brackets.
  * Made by `node scripts/flags.ts` from the flags and their schema; a test compares.
  */
 
@@ -9,7 +9,7 @@ export interface PeerFlags {
   readonly env?: string
   /** Algorithm (chosen for the environment). */
   readonly algo?: 'a2c' | 'a3c' | 'apex' | 'impala' | 'ppo' | 'sac' | (string & {})
-  /** Tuned hyperparameters; classic: the earlier defaults (default). */
+  /** 'default' takes the environment's tuned hyperparameters if it has any; 'classic' takes the defaults of earlier versions. */
   readonly preset?: string
   /** Seed of the weights and of the run (random). */
   readonly seed?: number
@@ -19,7 +19,7 @@ export interface PeerFlags {
   readonly expect?: number
   /** Partners: all, random, matching, exponential, ring, groups, or along a graph: 'graph:0-1 1-2'. */
   readonly partner?: 'all' | 'random' | 'matching' | 'exponential' | 'ring' | 'groups' | (string & {})
-  /** With --strategy server: which peer it is (this one). */
+  /** With `strategy: 'server'`, the peer that acts as parameter server (this peer). */
   readonly server?: string
   /** Parameter encoding: f32, f16, int8, subset:0.1 (f32). */
   readonly codec?: 'f32' | 'f16' | 'int8' | (string & {})
@@ -27,11 +27,11 @@ export interface PeerFlags {
   readonly period?: number | 'auto'
   /** Optimiser moments after averaging: local, averaged, reset (local). */
   readonly moments?: 'local' | 'averaged' | 'reset'
-  /** Step after averaging: auto, rounds, nesterov, none (auto). */
+  /** The outer optimiser, which turns the averaged change into a step; `rounds` makes it synchronous (auto). */
   readonly outer?: 'auto' | 'rounds' | 'none' | 'nesterov'
   /** Robust aggregation: clip, median, trimmed, none (clip). */
   readonly robust?: 'clip' | 'none' | 'median' | 'trimmed'
-  /** Auto, adaptive, all, none, up to 0.2 (auto or none). */
+  /** Which experience peers send to each other: 'auto', 'adaptive', 'all', 'none', or a fraction of it up to 0.2. */
   readonly shareExperience?: string | number | 'auto'
   /** Tune hyperparameters in place of averaging: true, or ranges such as { learningRate: [1e-5, 1e-2] }. */
   readonly search?: boolean | string | readonly string[] | Readonly<Record<string, string | true | readonly [low: number, high: number]>>
@@ -79,7 +79,7 @@ export interface PeerFlags {
   readonly noHttp?: boolean
   /** Compute engine: wasm, tfjs (wasm). */
   readonly engine?: 'wasm' | 'tfjs'
-  /** Of tfjs: auto, tensorflow (native), wasm, cpu (auto). */
+  /** The backend of the tfjs engine; `tensorflow` is the native one (auto). */
   readonly backend?: 'auto' | 'tensorflow' | 'wasm' | 'cpu'
   /** A custom tf.LayersModel: ./my-model.ts (tfjs). */
   readonly network?: string
@@ -97,13 +97,13 @@ export interface PeerFlags {
   readonly swarmKey?: string
   /** Allow only these peers: their ids, one per line. */
   readonly allow?: string
-  /** Let peers behind NAT meet through this one (control only). */
+  /** Let peers behind NAT meet through this one, which relays control messages but no parameters. */
   readonly relay?: boolean
   /** Ask the router to open the port. */
   readonly upnp?: boolean
   /** Trust all peers, also those without the invite token. */
   readonly trust?: boolean
-  /** Apply per-address peer quotas to private addresses too. */
+  /** Limit the peers from one IP address on private networks too, as is done for public addresses. */
   readonly strictQuotas?: boolean
   /** Resume the run in the data folder, if there is one. */
   readonly continue?: boolean
@@ -117,7 +117,7 @@ export interface PeerFlags {
   readonly until?: 'solved' | 'plateau' | (string & {})
   /** Mean return that counts as solved. */
   readonly threshold?: number
-  /** Steps between evaluations; 0: none (by time). */
+  /** Environment steps between evaluations, or 0 for none (as often as 5 % of the run's time allows). */
   readonly evalEvery?: number
 }
 
@@ -132,11 +132,11 @@ export interface SimulationFlags extends Pick<PeerFlags, SharedFlag> {
   readonly rounds?: number
   /** End when the peers' mean return reaches this. */
   readonly untilReturn?: number
-  /** Lockstep or free (free where time matters). */
+  /** 'lockstep' runs all peers round by round; in 'free' each runs at its own pace (free if a setting involves time). */
   readonly mode?: 'lockstep' | 'free'
   /** Off: averaging only (on). */
   readonly learning?: 'on' | 'off' | boolean
-  /** Shared, or independent: N(0,1) each (shared). */
+  /** The initial parameters: shared by all peers, or independent draws from N(0, 1) (shared). */
   readonly init?: 'shared' | 'independent'
   /** With --learning off: size of a replica (1000). */
   readonly dim?: number
@@ -144,17 +144,17 @@ export interface SimulationFlags extends Pick<PeerFlags, SharedFlag> {
   readonly updateTime?: string
   /** Probability that a message or exchange fails (0). */
   readonly loss?: number
-  /** Push-sum in lock step: delay in rounds, 2 or 1-4. */
+  /** With push-sum averaging in lock step, the rounds that a message is delayed: 2, or a range such as 1-4. */
   readonly delay?: string | number
   /** Latency between peers: 20ms, or 10ms-50ms. */
   readonly latency?: string
   /** Bandwidth of each peer's link: 10Mbit/s. */
   readonly bandwidth?: string
-  /** Make this many peers k times slower. */
+  /** Slow peers as COUNT:FACTOR; '2:4' makes two peers four times slower. */
   readonly slow?: string
   /** Make this many peers attack, such as 1:sign-flip. */
   readonly hostile?: string
-  /** YAML file of faults and their times. */
+  /** The faults to inject, each with its time, like the entries of a scenario file (docs/simulator.md). */
   readonly scenario?: readonly Readonly<Record<string, unknown>>[]
   /** Seed of all random draws (1). */
   readonly seed?: number
