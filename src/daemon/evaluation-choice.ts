@@ -4,7 +4,7 @@
 import { hasIndex } from '../envs/indexed.ts'
 import { sourceOf } from '../envs/source.ts'
 import { trainedInstances } from '../learn/collect/instances.ts'
-import { TIME_SHARE } from '../peer/evaluating/limits.ts'
+import { ALLOWANCES } from '../peer/evaluating/limits.ts'
 import type { EvaluationChoice } from '../peer/peer.ts'
 import { learnerSettings, type Run } from '../peer/run/run.ts'
 import type { PeerId } from '../ports/network.ts'
@@ -34,6 +34,6 @@ export function evaluationOf(run: Run, settings: PeerSettings, self: PeerId): Ev
     throw new GrapevineError('usage', 'local', message)
   }
   const playsBaselines = (!mayBeReal || endsAtPlateau) && manifest.search === undefined
-  const timeShare = endsAtPlateau ? TIME_SHARE.plateau : TIME_SHARE.usual
-  return { everySteps, settings: learner, timeShare, playsBaselines }
+  const allowance = endsAtPlateau ? ALLOWANCES.plateau : ALLOWANCES.usual
+  return { everySteps, settings: learner, allowance, playsBaselines }
 }

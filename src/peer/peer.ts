@@ -21,6 +21,7 @@ import { TOLD_REFUSALS } from './averaging/gate/limits.ts'
 import type { Mass } from './averaging/strategies/push-sum-mass.ts'
 import type { RoundOptions } from './averaging/strategies/strategy.ts'
 import { EvaluationBudget } from './evaluating/budget.ts'
+import type { Allowance } from './evaluating/limits.ts'
 import { untilPlateau } from './evaluating/plateau.ts'
 import { type EvaluationListener, Evaluations } from './evaluations.ts'
 import { GradientAveraging, gradientsOf } from './gradients/gradients.ts'
@@ -50,15 +51,12 @@ import type { Way, WayContext } from './way.ts'
 const WAYS: readonly ((context: WayContext) => Way | null)[] = [sharingOf, gradientsOf, roundsOf, searchOf]
 
 export interface EvaluationChoice {
-  /** The environment steps of this peer between two evaluations. If null, they run as often as `timeShare` allows. */
+  /** The environment steps of this peer between two evaluations. If null, they run as often as `allowance` allows. */
   readonly everySteps: number | null
   /** The learner's settings. */
   readonly settings: LearnerSettings
-  /**
-   * The share of the run's time that the peer may spend on evaluations and baselines which it schedules itself. If absent, it schedules
-   * none.
-   */
-  readonly timeShare?: number
+  /** The time that the peer may spend on evaluations and baselines which it schedules itself. If absent, it schedules none. */
+  readonly allowance?: Allowance
   /** Whether the baselines may be evaluated: policies that take random or constant actions, to compare the trained policy with. */
   readonly playsBaselines?: boolean
 }
@@ -221,7 +219,7 @@ export class Peer {
             everySteps: evaluation.everySteps,
             seed: evaluation.settings.actorSeed,
             playsBaselines: evaluation.playsBaselines,
-            ...(evaluation.timeShare && { budget: new EvaluationBudget(ports.clock, learner, evaluation.timeShare) }),
+            ...(evaluation.allowance && { budget: new EvaluationBudget(ports.clock, learner, evaluation.allowance) }),
           })
     this.#stats = new Stats({ ...context, peers: () => this.alive, consensusDistance: () => this.consensusDistance() })
   }

@@ -5,6 +5,7 @@ import { endOf, summaryLines } from '../../src/observe/summary-text.ts'
 import { contributionsOf, ofWholeRun } from '../../src/observe/whole-run.ts'
 import { compareWithBaselines, constantsOf } from '../../src/peer/evaluating/baselines.ts'
 import { EvaluationBudget } from '../../src/peer/evaluating/budget.ts'
+import { ALLOWANCES } from '../../src/peer/evaluating/limits.ts'
 import { beats, beatsInPairs, isImproving, isPlateau, sampleOf } from '../../src/peer/evaluating/verdict.ts'
 import { Evaluations } from '../../src/peer/evaluations.ts'
 import { readUntil } from '../../src/settings/readers.ts'
@@ -50,7 +51,11 @@ test('a plateau needs evidence, and a rise needs more than noise', () => {
 })
 
 /** Evaluations beside a learner that makes a step each millisecond, in episodes of 100 steps that take 0.1 ms each. */
-async function scheduled(seconds: number, evaluate = async (baseline: unknown): Promise<number> => (baseline === undefined ? 10 : 0)) {
+async function scheduled(
+  seconds: number,
+  evaluate = async (baseline: unknown): Promise<number> => (baseline === undefined ? 10 : 0),
+  allowance = ALLOWANCES.usual,
+) {
   const clock = new VirtualClock()
   const { signal } = new AbortController()
   const events: { event: string; code?: string; message?: string }[] = []
@@ -71,7 +76,7 @@ async function scheduled(seconds: number, evaluate = async (baseline: unknown): 
       return { deterministic: mean, stochastic: null, episodes, returns: Array(episodes).fill(mean), choices: 2 }
     },
   }
-  const budget = new EvaluationBudget(clock, learner as never, 0.04)
+  const budget = new EvaluationBudget(clock, learner as never, allowance)
   const context = { clock, learner, evaluator, budget, snapshots: { take: async () => ({}) }, emit: (event: never) => events.push(event) }
   const evaluations = new Evaluations({ ...context, everySteps: null, playsBaselines: true, seed: 1 } as never)
   evaluations.watch()
@@ -89,6 +94,11 @@ test('default evaluations take at most 5 % of a run, and a short run still gets 
   assert.equal(evaluations.history.at(-1)!.steps, 600_000)
   const short = await scheduled(3)
   assert.deepEqual([evaluations.learned, short.evaluations.learned, short.evaluations.history.length], [true, true, 1])
+})
+
+test('with the allowance of a plateau, a short run has enough evaluations to see one', async () => {
+  const [usual, plateau] = [await scheduled(12), await scheduled(12, undefined, ALLOWANCES.plateau)]
+  assert.deepEqual([isPlateau(usual.evaluations.history, 0), isPlateau(plateau.evaluations.history, 0)], [false, true])
 })
 
 test('evaluations that fail or hang cost only themselves', async () => {

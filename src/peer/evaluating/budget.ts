@@ -2,12 +2,12 @@
 import type { Clock } from '../../ports/clock.ts'
 import type { EvaluationPlan } from '../../ports/evaluator.ts'
 import type { Learner } from '../../ports/learner.ts'
-import { ACTING_MS, CUT, EPISODES, FINAL_TIME, SPACING, START_MS } from './limits.ts'
+import { ACTING_MS, type Allowance, CUT, EPISODES, FINAL_TIME, SPACING, START_MS } from './limits.ts'
 
 export class EvaluationBudget {
   readonly #clock: Clock
   readonly #learner: Learner
-  readonly #share: number
+  readonly #allowance: Allowance
   readonly #beganAtMs: number
   #spentMs = 0
   /** The run's time at which the last evaluation began. */
@@ -15,10 +15,10 @@ export class EvaluationBudget {
   /** The measured time of one episode in the last evaluation. Greedy episodes may be far longer than those of training. */
   #episodeMs: number | null = null
 
-  constructor(clock: Clock, learner: Learner, share: number) {
+  constructor(clock: Clock, learner: Learner, allowance: Allowance) {
     this.#clock = clock
     this.#learner = learner
-    this.#share = share
+    this.#allowance = allowance
     this.#beganAtMs = clock.now()
   }
 
@@ -28,7 +28,11 @@ export class EvaluationBudget {
 
   /** The time that evaluations may take now. */
   get leftMs(): number {
-    return this.#share * this.elapsedMs - (this.#spentMs || START_MS)
+    return this.#allowedMs - (this.#spentMs || START_MS)
+  }
+
+  get #allowedMs(): number {
+    return this.#allowance.share * this.elapsedMs + this.#allowance.advanceMs
   }
 
   get finalMs(): number {
@@ -39,7 +43,7 @@ export class EvaluationBudget {
   due(): EvaluationPlan | null {
     const { elapsedMs } = this
     if (elapsedMs - this.#lastAtMs < SPACING * elapsedMs) return null
-    const plan = this.plan((SPACING * this.#share * elapsedMs) / 2, this.leftMs / 2)
+    const plan = this.plan((SPACING * this.#allowedMs) / 2, this.leftMs / 2)
     if (plan !== null) this.#lastAtMs = elapsedMs
     return plan
   }

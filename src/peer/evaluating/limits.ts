@@ -1,10 +1,19 @@
 /** Limits of the evaluations that run by default, and of the conclusions drawn from them. */
 
+/** The time for evaluations during training: `share` of the run's time so far, plus `advanceMs`. */
+export interface Allowance {
+  readonly share: number
+  readonly advanceMs: number
+}
+
 /**
- * The share of a run's time for evaluations during training. With the final one, the default stays within 5 %. A run that ends at a plateau
- * spends more, because its evaluations decide when it ends.
+ * With the final evaluation, the default stays within 5 % of a run. A run that ends at a plateau spends more, because its evaluations decide
+ * when it ends. Its advance pays for starting the evaluator and for the baselines, after which a short run would otherwise go unwatched.
  */
-export const TIME_SHARE = { usual: 0.04, plateau: 0.2 }
+export const ALLOWANCES = { usual: { share: 0.04, advanceMs: 0 }, plateau: { share: 0.2, advanceMs: 10_000 } } satisfies Record<
+  string,
+  Allowance
+>
 
 /** The time for the final evaluation and the baselines: `share` of the run's time, but at least `leastMs`, so that a short run has them. */
 export const FINAL_TIME = { share: 0.01, leastMs: 2_000 }
