@@ -28,11 +28,11 @@ import { ProgramLink } from '../platform/node/program/link.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import { type HostPeer, type HostRow, hasEnded } from '../ports/hosts.ts'
 import type { ProgramOffer } from '../ports/program.ts'
-import { restartAdvice } from '../settings/machines/commands.ts'
+import { exportFlags, restartAdvice } from '../settings/machines/commands.ts'
 import type { Host } from '../settings/machines/hosts.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { beginDeadline, saveDeadline } from '../store/deadline.ts'
-import { saveRestartAdvice } from '../store/hosts.ts'
+import { saveAdvice } from '../store/hosts.ts'
 import { loadRunSecret } from '../store/run-secret.ts'
 import { loadSteps } from '../store/steps.ts'
 import { flag } from '../util/advice.ts'
@@ -229,7 +229,9 @@ export class Launcher implements PeerDaemon {
       before,
       this.#hosts.map(({ host }) => host),
     )
-    await saveRestartAdvice(folderStorage(folder), joining.admission.run, restartAdvice(this.#settings, folder, process.cwd()))
+    const [storage, { run, environment }] = [folderStorage(folder), this.status()]
+    await saveAdvice(storage, run, 'restart', restartAdvice(this.#settings, folder, process.cwd()))
+    await saveAdvice(storage, run, 'export', exportFlags(this.#settings, environment))
     // Peers that run the user's training script are not restarted, because the script would begin again from its first line.
     if (task.script === undefined) {
       // `more` tells a peer to make that many steps beyond its checkpoint. It is cleared here, so that a restarted peer stops at the

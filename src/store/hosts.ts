@@ -16,7 +16,8 @@ import { digitsOf } from './numbered-files.ts'
  */
 const ENDINGS = { policy: 'safetensors', newest: 'newest.safetensors', record: 'jsonl' } as const
 
-const RESTART_FILE = 'restart.txt'
+/** `restart` says how the run's hosts are restarted. `export` holds the flags with which `grapevine export` finds the run's environment. */
+type Advice = 'restart' | 'export'
 
 const [text, number] = [z.nullable(z.string()), z.nullable(z.number())]
 
@@ -92,14 +93,14 @@ export function saveHost(storage: Storage, run: string, owner: string, known: Kn
   return storage.write(`${folderOf(run)}/${owner}.json`, new TextEncoder().encode(`${JSON.stringify(known, null, 2)}\n`))
 }
 
-/** Stores how the run's hosts are restarted, for commands that run without the launcher. */
-export function saveRestartAdvice(storage: Storage, run: string, advice: string): Promise<void> {
-  return storage.write(`${folderOf(run)}/${RESTART_FILE}`, new TextEncoder().encode(`${advice}\n`))
+/** Stores a text for commands that run without the launcher, and so without its settings. */
+export function saveAdvice(storage: Storage, run: string, kind: Advice, text: string): Promise<void> {
+  return storage.write(`${folderOf(run)}/${kind}.txt`, new TextEncoder().encode(`${text}\n`))
 }
 
-/** The advice from `saveRestartAdvice`, or null if there is none because the launcher was an older version. */
-export async function loadRestartAdvice(storage: Storage, run: string): Promise<string | null> {
-  const bytes = await storage.read(`${folderOf(run)}/${RESTART_FILE}`)
+/** Null if there is none, because the launcher was an older version. */
+export async function loadAdvice(storage: Storage, run: string, kind: Advice): Promise<string | null> {
+  const bytes = await storage.read(`${folderOf(run)}/${kind}.txt`)
   return bytes && new TextDecoder().decode(bytes).trim()
 }
 

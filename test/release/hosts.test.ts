@@ -267,11 +267,9 @@ test('a night on three hosts: one is killed and restarted, one is given back, an
     NAMES.map((name) => [name, 'finished', true]),
   )
   assert.deepEqual([summary!.reason, summary!.learned, summary!.steps, stored()], ['plateau', true, swarm!.steps, before])
-  assert.match(
-    await grapevine('status --data-dir night'),
-    /^summary +The policy has learned.*^a +stopped \(plateau\).*^b +stopped \(plateau\)/ms,
-  )
+  const morning = await grapevine('status --data-dir night')
+  assert.match(morning, /^summary +The policy has learned.*^a +stopped \(plateau\).*^b +stopped \(plateau\)/ms)
   assert.match(await grapevine('stop --all --data-dir night'), /^nothing that .* launched is running\n$/)
-  await grapevine('export night --env ./signs.py --out policy.safetensors')
+  await grapevine(/Next: export the best policy: .*?(export night .*)$/m.exec(morning)![1]!)
   assert.equal(JSON.parse(await grapevine('eval policy.safetensors --env ./signs.py --deterministic --json')).mean, 10)
 })

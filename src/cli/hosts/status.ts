@@ -2,7 +2,6 @@
  * `status` for a run with hosts. It shows the daemon's status with the hosts' information added, or only the hosts' answers if no daemon
  * runs. "Hosts" are the machines on which `start --hosts` launched peers over ssh, and the "launcher" is the process that did so.
  */
-import { sourceOf } from '../../envs/source.ts'
 import { LOGIN_PERIOD_MS } from '../../launch/asking/limits.ts'
 import type { RunHosts } from '../../launch/asking/run-hosts.ts'
 import { HostRecord } from '../../launch/record.ts'
@@ -14,7 +13,8 @@ import { summaryOfHosts } from '../../observe/whole-run.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { type HostStatus, hasEnded } from '../../ports/hosts.ts'
-import { loadRestartAdvice } from '../../store/hosts.ts'
+import type { Storage } from '../../ports/storage.ts'
+import { loadAdvice } from '../../store/hosts.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import type { Io } from '../io.ts'
@@ -50,7 +50,7 @@ export async function showWithoutDaemon(run: RunHosts, folder: string, { dataDir
   const isOver = own?.steps !== 0 && (await HostRecord.load(folder)).hosts.length === 0
   for (let isWatching = !(isOver && json); isWatching; ) {
     const hosts = await run.ask()
-    const facts = factsOf(own, hosts, dataDir)
+    const facts = factsOf(own, hosts, await exportAdvice(folderStorage(folder), own?.run, dataDir))
     const logs = withProgram(`on the hosts: ${commandLine(['logs'], { 'data-dir': dataDir })}`, programOf(io))
     const head = [
       ...(own === undefined ? [] : [`run          ${own.name} (${shortRun(own.run)}), ${own.environment} with ${own.algorithm}`]),
@@ -84,24 +84,25 @@ export function stateOf(hosts: readonly HostStatus[]): keyof typeof STATES {
   return peers.length > 0 && peers.every(({ state }) => state === 'failed') ? 'failed' : 'stopped'
 }
 
-function factsOf(own: ListedRun | undefined, hosts: readonly HostStatus[], folder: string) {
+function factsOf(own: ListedRun | undefined, hosts: readonly HostStatus[], taking: string) {
   const { run, name, environment, algorithm, steps = 0 } = own ?? {}
   const [peers, state] = [hosts.flatMap((host) => host.peers), stateOf(hosts)]
   const swarm = { steps: peers.reduce((sum, peer) => sum + peer.steps, steps) }
-  const summary = summaryOfHosts(peers, swarm.steps, state === 'stopped', exportAdvice(folder, environment))
+  const summary = summaryOfHosts(peers, swarm.steps, state === 'stopped', taking)
   return { run, name, environment, algorithm, launcher: false, state, swarm, ...(summary && { summary }) }
 }
 
-/** How to get the best policy of a run whose settings are not known here. */
-export function exportAdvice(folder: string, environment = ''): string {
-  const own = sourceOf(environment).kind === 'builtin' ? '' : ", with the run's --env if that is a file"
-  return `export the best policy${own}: ${commandLine(['export', folder], { out: 'policy.safetensors' })}`
+/** How to get the best policy of a run. `folder` is the path as the user typed it. */
+export async function exportAdvice(storage: Storage, run: string | undefined, folder: string): Promise<string> {
+  const flags = run === undefined ? null : await loadAdvice(storage, run, 'export')
+  const command = commandLine(['export', folder], { out: 'policy.safetensors' })
+  return `export the best policy${flags === null ? ", with the run's --env if that is a file" : ''}: ${command} ${flags ?? ''}`.trim()
 }
 
 /** How to restart the peers that have failed. Empty if none has. */
 async function restartLines(hosts: readonly HostStatus[], folder: string, run: string | undefined, io: Io): Promise<string[]> {
   if (run === undefined || !hosts.some(({ peers }) => peers.some(({ state }) => state === 'failed'))) return []
-  const advice = (await loadRestartAdvice(folderStorage(folder), run)) ?? 'repeat the command that started the run, with --continue'
+  const advice = (await loadAdvice(folderStorage(folder), run, 'restart')) ?? 'repeat the command that started the run, with --continue'
   return [withProgram(harmless(`To restart the failed peers, ${advice}`), programOf(io))]
 }
 

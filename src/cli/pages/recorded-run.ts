@@ -68,7 +68,7 @@ export async function statusOfRun(
   const contributions = contributionsOf(status, await loadSteps(storage, run)).map((each) => ({ ...each, state: stateOf(each) }))
   const whole = ofWholeRun(status, contributions)
   const isOver = contributions.every(({ state }) => state === 'finished' || state === 'failed')
-  const ofHosts = summaryOfHosts(launched, whole.swarm!.steps, isOver, exportAdvice(folder, recorded.environment))
+  const ofHosts = summaryOfHosts(launched, whole.swarm!.steps, isOver, await exportAdvice(storage, run, folder))
   const isBehind = launched.some(({ steps = 0 }) => steps > 2 * recorded.steps)
   return ofHosts !== undefined && (isBehind || !recorded.summary) ? { ...whole, summary: ofHosts } : whole
 }

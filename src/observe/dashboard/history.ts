@@ -84,7 +84,9 @@ export class Returns {
 
   /** Adds each peer's latest return, unless its step count has not changed. */
   add({ peer, steps, returnMean, peers, contributions = [], stopped }: PeerStatus, seconds: number): void {
-    for (const one of [{ id: peer, steps, returnMean }, ...(stopped ? contributions : peers)]) {
+    // The last return of a peer that has ended is not from now.
+    const current = contributions.filter(({ id, state }) => state === 'running' || !this.#past.some((curve) => curve.id === id))
+    for (const one of [{ id: peer, steps, returnMean }, ...(stopped ? current : peers)]) {
       if (one.id === null || one.steps === null || one.returnMean === null) continue
       const curve = this.#curves.get(one.id) ?? new Curves<ReturnPoint>(MAX_RETURN_POINTS)
       if (curve.points.at(-1)?.[1] === one.steps) continue

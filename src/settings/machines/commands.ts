@@ -72,6 +72,12 @@ export function restartAdvice({ typed, dataDir }: CommandSettings, folder: strin
   return `in ${cwd}, run: ${commandLine(['start'], { ...flags, 'data-dir': dataDir ?? folder, ...again })}`
 }
 
+/** The quoted flags with which `grapevine export` finds the run's environment and network. Empty if those are built in. */
+export function exportFlags(settings: CommandSettings, environment: string): string {
+  const { env, set, network } = environmentFlags(settings, environment)
+  return flagWords({ env, set, network }).join(' ')
+}
+
 /** Advice on how to get the best policy of the run in `folder`. */
 export function takingAdvice(settings: CommandSettings, folder: string, environment: string): string {
   if (caller() === 'train') return 'save the policy. It is the last one; keep="best" returns the best one instead.'

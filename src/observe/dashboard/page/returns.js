@@ -24,7 +24,9 @@ export class Returns {
   /** @param {LinkedStatus} standing @param {number} seconds since the daemon began */
   add({ peer, steps, returnMean, peers, contributions = [], stopped }, seconds) {
     this.#self = peer
-    for (const one of [{ id: peer, steps, returnMean }, ...(stopped ? contributions : peers)]) {
+    // The last return of a peer that has ended is not from now.
+    const current = contributions.filter(({ id, state }) => state === 'running' || !this.#points.has(id ?? ''))
+    for (const one of [{ id: peer, steps, returnMean }, ...(stopped ? current : peers)]) {
       if (one.id === null || one.steps === null || one.returnMean === null) continue
       const points = this.#points.get(one.id) ?? []
       const [lastSeconds = -1, lastSteps] = points.at(-1) ?? []

@@ -4,12 +4,17 @@ import { peerLabel } from './names.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
 
-/** The mean training return of the peers that are running, or of all once none is. @param {LinkedStatus} standing */
+/**
+ * The mean training return of the peers that are running. Once none is, each peer counts by its steps, so that the old return of one that
+ * left early weighs little.
+ * @param {LinkedStatus} standing
+ */
 export function returnOfRun({ contributions = [], returnMean }) {
   const known = contributions.filter((each) => each.returnMean !== null)
   const running = known.filter(({ state }) => state === 'running')
-  const counted = running.length > 0 ? running : known
-  return counted.length === 0 ? returnMean : counted.reduce((sum, each) => sum + (each.returnMean ?? 0), 0) / counted.length
+  const counted = running.length > 0 ? running.map((each) => ({ ...each, steps: 1 })) : known
+  const steps = counted.reduce((sum, each) => sum + each.steps, 0)
+  return steps === 0 ? returnMean : counted.reduce((sum, each) => sum + each.steps * (each.returnMean ?? 0), 0) / steps
 }
 
 /** What the run is doing if this peer does not train, or null if it does. @param {LinkedStatus} standing */
@@ -21,7 +26,8 @@ export function stateOfOthers({ stopped, observing, contributions }) {
 }
 
 /** @param {LinkedStatus} standing */
-export function showWholeRun({ summary, contributions, peer }) {
+export function showWholeRun({ summary, contributions, peer, stopped }) {
+  byId('tile-rate').parentElement?.toggleAttribute('hidden', stopped === true)
   byId('summary').hidden = summary === undefined
   replace('summary-lines', summary?.lines ?? [], (line) => element('p', '', line))
   byId('contributions').hidden = contributions === undefined
@@ -31,7 +37,9 @@ export function showWholeRun({ summary, contributions, peer }) {
     contributions.reduce((sum, { steps }) => sum + steps, 0),
   )
   const own = contributions.find(({ id }) => id === peer)?.steps ?? 0
-  write(byId('contributions-about'), `The other peers made ${percent(1 - own / total)} of the run's steps.`)
+  const others = `The other peers made ${percent(1 - own / total)} of the run's steps.`
+  write(byId('contributions-about'), own === 0 ? 'This machine has not trained.' : others)
+  if (stopped && own === 0) write(byId('training-title'), 'Training of the peer with the most steps')
   const rows = contributions.map(({ id, name, state, steps, returnMean }) => [
     id === null || id !== peer ? (name ?? peerLabel(id ?? '')) : peerLabel(id),
     state,
