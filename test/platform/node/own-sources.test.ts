@@ -57,6 +57,14 @@ import { two } from './two'`
   assert.equal((await rewardOf(file)).reward, 11)
 })
 
+test('an import that is only spread is kept', async (context) => {
+  const file = write(context, {
+    'task.ts': classOf('Math.max(...prizes)', "import { prizes } from './prizes'"),
+    'prizes.ts': 'export const prizes = [2, 7]',
+  })
+  assert.equal((await rewardOf(file)).reward, 7)
+})
+
 test('on a Node that only strips types, as Node 26, enums and parameter properties load, and the rest is refused with its line', async (context) => {
   const strip = nodeModule.stripTypeScriptTypes
   const asked = context.mock.method(nodeModule, 'stripTypeScriptTypes', (source: string, options?: object) => {

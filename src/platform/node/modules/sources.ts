@@ -177,8 +177,9 @@ function withoutUnused(code: string): string {
   })
 }
 
+/** A name after a single dot is a property. After three dots it is spread, and so used. */
 function isUsed(name: string, code: string): boolean {
-  return name !== '' && new RegExp(`(?<![\\w$.])${name.replace(/\$/g, '\\$')}(?![\\w$])`).test(code)
+  return name !== '' && new RegExp(`(?<![\\w$]|(?<!\\.\\.)\\.)${name.replace(/\$/g, '\\$')}(?![\\w$])`).test(code)
 }
 
 function isModule(code: string): boolean {
