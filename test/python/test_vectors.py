@@ -161,6 +161,17 @@ class Training(InHome):
         loaded = grapevine.load_policy(self.folder / "policy.safetensors")
         self.assertEqual(loaded.predict(make(3).reset()[0], deterministic=True)[0].tolist(), [2, 2, 2])
 
+    def test_env_method_reaches_the_environments_of_other_processes(self):
+        seen = []
+
+        def until_raised(now):
+            now.env_method("raise_bonus", to=7)
+            seen.append(now.info.get("bonus"))
+            return seen[-1] != 7
+
+        train(make, 200_000, vector=True, env_kwargs={"kind": "async NextStep"}, callback=until_raised, n_envs=2, n_steps=32)
+        self.assertEqual(seen[-1], 7)
+
     def test_a_deterministic_run_does_not_depend_on_cores(self):
         def slow(n):
             """Its rows share a random stream, and its steps are worth several workers."""

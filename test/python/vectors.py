@@ -40,6 +40,9 @@ class Tour(gym.Env):
         ends = 2 < self.steps < 6 and self.np_random.random() < self.ending
         return observation, np.nan if fault == "reward" else float(action), ends, self.steps == 6, info
 
+    def raise_bonus(self, to):
+        self.bonus = to
+
     def seen(self, info):
         self.allowed = (np.arange(3) != self.np_random.integers(3)).astype(np.int8)
         seen = np.array([self.steps + 1, self.np_random.random()], np.float32)
