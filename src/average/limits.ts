@@ -1,5 +1,5 @@
 /**
- * Limits of parameter averaging, each with its unit and the reason for its value.
+ * Limits of parameter averaging.
  *
  * A "mix" is one averaging step, and a "replica" is one peer's copy of the parameters. A "sketch" is a short random projection of a
  * replica, from which distances can be estimated; every heartbeat carries one. The "consensus distance" is the root mean square distance of

@@ -1,4 +1,4 @@
-/** Limits of the command line: each with its unit and the reason for its value. */
+/** Limits of the command line. */
 
 /**
  * The most bytes buffered for a reader of stdout that does not read: an hour of a small swarm's events. Further lines are dropped and

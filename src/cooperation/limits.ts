@@ -1,4 +1,4 @@
-/** Thresholds for choosing how peers cooperate, each with its unit and the reason for its value. */
+/** Thresholds for choosing how peers cooperate. */
 
 /**
  * Thresholds of gradient averaging. `mostExchanging` is the largest fraction of an iteration that all-reduces may take; beyond it, rounds

@@ -1,4 +1,4 @@
-/** The limits of a daemon's start, shutdown, buffers and warnings, each with its unit and the reason for its value. */
+/** The limits of a daemon's start, shutdown, buffers and warnings. */
 
 /**
  * The time for the ordered shutdown (leaving the swarm, stopping workers, flushing files), in milliseconds. The rest of the 2 s allowed

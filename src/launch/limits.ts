@@ -1,4 +1,4 @@
-/** Limits of launching peers on hosts: each with its unit and the reason for its value. */
+/** Limits of launching peers on hosts. */
 
 /** The seconds in which a host must accept the connection and send its banner: ssh's ConnectTimeout. */
 export const CONNECT_SECONDS = 10

@@ -1,4 +1,4 @@
-/** Limits of the learning part, each with its unit and reason. */
+/** Limits of the learning part. */
 
 /**
  * The most activations that a standalone policy may compute for one observation: four times the largest layer. This bounds the memory that

@@ -1,4 +1,4 @@
-/** The limits of dashboards, reports and terminal output, each with its unit and the reason for its value. */
+/** The limits of dashboards, reports and terminal output. */
 
 /**
  * The number of curve points kept for the dashboard. At this limit every second point is dropped, so a run of any length fits in about 300

@@ -1,4 +1,4 @@
-/** Limits of a peer's reporting, observing and stopping, each with its unit and the reason for its value. */
+/** Limits of a peer's reporting, observing and stopping. */
 
 /**
  * Milliseconds between two downloads of the weights by an observer, which is a peer that follows a run without training. That keeps a

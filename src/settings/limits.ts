@@ -1,5 +1,5 @@
 /**
- * The limits on what a user may choose, and the defaults of local settings, each with its unit and the reason for its value. Other limits
+ * The limits on what a user may choose, and the defaults of local settings. Other limits
  * are in the `limits.ts` of the folder that uses them.
  */
 

@@ -1,4 +1,4 @@
-/** Limits of the simulator: each with its unit and the reason for its value. */
+/** Limits of the simulator. */
 
 /** The most peers in one simulation. A thousand replicas of a small network fit in 2 GiB, and a much larger number is probably a typo. */
 export const MAX_NODES = 4_096
@@ -8,10 +8,12 @@ export const MAX_ROUNDS = 1_000_000
 
 /**
  * The fewest parameters of a replica that does not learn. A joining peer checks that the network fits the environment, so even such a
- * replica needs an output layer. For CartPole that takes five parameters, and one more is left for the free vector that makes up the rest.
+ * replica needs an output layer. A single output on CartPole's four observations takes five parameters, and a plain vector of at least
+ * one value fills the replica up to `--dim`.
  */
 export const MIN_DIMENSION = 6
 
+/** The most parameters of a replica that does not learn: 40 MB for each simulated peer. */
 export const MAX_DIMENSION = 10_000_000
 
 /** The default virtual milliseconds per update, which is about what a small network takes on one core. */
@@ -75,7 +77,7 @@ export const MAX_SCENARIO_STEPS = 10_000
 /** The virtual milliseconds within which all peers must have stopped. All their own deadlines are shorter. */
 export const STOP_LIMIT_MS = 3_600_000
 
-/** The most averaging steps of the creator that the dashboard is sent between two `stats` events. A viewer could not follow more. */
+/** The dashboard lists the averaging steps of the first simulated peer, at most this many per update. A viewer could not follow more. */
 export const MAX_WATCHED_MIXES = 20
 
 /** The most rounds for which `--delay` may hold a message. With longer delays, averaging has no visible effect. */

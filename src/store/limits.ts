@@ -1,4 +1,4 @@
-/** Limits of what is stored: each with its unit and the reason for its value. */
+/** Limits of what is stored. */
 
 /**
  * The most addresses stored per run. They are enough to find a swarm again after most of its peers have moved, and dialling them all takes

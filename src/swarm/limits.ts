@@ -1,5 +1,5 @@
 /**
- * Limits of the libp2p network, each with its unit and the reason for its value. Every bound that matters is set here, and not left to a
+ * Limits of the libp2p network. Every bound that matters is set here, and not left to a
  * library's default.
  */
 

@@ -1,4 +1,4 @@
-/** Limits of the wire formats: each with its unit and the reason for its value. */
+/** Limits of the wire formats. */
 
 /** The largest manifest, in bytes. A manifest holds only settings: a preset encodes to about 1 KiB. */
 export const MAX_MANIFEST_BYTES = 65_536

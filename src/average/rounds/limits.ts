@@ -1,6 +1,6 @@
 /**
  * Limits for synchronous rounds, in which all peers train from the same parameters and then combine their changes into one common step
- * (step.ts). Each limit has its unit and the reason for its value.
+ * (step.ts).
  */
 
 /**

@@ -1,4 +1,4 @@
-/** The limits for querying hosts about their peers, each with its unit and the reason for its value. */
+/** The limits for querying hosts about their peers. */
 
 /**
  * The timeout for a short answer from a connected host, in milliseconds. The host waits up to 5 s for a hung peer before it answers.

@@ -1,4 +1,4 @@
-/** Limits of the plan by which a peer uses its machine, each with its unit and reason. */
+/** Limits of the plan by which a peer uses its machine. */
 
 /**
  * Workers (processes or threads that step environments) pay off for steps of at least this duration, which is about the cost of one round

@@ -1,4 +1,4 @@
-/** Limits of population-based training: each with its unit and the reason for its value. */
+/** Limits of population-based training. */
 
 /**
  * The fewest candidates (`members` in the code) of a search, however few peers it has. Candidates in the worse half copy better ones, and

@@ -1,4 +1,4 @@
-/** Limits of averaging rounds, each with its unit and the reason for its value. */
+/** Limits of averaging rounds. */
 
 /**
  * The most peers whose normaliser statistics are merged with ours, and for how long after a peer was last heard its statistics are used.

@@ -10,12 +10,10 @@
  *   grows in proportion to their number.
  * - Step factor: the multiplier for a whole round's change (the outer optimiser's learning rate).
  *
- * Other peers count towards the first two only while averaging reduces noise, which requires that their replicas agree and that they learn
- * from different samples.
+ * Other peers count towards the first two only while the replicas agree, and not while a run shares rollouts only because that is faster.
  *
- * In rounds with a common start, where peers train from the same weights and then all take one common step, the step factor comes from
- * average/rounds/step.ts, and the peer count is that of the last round. Rollouts are then divided among the peers even if the manifest has
- * no `shrink`.
+ * In rounds with a common start, where peers train from the same weights and then all take one common step, the peer count is that of the
+ * last round. Rollouts are then divided among the peers even if the manifest has no `shrink`.
  */
 
 import { RATE_RISE } from '../../average/limits.ts'

@@ -1,4 +1,4 @@
-/** Limits of a group of trusted peers that train in step (group.ts), each with its unit and the reason for its value. */
+/** Limits of a group of trusted peers that train in step (group.ts). */
 
 /** The most parameters for gradient averaging. A group's state, with three float32 per parameter, must fit in one message. */
 export const MAX_PARAMETERS = 8_000_000

@@ -1,4 +1,4 @@
-/** Limits of creating and joining runs and of snapshot downloads, each with its unit and the reason for its value. */
+/** Limits of creating and joining runs and of snapshot downloads. */
 
 /** A source peer copies ("freezes") its weights for each joiner, and keeps that copy for this long after the joiner's last request. */
 export const FROZEN_SNAPSHOT_MS = 60_000

@@ -1,5 +1,5 @@
 /**
- * Limits on heartbeats ("beacons"), addresses and trust scores, each with its unit and the reason for its value. An "author" is any peer
+ * Limits on heartbeats ("beacons"), addresses and trust scores. An "author" is any peer
  * whose messages this peer receives.
  */
 

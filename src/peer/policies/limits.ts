@@ -1,4 +1,4 @@
-/** Limits of keeping trusted peers' best policies: each with its unit and the reason for its value. */
+/** Limits of keeping trusted peers' best policies. */
 
 /** The most peers whose policies a data folder keeps. Evaluating more would take too long. */
 export const MAX_KEPT_PEERS = 64

@@ -1,4 +1,4 @@
-/** The limits of the Node platform, each with its unit and the reason for its value. */
+/** The limits of the Node platform. */
 
 import { LARGE_BYTES } from '../../util/memory.ts'
 

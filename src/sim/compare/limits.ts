@@ -1,4 +1,4 @@
-/** Limits of comparisons: each with its unit and the reason for its value. */
+/** Limits of comparisons. */
 
 /** The environment steps per peer if `--until` gives none. Small environments are solved by then. */
 export const DEFAULT_STEPS = 100_000

@@ -1,4 +1,4 @@
-/** Limits for maintaining open connections, each with its unit and the reason for its value. */
+/** Limits for maintaining open connections. */
 
 // Silent connections. Time is counted in periodic checks ("looks"), so that it does not advance while this process is stalled.
 

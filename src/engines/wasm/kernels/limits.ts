@@ -1,4 +1,4 @@
-/** Limits of the kernels, each with its unit and reason. */
+/** Limits of the kernels. */
 
 /**
  * The largest size of a memory in pages of 64 KiB: all that 32-bit addresses can reach. This reserves only address space; a page takes

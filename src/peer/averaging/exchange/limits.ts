@@ -1,5 +1,5 @@
 /**
- * Limits of pairwise exchanges and push-sum messages, each with its unit and the reason for its value. In an exchange, two peers swap their
+ * Limits of pairwise exchanges and push-sum messages. In an exchange, two peers swap their
  * encoded weights ("frames") and each moves by half the difference. It is "settled" once both are known to have done so.
  */
 

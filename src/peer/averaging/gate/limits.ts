@@ -1,4 +1,4 @@
-/** Limits on the parameter snapshots ("frames") that other peers send, each with its unit and the reason for its value. */
+/** Limits on the parameter snapshots ("frames") that other peers send. */
 
 /**
  * A frame is rejected if its norm exceeds this multiple of our own parameters' norm. Honest replicas of one run never differ by a factor of

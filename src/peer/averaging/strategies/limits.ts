@@ -1,4 +1,4 @@
-/** Limits of the strategies of averaging: each with its unit and the reason for its value. */
+/** Limits of the strategies of averaging. */
 
 /** A frame (another peer's encoded weights) that has waited longer than this is too stale to average, and is dropped. */
 export const MAX_FRAME_AGE_MS = 60_000

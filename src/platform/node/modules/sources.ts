@@ -1,8 +1,8 @@
 /**
  * Loads custom modules the way people write them: TypeScript with enums and parameter properties, types imported without `type`, paths
- * without an extension, and ES modules in a folder whose package.json says CommonJS. Modules that Node can load unaided behave as usual.
- * This file also reports which files a module consists of. Its Node hooks affect only custom modules and the files that they import by
- * path.
+ * without an extension, and ES modules in a folder whose package.json says CommonJS. As with TypeScript's compiler, an import whose names
+ * are all unused is dropped. This file also reports which files a module consists of. Its Node hooks affect only custom modules and the
+ * files that they import by path.
  */
 
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'

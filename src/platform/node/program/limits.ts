@@ -1,4 +1,4 @@
-/** The limits of the connection to a user's training loop, each with its unit and the reason for its value. */
+/** The limits of the connection to a user's training loop. */
 
 /** The most bytes of events that may wait for the program to read them: an hour of `stats` events. */
 export const MAX_UNREAD_BYTES = 1_048_576
