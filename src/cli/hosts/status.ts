@@ -6,18 +6,19 @@ import { LOGIN_PERIOD_MS } from '../../launch/asking/limits.ts'
 import type { RunHosts } from '../../launch/asking/run-hosts.ts'
 import { HostRecord } from '../../launch/record.ts'
 import type { PeerStatus } from '../../observe/events.ts'
-import { harmless, plural } from '../../observe/format.ts'
+import { count, harmless, plural } from '../../observe/format.ts'
 import { hostStatusText, missingOf, troubleLines } from '../../observe/terminal/host-status.ts'
 import { statusText, summaryRows } from '../../observe/terminal/status-text.ts'
 import { summaryOfHosts } from '../../observe/whole-run.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { type HostStatus, hasEnded } from '../../ports/hosts.ts'
-import type { Storage } from '../../ports/storage.ts'
+import type { RunSummary } from '../../ports/summary.ts'
 import { loadAdvice } from '../../store/hosts.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import type { Io } from '../io.ts'
+import { exportAdvice, recordedRun } from '../pages/recorded-run.ts'
 import { programOf, withProgram } from '../program-words.ts'
 import { type ListedRun, listRuns } from '../runs/listing.ts'
 import { shortRun } from '../runs/texts.ts'
@@ -48,14 +49,16 @@ export async function showWithDaemon(run: RunHosts, live: PeerStatus, folder: st
 export async function showWithoutDaemon(run: RunHosts, folder: string, { dataDir = folder, watch, json }: Flags, io: Io): Promise<void> {
   const [own] = (await listRuns([folder])).runs
   const isOver = own?.steps !== 0 && (await HostRecord.load(folder)).hosts.length === 0
+  const storage = folderStorage(folder)
+  const launcher = own?.steps ? (await recordedRun(storage))?.record.lastStatus?.status : undefined
   for (let isWatching = !(isOver && json); isWatching; ) {
     const hosts = await run.ask()
-    const facts = factsOf(own, hosts, await exportAdvice(folderStorage(folder), own?.run, dataDir))
+    const facts = factsOf(own, launcher?.summary, hosts, await exportAdvice(storage, own?.run, dataDir))
     const logs = withProgram(`on the hosts: ${commandLine(['logs'], { 'data-dir': dataDir })}`, programOf(io))
     const head = [
       ...(own === undefined ? [] : [`run          ${own.name} (${shortRun(own.run)}), ${own.environment} with ${own.algorithm}`]),
       `state        ${STATES[facts.state]}; no launcher runs here`,
-      `swarm        ${plural(facts.swarm.steps, 'step')} of all peers together`,
+      `swarm        ${plural(facts.swarm.steps, 'step')} of all peers together${own?.steps ? `, ${count(own.steps)} of them by the launcher` : ''}`,
       ...summaryRows(facts.summary).map(([name, line]) => `${name.padEnd(12)} ${withProgram(line, programOf(io))}`),
       `logs         ${logs}`,
     ]
@@ -84,19 +87,14 @@ export function stateOf(hosts: readonly HostStatus[]): keyof typeof STATES {
   return peers.length > 0 && peers.every(({ state }) => state === 'failed') ? 'failed' : 'stopped'
 }
 
-function factsOf(own: ListedRun | undefined, hosts: readonly HostStatus[], taking: string) {
+/** The launcher's own summary, `ofLauncher`, is used once the run is over, unless a host went on to make far more steps. */
+function factsOf(own: ListedRun | undefined, ofLauncher: RunSummary | undefined, hosts: readonly HostStatus[], taking: string) {
   const { run, name, environment, algorithm, steps = 0 } = own ?? {}
   const [peers, state] = [hosts.flatMap((host) => host.peers), stateOf(hosts)]
   const swarm = { steps: peers.reduce((sum, peer) => sum + peer.steps, steps) }
-  const summary = summaryOfHosts(peers, swarm.steps, state === 'stopped', taking)
+  const speaksForRun = ofLauncher?.reason && state === 'stopped' && peers.every((peer) => peer.steps <= 2 * steps)
+  const summary = summaryOfHosts(speaksForRun ? [{ steps, summary: ofLauncher }] : peers, swarm.steps, state === 'stopped', taking)
   return { run, name, environment, algorithm, launcher: false, state, swarm, ...(summary && { summary }) }
-}
-
-/** How to get the best policy of a run. `folder` is the path as the user typed it. */
-export async function exportAdvice(storage: Storage, run: string | undefined, folder: string): Promise<string> {
-  const flags = run === undefined ? null : await loadAdvice(storage, run, 'export')
-  const command = commandLine(['export', folder], { out: 'policy.safetensors' })
-  return `export the best policy${flags === null ? ", with the run's --env if that is a file" : ''}: ${command} ${flags ?? ''}`.trim()
 }
 
 /** How to restart the peers that have failed. Empty if none has. */

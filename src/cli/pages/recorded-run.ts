@@ -9,10 +9,10 @@ import { contributionsOf, ofWholeRun, summaryOfHosts } from '../../observe/whole
 import type { Storage } from '../../ports/storage.ts'
 import type { Contribution } from '../../ports/summary.ts'
 import { listCheckpoints } from '../../store/checkpoints.ts'
-import { launchedRows } from '../../store/hosts.ts'
+import { launchedRows, loadAdvice } from '../../store/hosts.ts'
 import { listRecords } from '../../store/records.ts'
 import { loadSteps } from '../../store/steps.ts'
-import { exportAdvice } from '../hosts/status.ts'
+import { commandLine } from '../../util/shell/command.ts'
 
 /** The record of the folder's most recently saved run, and the first digits of that run's id. Null if there is none. */
 export async function recordedRun(storage: Storage): Promise<{ readonly run: string; readonly record: RunRecord } | null> {
@@ -71,4 +71,11 @@ export async function statusOfRun(
   const ofHosts = summaryOfHosts(launched, whole.swarm!.steps, isOver, await exportAdvice(storage, run, folder))
   const isBehind = launched.some(({ steps = 0 }) => steps > 2 * recorded.steps)
   return ofHosts !== undefined && (isBehind || !recorded.summary) ? { ...whole, summary: ofHosts } : whole
+}
+
+/** How to get the best policy of a run. `folder` is the path as the user typed it. */
+export async function exportAdvice(storage: Storage, run: string | undefined, folder: string): Promise<string> {
+  const flags = run === undefined ? null : await loadAdvice(storage, run, 'export')
+  const command = commandLine(['export', folder], { out: 'policy.safetensors' })
+  return `export the best policy${flags === null ? ", with the run's --env if that is a file" : ''}: ${command} ${flags ?? ''}`.trim()
 }
