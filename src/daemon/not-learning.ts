@@ -10,6 +10,7 @@ import type { Peer } from '../peer/peer.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Progress } from '../ports/learner.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
+import { isUnsure } from '../ports/summary.ts'
 import { startOverWith } from '../settings/machines/commands.ts'
 import type { Until } from '../settings/settings.ts'
 import { ENDLESS_STEPS, NOT_LEARNING } from './limits.ts'
@@ -110,7 +111,9 @@ export function watchLearning(
   const unlearned = () => {
     if (evaluations?.learned !== false) return null
     const { random, constant } = evaluations.comparison!
-    return `it returns ${mean(evaluations.history.at(-1)!.mean)}, and they return ${mean(random.mean)} and ${mean(constant.mean)}`
+    const own = evaluations.history.at(-1)!
+    if (isUnsure(own.mean, [random.mean, constant.mean], Math.min(own.count, random.count))) return null
+    return `it returns ${mean(own.mean)}, and they return ${mean(random.mean)} and ${mean(constant.mean)}`
   }
   const look = (progress: Progress) => {
     const found = diagnose(progress, { ...situation, unlearned: unlearned(), elapsedMs: clock.now() - startMs })

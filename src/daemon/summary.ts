@@ -20,14 +20,14 @@ const RECENT = 0.5
 
 export class Summariser {
   readonly #peer: Peer
-  readonly #unevaluated: string
+  readonly #unevaluated: string | null
   readonly #taking: string
   readonly #training = new Curves<Measured>(TRAINING_POINTS)
 
   /** `unevaluated` says why the peer has no evaluations, and is null if it has them. `taking` tells the user how to get the best policy. */
   constructor(peer: Peer, unevaluated: string | null, taking: string) {
     this.#peer = peer
-    this.#unevaluated = unevaluated ?? 'the run has been too short for that, or its evaluations failed'
+    this.#unevaluated = unevaluated
     this.#taking = taking
     peer.run.learner.onProgress((progress) => {
       const point = trainingPoint(progress)
@@ -54,7 +54,11 @@ export class Summariser {
       improving: (evaluated ? isImproving(history, floor) : null) ?? isImproving(this.#training.points),
       ...{ steps, reason: reason && endOf(reason) },
     }
-    return { ...figures, lines: summaryLines(figures, this.#unevaluated, this.#taking) }
+    const why =
+      history.length > 0
+        ? 'evaluations get only a small share of the time, and the last was of a much earlier policy'
+        : 'the run has been too short for that, or its evaluations failed'
+    return { ...figures, lines: summaryLines(figures, this.#unevaluated ?? why, this.#taking) }
   }
 }
 

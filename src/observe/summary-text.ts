@@ -1,5 +1,5 @@
 /** A run's summary in sentences. */
-import type { RunSummary } from '../ports/summary.ts'
+import { isUnsure, type RunSummary } from '../ports/summary.ts'
 import { mean, plural } from './format.ts'
 
 export type SummaryFigures = Omit<RunSummary, 'lines'>
@@ -38,13 +38,22 @@ function resultLine(figures: SummaryFigures, unevaluated: string): string {
   if (source === 'training') return `The training return is ${result}. The policy was not evaluated, because ${unevaluated}.`
   if (learned === null) return `With greedy actions the policy returns ${result}. No baseline was measured.`
   const baselines = `random actions return ${mean(randomMean)}, and the best constant action ${mean(constantMean)}`
-  return `The policy ${learned ? 'has learned' : 'does not beat the baselines beyond noise'}: it returns ${result}, ${baselines}.`
+  const unproven = leadsUnproven(figures)
+    ? 'leads the baselines, but over too few episodes to be sure'
+    : 'does not beat the baselines beyond noise'
+  return `The policy ${learned ? 'has learned' : unproven}: it returns ${result}, ${baselines}.`
 }
 
-function nextStep({ mean: known, learned, improving, reason }: SummaryFigures, taking: string): string {
+function leadsUnproven({ mean: own, randomMean, constantMean, episodes, learned }: SummaryFigures): boolean {
+  return learned === false && isUnsure(own!, [randomMean!, constantMean!], episodes)
+}
+
+function nextStep(figures: SummaryFigures, taking: string): string {
+  const { mean: known, learned, improving, reason } = figures
   if (reason === 'failed') return 'fix the cause of the error, and resume the run.'
   if (known === null) return 'train for longer, or give the episodes a time limit.'
   if (improving && reason !== 'solved' && reason !== 'success') return 'train for longer.'
+  if (leadsUnproven(figures)) return 'train for longer, which also leaves time for more episodes.'
   if (learned === false) return 'check that the reward depends on the actions, and that the observation shows what the policy needs.'
   return taking
 }

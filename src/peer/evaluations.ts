@@ -12,7 +12,7 @@ import { messageOf } from '../util/errors.ts'
 import { seededRandom } from '../util/random.ts'
 import { type Comparison, compareWithBaselines, constantsOf } from './evaluating/baselines.ts'
 import type { EvaluationBudget } from './evaluating/budget.ts'
-import { FINAL_PATIENCE, LEAST_JUDGED_STEPS, MOST_FAILURES } from './evaluating/limits.ts'
+import { FINAL_PATIENCE, LEAST_JUDGED_STEPS, MOST_FAILURES, UNSURE_MS } from './evaluating/limits.ts'
 import { beats, type Measured, sampleOf } from './evaluating/verdict.ts'
 import type { PeerContext } from './membership/context.ts'
 import type { TakenSnapshot } from './run/snapshots.ts'
@@ -196,12 +196,13 @@ export class Evaluations {
     const players = 2 + constants.length
     const plan = budget.plan(wantedMs / players / 2, mostMs / players)
     if (plan === null) return
-    const [replica, endMs] = [await snapshots.take(), clock.now() + 2 * wantedMs]
+    const [replica, beganAtMs] = [await snapshots.take(), clock.now()]
     const play = async (round: number, baseline?: Baseline) => {
       const ofRound = seededRandom(seed, 'baselines', round).uint32()
       return (await evaluator.evaluate(replica, ofRound, baseline === undefined ? plan : { ...plan, baseline })).returns ?? []
     }
-    const comparison = await compareWithBaselines(play, constants, () => clock.now() < endMs)
+    const hasTime = (isUnsure: boolean) => clock.now() - beganAtMs < Math.max(2 * wantedMs, isUnsure && this.#concluding ? UNSURE_MS : 0)
+    const comparison = await compareWithBaselines(play, constants, hasTime)
     if (Number.isFinite(comparison.random.mean + comparison.constant.mean)) this.comparison = comparison
   }
 

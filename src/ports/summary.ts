@@ -33,3 +33,11 @@ export interface Contribution {
   readonly steps: number
   readonly returnMean: number | null
 }
+
+/** The fewest episodes on which a policy that leads the baselines is called no better than them. */
+export const SURE_EPISODES = 32
+
+/** Whether a `mean` return that is not beyond noise still leads all `baselines`, over too few `episodes` to call the lead luck. */
+export function isUnsure(mean: number, baselines: readonly number[], episodes: number): boolean {
+  return episodes < SURE_EPISODES && baselines.every((other) => mean >= other) && baselines.some((other) => mean > other)
+}

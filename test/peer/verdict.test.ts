@@ -38,6 +38,18 @@ test('a policy must beat the best constant action, not only random ones', async 
   assert.deepEqual([random.mean, constant.mean, isWon], [1, 9, false])
 })
 
+test('a policy that leads on few episodes gets further time, also after a tie by luck; one that trails does not', async () => {
+  // A door is at the left or the right, at first always at the right. A constant action finds one of them.
+  const judged = async (own: number) => {
+    const play = async (round: number, baseline?: unknown) =>
+      [0, 1, 0, 1].map((isLeft) => (baseline === undefined ? own : baseline === 0.75 && !(round > 0 && isLeft) ? 1 : -1))
+    const { isWon, random } = await compareWithBaselines(play, constantsOf(2), (isUnsure) => isUnsure)
+    return [isWon, random.count]
+  }
+  assert.deepEqual(await judged(1), [true, 16])
+  assert.deepEqual(await judged(-1), [false, 4])
+})
+
 test('a plateau needs evidence, and a rise needs more than noise', () => {
   const curve = (at: (steps: number) => number, std: number, points = 20) =>
     Array.from({ length: points }, (_, i) => ({ steps: i + 1, mean: at(i + 1), std, count: 16 }))
@@ -131,6 +143,8 @@ test('the summary gives the result, the end and one next step', () => {
     summaryLines({ ...figures, learned: false, improving: false, reason: endOf('reached 400000 steps'), ...more }, 'it is off', 'take it.')
   assert.match(lines({})[0]!, /^The policy does not beat the baselines beyond noise: it returns 900\S* ± 10\S* \(standard error\) over 16/)
   assert.equal(lines({})[1], 'The run ended after 400,000 steps, because it reached its limit of steps; the return was no longer rising.')
+  assert.match(lines({ mean: 3_200 }).join(), /^The policy leads the baselines, but over too few episodes.*Next: train for longer/)
+  assert.match(lines({ mean: 3_200, episodes: 32 })[0]!, /^The policy does not beat/)
   assert.match(lines({})[2]!, /^Next: check that the reward/)
   assert.deepEqual(
     [lines({ learned: true })[2], lines({ learned: true, improving: true })[2]],

@@ -1,5 +1,6 @@
 /** Compares a policy with random actions and with a few constant actions, on the same episodes. */
 import type { Baseline } from '../../ports/evaluator.ts'
+import { isUnsure, SURE_EPISODES } from '../../ports/summary.ts'
 import { ALL_CONSTANTS_UP_TO, EPISODES } from './limits.ts'
 import { beatsInPairs, type Sample, sampleOf } from './verdict.ts'
 
@@ -22,17 +23,24 @@ export function constantsOf(choices: number | undefined): readonly number[] {
 
 /**
  * While `hasTime` and the policy is neither clearly better nor clearly worse, further rounds are played. They leave out the constant
- * actions that were not the best in the first.
+ * actions that were not the best in the first. `hasTime` is told whether the policy leads, but on too few episodes.
  */
-export async function compareWithBaselines(play: Play, constants: readonly number[], hasTime: () => boolean): Promise<Comparison> {
+export async function compareWithBaselines(
+  play: Play,
+  constants: readonly number[],
+  hasTime: (isUnsure: boolean) => boolean,
+): Promise<Comparison> {
   const [own, random] = [[...(await play(0))], [...(await play(0, 'random'))]]
   const tried = []
   for (const action of constants) tried.push({ action, returns: [...(await play(0, action))] })
   const best = tried.reduce((a, b) => (sampleOf(b.returns).mean > sampleOf(a.returns).mean ? b : a))
   const baselines = [random, best.returns]
   const isWon = () => baselines.every((returns) => beatsInPairs(own, returns))
-  const isLost = () => baselines.some((returns) => beatsInPairs(returns, own) || returns.every((value, i) => value === own[i]))
-  for (let round = 1; !isWon() && !isLost() && own.length < 2 * EPISODES.most && hasTime(); round++) {
+  const isSame = (returns: readonly number[]) => own.length >= SURE_EPISODES && returns.every((value, i) => value === own[i])
+  const isLost = () => baselines.some((returns) => beatsInPairs(returns, own) || isSame(returns))
+  const meanOf = (returns: readonly number[]) => sampleOf(returns).mean
+  const mayGoOn = () => own.length < 2 * EPISODES.most && hasTime(isUnsure(meanOf(own), baselines.map(meanOf), own.length))
+  for (let round = 1; !isWon() && !isLost() && mayGoOn(); round++) {
     own.push(...(await play(round)))
     random.push(...(await play(round, 'random')))
     best.returns.push(...(await play(round, best.action)))

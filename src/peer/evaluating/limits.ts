@@ -33,6 +33,12 @@ export const ACTING_MS = 0.02
 /** The episodes of one evaluation. Fewer give no estimate of the noise, and more gain little. `first` is the most until one was timed. */
 export const EPISODES = { least: 4, first: 20, most: 100 }
 
+/**
+ * The milliseconds that the final comparison with the baselines may take while the policy leads them, but on too few episodes to be sure.
+ * The usual time holds only a handful of episodes where steps take milliseconds.
+ */
+export const UNSURE_MS = 10_000
+
 /** An episode without a time limit is cut after `times` the mean length of the training episodes, or after `least` steps if that is more. */
 export const CUT = { times: 4, least: 1_000 }
 
