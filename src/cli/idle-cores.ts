@@ -20,5 +20,5 @@ export function idleCoresText({ machine, rounds }: Pick<PeerStatus, 'machine' | 
   const { cores, threads } = machine
   const peers = Math.min(cores, MAX_GROUP_PEERS)
   if (peers < 2 * threads) return undefined
-  return `updates use ${threads} of ${cores} cores; to learn sooner with ${peers} peers here, add --hosts localhost:${peers - 1}`
+  return `updates use ${threads} of ${cores} cores; a run of many minutes may be faster with ${peers} peers here: add --hosts localhost:${peers - 1}`
 }

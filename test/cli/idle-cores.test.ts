@@ -12,7 +12,7 @@ function suggested(machine: Partial<MachineUse>, flags = {}, rounds: { rounds?: 
 }
 
 test('start suggests one peer for each core where updates leave most of them idle', () => {
-  assert.equal(suggested({}), 'updates use 1 of 7 cores; to learn sooner with 7 peers here, add --hosts localhost:6')
+  assert.equal(suggested({}), 'updates use 1 of 7 cores; a run of many minutes may be faster with 7 peers here: add --hosts localhost:6')
   assert.match(suggested({ cores: 63 })!, /--hosts localhost:15$/)
 })
 

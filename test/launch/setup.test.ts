@@ -44,7 +44,7 @@ test('requirements bring what their relative paths name, and Node in the place o
   assert.deepEqual((await sentFor('locked.txt')).pop().calls[0], ['-r', './locked.txt'])
   await assert.rejects(readRequirements('absent.txt'), { code: 'usage', message: /^Cannot read .*absent.txt \(--requirements\)/ })
   const flags = { requirements: 'r.txt', hosts: 'localhost' }
-  assert.throws(() => resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 1 }), /none is named/)
+  assert.throws(() => resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 1 }), /no other machine is named/)
 })
 
 test('a mistyped Python, an unnamed one and none are told apart, and a dropped login is tried again', async (context) => {

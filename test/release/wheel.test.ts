@@ -42,11 +42,11 @@ nbclient.execute(notebook, kernel_name="empty", startup_timeout=300)
 print(json.dumps(["".join(output.get("text", "") for output in cell.outputs) for cell in notebook.cells]))
 `
 
-/** The greedy action of the README's model in the cells from the start to the door. */
+/** The greedy action of the README's model in the cells between its two starts and the door. */
 const ONNX = `
 import numpy as np, onnxruntime
 model = onnxruntime.InferenceSession("policy.onnx")
-print(model.run(["logits"], {model.get_inputs()[0].name: np.eye(9, dtype="f4")[4:8]})[0].argmax(1))
+print(model.run(["logits"], {model.get_inputs()[0].name: np.eye(9, dtype="f4")[[2, 3, 5, 6]]})[0].argmax(1))
 `
 
 /** In the version of the other tests. */
@@ -87,12 +87,13 @@ test('pip install brings the daemon and Node with it', { skip: withoutNumpy() },
   await install(pinned('gymnasium'))
   const printed = await run(python, ['script.py'], { cwd: folder, env })
   assert.match(printed.stdout, solved)
+  assert.match(printed.stderr, /The policy has learned/)
   assert.match(printed.stderr, /dashboard +http:\/\/127\.0\.0\.1:\d+.*100%.*success \d+%/s)
-  assert.equal((await run('python3', ['-c', ONNX], { cwd: folder })).stdout, '[1 1 1 1]\n')
+  assert.equal((await run('python3', ['-c', ONNX], { cwd: folder })).stdout, '[1 1 0 0]\n')
 
   await install(pinned('ipykernel'))
   const cell = script.replace('steps=10_000', 'steps=10_000, data_dir="notebook"')
-  const broken = `${cell.split('policy =')[0]!.replace('self.cell = 4', 'self.cell = 4 // 0')}try: grapevine.train(Corridor, 1)\nexcept Exception as error: print(error)`
+  const broken = `${cell.split('policy =')[0]!.replace('self.cell = int(', 'self.cell = 4 // 0 + int(')}try: grapevine.train(Corridor, 1)\nexcept Exception as error: print(error)`
   const cells = JSON.stringify([cell, cell, broken])
   const notebook = await run('python3', ['-c', NOTEBOOK, cells, python], {
     cwd: folder,
@@ -102,5 +103,5 @@ test('pip install brings the daemon and Node with it', { skip: withoutNumpy() },
   for (const shown of [first, second]) assert.match(shown, solved)
   assert.doesNotMatch(first, /warning/i)
   assert.match(second, /continuing from step 1\d,\d{3}.*100%/s)
-  assert.match(failed, /in reset\n +self\.cell = 4 \/\/ 0\nZeroDivisionError/)
+  assert.match(failed, /in reset\n +self\.cell = 4 \/\/ 0 .*\nZeroDivisionError/)
 })

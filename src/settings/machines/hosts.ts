@@ -29,7 +29,7 @@ export const HOSTS_GO_WITH_START = byCaller({
   python: 'hosts= does not go with join=; to add hosts to a run that you have joined, give it with the data_dir= of that run.',
 })
 
-export const REQUIREMENTS_NEED_HOSTS = `${flag('requirements')} installs packages on the other machines of ${flag('hosts')}, and none is named; leave it out, and install them here with pip.`
+export const REQUIREMENTS_NEED_HOSTS = `${flag('requirements')} installs packages on the other machines of ${flag('hosts')}, and no other machine is named; leave it out, and install them here with pip.`
 
 export function isLocal({ name }: Pick<Host, 'name'>): boolean {
   return name === LOCALHOST
