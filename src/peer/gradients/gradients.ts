@@ -122,11 +122,14 @@ export class GradientAveraging extends Group {
   }
 
   protected async prepare(): Promise<StateSummary | null> {
-    const { learner, clock, driven } = this.options
+    const { learner, clock, driven, signal } = this.options
     this.#beganAtMs = clock.now()
     if (this.#stateDigest === null || driven) {
       const answer = await learner.inGroup!({ kind: 'stand' })
       this.#stateDigest = answer !== null && 'stateDigest' in answer ? answer.stateDigest : null
+      // A newcomer that slept in its first iteration would miss the group's deadline.
+      const owedMs = driven || this.#stateDigest === null ? 0 : this.#times.owedMs(clock.now())
+      if (owedMs > 0) await clock.sleep(owedMs, signal).catch(() => undefined)
     }
     return this.#stateDigest && { ...this.#stateDigest, aloneMs: Math.min(this.#times.aloneMs, this.iterationMs) }
   }

@@ -6,7 +6,7 @@ import { TIMING_NOISE } from '../../cooperation/limits.ts'
 import { USUAL_COLLECTING } from '../../learn/limits.ts'
 import type { GroupDescription } from '../../ports/group.ts'
 import type { Progress } from '../../ports/learner.ts'
-import { TIME_WEIGHT, TIMED_MS, WARMING_MS } from '../group/limits.ts'
+import { DEADLINE, TIME_WEIGHT, TIMED_MS, WARMING_MS } from '../group/limits.ts'
 
 export type Spent = Record<'collecting' | 'updating' | 'waiting', number>
 
@@ -22,8 +22,8 @@ export class Times {
   spent: Spent | null = null
   readonly #steps: number
   /**
-   * A lower bound on `iterationMs`. A throttled learner that has been waiting for others is not slowed by its throttle, and would otherwise
-   * appear fast.
+   * A lower bound on `iterationMs`. A throttled learner would otherwise appear fast: it makes a rollout at full speed and sleeps afterwards,
+   * and it does not sleep at all if it has been waiting for others.
    */
   readonly #leastMs: number
   readonly #collectsAhead: boolean
@@ -33,6 +33,8 @@ export class Times {
   /** The last three iteration times that were measured outside a group, and the duration of all such measurements. */
   #samples: readonly number[] = []
   #timedMs = 0
+  /** The step count outside a group, and when it last rose. */
+  #stepped = { steps: 0, atMs: Number.NEGATIVE_INFINITY }
 
   constructor({ steps, throttledMs = LEAST_MS, collectsAhead = false }: GroupDescription) {
     this.#collectsAhead = collectsAhead
@@ -60,10 +62,13 @@ export class Times {
    * a single stall.
    */
   alone({ steps, holding }: Progress, nowMs: number): void {
+    if (steps > this.#stepped.steps) this.#stepped = { steps, atMs: nowMs }
     const mark = this.#mark
     if (mark !== null && !holding) {
-      if (nowMs - mark.atMs < TIMED_MS || steps === mark.steps) return
-      const ms = ((nowMs - mark.atMs) * this.#steps) / (steps - mark.steps)
+      // A throttled learner sleeps between rollouts, so only whole rollouts show its speed.
+      const leastSteps = this.#leastMs > TIMED_MS ? this.#steps : 1
+      if (nowMs - mark.atMs < TIMED_MS || steps - mark.steps < leastSteps) return
+      const ms = Math.max(this.#leastMs, ((nowMs - mark.atMs) * this.#steps) / (steps - mark.steps))
       const lastMs = this.#samples.at(-1) ?? Number.POSITIVE_INFINITY
       this.#samples = [...this.#samples.slice(-2), ms]
       this.#timedMs += nowMs - mark.atMs
@@ -72,6 +77,14 @@ export class Times {
         this.aloneMs = this.iterationMs = this.#samples.toSorted((a, b) => a - b)[(this.#samples.length - 1) >> 1]!
     }
     this.#mark = holding ? null : { atMs: nowMs, steps }
+  }
+
+  /**
+   * How long a throttled learner will still sleep for the last rollout that it made alone. It is 0 for a throttle so short that a group
+   * would wait for it anyway.
+   */
+  owedMs(nowMs: number): number {
+    return this.#leastMs > DEADLINE.leastMs ? Math.max(0, this.#stepped.atMs + this.#leastMs - nowMs) : 0
   }
 
   /** Discards the current measurements. Call it when this peer joins or leaves a group, or the group's members change. */
