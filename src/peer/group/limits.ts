@@ -10,10 +10,10 @@ export const MAX_PARAMETERS = 8_000_000
 export const SUMS_BYTES = 400_000
 
 /**
- * Milliseconds between repeats of an unchanged presence message, in which a peer announces its group and speed, and until another peer's
- * presence expires.
+ * A presence message announces a peer's group and speed. An unchanged one is repeated every `leastMs`, or every `perPeerMs` times the number
+ * of peers if that is longer, so that a peer receives at most four a second. It expires after `periods` such intervals.
  */
-export const PRESENCE_MS = { every: 2_000, kept: 7_000 }
+export const PRESENCE = { leastMs: 2_000, perPeerMs: 250, periods: 3.5 }
 
 /** The largest presence message, in bytes. It lists the ids of a full group. */
 export const MAX_PRESENCE_BYTES = 2_048

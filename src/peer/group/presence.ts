@@ -8,7 +8,7 @@ import { decodeMessage, encodeMessage, MAX_GROUP_PEERS, type Message } from '../
 import { type GroupWay, groupTopic } from '../../wire/protocol.ts'
 import { reachPeer } from '../membership/reach-peer.ts'
 import type { WayContext } from '../way.ts'
-import { MAX_PRESENCE_BYTES, PRESENCE_MS, PROBE } from './limits.ts'
+import { MAX_PRESENCE_BYTES, PRESENCE, PROBE } from './limits.ts'
 import type { Mailbox } from './mailbox.ts'
 
 export class Presence {
@@ -45,7 +45,7 @@ export class Presence {
    */
   say(members: PeerId[], iterationMs: number): void {
     const { network, clock, driven } = this.#options
-    const isDue = members.length > 0 && (driven || clock.now() - this.#said.atMs >= PRESENCE_MS.every)
+    const isDue = members.length > 0 && (driven || clock.now() - this.#said.atMs >= this.#periodMs)
     if (members.join() === this.#said.members && !isDue) return
     this.#said = { members: members.join(), atMs: clock.now() }
     const { bytes } = encodeMessage({ kind: 'presence', members, iterationMs, engine: this.#engine })
@@ -55,7 +55,8 @@ export class Presence {
   /** The sorted ids of the other peers that are available for a group. */
   peers(): PeerId[] {
     const { clock, view } = this.#options
-    for (const [id, { atMs, iterationMs }] of this.#heard) if (clock.now() - atMs > PRESENCE_MS.kept + iterationMs) this.#heard.delete(id)
+    const keptMs = PRESENCE.periods * this.#periodMs
+    for (const [id, { atMs, iterationMs }] of this.#heard) if (clock.now() - atMs > keptMs + iterationMs) this.#heard.delete(id)
     return this.#heard.size === 0 ? [] : view().filter((id) => this.#heard.has(id))
   }
 
@@ -110,6 +111,10 @@ export class Presence {
     this.#probeAtMs = clock.now() + this.#probeAgainMs
     this.#probeAgainMs = Math.min(PROBE.againMs.last, 2 * this.#probeAgainMs)
     this.#mailbox.wake()
+  }
+
+  get #periodMs(): number {
+    return Math.max(PRESENCE.leastMs, PRESENCE.perPeerMs * this.#heard.size)
   }
 
   async #fastest(peer: PeerId, bytes: number): Promise<number> {
