@@ -1,24 +1,32 @@
 /**
- * Whether real peers stay in their groups while each has more connections than it keeps. They are paced to fit on two cores. Once all are members, or after `limit`
- * seconds, they are watched for `limit` seconds: `missed` counts the members that any of them lost meanwhile.
+ * Whether real peers stay in their groups while each has more connections than it keeps. Once all are members, or after `limit` seconds,
+ * they are watched for `limit` seconds: `missed` counts the members that any of them lost meanwhile.
+ *
+ * The gossip of 24 peers alone fills two cores. So the side `slowed` runs their clocks at a third of real time, and takes three times as
+ * long. Both sides make 8 steps a peer in a real second.
  */
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { withDaemons } from './measures/daemons.ts'
 import type { Run, Study } from './runner/study.ts'
 
 const LOOK_MS = 5_000
-/** Snapshots of 24 peers at the usual five rounds a second would fill two cores. */
-const PACED = { 'set.maxStepsPerSecond': '8', 'set.minPeriodMs': '20000' }
+const STEPS_PER_SECOND = 8
+/** Fewer snapshots and heartbeats than usual. */
+const CALM = { 'set.minPeriodMs': '20000', expect: '24' }
 const SMALL = { 'set.layers': '8', 'set.epochs': '1', 'set.environments': '1', 'set.rolloutLength': '256', 'set.batchSize': '256' }
 
-export const study: Study<Run<'env' | 'peers' | 'flags' | 'limit'>> = {
-  setup: { env: 'Acrobot-v1', limit: 120, flags: { algo: 'ppo', outer: 'rounds', ...PACED, ...SMALL } },
-  sides: { crowd: {} },
+export const study: Study<Run<'env' | 'peers' | 'flags' | 'limit'> & { readonly slower?: number }> = {
+  setup: { env: 'Acrobot-v1', limit: 120, flags: { algo: 'ppo', outer: 'rounds', ...CALM, ...SMALL } },
+  sides: { crowd: {}, slowed: { slower: 3 } },
   peers: [24],
   seeds: { first: 1, count: 1 },
   figure: { name: 'missed', better: 'lower' },
-  measure: (run) =>
-    withDaemons(run, async (all) => {
+  measure({ slower = 1, ...run }) {
+    const flags = { ...run.flags, 'set.maxStepsPerSecond': String(slower * STEPS_PER_SECOND) }
+    const slowed = ['env', `SLOW_CLOCK=${slower}`, `NODE_OPTIONS=--require "${join(import.meta.dirname, 'measures/slow-clock.cjs')}"`]
+    const limitMs = 1_000 * slower * run.limit
+    return withDaemons({ ...run, flags, prefixes: Array(run.peers).fill(slower === 1 ? [] : slowed) }, async (all) => {
       const look = async () => {
         const statuses = await Promise.all(all.map((daemon) => daemon.status()))
         const sizes = statuses.flatMap(({ group }) => (group?.times ? group.peers : []))
@@ -27,10 +35,11 @@ export const study: Study<Run<'env' | 'peers' | 'flags' | 'limit'>> = {
       }
       // While they all connect, a peer may be too busy to answer.
       const areMembers = async () => (await look().catch(() => null))?.members === all.length
-      for (let ms = 0; ms < 1_000 * run.limit && !(await areMembers()); ms += LOOK_MS) await sleep(LOOK_MS)
+      for (let ms = 0; ms < limitMs && !(await areMembers()); ms += LOOK_MS) await sleep(LOOK_MS)
       const before = await look()
-      await sleep(1_000 * run.limit)
+      await sleep(limitMs)
       const after = await look()
       return { figures: { ...after, missed: after.missed - before.missed, membersBefore: before.members } }
-    }),
+    })
+  },
 }
