@@ -49,7 +49,8 @@ export const study: Study<CoresRun> = {
     'one-core': {},
     'two-runs': { cores: ['0', '1'] },
     'two-cores': { cores: ['0,1'] },
-    unevaluated: { flags: { eval_every: '0' } },
+    // On the other core, so that `--jobs 2` runs it beside `one-core`, and the machine's drift affects both alike.
+    unevaluated: { cores: ['1'], flags: { eval_every: '0' } },
     'before-one-core': { before: '' },
     'before-two-cores': { before: '', cores: ['0,1'] },
   },

@@ -10,7 +10,7 @@ import type { Run, Study } from './runner/study.ts'
 export const study: Study<PinnedRun & Run<'flags'>> = {
   setup: {
     ...{ script: 'cores/run.py', python: 'python3', cores: ['0,1'], steps: 6_144 },
-    flags: { 'set.environments': '8', 'set.rolloutLength': '32', 'set.layers': '[256,256]', 'set.batchSize': '64', 'set.epochs': '13' },
+    flags: { 'set.environments': '8', 'set.rolloutLength': '32', 'set.layers': '[256,256]', 'set.batchSize': '64', 'set.epochs': '20' },
   },
   tasks: { waiting: { env: 'cores/environments.py:Waiting' } },
   sides: { before: { before: '' }, 'no-lag': { flags: { 'set.policyLag': '0' } }, now: {} },

@@ -166,7 +166,7 @@ export class Evaluations {
     const play = async (stream: string) => {
       const beganAtMs = budget?.elapsedMs ?? 0
       const played = await evaluator.evaluate(replica, seededRandom(seed, stream, turn).uint32(), plan)
-      budget?.timed(plan?.episodes ?? 2 * played.episodes, budget.elapsedMs - beganAtMs)
+      budget?.timed(plan?.episodes ?? 2 * played.episodes, budget.elapsedMs - beganAtMs, plan?.mostLength)
       return played
     }
     const returns = await play('evaluation')

@@ -6,7 +6,7 @@ import { contributionsOf, ofWholeRun } from '../../src/observe/whole-run.ts'
 import { compareWithBaselines, constantsOf } from '../../src/peer/evaluating/baselines.ts'
 import { EvaluationBudget } from '../../src/peer/evaluating/budget.ts'
 import { ALLOWANCES } from '../../src/peer/evaluating/limits.ts'
-import { beats, beatsInPairs, isImproving, isPlateau, sampleOf } from '../../src/peer/evaluating/verdict.ts'
+import { beats, beatsInPairs, hasPlateauLasted, isImproving, isPlateau, sampleOf } from '../../src/peer/evaluating/verdict.ts'
 import { Evaluations } from '../../src/peer/evaluations.ts'
 import { readUntil } from '../../src/settings/readers.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
@@ -62,6 +62,23 @@ test('a plateau needs evidence, and a rise needs more than noise', () => {
   assert.deepEqual(judged(curve(flat, 4, 1)), [null, false])
 })
 
+test('a plateau ends a run only once it has lasted, and a new rise begins the wait again', () => {
+  const endOfRun = (at: (steps: number) => number) => {
+    const points = Array.from({ length: 200 }, (_, i) => ({ steps: i + 1, mean: at(i + 1), std: 0, count: 16 }))
+    return points.find(({ steps }) => hasPlateauLasted(points.slice(0, steps), 0))?.steps
+  }
+  // Each of the last two quarters first has three points at step 11.
+  assert.equal(
+    endOfRun(() => 50),
+    17,
+  )
+  assert.ok(endOfRun((steps) => (steps < 15 ? 50 : 70))! >= 1.5 * 2 * 14)
+  assert.equal(
+    endOfRun((steps) => steps),
+    undefined,
+  )
+})
+
 /** Evaluations beside a learner that makes a step each millisecond, in episodes of 100 steps that take 0.1 ms each. */
 async function scheduled(
   seconds: number,
@@ -111,6 +128,13 @@ test('default evaluations take at most 5 % of a run, and a short run still gets 
 test('with the allowance of a plateau, a short run has enough evaluations to see one', async () => {
   const [usual, plateau] = [await scheduled(12), await scheduled(12, undefined, ALLOWANCES.plateau)]
   assert.deepEqual([isPlateau(usual.evaluations.history, 0), isPlateau(plateau.evaluations.history, 0)], [false, true])
+})
+
+test('the long episodes of a stuck policy do not rule out evaluations once episodes are cut sooner', () => {
+  const learner = { describe: () => ({}), progress: () => ({ lengthMean: 20 }) }
+  const budget = new EvaluationBudget(new VirtualClock(), learner as never, ALLOWANCES.usual)
+  budget.timed(4, 16_000, 20_000)
+  assert.deepEqual(budget.plan(0, 1_000), { episodes: 4, mostLength: 1_000 })
 })
 
 test('evaluations that fail or hang cost only themselves', async () => {

@@ -14,6 +14,8 @@ export class EvaluationBudget {
   #lastAtMs = 0
   /** The measured time of one episode in the last evaluation. Greedy episodes may be far longer than those of training. */
   #episodeMs: number | null = null
+  /** The length at which those episodes were cut. */
+  #timedLength = Number.POSITIVE_INFINITY
 
   constructor(clock: Clock, learner: Learner, allowance: Allowance) {
     this.#clock = clock
@@ -52,14 +54,18 @@ export class EvaluationBudget {
   plan(wantedMs: number, mostMs: number): EvaluationPlan | null {
     const { lengthMean } = this.#learner.progress()
     if (lengthMean === null) return null
-    const episodeMs = this.#episodeMs ?? lengthMean * (ACTING_MS + (this.#learner.describe().machine?.step?.stepMs ?? 0))
+    const mostLength = Math.max(CUT.least, Math.ceil(CUT.times * lengthMean))
+    // One evaluation of a stuck policy must not rule out all later ones, whose episodes are cut sooner.
+    const measuredMs = this.#episodeMs && this.#episodeMs * Math.min(1, mostLength / this.#timedLength)
+    const episodeMs = measuredMs ?? lengthMean * (ACTING_MS + (this.#learner.describe().machine?.step?.stepMs ?? 0))
     const most = this.#episodeMs === null ? EPISODES.first : EPISODES.most
     const episodes = Math.min(most, Math.max(EPISODES.least, Math.floor(wantedMs / episodeMs)))
-    return episodes * episodeMs > mostMs ? null : { episodes, mostLength: Math.max(CUT.least, Math.ceil(CUT.times * lengthMean)) }
+    return episodes * episodeMs > mostMs ? null : { episodes, mostLength }
   }
 
-  /** Reports that `episodes` took `ms`, without the start of the evaluator. */
-  timed(episodes: number, ms: number): void {
+  /** Reports that `episodes` took `ms`, without the start of the evaluator. They were cut after `mostLength` steps. */
+  timed(episodes: number, ms: number, mostLength: number = CUT.least): void {
+    this.#timedLength = mostLength
     this.#episodeMs = Math.max(ACTING_MS, ms / episodes)
   }
 

@@ -60,5 +60,8 @@ export const BEYOND_NOISE = { errors: 2, few: 6 }
  */
 export const TREND = { early: 0.5, late: 0.75, gain: 0.02, points: 3 }
 
+/** A plateau must last until the steps have grown by this factor, because a greedy policy often rests on a step before it rises again. */
+export const LASTING = 1.5
+
 /** After a plateau, the schedules run to their ends in this share of the time that the run has taken. */
 export const ANNEALING_SHARE = 0.2

@@ -9,7 +9,7 @@ import type { Evaluations } from '../evaluations.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { REQUEST_TIMEOUT_MS } from '../membership/limits.ts'
 import { ANNEALING_SHARE } from './limits.ts'
-import { isPlateau } from './verdict.ts'
+import { hasPlateauLasted } from './verdict.ts'
 
 /** Milliseconds between two steps of the annealing, and between two attempts to tell a neighbour. */
 const STEP_MS = 250
@@ -29,7 +29,7 @@ export async function untilPlateau(context: PeerContext, evaluations: Evaluation
   })
   evaluations?.onEvaluated(() => {
     const { learned, comparison, history } = evaluations
-    if (learned === true && isPlateau(history, Math.max(comparison!.random.mean, comparison!.constant.mean)))
+    if (learned === true && hasPlateauLasted(history, Math.max(comparison!.random.mean, comparison!.constant.mean)))
       found.resolve(ANNEALING_SHARE * (clock.now() - startedAtMs))
   })
 

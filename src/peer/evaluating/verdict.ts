@@ -1,5 +1,5 @@
 /** Conclusions from returns, as pure functions: whether a policy beats a baseline, and whether it is still improving. */
-import { BEYOND_NOISE, TREND } from './limits.ts'
+import { BEYOND_NOISE, LASTING, TREND } from './limits.ts'
 
 export interface Sample {
   readonly mean: number
@@ -69,4 +69,15 @@ export function isImproving(points: readonly Measured[], floor = points[0]?.mean
 export function isPlateau(points: readonly Measured[], floor: number): boolean {
   const { rise, error, points: count } = riseOf(points, floor)
   return count >= TREND.points && rise + error / 2 <= 0
+}
+
+/** Whether there is a plateau now, and already was one when the run had made at most 1 / LASTING of its steps, with no rise in between. */
+export function hasPlateauLasted(points: readonly Measured[], floor: number): boolean {
+  if (!isPlateau(points, floor)) return false
+  for (let count = points.length - 1; count > 0; count--) {
+    const earlier = points.slice(0, count)
+    if (isImproving(earlier, floor)) return false
+    if (LASTING * earlier.at(-1)!.steps <= points.at(-1)!.steps && isPlateau(earlier, floor)) return true
+  }
+  return false
 }
