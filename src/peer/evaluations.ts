@@ -194,9 +194,11 @@ export class Evaluations {
     const constants = constantsOf(this.#choices)
     this.#comparedAtMs = budget.elapsedMs
     const players = 2 + constants.length
-    const plan = budget.plan(wantedMs / players / 2, mostMs / players)
-    if (plan === null) return
+    const eachMs = wantedMs / players / 2
+    const ofPolicy = budget.plan(eachMs, mostMs / players)
+    if (ofPolicy === null) return
     const [replica, beganAtMs] = [await snapshots.take(), clock.now()]
+    const plan = await budget.forBaselines(ofPolicy, eachMs, (trial) => evaluator.evaluate(replica, seed, trial))
     const play = async (round: number, baseline?: Baseline) => {
       const ofRound = seededRandom(seed, 'baselines', round).uint32()
       return (await evaluator.evaluate(replica, ofRound, baseline === undefined ? plan : { ...plan, baseline })).returns ?? []

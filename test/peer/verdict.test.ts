@@ -137,6 +137,16 @@ test('the long episodes of a stuck policy do not rule out evaluations once episo
   assert.deepEqual(budget.plan(0, 1_000), { episodes: 4, mostLength: 1_000 })
 })
 
+test('baselines with long episodes play fewer of them', async () => {
+  const clock = new VirtualClock()
+  const budget = new EvaluationBudget(clock, {} as never, ALLOWANCES.usual)
+  const episodesAt = async (episodeMs: number) => {
+    const planned = budget.forBaselines({ episodes: 100, mostLength: 1_000 }, 1_000, ({ episodes }) => clock.sleep(episodeMs * episodes))
+    return (await clock.during(planned, 60_000)).episodes
+  }
+  assert.deepEqual([await episodesAt(1), await episodesAt(50), await episodesAt(900)], [100, 20, 8])
+})
+
 test('evaluations that fail or hang cost only themselves', async () => {
   const failing = await scheduled(600, () => Promise.reject(new Error('No port is free.')))
   assert.deepEqual([failing.events.map(({ code }) => code), failing.evaluations.learned], [Array(3).fill('evaluation_failed'), null])

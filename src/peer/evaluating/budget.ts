@@ -63,6 +63,18 @@ export class EvaluationBudget {
     return episodes * episodeMs > mostMs ? null : { episodes, mostLength }
   }
 
+  /**
+   * `plan`, with no more episodes than random actions play in `wantedMs`. Their episodes may be far longer than those of a policy that goes
+   * straight to its goal, so a few are played and timed first.
+   */
+  async forBaselines(plan: EvaluationPlan, wantedMs: number, play: (plan: EvaluationPlan) => Promise<unknown>): Promise<EvaluationPlan> {
+    if (plan.episodes <= 2 * EPISODES.least) return plan
+    const beganAtMs = this.#clock.now()
+    await play({ ...plan, episodes: EPISODES.least, baseline: 'random' })
+    const fitting = Math.floor((EPISODES.least * wantedMs) / Math.max(ACTING_MS, this.#clock.now() - beganAtMs))
+    return { ...plan, episodes: Math.min(plan.episodes, Math.max(2 * EPISODES.least, fitting)) }
+  }
+
   /** Reports that `episodes` took `ms`, without the start of the evaluator. They were cut after `mostLength` steps. */
   timed(episodes: number, ms: number, mostLength: number = CUT.least): void {
     this.#timedLength = mostLength
