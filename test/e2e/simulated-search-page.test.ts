@@ -18,6 +18,6 @@ test('the page of a simulated search shows the members of all peers', () => {
   const { results, groups } = JSON.parse(/id="data">(.*?)<\/script>/.exec(page)![1]!) as ReportData
   assert.deepEqual(results[0]!.lines.map(({ label }) => label).sort(), ['node-0/0', 'node-0/1', 'node-1/0', 'node-1/1'])
   assert.ok(groups[0]!.charts.some(({ title }) => title === 'learningRate'))
-  assert.match(page, /<h2>Members<\/h2>/)
+  assert.match(page, /<h2>Candidates<\/h2>/)
   assert.doesNotMatch(printed + page, /onsensus distance|^distance/m)
 })
