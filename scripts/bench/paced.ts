@@ -14,8 +14,8 @@ export const study: Study<WallTimeRun & { readonly pace?: number; readonly link?
   setup: { algo: 'ppo', env: 'gym:Reacher-v5', steps: 60_000, evalEvery: 2_000, episodes: 16, threshold: -8, flags: { preset: 'modern' } },
   sides: {
     one: { peers: 1 },
-    four: { peers: 4, pace: 400 },
-    eight: { peers: 8, pace: 120 },
+    four: { peers: 4, pace: 280 },
+    eight: { peers: 8, pace: 65 },
     internet4: { peers: 4, pace: 200, link: { delayMs: 40, megabits: 20 }, flags: LISTEN },
     'slow-group': SLOW,
     'slow-rollouts': { ...SLOW, flags: { 'share-experience': 'all' } },
