@@ -8,7 +8,7 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFi
 import { createRequire } from 'node:module'
 import { dirname, join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
+import { type BuildOptions, build, type Metafile, type Plugin, transform } from 'esbuild'
 import { PLOTS_FILES, plotsFile } from '../src/observe/plots-file.ts'
 import { fewerChunks } from './build-chunks.ts'
 
@@ -67,7 +67,10 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<v
     chunkNames: 'shared/[hash]',
   }
   const { inputs } = (await bundled({ ...options, plugins: [tfjsApart] })).metafile
-  const { outputFiles, metafile } = await bundled({ ...options, plugins: [tfjsApart, fewerChunks(inputs, Object.values(entryPoints))] })
+  const { outputFiles, metafile } = await bundled({
+    ...options,
+    plugins: [tfjsApart, withoutComments, fewerChunks(inputs, Object.values(entryPoints))],
+  })
   const [locator = ''] =
     Object.entries(metafile.outputs).find(([, { inputs }]) => Object.keys(inputs).some((path) => path.endsWith(LOCATOR))) ?? []
   if (!/shared\/[^/]+$/.test(locator)) throw new Error(`${LOCATOR} must be bundled into shared/, not into "${locator}".`)
@@ -119,6 +122,20 @@ const tfjsApart: Plugin = {
   name: 'TensorFlow.js apart',
   setup({ onResolve }) {
     onResolve({ filter: /^@tensorflow\/tfjs(-backend-wasm)?$/ }, () => ({ path: `${LIB}/${TFJS_FOLDER}/tfjs.cjs`, external: true }))
+  },
+}
+
+/** esbuild keeps the comments of class members and properties unless it minifies whitespace. The bundle is printed with lines again. */
+const withoutComments: Plugin = {
+  name: 'without comments',
+  setup({ onLoad }) {
+    onLoad({ filter: /\.ts$/, namespace: 'file' }, async ({ path }) => {
+      const text = readFileSync(path, 'utf8')
+      // This annotation is a comment that lets bundlers drop unused code.
+      if (text.includes('@__PURE__')) return undefined
+      const tsconfigRaw = { compilerOptions: { verbatimModuleSyntax: true } }
+      return { contents: (await transform(text, { loader: 'ts', minifyWhitespace: true, tsconfigRaw })).code }
+    })
   },
 }
 
