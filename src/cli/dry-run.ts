@@ -29,9 +29,14 @@ export function dryRun(settings: PeerSettings, sources: Sources, json: boolean):
   const printed = { ...which, settings: local, derived: derivedOf(settings, sources) }
   if (json) return `${JSON.stringify({ choice, cooperation, ...printed })}\n`
   // Printed as a YAML comment, because editing it would have no effect.
-  const comment = cooperation ? `# cooperation: ${cooperation.way} (${cooperation.reason})\n# ${cooperation.text}\n` : ''
+  const comment = cooperation ? `# cooperation: ${wayShown(cooperation.way)} (${cooperation.reason})\n# ${cooperation.text}\n` : ''
   const chosen = choice ? `# algorithm: ${choice.algorithm}\n# ${choice.settings}\n` : ''
   return stringify(printed, { aliasDuplicateObjects: false }) + chosen + comment
+}
+
+/** The JSON output keeps the released name `rounds` for a run whose peers form a group, although most groups average gradients. */
+function wayShown(way: string): string {
+  return way === 'rounds' ? 'group' : way
 }
 
 function planned(run: ProposedRun, settings: PeerSettings) {
