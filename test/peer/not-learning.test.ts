@@ -92,3 +92,9 @@ test('the command replaces a value that was typed under another name, and keeps 
     '`grapevine start --env CartPole-v1 --algo a2c --set gamma=0.9 --set learningRate=0.0003 --set entropyCoefficient=0.02 --data-dir run-2`',
   )
 })
+
+test('a peer that joined names only the values to change, because it does not know the command that created the run', () => {
+  const settings = resolveSettings({ command: 'join', addresses: ['127.0.0.1:4001'], flags: {}, typed: {}, file: null, randomSeed: 1 })
+  const manifest = { environment: { id: 'CartPole-v1', options: {} }, algorithm: { id: 'ppo' } } as never
+  assert.equal(startOverWith(settings, manifest, 'run', { learningRate: 0.0003 }), 'create the run again with `--set learningRate=0.0003`.')
+})

@@ -100,6 +100,8 @@ export function startOverWith(settings: CommandSettings, manifest: Task, folder:
   const written = (name: string) => (caller() === 'train' ? (rules[name]?.sb3 ?? name) : name)
   const set = Object.entries(values).map(([name, value]) => `${written(name)}=${value}`)
   if (caller() === 'train') return `call train with \`${flagsText({ set })}\`, and a new ${flag('data-dir')} if you gave one.`
+  // The settings of a peer that joined, such as one launched on a host, are not those of the command that created the run.
+  if ('join' in settings.run) return `create the run again with \`${flagWords({ set }).join(' ')}\`.`
   const nameIn = (text: string) => hyperparameterMeant(text.split('=')[0]!) ?? text.split('=')[0]
   const kept = withSets(settings, []).filter((given) => !set.some((own) => nameIn(own) === nameIn(given)))
   const typed = { ...settings.typed, set: [...kept, ...set] }
