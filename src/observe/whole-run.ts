@@ -43,6 +43,11 @@ export function ofWholeRun(status: PeerStatus, contributions: readonly Contribut
   return { ...status, contributions, swarm: { stepsPerSecond: status.swarm?.stepsPerSecond ?? null, steps } }
 }
 
+/** Whether a peer launched with `--hosts` has made so many more steps than its launcher that its results are shown as those of the run. */
+export function isFarAhead(hostSteps: number, launcherSteps: number): boolean {
+  return hostSteps > 2 * launcherSteps
+}
+
 /**
  * The summary of a `--hosts` run in which only the hosts train. It is the summary of the peer with the most steps, but with the whole run's
  * `steps`. It says why the run ended only if `isOver`. `taking` tells the user how to get the best policy. Undefined if no peer has a

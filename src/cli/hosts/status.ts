@@ -9,7 +9,7 @@ import type { PeerStatus } from '../../observe/events.ts'
 import { count, harmless, plural } from '../../observe/format.ts'
 import { hostStatusText, missingOf, troubleLines } from '../../observe/terminal/host-status.ts'
 import { statusText, summaryRows } from '../../observe/terminal/status-text.ts'
-import { summaryOfHosts } from '../../observe/whole-run.ts'
+import { isFarAhead, summaryOfHosts } from '../../observe/whole-run.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { type HostStatus, hasEnded } from '../../ports/hosts.ts'
@@ -92,7 +92,7 @@ function factsOf(own: ListedRun | undefined, ofLauncher: RunSummary | undefined,
   const { run, name, environment, algorithm, steps = 0 } = own ?? {}
   const [peers, state] = [hosts.flatMap((host) => host.peers), stateOf(hosts)]
   const swarm = { steps: peers.reduce((sum, peer) => sum + peer.steps, steps) }
-  const speaksForRun = ofLauncher?.reason && state === 'stopped' && peers.every((peer) => peer.steps <= 2 * steps)
+  const speaksForRun = ofLauncher?.reason && state === 'stopped' && !peers.some((peer) => isFarAhead(peer.steps, steps))
   const summary = summaryOfHosts(speaksForRun ? [{ steps, summary: ofLauncher }] : peers, swarm.steps, state === 'stopped', taking)
   return { run, name, environment, algorithm, launcher: false, state, swarm, ...(summary && { summary }) }
 }

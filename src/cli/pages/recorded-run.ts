@@ -5,7 +5,7 @@
 import { addCurves, loadHostRecords, type PeerRecord } from '../../daemon/host-records.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import { RunRecord } from '../../observe/reports/run-record.ts'
-import { contributionsOf, ofWholeRun, summaryOfHosts } from '../../observe/whole-run.ts'
+import { contributionsOf, isFarAhead, ofWholeRun, summaryOfHosts } from '../../observe/whole-run.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { Contribution } from '../../ports/summary.ts'
 import { listCheckpoints } from '../../store/checkpoints.ts'
@@ -29,7 +29,7 @@ export async function recordedRun(storage: Storage): Promise<{ readonly run: str
 export function withHostCurves(own: RunRecord | null, hosts: readonly PeerRecord[]): { record: RunRecord | null; host: PeerRecord | null } {
   const stepsOf = (record: RunRecord | null) => record?.curves.points.at(-1)?.steps ?? 0
   const [host, ...others] = hosts.toSorted((a, b) => stepsOf(b.record) - stepsOf(a.record))
-  if (host === undefined || 2 * stepsOf(own) >= stepsOf(host.record)) {
+  if (host === undefined || !isFarAhead(stepsOf(host.record), stepsOf(own))) {
     if (own !== null) addCurves({ record: own, clockAheadSeconds: 0 }, hosts)
     return { record: own, host: null }
   }
@@ -69,7 +69,7 @@ export async function statusOfRun(
   const whole = ofWholeRun(status, contributions)
   const isOver = contributions.every(({ state }) => state === 'finished' || state === 'failed')
   const ofHosts = summaryOfHosts(launched, whole.swarm!.steps, isOver, await exportAdvice(storage, run, folder))
-  const isBehind = launched.some(({ steps = 0 }) => steps > 2 * recorded.steps)
+  const isBehind = launched.some(({ steps = 0 }) => isFarAhead(steps, recorded.steps))
   return ofHosts !== undefined && (isBehind || !recorded.summary) ? { ...whole, summary: ofHosts } : whole
 }
 
