@@ -75,6 +75,8 @@ test('pip install brings the daemon and Node with it', { skip: withoutNumpy() },
   const grapevine = (...args: readonly string[]) => run(python, ['-m', 'grapevine', ...args], { cwd: folder, env })
   const { stdout } = await grapevine('--version')
   assert.match(stdout, /^\d+\.\d+\.\d+\n$/)
+  const namingItself = { env: { ...env, GRAPEVINE: `"${python}" -m grapevine` }, timeout: 60_000 }
+  assert.equal((await run(python, ['-m', 'grapevine', '--version'], namingItself)).stdout, stdout)
   const trained = await grapevine('start', '--until', 'steps=500', '--no-http')
   assert.match(trained.stdout, /python -m grapevine join /)
   const averaged = await run(python, ['-W', 'ignore', '-c', AVERAGE], { cwd: folder, env })

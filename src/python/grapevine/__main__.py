@@ -9,6 +9,8 @@ from ._daemon import command, environment
 
 def main() -> None:
     line = [*command(), *sys.argv[1:]]
+    # The variable may name this very command, which would then start itself without end.
+    os.environ.pop("GRAPEVINE", None)
     if os.name != "nt":
         os.execve(line[0], line, environment())
     # Windows cannot put another program in a process's place; Ctrl-C reaches both.
