@@ -163,10 +163,10 @@ export class Evaluations {
     const turn = this.#made++
     // The very first timing includes the evaluator's start-up. That does no harm: a first result is the best so far, so it is confirmed by
     // a second evaluation, whose timing replaces it.
-    const play = async (stream: string) => {
+    const play = async (stream: string, planned = plan) => {
       const beganAtMs = budget?.elapsedMs ?? 0
-      const played = await evaluator.evaluate(replica, seededRandom(seed, stream, turn).uint32(), plan)
-      budget?.timed(plan?.episodes ?? 2 * played.episodes, budget.elapsedMs - beganAtMs, plan?.mostLength)
+      const played = await evaluator.evaluate(replica, seededRandom(seed, stream, turn).uint32(), planned)
+      budget?.timed(planned?.episodes ?? 2 * played.episodes, budget.elapsedMs - beganAtMs, planned?.mostLength)
       return played
     }
     const returns = await play('evaluation')
@@ -176,7 +176,11 @@ export class Evaluations {
       if (!this.#warned.has(warning.code)) emit({ event: 'warning', ...warning })
       this.#warned.add(warning.code)
     }
-    const again = returns.deterministic >= this.#best ? await play('once more') : null
+    let again = returns.deterministic >= this.#best ? await play('once more') : null
+    // A short run has only its final evaluation, which was planned before any episode was timed. Its few episodes would score the policy
+    // by luck, so the confirmation is repeated on more of them if they fit.
+    const larger = turn === 0 && this.#concluding && plan ? budget!.plan(budget!.finalMs / 4, budget!.finalMs / 4) : null
+    if (again !== null && larger !== null && larger.episodes >= 2 * plan!.episodes) again = await play('more episodes', larger)
     const best = again !== null && again.deterministic >= this.#best ? again : null
     if (best !== null) this.#best = best.deterministic
     const sample = sampleOf([returns, again].flatMap((each) => each?.returns ?? []))

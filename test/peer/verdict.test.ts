@@ -125,6 +125,10 @@ test('default evaluations take at most 5 % of a run, and a short run still gets 
   assert.deepEqual([evaluations.learned, short.evaluations.learned, short.evaluations.history.length], [true, true, 1])
 })
 
+test('the only evaluation of a short run is confirmed on as many episodes as fit into a quarter of the final time', async () => {
+  assert.equal((await scheduled(3)).evaluations.history[0]!.count, 20 + 50)
+})
+
 test('with the allowance of a plateau, a short run has enough evaluations to see one', async () => {
   const [usual, plateau] = [await scheduled(12), await scheduled(12, undefined, ALLOWANCES.plateau)]
   assert.deepEqual([isPlateau(usual.evaluations.history, 0), isPlateau(plateau.evaluations.history, 0)], [false, true])
