@@ -1,6 +1,7 @@
 /** Metrics from `info`: what counts of one, the window of training, evaluations, and the goal of `--until success`. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { watchUntil } from '../../src/daemon/process/reasons-to-leave.ts'
 import { successWatch } from '../../src/daemon/process/success-goal.ts'
 import { createEngine } from '../../src/engines/create.ts'
 import { readInfo } from '../../src/envs/infos/read.ts'
@@ -133,4 +134,22 @@ test('until success waits for a whole window, and counts episodes without the ke
   assert.deepEqual(watched(times(120, { success: 1 })), ['100 success'])
   assert.deepEqual(watched(times(120, { won: 1 })), ['1 no_success', '100 failed no_success'])
   assert.deepEqual(watched(times(120, won), recorded(times(500, {}))), ['501 success_unreported', '590 success'])
+})
+
+test('until success records the rate that met the goal, although the last iteration lowers it', async () => {
+  const episodes = new Episodes(0, null)
+  const listeners: ((progress: object) => void)[] = []
+  const seen: unknown[] = []
+  const learner = {
+    progress: () => ({ episodes: episodes.finished, ...episodes.infos }),
+    onProgress: (listener: (progress: object) => void) => listeners.push(listener),
+    hold: async () => recorded(Array(20).fill({ is_success: false }), episodes),
+  }
+  const peer = { run: { learner }, evaluations: { conclude() {} }, tellStats: () => seen.push(episodes.infos.successRate) }
+  const stop = (reason: string) => seen.push(reason, episodes.infos.successRate)
+  watchUntil({ kind: 'success', rate: 0.9 }, null as never, peer as never, null as never, { stop } as never)
+  recorded(Array(100).fill({ is_success: true }), episodes)
+  listeners[0]!(learner.progress())
+  await new Promise(setImmediate)
+  assert.deepEqual(seen, [1, 'success', 0.8])
 })

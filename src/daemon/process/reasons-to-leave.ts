@@ -70,7 +70,14 @@ export function watchUntil(
     until
   const ends: (() => void)[] = []
   if (until.kind === 'solved') ends.push(learner.onProgress((progress) => progress.solved !== null && stop('solved')))
-  if (until.kind === 'success') ends.push(learner.onProgress(successWatch(until.rate, learner.progress(), { stop, ...others })))
+  if (until.kind === 'success') {
+    const stopAtGoal = (reason: string) => {
+      // Record the rate that met the goal. The learner still finishes its iteration, whose episodes can lower the rate again.
+      peer.tellStats()
+      void stop(reason)
+    }
+    ends.push(learner.onProgress(successWatch(until.rate, learner.progress(), { stop: stopAtGoal, ...others })))
+  }
   // This rejects if the peer stops for another reason.
   if ('plateau' in until)
     peer.plateau().then(
