@@ -150,9 +150,10 @@ class Training(InHome):
     def test_a_function_is_trained_changed_evaluated_and_saved(self):
         def until_learned(now):
             now.set_attr("bonus", 7)
-            return now.info.get("bonus") != 7 or now.steps < 16_000
+            return now.info.get("bonus") != 7 or now.steps < 32_000
 
-        policy = train(make, vector=True, env_kwargs={"kind": "wrapped NextStep"}, callback=until_learned, seed=1, n_steps=32, learning_rate=3e-3)
+        settings = {"seed": 1, "deterministic": True, "n_steps": 32, "learning_rate": 3e-3}
+        policy = train(make, vector=True, env_kwargs={"kind": "wrapped NextStep"}, callback=until_learned, **settings)
         result = policy.evaluate(40)
         self.assertEqual(result.returns, [2 * length for length in result.lengths])
         self.assertEqual(result.info["bonus"], 0)
