@@ -92,3 +92,15 @@ test('a solved run that is continued with a higher threshold is judged again', (
   higher.recordFinished(500, 1)
   assert.equal(higher.solved?.returnMean, 401.1)
 })
+
+test('a restarted window keeps out the episode whose reset ends the rollout that was collected ahead', () => {
+  const episodes = new Episodes(2, null)
+  const playFourSteps = (reward: number) => {
+    for (let step = 1; step <= 4; step++)
+      episodes.record(Float32Array.of(reward, reward), new Uint8Array(2).fill(Number(step === 4)), new Uint8Array(2))
+    return episodes.returnMean
+  }
+  playFourSteps(1)
+  episodes.restart(4)
+  assert.deepEqual([1, 1, 0].map(playFourSteps), [null, null, 0])
+})

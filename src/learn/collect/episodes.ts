@@ -34,7 +34,7 @@ export class Episodes {
   /** The number of episodes that have entered the window so far. */
   #recorded = 0
   #lowest = Number.POSITIVE_INFINITY
-  /** Episodes that began before this count of `steps` do not enter the window. */
+  /** Episodes that began at or before this count of `steps` do not enter the window. */
   #freshFrom = Number.NEGATIVE_INFINITY
 
   /**
@@ -119,7 +119,7 @@ export class Episodes {
     this.#lastInfos = null
   }
 
-  /** Empties the window, and keeps out the episodes that begin before each environment has made `length` more steps. */
+  /** Empties the window, and keeps out the episodes whose reset comes with or before each environment's next `length` steps. */
   restart(length: number): void {
     this.clear()
     this.#freshFrom = this.steps + length * this.#running.returns.length
@@ -168,7 +168,7 @@ export class Episodes {
   /** Adds a finished episode to the window. Also used for episodes that were played elsewhere. */
   recordFinished(episodeReturn: number, length: number, info?: EpisodeInfo): void {
     this.#count(episodeReturn, length)
-    if (this.steps - length * this.#running.returns.length < this.#freshFrom) return
+    if (this.steps - length * this.#running.returns.length <= this.#freshFrom) return
     const slot = this.#recorded++ % EPISODE_WINDOW
     this.#lastReturns[slot] = episodeReturn
     this.#lowest = Math.min(this.#lowest, episodeReturn)
