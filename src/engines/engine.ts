@@ -127,11 +127,6 @@ export interface EngineNetwork extends Passes {
   write(arena: Arena, canonical: Float32Array): void
   /** arena += canonical */
   add(arena: Arena, canonical: Float32Array): void
-  /**
-   * Makes forward and backward passes call `work` after each layer of each chunk of rows, so that this thread can do short tasks during a
-   * long pass. Null ends that. `work` must run no pass of this network. Absent if the engine cannot pause within a pass.
-   */
-  interleave?(work: (() => void) | null): void
   /** The Polyak update of a target network: target += share * (parameters - target). */
   follow(target: Arena, parameters: Arena, share: number): void
   createOptimiser(spec: OptimiserSpec): OptimiserState

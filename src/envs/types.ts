@@ -208,8 +208,7 @@ export interface TeamRows extends TeamStep {
 
 /**
  * Steps the workers of a vector environment independently, so that one slow step or reset does not delay the others. A lane is the adjacent
- * rows of one worker, or half of them. Reset the whole vector first. While a lane is stepping, only these methods, `hasAnswer` and `close`
- * may be called.
+ * rows of one worker. Reset the whole vector first. While a lane is stepping, only these methods, `hasAnswer` and `close` may be called.
  */
 export interface Lanes {
   /** The number of rows in each lane, in order. An environment's agents are never split between lanes. */

@@ -101,14 +101,3 @@ function pass(network: WasmNetwork, from: number, to: number) {
   network.read(gradient, canonical)
   return { outputs, gradient: canonical }
 }
-
-test('work that is interleaved with a pass changes no bit', () => {
-  for (const threads of [1, 2]) {
-    const network = engines.get(threads)!.build(conv, 1_300)
-    const expected = [300, 1_300].map((batch) => pass(network, 0, batch))
-    let calls = 0
-    network.interleave!(() => calls++)
-    assert.deepEqual([pass(network, 0, 300), pass(network, 0, 1_300)], expected)
-    assert.ok(calls > 30)
-  }
-})

@@ -33,7 +33,7 @@ def described(task, **arguments):
 
 
 def opened(task, count=3, limit=None, **arguments):
-    request = {"arguments": arguments, "count": count, "indexed": [{}] * count, "first": 0, "maxEpisodeSteps": limit, "autoreset": True}
+    request = {"arguments": arguments, "count": count, "indexed": [{}] * count, "maxEpisodeSteps": limit, "autoreset": True}
     mask = described(task, **arguments)["mask"] if task.is_vector else arguments.get("masks")
     rows = bridge("vectors.rows" if task.is_vector else "rows").Rows(task, {**request, "mask": mask, "faults": FAULTS}, 0)
     rows.reset(b"\1" * count, list(range(count)), None)

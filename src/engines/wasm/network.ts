@@ -8,7 +8,6 @@ import { requireLength } from '../../util/shapes.ts'
 import type { Arena, EngineNetwork, Memory, NetworkOutput, OptimiserSpec, OptimiserState } from '../engine.ts'
 import { layout } from '../layout/layout.ts'
 import { type Direction, repack } from './canonical.ts'
-import { Interleaving } from './interleaving.ts'
 import type { Helpers } from './kernels/helper.ts'
 import type { Kernels } from './kernels/load.ts'
 import type { Heap } from './kernels/memory.ts'
@@ -42,7 +41,6 @@ export class KernelNetwork implements WasmNetwork {
   readonly outputs: readonly NetworkOutput[]
   readonly critics: KernelPasses | null
   readonly #kernels: Kernels['exports']
-  readonly #interleaving: Interleaving
   readonly #heap: Heap
   readonly #packing = new Packing()
   readonly #acting: KernelPasses | RecurrentPasses
@@ -64,9 +62,7 @@ export class KernelNetwork implements WasmNetwork {
     this.#kernels = kernels.exports
     this.#heap = heap
     this.#coefficients = heap.floats(this.#allocate(COEFFICIENTS * 4), COEFFICIENTS)
-    this.#interleaving = new Interleaving(kernels.exports)
     const options = {
-      run: this.#interleaving.run,
       ...{ maxBatch, kernels: kernels.exports, heap, packing: this.#packing, coefficients: this.#coefficients },
       allocate: (bytes: number) => this.#allocate(bytes),
       helpers: partsOf(maxBatch) > 1 && helpers !== null ? helpers() : null,
@@ -121,10 +117,6 @@ export class KernelNetwork implements WasmNetwork {
 
   backward(parameters: Arena, observations: Float32Array, batch: number, gradient: Arena): void {
     this.#acting.backward(parameters, observations, batch, gradient)
-  }
-
-  interleave(work: (() => void) | null): void {
-    this.#interleaving.work = work
   }
 
   follow(target: Arena, parameters: Arena, share: number): void {

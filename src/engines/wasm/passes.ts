@@ -49,8 +49,6 @@ interface Output {
 export interface PassOptions {
   readonly maxBatch: number
   readonly kernels: KernelExports
-  /** Like `kernels.run`, but lets the calling thread do other short work between the steps (interleaving.ts). */
-  readonly run: KernelExports['run']
   readonly heap: Heap
   readonly allocate: Allocate
   /** The threads that share large batches, or null for a single thread. */
@@ -211,7 +209,7 @@ export class KernelPasses implements Critics {
     const observations = this.#observations
     kernels.run(once.address, once.count, 0, chunk, parameters, observations, gradient, 0, batch)
     if (helperStride === null || partsOf(batch) === 1) {
-      this.#options.run(perChunk.address, 0, perChunk.count, chunk, parameters, observations, gradient, 0, batch)
+      kernels.run(perChunk.address, 0, perChunk.count, chunk, parameters, observations, gradient, 0, batch)
     } else if (helpers === null) this.#runAlone(pass, parameters, gradient, batch)
     else this.#runHelped(helpers, pass, parameters, gradient, batch)
   }
@@ -221,7 +219,7 @@ export class KernelPasses implements Critics {
     for (let part = 0; part < partsOf(batch); part++) {
       const into = gradient === 0 || part === 0 ? gradient : this.#partials
       const [begin, end] = [firstRowOf(part, batch, chunk), firstRowOf(part + 1, batch, chunk)]
-      this.#options.run(perChunk.address, 0, perChunk.count, chunk, parameters, this.#observations, into, begin, end)
+      this.#options.kernels.run(perChunk.address, 0, perChunk.count, chunk, parameters, this.#observations, into, begin, end)
       if (into !== gradient) this.#add(gradient, into)
     }
   }
@@ -231,10 +229,7 @@ export class KernelPasses implements Critics {
       if (!shares) return this.#runAlone(pass, parameters, gradient, batch)
       const { address, count } = pass.perChunk
       const [partials, stride] = [this.#partials, this.#partialStride]
-      helpers.share(
-        [address, pass.helperStride!, count, this.#chunk, parameters, this.#observations, gradient, partials, stride, batch],
-        this.#options.run,
-      )
+      helpers.share([address, pass.helperStride!, count, this.#chunk, parameters, this.#observations, gradient, partials, stride, batch])
       if (gradient !== 0) for (let part = 1; part < partsOf(batch); part++) this.#add(gradient, partials + (part - 1) * stride)
     })
   }

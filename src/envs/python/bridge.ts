@@ -4,7 +4,7 @@
  * sends only finite values. If the thread is silent for longer than all of its own deadlines, a request throws `bridge_lost`. The processes
  * and the thread end at `close`, or at the latest when the caller's thread exits.
  *
- * A row is one environment (or one agent). A lane is the adjacent rows that one request steps: all or half of a worker's.
+ * A row is one environment (or one agent). A lane is the adjacent rows of one worker.
  */
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
@@ -121,15 +121,9 @@ export class Bridge implements Transport {
   begin(lane: number, actions: Int32Array | Float32Array): void {
     if (!this.#wasReset) throw episodeOver(true)
     if (this.#over !== null) throw this.#over
-    const { lanes } = this.#plan
-    const { first, layout, words, worker, half } = lanes[lane]!
+    const { first, layout } = this.#plan.lanes[lane]!
     for (let row = first; row < first + layout.count; row++) this.infos[row] = this.goalInfos[row] = undefined
-    // Two threads must not write to one pipe at once, so a direct step waits while the bridge thread serves the worker's other lane.
-    const other = lane + 1 - 2 * half
-    const isAlone = lanes[other]?.worker !== worker || this.#isServed(other)
-    const isReady = isAlone || Atomics.load(words, READY) === 1
-    if (isReady && !isAlone) this.finish([other])
-    if (isReady && this.#direct.begin(lane, actions)) return
+    if (this.#direct.begin(lane, actions)) return
     this.#actions.set(actions, (first * actions.length) / layout.count)
     this.#send({ lane, request: 'step' })
   }
@@ -148,7 +142,7 @@ export class Bridge implements Transport {
 
   isDone(lane: number): boolean {
     const { words } = this.#plan.lanes[lane]!
-    if (words[SENT] === 0) return this.#isServed(lane)
+    if (words[SENT] === 0) return Atomics.load(words, ANSWERED) === this.#requests[lane]
     // The worker failed during a direct step. The bridge thread replaces the worker, and truncates the episodes.
     if (Atomics.load(words, READY) === 0) this.#send({ lane, request: 'step' })
     return false
@@ -187,11 +181,6 @@ export class Bridge implements Transport {
   close(): void {
     this.#end()
     this.#over ??= closedError(this.#plan.id)
-  }
-
-  /** Whether the bridge thread has answered all requests of the lane. */
-  #isServed(lane: number): boolean {
-    return Atomics.load(this.#plan.lanes[lane]!.words, ANSWERED) === this.#requests[lane]
   }
 
   #note(lane: number, notice: RowNotice): void {

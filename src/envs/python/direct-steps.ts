@@ -1,11 +1,11 @@
 /**
  * The short path of a step: the caller writes the actions to a Python worker and reads the answer itself (answer-file.ts). The bridge
  * thread, which owns the worker processes, only watches the deadline, and clears the shared flag READY if a worker fails. A lane is the
- * group of environments that one request steps: all or half of a worker's.
+ * group of environments that one worker steps.
  */
 import { readSync, writeSync } from 'node:fs'
 import { RECEIPT_WORDS } from './answer-file.ts'
-import { HEADER_BYTES, isRowsLength, KIND, newFrame, readJson, setHalf, setSequence } from './frames.ts'
+import { HEADER_BYTES, isRowsLength, KIND, newFrame, readJson, setSequence } from './frames.ts'
 import { LaneSlots } from './lane-slots.ts'
 import { TEXT_BYTES_MAX } from './limits.ts'
 import { ANSWER_FILE, type BridgePlan, LISTENING, PIPE, PULSE, READY, RECEIPTS, type RowNotice, SENT, WRITING } from './plan.ts'
@@ -38,7 +38,7 @@ export class DirectSteps {
     this.#plan = plan
     this.#owner = owner
     this.#lanes = plan.lanes.map((lane) => {
-      const frame = setHalf(newFrame(KIND.directStep, lane.layout.count * plan.actionBytesPerRow), lane.half)
+      const frame = newFrame(KIND.directStep, lane.layout.count * plan.actionBytesPerRow)
       return { slots: new LaneSlots(plan, lane), frame, actions: new Actions(frame.buffer as ArrayBuffer, HEADER_BYTES) }
     })
     this.#receipts = new Int32Array(RECEIPT_WORDS * (plan.lanes.length + 1))

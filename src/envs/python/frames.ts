@@ -99,15 +99,6 @@ export function setSequence(frame: Uint8Array, sequence: number): void {
   for (let byte = 0; byte < 4; byte++) frame[8 + byte] = sequence >>> (8 * byte)
 }
 
-/**
- * Addresses a request to one half (0 or 1) of a worker's environments, for a worker that steps its halves separately. `half` is stored in
- * the second byte of the frame's kind. Returns `frame`.
- */
-export function setHalf(frame: Uint8Array, half: number): Uint8Array {
-  frame[5] = half
-  return frame
-}
-
 /** Returns undefined for invalid JSON. */
 export function readJson(bytes: Uint8Array): unknown {
   try {

@@ -2,7 +2,7 @@
  * What a `Bridge` shares with the thread that owns its Python processes: control words (shared 32-bit integers), memory for actions and
  * answers, and a port for rare messages. The caller, which is the thread that steps the environment, sleeps on the word PULSE.
  *
- * A lane is the rows that one request steps. It takes one request at a time, except that `close` may interrupt another. A direct step is
+ * A lane is the rows that one worker steps. It takes one request at a time, except that `close` may interrupt another. A direct step is
  * one that the caller writes to a Python process itself (direct-steps.ts). The process then writes its result to a shared answer file, and
  * announces it with a receipt on a pipe.
  */
@@ -101,12 +101,8 @@ export interface Move {
 /** An opponent's action as a flat row, or the reason why there is none ("raised ..."). */
 export type Moved = { readonly action: readonly number[] } | { readonly reason: string }
 
-/** A lane: the rows that one request steps, which are all or half of a worker's. An environment's agents are never split between lanes. */
+/** A lane: the rows of one worker. An environment's agents are never split between lanes. */
 export interface LanePlan {
-  /** The number of the lane's process. */
-  readonly worker: number
-  /** The lane's number within its process: 0 or 1. */
-  readonly half: number
   /** The byte offset of the lane's rows in the answer file. */
   readonly answerAt: number
   /** The byte offset of the lane's notices in the answer file. It lies beyond `answerBytes`, where the file is sparse. */
@@ -162,22 +158,16 @@ export function planBridge(
   const count = worlds * agents
   const processes = Math.min(options.processes, worlds)
   let at = padded(count * actionBytesPerRow)
-  const parts = divided(worlds, processes).flatMap((own, worker) =>
-    divided(own, options.halves ? Math.min(2, own) : 1).map((size, half) => ({
-      worker,
-      half,
-      layout: rowsLayout(agents * size, description),
-    })),
-  )
-  let [first, answerAt] = [0, padded(Int32Array.BYTES_PER_ELEMENT * parts.length)]
-  const answerBytes = parts.reduce((sum, { layout }) => sum + padded(layout.maxBytes), answerAt)
-  const lanes = parts.map((part, index): LanePlan => {
-    const bytes = padded(part.layout.maxBytes)
+  const layouts = divided(worlds, processes).map((size) => rowsLayout(agents * size, description))
+  let [first, answerAt] = [0, padded(Int32Array.BYTES_PER_ELEMENT * layouts.length)]
+  const answerBytes = layouts.reduce((sum, layout) => sum + padded(layout.maxBytes), answerAt)
+  const lanes = layouts.map((layout, index): LanePlan => {
+    const bytes = padded(layout.maxBytes)
     const places = { first, answerAt, noticesAt: answerBytes + index * TEXT_BYTES_MAX, slots: [at, at + bytes] as const }
-    first += part.layout.count
+    first += layout.count
     answerAt += bytes
     at += 2 * bytes
-    return { ...part, ...places, words: sharedWords(LANE_WORDS) }
+    return { layout, ...places, words: sharedWords(LANE_WORDS) }
   })
   if (at > SHARED_BYTES_MAX)
     throw new GrapevineError(

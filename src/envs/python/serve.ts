@@ -1,8 +1,7 @@
 /**
  * The thread that owns the Python worker processes of a vector environment. It passes requests to each worker's supervisor, one at a time
- * (`close` at any time), and wakes the calling thread when they are done. A request concerns one lane: all or half of a worker's
- * environments. The caller writes most steps to the workers itself (direct-steps.ts); a timer here only watches the deadline of those
- * direct steps.
+ * (`close` at any time), and wakes the calling thread when they are done. A request concerns one lane: the environments of one worker. The
+ * caller writes most steps to the workers itself (direct-steps.ts); a timer here only watches the deadline of those direct steps.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { AnswerFile } from './answer-file.ts'
@@ -18,13 +17,13 @@ import {
   READY,
   SENT,
 } from './plan.ts'
-import { type Lane, Supervisor } from './supervisor.ts'
+import { Supervisor } from './supervisor.ts'
 
 /** Serves until every lane is closed, after which nothing keeps the thread alive. */
 export function serveBridge(data: BridgeThreadData): void {
   const { plan, port } = data
   const answerFile = AnswerFile.open(plan)
-  const servers = Array.from({ length: plan.lanes.at(-1)!.worker + 1 }, (_, worker) => new Server(data, worker, answerFile))
+  const servers = plan.lanes.map((_, lane) => new Server(data, lane, answerFile))
   const watch = () => {
     for (const server of servers) server.watch()
     answerFile?.wake()
@@ -32,37 +31,37 @@ export function serveBridge(data: BridgeThreadData): void {
   setInterval(watch, Math.min(LEAVE_WATCH_MS, STEP_WATCH_MS, plan.options.stepTimeoutMs / 4)).unref()
   let open = plan.lanes.length
   port.on('message', async ({ lane, request }: BridgeMessage) => {
-    const { worker, half } = plan.lanes[lane]!
-    await servers[worker]!.answer(half, request)
+    await servers[lane]!.answer(request)
     if (request === 'close' && --open === 0) port.close()
   })
   // The caller waits for this first wake-up, which shows that the thread runs, before it sends a request.
   servers[0]!.pulse()
 }
 
-/** Serves the lanes of one worker process. */
+/** Serves one worker process. */
 class Server {
   readonly #data: BridgeThreadData
   readonly #answerFile: AnswerFile | null
   readonly #supervisor: Supervisor
-  #queue: Promise<void> = Promise.resolve()
-  /** The lane whose request is being answered. */
-  #serving = 0
+  readonly #lane: number
+  readonly #words: Int32Array
   /** When the worker was last seen idle, or making progress. */
   #aliveAtMs = 0
-  /** The sequence numbers of the direct steps that were unanswered at the last look. */
-  #unanswered = ''
+  /** The sequence number of the direct step that was unanswered at the last look, or 0. */
+  #unanswered = 0
   #closing = false
 
-  constructor(data: BridgeThreadData, worker: number, answerFile: AnswerFile | null) {
+  constructor(data: BridgeThreadData, lane: number, answerFile: AnswerFile | null) {
     this.#data = data
+    this.#lane = lane
+    this.#words = data.plan.lanes[lane]!.words
     this.#answerFile = answerFile
-    this.#supervisor = new Supervisor(data.plan, worker, data.indices, answerFile, {
+    this.#supervisor = new Supervisor(data.plan, lane, data.indices, answerFile, {
       lost: (message) => {
         this.#notify({ kind: 'lost', message })
         this.pulse()
       },
-      notice: (notice) => this.#notify({ kind: 'row', lane: this.#serving, notice }),
+      notice: (notice) => this.#notify({ kind: 'row', lane, notice }),
       changed: () => {
         this.#aliveAtMs = performance.now()
         this.pulse()
@@ -70,22 +69,13 @@ class Server {
     })
   }
 
-  answer(half: number, request: BridgeRequest): Promise<void> {
-    const answer = () => this.#answer(this.#supervisor.lanes[half]!, request)
-    this.#closing ||= request === 'close'
-    this.#queue = this.#closing ? answer() : this.#queue.then(answer)
-    return this.#queue
-  }
-
   /** Ends a child that does not answer a direct step in time. An answer counts even if the caller has not read it yet. */
   watch(): void {
-    const sequences = this.#supervisor.lanes.flatMap(({ words, index }) => {
-      const sent = Atomics.load(words, SENT)
-      return sent !== 0 && Atomics.load(words, READY) === 1 && this.#answerFile!.answered(index) !== sent ? [sent] : []
-    })
-    if (sequences.length === 0 || sequences.join() !== this.#unanswered) this.#aliveAtMs = performance.now()
+    const sent = Atomics.load(this.#words, SENT)
+    const isOpen = sent !== 0 && Atomics.load(this.#words, READY) === 1 && this.#answerFile!.answered(this.#lane) !== sent
+    if (!isOpen || sent !== this.#unanswered) this.#aliveAtMs = performance.now()
     else if (performance.now() - this.#aliveAtMs > this.#data.plan.options.stepTimeoutMs) this.#supervisor.late()
-    this.#unanswered = sequences.join()
+    this.#unanswered = isOpen ? sent : 0
   }
 
   /** Wakes the caller. */
@@ -95,17 +85,17 @@ class Server {
     this.#answerFile?.wake()
   }
 
-  async #answer(lane: Lane, request: BridgeRequest): Promise<void> {
-    this.#serving = lane.index
+  async answer(request: BridgeRequest): Promise<void> {
+    this.#closing ||= request === 'close'
     try {
-      const answer = await perform(this.#supervisor, lane, request)
+      const answer = await perform(this.#supervisor, request)
       if (answer !== null) this.#notify(answer)
     } catch (error) {
       // A request that `close` interrupted is not a failure.
       if (!this.#closing) this.#notify(failed(error))
     }
-    for (const each of this.#supervisor.lanes) this.#supervisor.offer(each)
-    Atomics.add(lane.words, ANSWERED, 1)
+    this.#supervisor.offer()
+    Atomics.add(this.#words, ANSWERED, 1)
     this.pulse()
   }
 
@@ -116,14 +106,14 @@ class Server {
 }
 
 /** Runs one request. Resolves with its result (a move, rewards, or the picture of a row in this lane), or with null if it has none. */
-async function perform(supervisor: Supervisor, lane: Lane, request: BridgeRequest): Promise<BridgeNotice | null> {
-  if (request === 'step') await supervisor.step(lane)
+async function perform(supervisor: Supervisor, request: BridgeRequest): Promise<BridgeNotice | null> {
+  if (request === 'step') await supervisor.step()
   else if (request === 'close') await supervisor.close()
-  else if ('invalid' in request) await supervisor.step(lane, request.invalid)
+  else if ('invalid' in request) await supervisor.step(request.invalid)
   else if ('move' in request) return { kind: 'moved', moved: await supervisor.move(request.move) }
   else if ('goals' in request) return { kind: 'rewards', payload: await supervisor.rewards(request.goals) }
-  else if ('render' in request) return supervisor.render(lane, request.render).then((drawn) => drawn && { kind: 'drawn', drawn })
-  else await supervisor.reset(lane, request.seed, request.flags, request.options)
+  else if ('render' in request) return supervisor.render(request.render).then((drawn) => drawn && { kind: 'drawn', drawn })
+  else await supervisor.reset(request.seed, request.flags, request.options)
   return null
 }
 

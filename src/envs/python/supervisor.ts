@@ -2,8 +2,7 @@
  * Keeps one Python worker process running. A process that fails is killed, reported and restarted, and that step truncates all its episodes
  * at their last observations. The new episodes get other seeds, so that the crash does not simply repeat. After more than FAILURES_MAX
  * failures without a recovery in between, the supervisor throws `environment_failed`. A "world" is one instance with all its agents, and a
- * "lane" is the worlds that one request steps: all or half of the worker's. A direct step is one that the calling thread wrote to the
- * process itself.
+ * "lane" is the worlds of one worker. A direct step is one that the calling thread wrote to the process itself.
  */
 import { resolve } from 'node:path'
 import { GrapevineError } from '../../util/errors.ts'
@@ -17,7 +16,7 @@ import {
 } from '../limits.ts'
 import type { AnswerFile } from './answer-file.ts'
 import { ChildFailure, PythonChild } from './child.ts'
-import { HEADER_BYTES, KIND, keepRow, newFrame, renderFrame, resetFrame, setHalf } from './frames.ts'
+import { HEADER_BYTES, KIND, keepRow, newFrame, renderFrame, resetFrame } from './frames.ts'
 import { LaneSlots } from './lane-slots.ts'
 import { type Started, startWorker } from './life/start.ts'
 import { FAILURES_MAX, RECOVERED_STEPS } from './limits.ts'
@@ -43,28 +42,18 @@ const SEED_STRIDE = 0x9e3779b1
 export interface SupervisorOwner {
   /** Reports a message before each restart of the child. */
   lost(message: string): void
-  /** A notice about the lane whose request is being answered. */
   notice(notice: RowNotice): void
   /** The child began another call of an instance, or stopped taking direct steps. */
   changed(): void
 }
 
-export interface Lane extends LanePlan {
-  /** The lane's number in the vector. */
-  readonly index: number
-  readonly answers: LaneSlots
-  /** The numbers of the lane's worlds in the vector. */
-  readonly worlds: readonly number[]
-  /** Whether the lane was ever reset. */
-  begun: boolean
-  /** Whether the lane has not been reset in the current process. */
-  fresh: boolean
-  /** Whether episodes were lost that no step has reported truncated yet. */
-  lost: boolean
-}
-
 export class Supervisor {
-  readonly lanes: readonly Lane[]
+  readonly #lane: LanePlan
+  /** The lane's number in the vector. */
+  readonly #index: number
+  readonly #answers: LaneSlots
+  /** The numbers of the lane's worlds in the vector. */
+  readonly #worlds: readonly number[]
   readonly #plan: BridgePlan
   readonly #owner: SupervisorOwner
   readonly #answerFile: AnswerFile | null
@@ -75,44 +64,50 @@ export class Supervisor {
   /** Whether the child has opened the shared file through which it answers direct steps. */
   #isDirect = false
   #starting: Promise<Started> | null = null
+  /** Whether the lane was ever reset. */
+  #begun = false
+  /** Whether the lane has not been reset in the current process. */
+  #fresh = true
+  /** Whether episodes were lost that no step has reported truncated yet. */
+  #lost = false
   #failures = 0
   #restarts = 0
   #closed = false
 
   /** `indices` has, for each world of the vector, the number that replaces `{index}` in its arguments. */
-  constructor(plan: BridgePlan, worker: number, indices: readonly number[], answerFile: AnswerFile | null, owner: SupervisorOwner) {
+  constructor(plan: BridgePlan, index: number, indices: readonly number[], answerFile: AnswerFile | null, owner: SupervisorOwner) {
     const { agents } = plan.description
     this.#plan = plan
     this.#owner = owner
     this.#answerFile = answerFile
     this.#indices = indices
-    this.lanes = plan.lanes.flatMap((lane, index) => {
-      if (lane.worker !== worker) return []
-      const worlds = Array.from({ length: lane.layout.count / agents }, (_, world) => lane.first / agents + world)
-      return { ...lane, index, answers: new LaneSlots(plan, lane), worlds, begun: false, fresh: true, lost: false }
-    })
+    this.#index = index
+    this.#lane = plan.lanes[index]!
+    this.#answers = new LaneSlots(plan, this.#lane)
+    this.#worlds = Array.from({ length: this.#lane.layout.count / agents }, (_, world) => this.#lane.first / agents + world)
   }
 
   /** The lane's part of `Transport.reset`; `flags` covers the whole vector. */
-  async reset(lane: Lane, seed: number | null, flags: Uint8Array | null, options: string): Promise<void> {
-    const own = flags && Uint8Array.from(lane.worlds, (world) => flags[world * this.#plan.description.agents]!)
+  async reset(seed: number | null, flags: Uint8Array | null, options: string): Promise<void> {
+    const own = flags && Uint8Array.from(this.#worlds, (world) => flags[world * this.#plan.description.agents]!)
     if (own !== null && !own.includes(1)) return
     this.#seed = seed ?? this.#seed
     await this.#persist(async () => {
       await this.#require()
-      const { fresh } = lane
-      const seeds = seed === null && !fresh ? null : this.#seeds(lane, seed === null)
-      await this.#rows(lane, resetFrame(own !== null && !fresh ? own : allOf(lane), seeds, options))
-      if (own === null) lane.lost = false
-      else if (fresh) this.#keepUnflagged(lane, own)
+      const fresh = this.#fresh
+      const seeds = seed === null && !fresh ? null : this.#seeds(seed === null)
+      await this.#rows(resetFrame(own !== null && !fresh ? own : allOf(this.#worlds), seeds, options))
+      if (own === null) this.#lost = false
+      else if (fresh) this.#keepUnflagged(own)
     })
-    lane.begun = true
-    lane.answers.swap()
+    this.#begun = true
+    this.#answers.swap()
   }
 
   /** Tells the caller whether it may write the lane's next step to the child itself. */
-  offer({ words, fresh, lost }: Lane): void {
-    const pipe = this.#isDirect && !fresh && !lost ? (this.#child?.requests ?? null) : null
+  offer(): void {
+    const { words } = this.#lane
+    const pipe = this.#isDirect && !this.#fresh && !this.#lost ? (this.#child?.requests ?? null) : null
     if (pipe !== null) Atomics.store(words, PIPE, pipe)
     Atomics.store(words, READY, Number(pipe !== null))
   }
@@ -127,24 +122,25 @@ export class Supervisor {
 
   /** Whether the caller is writing to the child's pipe. */
   get #isWritten(): boolean {
-    return this.lanes.some(({ words }) => Atomics.load(words, WRITING) === 1)
+    return Atomics.load(this.#lane.words, WRITING) === 1
   }
 
   /** Steps the lane, or truncates its episodes if the child has failed. `invalid` is the reason for which a direct answer was refused. */
-  async step(lane: Lane, invalid?: string): Promise<void> {
-    if (invalid !== undefined && !lane.lost) this.#child?.reject(invalid)
+  async step(invalid?: string): Promise<void> {
+    if (invalid !== undefined && !this.#lost) this.#child?.reject(invalid)
     await this.#persist(async () => {
       await this.#require()
-      await this.#rows(lane, lane.lost ? resetFrame(allOf(lane), lane.fresh ? this.#seeds(lane, true) : null, '') : this.#stepFrame(lane))
+      await this.#rows(this.#lost ? resetFrame(allOf(this.#worlds), this.#fresh ? this.#seeds(true) : null, '') : this.#stepFrame())
     })
-    lane.answers.completeStep(lane.lost)
-    lane.lost = false
+    this.#answers.completeStep(this.#lost)
+    this.#lost = false
   }
 
   /** Renders a row of the vector; null if it is in another lane. */
-  async render({ first, layout, half }: Lane, row: number): Promise<Drawn | null> {
+  async render(row: number): Promise<Drawn | null> {
+    const { first, layout } = this.#lane
     if (this.#child === null || row < first || row >= first + layout.count) return null
-    return this.#child.draw(setHalf(renderFrame(row - first), half), this.#plan.options.stepTimeoutMs)
+    return this.#child.draw(renderFrame(row - first), this.#plan.options.stepTimeoutMs)
   }
 
   /** Asks a scripted opponent for its move. The lane must have been reset. */
@@ -192,24 +188,22 @@ export class Supervisor {
       (notice) => this.#owner.notice(notice),
       { lost: () => this.#endDirectSteps(), alive: () => this.#owner.changed() },
     )
-    const worlds = this.lanes.flatMap((lane) => lane.worlds)
     const indexed = indexedOptions(options.arguments)
     const request = {
       task,
       arguments: options.arguments,
-      count: worlds.length,
-      halves: this.lanes.map((lane) => lane.worlds.length),
+      count: this.#worlds.length,
       answerFile: this.#answerFile && {
         addresses: this.#answerFile.addresses,
         bytes: this.#plan.answerBytes,
-        lanes: this.lanes.map(({ index, answerAt, noticesAt }) => [index, answerAt, noticesAt]),
+        lane: [this.#index, this.#lane.answerAt, this.#lane.noticesAt],
       },
       maxEpisodeSteps,
       autoreset,
-      indexed: worlds.map((world) => withIndex(indexed, this.#indices[world] ?? 0)),
+      indexed: this.#worlds.map((world) => withIndex(indexed, this.#indices[world] ?? 0)),
       // Random numbers drawn during import define the task, so all processes share this seed.
       seed: this.#seed,
-      seeds: this.lanes.flatMap((lane) => this.#seeds(lane, true)),
+      seeds: this.#seeds(true),
       separateRandom: options.separateRandom,
       keepsVariant: options.keepsVariant,
       attributes: options.attributesFile && resolve(options.attributesFile),
@@ -232,16 +226,17 @@ export class Supervisor {
   }
 
   /**
-   * Tells the caller that the child takes no more direct steps. The caller then asks this thread to complete the direct steps that were in
+   * Tells the caller that the child takes no more direct steps. The caller then asks this thread to complete a direct step that was in
    * progress.
    */
   #endDirectSteps(): void {
     this.#isDirect = false
-    for (const lane of this.lanes) this.offer(lane)
+    this.offer()
     this.#owner.changed()
   }
 
-  #stepFrame({ first, layout }: Lane): Uint8Array {
+  #stepFrame(): Uint8Array {
+    const { first, layout } = this.#lane
     const { shared, actionBytesPerRow: bytes } = this.#plan
     const frame = newFrame(KIND.step, layout.count * bytes)
     frame.set(new Uint8Array(shared, first * bytes, layout.count * bytes), HEADER_BYTES)
@@ -249,11 +244,11 @@ export class Supervisor {
   }
 
   /** Asks the child and writes the result to the lane's spare answer buffer. */
-  async #rows(lane: Lane, frame: Uint8Array): Promise<void> {
-    const { layout, answers, half } = lane
-    const reason = answers.whyInvalid(await this.#child!.rows(setHalf(frame, half), layout, answers.next, this.#plan.options.stepTimeoutMs))
+  async #rows(frame: Uint8Array): Promise<void> {
+    const answers = this.#answers
+    const reason = answers.whyInvalid(await this.#child!.rows(frame, this.#lane.layout, answers.next, this.#plan.options.stepTimeoutMs))
     if (reason !== null) throw new ChildFailure(reason)
-    lane.fresh = false
+    this.#fresh = false
   }
 
   /** Repeats `attempt` with a new process after each failure, up to FAILURES_MAX times. */
@@ -271,19 +266,16 @@ export class Supervisor {
 
   async #restart({ message: reason, advice }: ChildFailure): Promise<void> {
     const { id, options } = this.#plan
-    const { lanes } = this
-    const { first, layout } = lanes.at(-1)!
+    const { first, layout, words } = this.#lane
     const pid = this.#child?.pid
     this.#endDirectSteps()
     while (this.#isWritten) await new Promise((resolve) => setTimeout(resolve, 1))
     await this.#child?.stop(true)
     this.#child = null
     if (this.#closed) throw new ChildFailure(reason)
-    for (const lane of lanes) {
-      lane.fresh = true
-      lane.lost = lane.begun
-      if (Atomics.exchange(lane.words, GOOD_STEPS, 0) >= RECOVERED_STEPS) this.#failures = 0
-    }
+    this.#fresh = true
+    this.#lost = this.#begun
+    if (Atomics.exchange(words, GOOD_STEPS, 0) >= RECOVERED_STEPS) this.#failures = 0
     if (++this.#failures > FAILURES_MAX)
       throw new GrapevineError(
         'environment_failed',
@@ -293,25 +285,26 @@ export class Supervisor {
       )
     this.#restarts++
     this.#owner.lost(
-      `Python process ${pid} of ${id} (rows ${lanes[0]!.first} to ${first + layout.count - 1}) ${reason}; it is started again and new episodes begin there (restart ${this.#restarts}). ${advice}`.trimEnd(),
+      `Python process ${pid} of ${id} (rows ${first} to ${first + layout.count - 1}) ${reason}; it is started again and new episodes begin there (restart ${this.#restarts}). ${advice}`.trimEnd(),
     )
   }
 
   /** The worlds' seeds. They change with each restart if the caller gave none (`unasked`). */
-  #seeds({ worlds }: Lane, unasked: boolean): number[] {
-    const seeds = worlds.map((world) => this.#seed + world)
+  #seeds(unasked: boolean): number[] {
+    const seeds = this.#worlds.map((world) => this.#seed + world)
     return !unasked || this.#restarts === 0 ? seeds : seeds.map((seed) => (seed + this.#restarts * SEED_STRIDE) % 2 ** 32)
   }
 
   /** After a partial reset in a new process: unflagged worlds keep their last observations, and the next step reports them truncated. */
-  #keepUnflagged({ layout, answers }: Lane, flags: Uint8Array): void {
+  #keepUnflagged(flags: Uint8Array): void {
+    const { layout } = this.#lane
     for (let row = 0; row < layout.count; row++) {
-      if (flags[Math.floor(row / this.#plan.description.agents)] === 0) keepRow(layout, answers.next, answers.last, row)
+      if (flags[Math.floor(row / this.#plan.description.agents)] === 0) keepRow(layout, this.#answers.next, this.#answers.last, row)
     }
   }
 }
 
 /** The flags that reset all worlds of a lane. */
-function allOf({ worlds }: Lane): Uint8Array {
+function allOf(worlds: readonly number[]): Uint8Array {
   return new Uint8Array(worlds.length).fill(1)
 }

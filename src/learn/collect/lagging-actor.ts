@@ -115,7 +115,6 @@ export class LaggingActor {
 
   #setAhead(isAhead: boolean): void {
     this.#isAhead = isAhead
-    this.#learning.interleave?.(isAhead && this.#overlap.isParallel ? this.keepUp : null)
   }
 
   #stage(isStaging: boolean): void {

@@ -85,7 +85,7 @@ function serve(): void {
       const request = JSON.parse(payload.toString())
       given = request.arguments
       count = request.count
-      place = request.answerFile?.lanes[0]
+      place = request.answerFile?.lane
       autoreset = request.autoreset
       seeds = new Array(count).fill(0)
       ages = new Array(count).fill(0)

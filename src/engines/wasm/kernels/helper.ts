@@ -66,10 +66,10 @@ export class Helpers {
   readonly #payoffs = new WeakMap<object, Payoff>()
   #awaited = false
 
-  constructor({ memory, module, build }: Kernels, heap: Heap, count: number) {
+  constructor({ memory, module, build, exports }: Kernels, heap: Heap, count: number) {
     const control = heap.allocate((PASS + PASS_WORDS) * 4)
     this.count = count
-    this.#taker = new PartTaker(memory, control, 0)
+    this.#taker = new PartTaker(exports, memory, control, 0)
     for (let thread = 1; thread <= count; thread++) {
       const data: HelperData = { helper: 'kernels', memory, module, build, control, thread }
       const worker = newWorker(ownEntry('engines/wasm/kernels/helper'), { workerData: data, name: 'kernels', stdout: false, stderr: false })
@@ -96,16 +96,16 @@ export class Helpers {
 
   /**
    * Runs a pass together with the helpers, and returns when all parts are done. Throws GrapevineError `helper_lost` if a claimed part is
-   * not finished within HELPER_DEADLINE_MS. `run` computes this thread's parts.
+   * not finished within HELPER_DEADLINE_MS.
    */
-  share(pass: SharedPass, run: KernelExports['run']): void {
+  share(pass: SharedPass): void {
     const { words, numbers } = this.#taker
     const parts = partsOf(pass[9])
     numbers.set(pass)
     Atomics.store(words, DONE, 0)
     Atomics.store(words, OPEN, parts)
     Atomics.notify(words, OPEN, parts - 1)
-    this.#taker.takeAll(run)
+    this.#taker.takeAll()
     if (awaitWord(words, DONE, (done) => done === parts, HELPER_DEADLINE_MS)) return
     const message = `A thread of the engine has not answered for ${HELPER_DEADLINE_MS / 1000} s; run with ${flag('threads', 1)} and report this.`
     throw new GrapevineError('helper_lost', 'local', message)
@@ -116,16 +116,18 @@ export class Helpers {
 class PartTaker {
   readonly words: Int32Array
   readonly numbers: Uint32Array
+  readonly #run: KernelExports['run']
   readonly #thread: number
 
-  constructor({ buffer }: WebAssembly.Memory, control: number, thread: number) {
+  constructor({ run }: KernelExports, { buffer }: WebAssembly.Memory, control: number, thread: number) {
     this.words = new Int32Array(buffer, control, PASS)
     this.numbers = new Uint32Array(buffer, control + PASS * 4, PASS_WORDS)
+    this.#run = run
     this.#thread = thread
   }
 
   /** Claims and computes parts until none is left. */
-  takeAll(run: KernelExports['run']): void {
+  takeAll(): void {
     const { words } = this
     for (let open = Atomics.load(words, OPEN); open > 0; open = Atomics.load(words, OPEN)) {
       if (Atomics.compareExchange(words, OPEN, open, open - 1) !== open) continue
@@ -136,7 +138,7 @@ class PartTaker {
       const part = parts - open
       const into = gradient === 0 || part === 0 ? gradient : partials + (part - 1) * partialStride
       const [begin, end] = [firstRowOf(part, batch, chunk), firstRowOf(part + 1, batch, chunk)]
-      run(steps + this.#thread * stepsStride, 0, count, chunk, parameters, observations, into, begin, end)
+      this.#run(steps + this.#thread * stepsStride, 0, count, chunk, parameters, observations, into, begin, end)
       if (Atomics.add(words, DONE, 1) === parts - 1) Atomics.notify(words, DONE)
     }
   }
@@ -153,14 +155,13 @@ function awaitWord(words: Int32Array, place: number, good: (value: number) => bo
 }
 
 function serve({ memory, module, build, control, thread }: HelperData): never {
-  const { run } = instantiate(module, memory, build)
-  const taker = new PartTaker(memory, control, thread)
+  const taker = new PartTaker(instantiate(module, memory, build), memory, control, thread)
   Atomics.add(taker.words, READY, 1)
   Atomics.notify(taker.words, READY)
   const isOpen = (open: number) => open > 0
   for (;;) {
     awaitWord(taker.words, OPEN, isOpen)
-    taker.takeAll(run)
+    taker.takeAll()
   }
 }
 

@@ -28,7 +28,6 @@ export interface KernelExports {
     begin: number,
     end: number,
   ): void
-  runStep(step: number, parameters: number, observations: number, gradient: number, row: number, rows: number, accumulate: number): void
   axpy(y: number, x: number, count: number, k: number): void
   /** `count` is a multiple of 8. */
   follow(y: number, x: number, count: number, k: number): void

@@ -8,7 +8,6 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
 
     OPEN   JSON: task, arguments, count (of worlds), indexed (each world's own arguments), seed (of the import), seeds (of each
            world's constructor), separateRandom, keepsVariant, attributes (the file of set_attr), answerFile,
-           halves (the worlds of each; the second byte of a request's kind says which half it is for),
            maxEpisodeSteps (null: none), autoreset, mask, faults (how many are borne)                       -> READY, JSON: the spaces
     RESET  flags u8[w] padded to 8, seeds u64[w] (all ones: the stream goes on), JSON                       -> ROWS
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
@@ -140,24 +139,14 @@ def reset(rows, payload):
     return rows.reset(payload[:worlds], [None if seed == STREAM_GOES_ON else seed for seed in seeds], json.loads(text) if text else None)
 
 
-def requests_of_halves(request):
-    first = 0
-    for count in request["halves"]:
-        own = slice(first, first + count)
-        yield {**request, "first": first, "count": count, "indexed": request["indexed"][own], "seeds": request["seeds"][own]}
-        first += count
-
-
 def serve(pipes):
-    halves, answer_file = [None], None
+    rows = answer_file = None
     instances.alive = pipes.write_alive
     while True:
         message = pipes.read()
         if message is None:
             break
         kind, sequence, payload = message
-        half, kind = kind >> 8, kind & 255
-        rows = halves[half]
         try:
             if kind == DIRECT or kind == STEP:
                 ended = rows.step(payload)
@@ -183,15 +172,15 @@ def serve(pipes):
                     instances.on_turn = SeparateGlobals(seeds)
                 elif seeds[0] is not None:
                     seed_globals(seeds[0])
-                halves = [rows_module.Rows(task, own, HEADER.size) for own in requests_of_halves(request)]
-                pipes.write_json(READY, sequence, {**halves[0].form.described(), "direct": answer_file is not None})
+                rows = rows_module.Rows(task, request, HEADER.size)
+                pipes.write_json(READY, sequence, {**rows.form.described(), "direct": answer_file is not None})
                 continue
         except Refusal as refusal:
             pipes.write_json(FAILED, sequence, refusal.json)
             return
         length = rows.fixed_bytes + ended * rows.row_bytes
         if kind == DIRECT:
-            answer_file.write(half, sequence, memoryview(rows.frame)[HEADER.size : HEADER.size + length], rows.notices)
+            answer_file.write(sequence, memoryview(rows.frame)[HEADER.size : HEADER.size + length], rows.notices)
             rows.notices.clear()
             continue
         if rows.notices:

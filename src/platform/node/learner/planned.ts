@@ -6,7 +6,7 @@
  */
 
 import { layout } from '../../../engines/layout/layout.ts'
-import { IN_HALVES, SEPARATE_RANDOM } from '../../../envs/python/tasks/options.ts'
+import { SEPARATE_RANDOM } from '../../../envs/python/tasks/options.ts'
 import { findEnvironment, stepsInThreads } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { algorithmNamed } from '../../../learn/algorithms/registry.ts'
@@ -145,7 +145,6 @@ function withPlan(settings: LearnerSettings, plan: MachinePlan): LearnerSettings
   // those generators separate, so that results do not depend on the number of processes.
   const inPython = {
     processes: plan.workers,
-    ...(plan.halves && { [IN_HALVES]: true }),
     ...(deterministic && modules.length > 0 ? { [SEPARATE_RANDOM]: true } : {}),
   }
   return {

@@ -2,4 +2,4 @@
 export { axpy, dot, follow } from './arrays'
 export { adam, rmsprop, sgd } from './optimisers'
 export { repack } from './packing'
-export { run, runStep } from './program'
+export { run } from './program'

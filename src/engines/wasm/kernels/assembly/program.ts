@@ -131,11 +131,6 @@ export function run(
   }
 }
 
-/** Runs one step for one chunk, as `run` does. `accumulate` is 0 for the first chunk, and 1 for later ones. */
-export function runStep(step: usize, parameters: usize, observations: usize, gradient: usize, row: i32, rows: i32, accumulate: i32): void {
-  walk(changetype<Step>(step), parameters, observations, gradient, row, rows, accumulate)
-}
-
 function walk(s: Step, parameters: usize, observations: usize, gradient: usize, row: i32, rows: i32, accumulate: i32): void {
   if (s.picked) {
     rows = load<i32>(s.picked)

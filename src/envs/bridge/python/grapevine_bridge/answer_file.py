@@ -20,10 +20,10 @@ class AnswerFile:
         self._file, self._pipe = map(_opened, request["addresses"], INHERITED, (os.O_RDWR, os.O_WRONLY))
         self._memory = memoryview(mmap.mmap(self._file, request["bytes"]))
         self._answered = self._memory.cast("i")
-        self._lanes: list[tuple[int, int, int]] = request["lanes"]
+        self._lane: tuple[int, int, int] = request["lane"]
 
-    def write(self, half: int, sequence: int, rows: memoryview, notices: list[Any]) -> None:
-        lane, rows_at, notices_at = self._lanes[half]
+    def write(self, sequence: int, rows: memoryview, notices: list[Any]) -> None:
+        lane, rows_at, notices_at = self._lane
         length = len(rows)
         self._memory[rows_at : rows_at + length] = rows
         notice_bytes = os.pwrite(self._file, json.dumps(notices).encode(), notices_at) if notices else 0

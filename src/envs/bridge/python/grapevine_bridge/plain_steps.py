@@ -35,10 +35,10 @@ class PlainSteps:
 
     def advance(self, payload: bytes) -> None:
         rows, rewards, views, turn = self._rows, self._rewards, self._views, instances.turn
-        worlds, infos, write, first = rows.worlds, rows.infos, rows.writers[0], rows.first
+        worlds, infos, write = rows.worlds, rows.infos, rows.writers[0]
         actions: Iterable[Any] = map(self._choices.__getitem__, memoryview(payload).cast("i")) if self._choices else rows.form.read(payload, worlds)
         for at, action in zip(range(len(worlds)), actions):
-            turn(first + at)
+            turn(at)
             try:
                 answer = worlds[at].env.step(action)
                 if len(answer) == STEP_VALUES:

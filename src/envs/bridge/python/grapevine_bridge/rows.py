@@ -80,7 +80,6 @@ class Rows:
         self.task, self.arguments, self.limit = task, request["arguments"], request["maxEpisodeSteps"]
         self.autoreset = request["autoreset"]
         self.indexed = request["indexed"]
-        self.first = request["first"]
         self.keeps_variant = request.get("keepsVariant", False)
         self.in_turns = request.get("players") == 2
         self.attributes = Attributes(request.get("attributes"))
@@ -137,7 +136,7 @@ class Rows:
         self.plain = PlainSteps(self) if is_plain else None
 
     def made(self, at):
-        instances.turn(self.first + at)
+        instances.turn(at)
         world = make_world(self.task, {**self.arguments, **self.indexed[at]}, self.limit, self.in_turns)
         if self.keeps_variant:
             world.env = KeptVariant(world.env)
@@ -187,7 +186,7 @@ class Rows:
 
     def advance_all(self, actions, overdue):
         for at in range(len(self.worlds)):
-            instances.turn(self.first + at)
+            instances.turn(at)
             try:
                 if at in overdue:
                     self.attributes.give(at, self.worlds[at].env)
@@ -313,7 +312,7 @@ class Rows:
             self.faults[at].seed = seed
         self.forget_infos(at)
         while True:
-            instances.turn(self.first + at)
+            instances.turn(at)
             if seed is not None:
                 seed_globals(seed)
             try:

@@ -39,7 +39,7 @@ class Rows(single.Rows):
 
     def made(self, at: int) -> Any:
         if at % self._size == 0:
-            instances.turn(self.first + at)
+            instances.turn(at)
             self._world = vector_world(self.task, {**self.arguments, **self.indexed[at]}, self._size)
         return self._world
 
@@ -70,7 +70,7 @@ class Rows(single.Rows):
         finals = 0
         for at, batch in self._batches.items():
             rows = slice(at, at + batch.used)
-            instances.turn(self.first + at)
+            instances.turn(at)
             try:
                 self.attributes.give(at, batch.driver, batch.driver.set_attr)
                 is_eventful = batch.step(actions[rows])
@@ -130,7 +130,7 @@ class Rows(single.Rows):
             self.faults[at].seed = seed
         while True:
             batch = self._batches[at]
-            instances.turn(self.first + at)
+            instances.turn(at)
             if seed is not None:
                 seed_globals(seed)
             try:

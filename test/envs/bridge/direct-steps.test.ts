@@ -1,10 +1,10 @@
-/** Workers that step their environments in two halves, and answer the caller directly. */
+/** Workers that answer the caller directly. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
 import { allocateBuffers } from '../../../src/envs/buffers.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
-import { IN_HALVES, SEPARATE_RANDOM } from '../../../src/envs/python/tasks/options.ts'
+import { SEPARATE_RANDOM } from '../../../src/envs/python/tasks/options.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { children, withoutGymnasium } from './support.ts'
 
@@ -25,17 +25,17 @@ function begun(context: TestContext, options: Readonly<Record<string, unknown>>)
   return { vector, faults, step }
 }
 
-describe('halves', { skip: withoutGymnasium() }, () => {
-  test('halves give the steps of whole workers', (context) => {
-    const halved = begun(context, { [SEPARATE_RANDOM]: true, [IN_HALVES]: true, processes: 2 })
+describe('direct steps', { skip: withoutGymnasium() }, () => {
+  test('two workers give the steps of one', (context) => {
+    const divided = begun(context, { [SEPARATE_RANDOM]: true, processes: 2 })
     const whole = begun(context, { [SEPARATE_RANDOM]: true })
-    assert.deepEqual(halved.vector.lanes!.counts, [1, 1, 1, 2])
-    assert.deepEqual(Array.from({ length: 40 }, halved.step), Array.from({ length: 40 }, whole.step))
+    assert.deepEqual(divided.vector.lanes!.counts, [2, 3])
+    assert.deepEqual(Array.from({ length: 40 }, divided.step), Array.from({ length: 40 }, whole.step))
   })
 
   for (const signal of ['SIGKILL', 'SIGSTOP']) {
-    test(`after ${signal}, a caller that never waits gets one new worker, and both halves are truncated once`, (context) => {
-      const { vector, faults, step } = begun(context, { [IN_HALVES]: true, stepTimeoutMs: TIMEOUT_MS })
+    test(`after ${signal}, a caller that never waits gets one new worker, and all episodes are truncated once`, (context) => {
+      const { vector, faults, step } = begun(context, { stepTimeoutMs: TIMEOUT_MS })
       const { observations } = step()
       for (const pid of children()) process.kill(pid, signal)
       vector.begin!(ACTIONS)
@@ -47,7 +47,7 @@ describe('halves', { skip: withoutGymnasium() }, () => {
   }
 
   test('an answer that the caller leaves unread for longer than the deadline is no hang', (context) => {
-    const { vector, faults, step } = begun(context, { [IN_HALVES]: true, stepTimeoutMs: TIMEOUT_MS })
+    const { vector, faults, step } = begun(context, { stepTimeoutMs: TIMEOUT_MS })
     vector.begin!(ACTIONS)
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, TIMEOUT_MS + 500)
     assert.deepEqual([[...step().truncated, ...step().truncated].includes(1), faults], [false, []])
