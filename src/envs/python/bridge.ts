@@ -34,6 +34,7 @@ import {
   type BridgeRequest,
   type BridgeThreadData,
   type Drawn,
+  firstRowInPeer,
   type Move,
   type Moved,
   NOTICES,
@@ -185,10 +186,11 @@ export class Bridge implements Transport {
 
   #note(lane: number, notice: RowNotice): void {
     const row = this.#plan.lanes[lane]!.first + notice.row
+    const inPeer = firstRowInPeer(this.#plan) + row
     if ('info' in notice) this.infos[row] = readInfo(notice.info)
     else if ('goalInfos' in notice) this.goalInfos.splice(row, notice.goalInfos.length, ...notice.goalInfos)
     else if (this.#plan.description.vector) this.#report(`The vector environment ${this.#plan.id} ${notice.reason}.`)
-    else this.#report(`Environment ${row} of ${this.#plan.id} ${notice.reason}; it was recreated and its episode was cut.`)
+    else this.#report(`Environment ${inPeer} of ${this.#plan.id} ${notice.reason}; it was recreated and its episode was cut.`)
   }
 
   #render(row: number): Picture {

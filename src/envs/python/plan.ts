@@ -179,6 +179,11 @@ export function planBridge(
   return { ...facts, count, control: sharedWords(CONTROL_WORDS), shared: new SharedArrayBuffer(at), actionBytesPerRow, answerBytes, lanes }
 }
 
+/** The number of the vector's first row among the rows of all shards. */
+export function firstRowInPeer({ options, description }: BridgePlan): number {
+  return (options.firstEnvironment ?? 0) * description.agents
+}
+
 /** `parts` nearly equal whole numbers that add up to `total`. */
 function divided(total: number, parts: number): number[] {
   return Array.from({ length: parts }, (_, i) => Math.floor(((i + 1) * total) / parts) - Math.floor((i * total) / parts))

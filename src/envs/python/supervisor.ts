@@ -23,6 +23,7 @@ import { FAILURES_MAX, RECOVERED_STEPS } from './limits.ts'
 import {
   type BridgePlan,
   type Drawn,
+  firstRowInPeer,
   GOOD_STEPS,
   type LanePlan,
   type Move,
@@ -60,6 +61,8 @@ export class Supervisor {
   readonly #indices: readonly number[]
   /** The seed that the vector's first world last got. */
   #seed = 0
+  /** Random numbers drawn during import define the task, so the processes of all shards share this seed, also after a restart. */
+  #importSeed: number | undefined
   #child: PythonChild | null = null
   /** Whether the child has opened the shared file through which it answers direct steps. */
   #isDirect = false
@@ -188,6 +191,7 @@ export class Supervisor {
       (notice) => this.#owner.notice(notice),
       { lost: () => this.#endDirectSteps(), alive: () => this.#owner.changed() },
     )
+    this.#importSeed ??= Math.max(0, this.#seed - firstRowInPeer(this.#plan))
     const indexed = indexedOptions(options.arguments)
     const request = {
       task,
@@ -201,8 +205,7 @@ export class Supervisor {
       maxEpisodeSteps,
       autoreset,
       indexed: this.#worlds.map((world) => withIndex(indexed, this.#indices[world] ?? 0)),
-      // Random numbers drawn during import define the task, so all processes share this seed.
-      seed: this.#seed,
+      seed: this.#importSeed,
       seeds: this.#seeds(true),
       separateRandom: options.separateRandom,
       keepsVariant: options.keepsVariant,
@@ -266,7 +269,8 @@ export class Supervisor {
 
   async #restart({ message: reason, advice }: ChildFailure): Promise<void> {
     const { id, options } = this.#plan
-    const { first, layout, words } = this.#lane
+    const { layout, words } = this.#lane
+    const first = firstRowInPeer(this.#plan) + this.#lane.first
     const pid = this.#child?.pid
     this.#endDirectSteps()
     while (this.#isWritten) await new Promise((resolve) => setTimeout(resolve, 1))

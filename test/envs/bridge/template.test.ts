@@ -4,14 +4,15 @@ import { join } from 'node:path'
 import { after, before, describe, type TestContext, test } from 'node:test'
 import { endTemplate, startTemplate } from '../../../src/envs/python/life/template.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
+import { FIRST_ENVIRONMENT } from '../../../src/envs/python/tasks/options.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 import { assertAllEnded, livesIn, running, simulator } from '../../support/simulators.ts'
 import { buffers, children, withoutGymnasium } from './support.ts'
 
-/** Two instances, each in a worker. */
+/** Two instances, by default each in a worker. */
 function begun(context: TestContext, name: string, width: number, given: Record<string, unknown> = {}) {
-  const options = { ...given, processes: 2 }
+  const options = { processes: 2, ...given }
   const told: string[] = []
   const env = makeVectorEnv(chooseTask(simulator(name), options).id, 2, options, { first: 0, tell: (message) => told.push(message) })
   context.after(() => env.close())
@@ -50,6 +51,11 @@ describe('forked workers', { skip: process.platform === 'linux' ? withoutGymnasi
     assert.deepEqual(second.parents, [template, template])
     env.close()
     assert.deepEqual(running([...second.workers, ...second.forks]), [])
+  })
+
+  test("a shard's only worker is forked", (context) => {
+    const { out } = begun(context, 'own_workers.py', 3, { processes: 1, [FIRST_ENVIRONMENT]: 0 })
+    assert.deepEqual(processesIn(out).parents, [template, template])
   })
 
   test('the global generators follow the seed', (context) => {

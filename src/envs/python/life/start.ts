@@ -36,13 +36,13 @@ export interface Started {
  * start emits `error`.
  */
 export async function startWorker(
-  { python, processes, separateRandom }: BridgeOptions,
+  { python, processes, firstEnvironment, separateRandom }: BridgeOptions,
   step: StepCost | null,
   inherited: readonly number[],
 ): Promise<Started> {
   // Multi-threaded sums round differently, so with `separateRandom` (set by --deterministic) even a single worker gets one thread. The
   // run's result then does not depend on its number of workers.
-  const oneThread = processes > 1 || separateRandom || (step !== null && step.cpuMs < THREADED_STEP_MS)
+  const oneThread = processes > 1 || firstEnvironment !== undefined || separateRandom || (step !== null && step.cpuMs < THREADED_STEP_MS)
   const mark = newMark()
   // Await even without a fork: resuming here lets the caller attach its listeners before a failed spawn emits its error.
   const forked = await (oneThread ? forkWorker(python, mark) : null)

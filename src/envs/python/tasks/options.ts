@@ -16,6 +16,11 @@ export interface BridgeOptions {
   readonly python: string
   /** The number of child processes that share a vector environment. At most one per environment is started. */
   readonly processes: number
+  /**
+   * Present only in a sharded learner: the index of this vector's first environment among the peer's. The seed of the vector's first reset
+   * must be the peer's seed plus the vector's first row, which is this index times the number of agents.
+   */
+  readonly firstEnvironment?: number
   /** How long Python may take to import the environment, and to create each instance. */
   readonly startTimeoutMs: number
   /** How long one step or reset of one instance may take before the child counts as hung. */
@@ -41,6 +46,9 @@ export const DRAWING = 'rgb_array'
 /** The option name for `separateRandom`. It contains a space, so it cannot clash with a keyword argument. */
 export const SEPARATE_RANDOM = 'separate random'
 
+/** The option name for `firstEnvironment`. It contains a space, so it cannot clash with a keyword argument. */
+export const FIRST_ENVIRONMENT = 'first environment'
+
 /** A JSON value. */
 export type Argument = string | number | boolean | null | readonly Argument[] | { readonly [name: string]: Argument }
 
@@ -49,7 +57,7 @@ export type Argument = string | number | boolean | null | readonly Argument[] | 
  */
 export function readBridgeOptions(id: string, options: Readonly<Record<string, unknown>>): BridgeOptions {
   const { python = defaultPython(), processes = 1, startTimeoutMs = START_TIMEOUT_MS, stepTimeoutMs = STEP_TIMEOUT_MS, ...rest } = options
-  const { [SEPARATE_RANDOM]: separateRandom, ...given } = withoutTrials(rest)
+  const { [SEPARATE_RANDOM]: separateRandom, [FIRST_ENVIRONMENT]: firstEnvironment, ...given } = withoutTrials(rest)
   if (!isCommand(python)) throw wrong(id, 'python', 'must be the command that starts Python 3')
   for (const name of Object.keys(rangesOf(given)))
     throw wrong(id, name, 'cannot be a range: an environment in Python is made once; let its reset() draw the number')
@@ -58,6 +66,7 @@ export function readBridgeOptions(id: string, options: Readonly<Record<string, u
   return {
     python,
     processes: whole(id, 'processes', processes, PROCESSES_MAX),
+    ...(typeof firstEnvironment === 'number' && { firstEnvironment }),
     startTimeoutMs: whole(id, 'startTimeoutMs', startTimeoutMs, 2 ** 31 - 1),
     stepTimeoutMs: whole(id, 'stepTimeoutMs', stepTimeoutMs, 2 ** 31 - 1),
     separateRandom: separateRandom === true,
