@@ -3,8 +3,9 @@
  * lines a second, because a line in every step would slow training down and be unreadable.
  */
 import { isatty } from 'node:tty'
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 
-/** The lines shown per second and thread: enough to follow, but too few to slow training. */
+/** The lines shown per second by all threads together: enough to follow, but too few to slow training. */
 export const PRINTED_LINES_PER_SECOND = 10
 
 const SECOND_MS = 1_000
@@ -12,7 +13,16 @@ const SECOND_MS = 1_000
 /** The escape sequence that clears a terminal's live status line, which is soon redrawn. */
 const CLEAR_LINE = '\r\u001b[2K'
 
-const limited = lineLimit(() => performance.now())
+/** Indices of a limiter's counters: when its current second began, the texts in that second, and those dropped since one was shown. */
+const [BEGAN_MS, TEXTS, DROPPED] = [0, 1, 2]
+const newCounters = () => new BigInt64Array(new SharedArrayBuffer(3 * BigInt64Array.BYTES_PER_ELEMENT))
+
+/** The key under which a thread inherits the counters of the thread that started it. */
+const SHARED = 'grapevine: printed lines'
+const shared = (getEnvironmentData(SHARED) as BigInt64Array | undefined) ?? newCounters()
+setEnvironmentData(SHARED, shared)
+
+const limited = lineLimit(() => process.uptime() * SECOND_MS, shared)
 
 let show = (text: string): void => {
   const shown = limited(text)
@@ -31,23 +41,17 @@ export function showPrinted(text: string): void {
 
 /**
  * Creates a rate limiter for printed text. It returns null for a text over the limit, and prefixes the next shown text with the number that
- * were dropped.
+ * were dropped. Limiters with the same `counters` and clock share one limit.
  */
-export function lineLimit(nowMs: () => number): (text: string) => string | null {
-  let beganMs = Number.NEGATIVE_INFINITY
-  let shown = 0
-  let left = 0
+export function lineLimit(nowMs: () => number, counters: BigInt64Array = newCounters()): (text: string) => string | null {
   return (text) => {
-    if (nowMs() - beganMs >= SECOND_MS) {
-      beganMs = nowMs()
-      shown = 0
-    }
-    if (++shown > PRINTED_LINES_PER_SECOND) {
-      left++
+    const [now, began] = [BigInt(Math.floor(nowMs())), Atomics.load(counters, BEGAN_MS)]
+    if (now - began >= SECOND_MS && Atomics.compareExchange(counters, BEGAN_MS, began, now) === began) Atomics.store(counters, TEXTS, 0n)
+    if (Atomics.add(counters, TEXTS, 1n) >= PRINTED_LINES_PER_SECOND) {
+      Atomics.add(counters, DROPPED, 1n)
       return null
     }
-    const gap = left === 0 ? '' : `(${left} lines that the environment printed are left out)\n`
-    left = 0
-    return gap + text
+    const dropped = Atomics.exchange(counters, DROPPED, 0n)
+    return dropped === 0n ? text : `(${dropped} lines that the environment printed are left out)\n${text}`
   }
 }
