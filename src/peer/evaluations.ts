@@ -99,12 +99,12 @@ export class Evaluations {
   }
 
   /** Evaluates the final policy and compares it with the baselines, as far as the time allows. The learner must be paused. */
-  async conclude(): Promise<void> {
+  async conclude(reachedGoal = false): Promise<void> {
     const { budget, everySteps, learner, clock } = this.#options
     // Evaluations that the user asked for are part of the run, however long they take.
     if (everySteps !== null) await this.settled()
     this.#concluding = true
-    if (budget === undefined || learner.progress().steps < LEAST_JUDGED_STEPS) return
+    if (budget === undefined || (!reachedGoal && learner.progress().steps < LEAST_JUDGED_STEPS)) return
     const { finalMs } = budget
     const mostMs = FINAL_PATIENCE.times * finalMs
     const final = async () => {

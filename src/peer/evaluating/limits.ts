@@ -45,7 +45,7 @@ export const CUT = { times: 4, least: 1_000 }
 /** The failed evaluations in a row after which no more are tried. */
 export const MOST_FAILURES = 3
 
-/** A run with fewer steps is only a smoke test, and is not judged. */
+/** A run with fewer steps is only a smoke test, and is not judged unless it has reached its goal. */
 export const LEAST_JUDGED_STEPS = 2_000
 
 /** Discrete action spaces up to this size have every action tried as a constant. Others have their lowest, middle and highest tried. */
