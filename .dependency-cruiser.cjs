@@ -41,11 +41,12 @@ const rooms = {
     beside: ['limits', 'state'],
     maths: [],
     networks: ['maths'],
-    collect: ['networks', 'maths'],
+    sizes: [],
+    collect: ['networks', 'sizes', 'maths'],
     replay: ['collect', 'networks', 'maths'],
     sharing: ['replay', 'collect', 'networks', 'maths'],
     evaluate: ['collect', 'networks', 'maths'],
-    algorithms: ['sharing', 'replay', 'collect', 'networks', 'maths'],
+    algorithms: ['sharing', 'replay', 'collect', 'networks', 'sizes', 'maths'],
   },
 }
 const folder = (names) => `^src/(${names.join('|')})(/|$)`

@@ -4,14 +4,14 @@
  * has it from real processes. `gain` is that of the largest group, which has `members` peers.
  */
 import { allReduceOf, type Link } from '../../src/cooperation/group-time.ts'
-import { rolloutSteps } from '../../src/learn/defaults/recipe.ts'
 import { peerStatus } from '../../src/peer/status.ts'
 import type { SimulatedNode } from '../../src/sim/node.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { runSimulation } from '../../src/sim/simulate.ts'
 import type { Run, Study } from './runner/study.ts'
 
-const ITERATION_MS = rolloutSteps(100_000_000, false) / 3
+/** The rollout of a run of 100M steps, at 3 steps a millisecond. */
+const ITERATION_MS = 16_384 / 3
 const SET = ['policyLag=1', 'environments=16', 'rolloutLength=16', 'batchSize=128', 'epochs=4', 'layers=64,64']
 /** The model's parameters, and an iteration's messages with and without a gradient. */
 const SIZE = { values: 9_500, gradients: 8, others: 2 }

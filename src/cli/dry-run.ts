@@ -1,6 +1,6 @@
 /**
  * The output of `--dry-run`: how the peers would cooperate and why, the manifest (the settings that all peers of a run share) as far as it
- * is known before the weights are initialised, this peer's settings, and which of them are derived.
+ * is known before the weights are initialised, this peer's settings, which of them are derived, and how it would use this machine.
  */
 
 import { stringify } from 'yaml'
@@ -9,8 +9,12 @@ import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import { requireFits } from '../learn/footprint.ts'
 import { explainRun } from '../peer/joining/create.ts'
 import { explainProgramRun } from '../peer/joining/program-run.ts'
+import { learnerSettings } from '../peer/run/run.ts'
+import { plansFor } from '../platform/node/learner/planned.ts'
 import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
 import { systemRandom } from '../platform/node/random.ts'
+import type { LearnerSettings } from '../ports/learner-settings.ts'
+import type { MachineUse } from '../ports/machine.ts'
 import { choiceText } from '../settings/choice-text.ts'
 import { derivedOf, type Sources } from '../settings/derived.ts'
 import type { ProposedRun } from '../settings/run-choice.ts'
@@ -20,18 +24,37 @@ import type { PeerSettings } from '../settings/settings.ts'
 const NO_PEER_YET = 'this peer'
 
 /** Returns the output as YAML, or as one line of JSON. Throws the errors that creating the run would throw before it allocates anything. */
-export function dryRun(settings: PeerSettings, sources: Sources, json: boolean): string {
+export function dryRun(settings: PeerSettings, sources: Sources, json: boolean, machine?: MachineUse): string {
   const { run, typed: _, ...rest } = settings
   // A key from an invite token is secret, so it is not printed.
   const local = rest.swarmKey !== null && 'hex' in rest.swarmKey ? { ...rest, swarmKey: 'from the invitation' } : rest
   const { manifest, cooperation, choice } = 'newRun' in run || 'program' in run ? planned(run, settings) : {}
   const which = 'join' in run ? { join: run.join } : 'resume' in run ? run : { manifest }
   const printed = { ...which, settings: local, derived: derivedOf(settings, sources) }
-  if (json) return `${JSON.stringify({ choice, cooperation, ...printed })}\n`
+  if (json) return `${JSON.stringify({ choice, cooperation, machine, ...printed })}\n`
   // Printed as a YAML comment, because editing it would have no effect.
   const comment = cooperation ? `# cooperation: ${wayShown(cooperation.way)} (${cooperation.reason})\n# ${cooperation.text}\n` : ''
   const chosen = choice ? `# algorithm: ${choice.algorithm}\n# ${choice.settings}\n` : ''
-  return stringify(printed, { aliasDuplicateObjects: false }) + chosen + comment
+  return (
+    stringify(printed, { aliasDuplicateObjects: false }) + chosen + (machine ? machineComment(machine, manifest?.algorithm) : '') + comment
+  )
+}
+
+/** How a new run would use this machine. Undefined for a run that exists already, whose manifest is not read, and for a training loop. */
+export async function plannedMachine(settings: PeerSettings): Promise<MachineUse | undefined> {
+  if (!('newRun' in settings.run)) return undefined
+  const { plan } = explainRun(settings.run.newRun, systemRandom, NO_PEER_YET, settings)
+  requireFits(plan, settings, defaultMemoryLimit())
+  return (await plansFor(learnerSettings(plan, settings, NO_PEER_YET, false)))[0]
+}
+
+function machineComment(
+  { summary, rollout, fragment, minibatch }: MachineUse,
+  algorithm: LearnerSettings['algorithm'] | undefined,
+): string {
+  const { sizing, horizonOpen, horizonSeconds } = algorithm ?? {}
+  const size = sizing && horizonOpen ? 'small at first; in a long run ' : sizing && horizonSeconds ? 'about ' : ''
+  return `# machine: ${summary}\n# rollout: ${size}${rollout} step${rollout === 1 ? '' : 's'} in fragments of ${fragment}, and minibatches of ${minibatch}\n`
 }
 
 /** The JSON output keeps the released name `rounds` for a run whose peers form a group, although most groups average gradients. */

@@ -110,8 +110,8 @@ async function resolveAndRun(
   // environment, so the timing waits until then.
   const settings = planned.rendezvous === undefined || flags.dryRun ? await withTimes(planned, timeTask) : planned
   if (flags.dryRun) {
-    const { dryRun } = await import('./dry-run.ts')
-    io.out.write(dryRun(settings, { flags: onLine, file }, flags.json))
+    const { dryRun, plannedMachine } = await import('./dry-run.ts')
+    io.out.write(dryRun(settings, { flags: onLine, file }, flags.json, await plannedMachine(settings)))
     return DONE
   }
   const create = settings.hosts === undefined ? await loadDaemon() : await launcher(io)

@@ -19,7 +19,6 @@ import { decodeInvitation } from '../wire/invitation.ts'
 import { DONE, exitCodeOf, FAILURE, UNSOLVED } from './exit.ts'
 import { detachedText } from './hosts/detached.ts'
 import { launchedLog } from './hosts/launched-peer.ts'
-import { idleCoresText } from './idle-cores.ts'
 import type { Io } from './io.ts'
 import { LEAVE_MS, SAME_SIGNAL_MS } from './limits.ts'
 import { jsonPresenter, type Presenter, textPresenter } from './presenter.ts'
@@ -65,7 +64,6 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
             version: options.version,
             dataDir: daemon.dataDir ?? '',
             sharing: status.cooperation,
-            idleCores: idleCoresText(status, settings),
             trialEpisodes: (daemon.settings ?? settings).environmentOptions.trialEpisodes,
             invitation: tokenToPaste(daemon),
             joinFlags: joinFlags(daemon.settings ?? settings, status.environment),

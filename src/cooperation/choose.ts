@@ -44,15 +44,15 @@ function againstGroup(group: GroupFacts): Reason | null {
   return groupMs(othersMs, group) < leastGain * togetherMs ? 'slows_group' : null
 }
 
-function forNewRun(request: CooperationRequest, { times, roundWork, hasPolicyLag }: Facts): Cooperation {
+function forNewRun(request: CooperationRequest, { times, roundWork, hasPolicyLag, prefersGroup }: Facts): Cooperation {
   const { search, share, outer, averages, environment } = request
   if (search) return { way: 'search', reason: 'asked' }
   if (typeof share === 'number') return { way: sharesAll(share) ? 'rollouts' : 'samples', reason: 'asked', experience: { share } }
   if (outer === 'rounds') return { way: 'rounds', reason: 'asked' }
   // An environment that the user's program steps cannot be timed in advance, so such a run starts with shared rollouts.
   const isDriven = environment === 'driven'
-  const rollouts =
-    settingsAgainstRollouts(request) ?? (hasPolicyLag ? 'policy_lag' : isDriven ? null : timesAgainstRollouts(request, times))
+  const forGroup = hasPolicyLag ? 'policy_lag' : prefersGroup ? 'large_updates' : null
+  const rollouts = settingsAgainstRollouts(request) ?? forGroup ?? (isDriven ? null : timesAgainstRollouts(request, times))
   if (rollouts === null) return { way: 'rollouts', reason: isDriven ? 'driven' : 'slow_steps', experience: { share: 1, auto: true } }
   const rounds = settingsAgainstRounds(request, roundWork)
   if (rounds === null) return { way: 'rounds', reason: rollouts, rejected: { rollouts } }

@@ -29,6 +29,7 @@ function reasonText(reason: Reason, { times, changed = [] }: Partial<Cooperation
     deterministic: 'a deterministic run is not timed',
     many_peers: 'there are too many peers for closer cooperation',
     policy_lag: 'each collects its next rollout while it learns',
+    large_updates: 'its few, large updates suit a group',
     not_timed: 'the time of a step is not known',
     fast_steps: step ? `${step} only (${flag('share-experience', 'adaptive')} tries it anyway)` : 'steps take only microseconds',
     slow_updates: `${step ? `${step}, and ` : ''}updates take most of the time`,

@@ -14,6 +14,7 @@ export type Reason =
   // Sizes and timings that rule out a way for the whole run.
   | (
       | 'policy_lag'
+      | 'large_updates'
       | 'not_timed'
       | 'fast_steps'
       | 'slow_updates'
@@ -51,6 +52,8 @@ export interface CooperationRequest {
   /** Names of the averaging settings that differ from their defaults. */
   readonly changed: readonly string[]
   readonly expectedPeers: number
+  /** Whether the settings expect peers on other machines. */
+  readonly spansMachines?: boolean
   readonly deterministic: boolean
   /** Null for a custom training loop. */
   readonly algorithm: string | null
@@ -103,6 +106,8 @@ export interface Facts {
   readonly roundWork?: number
   /** Whether the run collects during its updates, which shared rollouts cannot. */
   readonly hasPolicyLag?: boolean
+  /** Whether the run has so few and large updates that shards and groups serve it better than shared rollouts. */
+  readonly prefersGroup?: boolean
   readonly observing?: boolean
   /** The number of other trusted peers that are present. */
   readonly trustedPeers?: number | undefined

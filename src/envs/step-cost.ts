@@ -24,7 +24,7 @@ const USUAL_EPISODE_STEPS = 200
 const NOISE_MS = 0.15
 
 /** The memory of a worker to assume if the system does not report it: Python with NumPy and Gymnasium. A thread takes less. */
-const USUAL_WORKER_BYTES = 40 * 1_048_576
+export const USUAL_WORKER_BYTES = 40 * 1_048_576
 
 /** If all calls together took less than this, Windows' CPU time is meaningless, because it advances in ticks of 15.6 ms. */
 const TICKED_MS_MIN = 50

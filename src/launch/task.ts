@@ -12,7 +12,7 @@ import { optionsHere, withFileArguments } from '../envs/python/tasks/arguments.t
 import { isOwnTask } from '../envs/python/tasks/names.ts'
 import { findEnvironment } from '../envs/registry.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
-import { changedByWidening } from '../learn/machine/widening.ts'
+import { changedByMoreEnvironments } from '../learn/machine/run-sizes.ts'
 import { modulesOf } from '../platform/node/modules/sources.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import { FLAGS } from '../settings/flag-table.ts'
@@ -92,7 +92,7 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
   const local = localOf({ ...settings, environmentOptions: {} }, false)
   // A peer may run more environments than the run's manifest says, unless the user fixed their number. Peers infer that from a number that
   // differs from the preset's, which fails if the user chose the same number, so they are told explicitly.
-  const sizes = 'newRun' in settings.run ? changedByWidening(settings.run.newRun.algorithm) : (['environments'] as const)
+  const sizes = 'newRun' in settings.run ? changedByMoreEnvironments(settings.run.newRun.algorithm) : (['environments'] as const)
   const kept = sizes.some((name) => settings.chosen.includes(name)) ? { addEnvironments: false } : {}
   const shared = {
     ...inheritedFlags(settings, local),

@@ -162,7 +162,7 @@ function sizesOf({ algorithm: { id, hyperparameters } }: Pick<Sized, 'algorithm'
 }
 
 /** The floats of all layers' activations for one observation. */
-function activationsOf({ parts, torso, heads, critics }: NetworkLayout): number {
+export function activationsOf({ parts, torso, heads, critics }: NetworkLayout): number {
   const layers = [...parts, { layers: torso }, ...heads].flatMap((chain) => chain.layers)
   return layers.reduce((sum, layer) => sum + outputSize(layer), critics === null ? 0 : activationsOf(critics))
 }

@@ -1,14 +1,18 @@
 /**
  * The learner's side of a group: peers that average their gradients at every update, and so keep identical parameters. The peer sends
  * orders to begin or continue an iteration, or to save or load the state. An iteration pauses at each all-reduce until its total arrives.
+ * A peer's shards are members in the same sense (shards/shard.ts).
  */
 import type { Moments, RunningMoments } from '../envs/wrappers/moments.ts'
 import type { GroupAnswer, GroupOrder, GroupState, Part, Share, StateDigest } from '../ports/group.ts'
 import { digestOf } from '../util/digest.ts'
 import { requireLength } from '../util/shapes.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
-import { alone, type GroupAlgorithm, type Reducing } from './algorithms/reducing.ts'
+import { alone, type GroupAlgorithm, type Portion, type Reducing } from './algorithms/reducing.ts'
 import type { Iteration } from './algorithms/update.ts'
+import type { Shard } from './shards/shard.ts'
+import type { Sizer } from './sizes/sizer.ts'
+import { arenaField, normaliserFields, optimiserFields, type StateFields } from './state.ts'
 
 /** The learner's counts of updates (`version`) and of steps learned from. `place` sets both, and `count` adds an iteration to them. */
 export interface Counters {
@@ -16,16 +20,24 @@ export interface Counters {
   readonly scheduleSteps: number
   place(version: number, scheduleSteps: number): void
   count(iteration: Iteration): void
+  /** Whether the step limit allows another rollout after `own` more steps of this peer. */
+  needsMoreAfter(own: number): boolean
 }
 
 export class GroupMember {
+  /** Null if the peer has one shard. */
+  shard: Shard | null = null
+  /** What the last iteration was asked to do, or null before the first. */
+  portion: Portion | null = null
+  readonly #sizer: Sizer
   readonly #algorithm: Algorithm
   readonly #group: GroupAlgorithm
   readonly #normalisers: readonly RunningMoments[]
   readonly #counters: Counters
   #open: { readonly work: Reducing<StateDigest>; readonly part: Part } | null = null
 
-  constructor(algorithm: Algorithm, group: GroupAlgorithm, normalisers: readonly RunningMoments[], counters: Counters) {
+  constructor(algorithm: Algorithm, group: GroupAlgorithm, normalisers: readonly RunningMoments[], counters: Counters, sizer: Sizer) {
+    this.#sizer = sizer
     this.#algorithm = algorithm
     this.#group = group
     this.#normalisers = normalisers
@@ -42,7 +54,7 @@ export class GroupMember {
   answer(order: GroupOrder): GroupAnswer | null {
     if (order.kind === 'continue') return this.#open && this.#advance(this.#open.work, order.total)
     this.finishAlone()
-    if (order.kind === 'begin') return this.#advance(this.#iterate(order, order.scheduleAt))
+    if (order.kind === 'begin') return this.#advance(this.#iterateInGroup(order, order.scheduleAt))
     if (order.kind === 'save') return { state: { sums: this.#numbers(), values: this.#read(this.#arenas) } }
     if (order.kind === 'load') this.#load(order.state)
     return { stateDigest: this.#stateDigest(this.#read()) }
@@ -67,24 +79,84 @@ export class GroupMember {
     return { part: next.value }
   }
 
-  /** Runs one group iteration. The first all-reduce also carries the members' step counts and their new normaliser statistics. */
-  *#iterate(share: Share, scheduleAt: number): Reducing<StateDigest> {
+  /** Runs one iteration of this peer's shards, without other peers. */
+  iterateAlone(rateFactor: number): void {
+    const [, scheduleAt] = this.#sizer.position()
+    alone(this.#lead({ share: 1, rank: 0, sizes: this.#sizer.alone(), scheduleAt, rateFactor, inGroup: false }))
+  }
+
+  /**
+   * Runs this learner's part of one iteration. The first all-reduce also carries the step counts, the new normaliser statistics, and the
+   * members' demand for environments.
+   */
+  *iterate(portion: Portion): Reducing<void> {
     const { episodes, update } = this.#algorithm
-    const [start, stepsBefore] = [this.#read(), episodes.steps]
+    const stepsBefore = episodes.steps
     const known = this.#normalisers.map(setAside)
-    update.agreedSteps = scheduleAt
-    const work = this.#group.iterate(this.#counters.scheduleSteps, share)
+    this.portion = portion
+    update.agreedSteps = portion.scheduleAt
+    const work = this.#group.iterate(this.#counters.scheduleSteps, portion)
     const first = work.next().value as Part
     update.agreedSteps = null
-    const ownSteps = episodes.steps - stepsBefore
-    const seen = this.#normalisers.flatMap((moments, i) => sumsAround(known[i]!.mean, moments.own()))
-    const total = yield { ...first, sums: Float64Array.from([...first.sums, ownSteps, ...seen]) }
+    const seen = this.#normalisers.flatMap((moments, i) => sumsAround(known[i]!.all.mean, moments.own()))
+    const isLeader = portion.rank % portion.sizes.shards === 0
+    const demand = this.#ifSized(this.#sizer.demand).map((count) => (isLeader ? count : 0))
+    const total = yield { ...first, sums: Float64Array.from([...first.sums, episodes.steps - stepsBefore, ...seen, ...demand]) }
     const take = reading(total.sums)
     const [sums, [steps = 0]] = [take(first.sums.length), take(1)]
-    for (const [i, moments] of this.#normalisers.entries()) replace(moments, withSums(known[i]!, take(1 + 2 * moments.size)))
+    for (const [i, moments] of this.#normalisers.entries()) {
+      const added = take(1 + 2 * moments.size)
+      if (portion.inGroup) replace(moments, withSums(known[i]!.all, added))
+      else addToOwn(moments, known[i]!, added)
+    }
+    this.#takeDemand(take)
     let next = work.next({ ...total, sums })
     while (!next.done) next = work.next(yield next.value)
-    this.#counters.count({ ...next.value, othersSteps: steps - ownSteps })
+    // By now the leader's steps include those of its followers.
+    this.#counters.count({ ...next.value, othersSteps: steps - (episodes.steps - stepsBefore) })
+  }
+
+  /** Saves or restores the replica for this peer's other shards. Unlike a group's state, it keeps other peers' statistics apart. */
+  commonState(fields: StateFields): void {
+    const { network, parameters, update, episodes, actor } = this.#algorithm
+    const { adapted } = this.#group
+    const counters = this.#counters
+    arenaField(fields, 'parameters', network, parameters)
+    optimiserFields(fields.under('optimiser'), network, update.optimiser)
+    normaliserFields(fields, this.#normalisers)
+    episodes.windowState(fields)
+    fields.numbers(
+      'counters',
+      () => [counters.version, counters.scheduleSteps, ...(adapted?.numbers ?? [])],
+      ([version, scheduleSteps, ...numbers]) => {
+        // The versions differ if the replica was replaced, or if this shard has slept.
+        if (version !== counters.version) actor?.follow(parameters)
+        counters.place(version!, scheduleSteps!)
+        if (adapted) adapted.numbers = numbers
+      },
+    )
+  }
+
+  #lead(asked: Omit<Portion, 'needsMore'>): Reducing<void> {
+    const portion = { ...asked, needsMore: this.#counters.needsMoreAfter(asked.share * asked.sizes.rollout * this.#sizer.run.agents) }
+    return this.shard?.lead(portion) ?? this.iterate(portion)
+  }
+
+  /** Released peers know no demand, so it travels only in runs with a rule for their sizes, whose groups they do not join. */
+  #ifSized(demand: readonly number[]): readonly number[] {
+    return this.#sizer.run.rule === null ? [] : demand
+  }
+
+  #takeDemand(take: (length: number) => Float64Array): void {
+    const [wanted = 0, least = 0] = take(this.#ifSized(this.#sizer.demand).length)
+    this.#sizer.groupDemand = [wanted, least]
+  }
+
+  *#iterateInGroup(share: Share, scheduleAt: number): Reducing<StateDigest> {
+    const { episodes } = this.#algorithm
+    const [start, stepsBefore] = [this.#read(), episodes.steps]
+    yield* this.#lead({ ...share, sizes: this.#sizer.inGroup(share.share, scheduleAt), scheduleAt, rateFactor: 1, inGroup: true })
+    const ownSteps = episodes.steps - stepsBefore
     const end = this.#read()
     let movedSquares = 0
     for (let i = 0; i < end.length; i++) movedSquares += (end[i]! - start[i]!) * (end[i]! - start[i]!)
@@ -121,6 +193,7 @@ export class GroupMember {
       scheduleSteps,
       this.#algorithm.update.optimiser.count,
       ...seen,
+      ...this.#ifSized(this.#sizer.groupDemand),
       ...(this.#group.adapted?.numbers ?? []),
     ])
   }
@@ -132,6 +205,7 @@ export class GroupMember {
     const [take, takeValues] = [reading(sums), reading(values)]
     const [version = 0, scheduleSteps = 0, count = 0] = take(3)
     for (const moments of this.#normalisers) replace(moments, { count: take(1)[0]!, mean: take(moments.size), m2: take(moments.size) })
+    this.#takeDemand(take)
     for (const arena of this.#arenas) network.write(arena, takeValues(network.parameterCount))
     update.optimiser.count = count
     this.#algorithm.actor?.follow(this.#algorithm.parameters)
@@ -149,15 +223,24 @@ function reading<T extends Float32Array | Float64Array>(array: T): (length: numb
   }
 }
 
+type Known = Readonly<Record<'all' | 'own' | 'others', Moments>>
+
 /**
  * A normaliser keeps this peer's statistics apart from those of other peers. This returns all its statistics and moves them to the part for
  * other peers, so that the own part collects only new samples.
  */
-function setAside(moments: RunningMoments): Moments {
-  const known = moments.all()
-  moments.setOthers([known])
+function setAside(moments: RunningMoments): Known {
+  const known = { all: moments.all(), own: moments.own(), others: moments.others() }
+  moments.setOthers([known.all])
   moments.setOwn({ count: 0, mean: new Float64Array(moments.size), m2: new Float64Array(moments.size) })
   return known
+}
+
+/** Undoes `setAside`, and counts the shards' new samples as this peer's own. Other peers' samples must not be sent back to them. */
+function addToOwn(moments: RunningMoments, { all, own, others }: Known, sums: Float64Array): void {
+  moments.setOwn(own)
+  moments.setOthers([others])
+  moments.addOwn(withSums({ count: 0, mean: all.mean, m2: new Float64Array(moments.size) }, sums))
 }
 
 function replace(moments: RunningMoments, by: Moments): void {

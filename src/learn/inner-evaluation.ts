@@ -8,7 +8,7 @@ import type { RoundStart } from '../ports/learner.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { Normaliser } from '../ports/replica.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
-import { type StepWatch, watchedEnvironments } from './collect/environments.ts'
+import { type StepWatch, watchedEnvironments, workersEach } from './collect/environments.ts'
 import { evaluationEnvironments } from './evaluate/environments.ts'
 import { Evaluator } from './evaluate/evaluate.ts'
 
@@ -32,7 +32,7 @@ export interface LearnerParts {
 }
 
 export function evaluatorInLearner({ settings, engine, watch, tell }: LearnerParts): Evaluator {
-  const made = evaluationEnvironments(settings, { first: 0, tell }, settings.machine?.workers)
+  const made = evaluationEnvironments(settings, { first: 0, tell }, workersEach(settings))
   // A hung step is detected as in training, but evaluation steps are not counted.
   const watched = watch === undefined ? made : watchedEnvironments(made, { begin: () => watch.begin(), end: () => watch.end(0) })
   return new Evaluator(watched, settings.network, engine)

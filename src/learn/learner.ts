@@ -24,17 +24,31 @@ import { algorithmNamed } from './algorithms/registry.ts'
 import { type Iteration, UpdateStep } from './algorithms/update.ts'
 import { type ActorThreads, NO_FAULTS } from './collect/actors.ts'
 import { makeEnvironments, type StepWatch, watchedEnvironments } from './collect/environments.ts'
+import { Faults } from './faults.ts'
 import type { SelfPlay } from './games/self-play.ts'
 import { GroupMember } from './group-member.ts'
-import { resolveHyperparameters } from './hyperparameters.ts'
 import { MAX_BAD_UPDATES } from './limits.ts'
-import { mostShrink, widened } from './machine/widening.ts'
+import { runSizesOf } from './machine/run-sizes.ts'
 import { openPosition, schedulePosition } from './maths/schedules.ts'
 import { initialParameters } from './networks/initialise.ts'
 import { mixMoments, readMoments } from './networks/moments.ts'
 import { type Population, populationOf } from './search/population.ts'
+import type { ShardLink } from './shards/link.ts'
+import { shardSettings } from './shards/settings.ts'
+import { Shard } from './shards/shard.ts'
 import { requireSharing } from './sharing-support.ts'
-import { arenaField, optimiserFields, type Room, RUN_TIME_FIELD, restoreFields, type StateFields, saveFields } from './state.ts'
+import { Sizer } from './sizes/sizer.ts'
+import {
+  arenaField,
+  normaliserFields,
+  optimiserFields,
+  type Room,
+  RUN_TIME_FIELD,
+  restoreFields,
+  type StateFields,
+  saveFields,
+  withNewEpisodes,
+} from './state.ts'
 
 /** The caller's arrays into which a snapshot is written. */
 export interface SnapshotTarget {
@@ -44,6 +58,9 @@ export interface SnapshotTarget {
   readonly moments?: Float32Array | null
 }
 
+/** The field for the number of a shard's environments. It is saved only if that number is not the manifest's. */
+const ENVIRONMENTS_FIELD = 'environmentCount'
+
 export class LearnerCore {
   readonly description: LearnerDescription
   /** Whether the replica includes a target network. */
@@ -52,11 +69,6 @@ export class LearnerCore {
   population: Population | null = null
   /** Null unless the environment is a game. */
   selfPlay: SelfPlay | null = null
-  /**
-   * The count of values from the environments that were far outside their usual range, and a description of the last one. `createLearner`
-   * keeps this record up to date.
-   */
-  absurd: NonNullable<Progress['absurd']> = { count: 0, last: '' }
   /** Null if the algorithm cannot average gradients. */
   readonly member: GroupMember | null
   readonly #algorithm: Algorithm
@@ -65,9 +77,10 @@ export class LearnerCore {
   readonly #untilTotal: number
   readonly #horizon: Horizon
   readonly #deterministic: boolean
-  readonly #mostShrink: number
-  readonly #rolloutLength: number
-  readonly #faults: NonNullable<Progress['actors']>
+  readonly #sizer: Sizer
+  /** The number of this shard's environments. */
+  readonly #environments: number
+  readonly #faults: Faults
   #updates = 0
   #badUpdates = 0
   #badInARow = 0
@@ -96,13 +109,14 @@ export class LearnerCore {
   /** Whether a mix resets the optimiser's moments. */
   readonly #resetMoments: boolean
 
-  /** `normalisers` are those of the environments' wrappers. `faults` counts the environments' crashes, and is updated by the caller. */
+  /** `normalisers` are those of the environments' wrappers. `settings` are this shard's. */
   constructor(
     algorithm: Algorithm,
     engine: Engine,
     settings: LearnerSettings,
     normalisers: readonly RunningMoments[],
-    faults: NonNullable<Progress['actors']>,
+    faults: Faults,
+    sizer: Sizer,
   ) {
     const { network, parameters, target } = algorithm
     this.#algorithm = algorithm
@@ -114,8 +128,9 @@ export class LearnerCore {
     this.#deterministic = settings.deterministic
     // In a search, each candidate has its own position in the schedules.
     if (settings.search === undefined) algorithm.update.countedSteps = () => this.#shortenedPosition
-    this.#mostShrink = mostShrink(settings)
-    this.#rolloutLength = Number(settings.algorithm.hyperparameters.rolloutLength ?? 1)
+    sizer.position = () => [this.scheduleSteps, this.#shortenedPosition, this.steps]
+    this.#sizer = sizer
+    this.#environments = Number(settings.algorithm.hyperparameters.environments)
     this.hasTarget = target !== null
     this.#resetMoments = settings.moments === 'reset'
     const experience = algorithm.sharing?.format
@@ -133,7 +148,7 @@ export class LearnerCore {
         group: throttled({ ...algorithm.group.description, ...(algorithm.actor && { collectsAhead: true }) }, settings),
       }),
     }
-    this.member = algorithm.group ? new GroupMember(algorithm, algorithm.group, normalisers, this) : null
+    this.member = algorithm.group ? new GroupMember(algorithm, algorithm.group, normalisers, this, sizer) : null
     const scheme = settings.algorithm.hyperparameters.orthogonalInit === false ? 'uniform' : 'orthogonal'
     const initial = network.initial ?? initialParameters(settings.network, settings.weightsSeed, scheme)
     network.write(parameters, initial)
@@ -156,9 +171,9 @@ export class LearnerCore {
     return this.#settledTotal >= this.#untilTotal || (this.#untilSteps !== null && this.steps >= this.#untilSteps)
   }
 
-  /** Whether the step limit allows another rollout after the steps that have been counted. */
-  get needsMore(): boolean {
-    return this.#totalSteps < this.#untilTotal && this.steps < (this.#untilSteps ?? Number.POSITIVE_INFINITY)
+  /** Whether the step limit allows another rollout after the steps that have been counted and `own` more. */
+  needsMoreAfter(own: number): boolean {
+    return this.#totalSteps + own < this.#untilTotal && this.steps + own < (this.#untilSteps ?? Number.POSITIVE_INFINITY)
   }
 
   get #settledTotal(): number {
@@ -187,7 +202,7 @@ export class LearnerCore {
 
   restartEpisodeWindow(): void {
     // The next rollout may have been collected already, before the change that empties the window, so its episodes are kept out too.
-    this.#algorithm.episodes.restart(this.#rolloutLength)
+    this.#algorithm.episodes.restart(this.#sizer.alone().usualFragment)
   }
 
   get #shortenedPosition(): number {
@@ -227,7 +242,8 @@ export class LearnerCore {
   /** Runs one iteration of the algorithm, with the schedules at `scheduleSteps`. */
   learn(scheduleSteps: number): void {
     this.#stepsBefore = this.steps
-    this.count(this.#algorithm.iterate(scheduleSteps, this.#rateFactor))
+    if (this.member?.shard) this.member.iterateAlone(this.#rateFactor)
+    else this.count(this.#algorithm.iterate(scheduleSteps, this.#rateFactor))
   }
 
   /** Updates the counters after an iteration. Throws like `update`. */
@@ -266,9 +282,10 @@ export class LearnerCore {
     statistics['train/skipped_updates'] = this.#badUpdates
     if (returnMean !== null) statistics['rollout/ep_rew_mean'] = returnMean
     if (lengthMean !== null) statistics['rollout/ep_len_mean'] = lengthMean
-    const { restarts } = this.#faults
-    if (restarts > 0) statistics['environment/restarts'] = restarts
-    if (this.absurd.count > 0) statistics['environment/absurd_values'] = this.absurd.count
+    const { replaced, absurd } = this.#faults
+    if (replaced.restarts > 0) statistics['environment/restarts'] = replaced.restarts
+    if (absurd.count > 0) statistics['environment/absurd_values'] = absurd.count
+    const iteration = this.#sizer.run.rule && this.#algorithm.group?.describe?.(this.#sizer.inGroup(1))
     const { goalWarning } = this.#algorithm
     const lateSteps = this.#algorithm.sharing?.lateSteps
     return {
@@ -284,8 +301,9 @@ export class LearnerCore {
       holding,
       ...(Number.isFinite(this.#untilTotal) ? { totalSteps: this.#settledTotal } : {}),
       statistics,
-      actors: copyOf(this.#algorithm.actors ?? (this.#faults.restarts > 0 ? this.#faults : null)),
-      ...(this.absurd.count > 0 && { absurd: { ...this.absurd } }),
+      actors: copyOf(this.#algorithm.actors ?? (replaced.restarts > 0 ? replaced : null)),
+      ...(absurd.count > 0 && { absurd }),
+      ...(iteration && { iteration }),
       cpuMs,
       ...(goalWarning && { goalWarning }),
       ...(lateSteps === undefined ? {} : { lateSteps }),
@@ -358,7 +376,7 @@ export class LearnerCore {
 
   /** Shrinks rollouts and batches by these factors. Does nothing if the algorithm cannot shrink. */
   setShrink(times: number, batchTimes = times): void {
-    this.#algorithm.shrink?.(Math.min(times, this.#mostShrink), batchTimes)
+    this.#algorithm.shrink?.(times, batchTimes)
   }
 
   takeStart({ parameters, normalisers, scheduleSteps }: RoundStart): void {
@@ -423,12 +441,31 @@ export class LearnerCore {
       )
     episodes.state(fields.under('episodes'))
     // Restore the normalisers before the environments, which may reset and add their first observations to the statistics.
-    for (const [i, { memory }] of this.#normalisers.entries()) {
-      for (const [part, array] of memory.entries()) fields.array(`normaliser/${i}/${part}`, array)
-    }
-    this.#algorithm.state(fields.under('algorithm'), replay)
+    normaliserFields(fields, this.#normalisers)
+    this.#shardState(fields, replay)
     this.selfPlay?.state(fields.under('game'))
     this.population?.state(fields.under('search'))
+  }
+
+  /** What each shard has of its own: its environments and random streams. */
+  #shardState(fields: StateFields, replay: boolean): void {
+    if (!fields.restoring && this.#environments !== this.#sizer.run.environments)
+      fields.array(ENVIRONMENTS_FIELD, Float64Array.of(this.#environments))
+    this.#algorithm.state(fields.under('algorithm'), replay)
+  }
+
+  /** Like `saveState`, for a shard that follows another. */
+  saveShard(room: Room): LearnerState {
+    return saveFields((fields) => this.#shardState(fields, false), room)
+  }
+
+  restoreShard(state: LearnerState): void {
+    restoreFields(this.#fitted(state), (fields) => this.#shardState(fields, false))
+  }
+
+  /** Leaves out the saved environments if this shard has another number of them. */
+  #fitted(state: LearnerState): LearnerState {
+    return (state[ENVIRONMENTS_FIELD]?.[0] ?? this.#sizer.run.environments) === this.#environments ? state : withNewEpisodes(state, 0)
   }
 
   /** Saves the learner into new arrays, or into those that `room` provides. */
@@ -438,7 +475,7 @@ export class LearnerCore {
 
   /** Restores a learner that has not updated yet. Throws `state` if the saved state does not fit, after which the learner is unusable. */
   restoreState(state: LearnerState): void {
-    restoreFields(state, (fields) => this.#state(fields, false))
+    restoreFields(this.#fitted(state), (fields) => this.#state(fields, false))
   }
 
   dispose(): void {
@@ -451,66 +488,66 @@ export class LearnerCore {
 /**
  * Builds the environments, network and algorithm that `settings` describe. `engine` replaces the one that the settings name. `threads` is
  * needed if `settings.actors` is above 0. `watch` is told of the environments' steps in the learner's own thread. `before` has the faults
- * counted in threads that this learner replaces. Throws the errors of the registry and the engine, `hyperparameter` and `network_mismatch`.
+ * counted in threads that this learner replaces. `link` is needed if the machine's plan has several shards, and says which of them this
+ * learner is. Throws the errors of the registry and the engine, `hyperparameter` and `network_mismatch`.
  */
 export async function createLearner(
-  settings: LearnerSettings,
+  ofPeer: LearnerSettings,
   engine?: Engine,
   threads?: ActorThreads,
   watch?: StepWatch,
   before: NonNullable<Progress['actors']> = NO_FAULTS,
+  link?: ShardLink,
 ): Promise<LearnerCore> {
+  const sizer = new Sizer(ofPeer, (agents) => runSizesOf(ofPeer, agents))
+  const { settings, firstEnvironment } = shardSettings(ofPeer, sizer.layout, link?.rank ?? 0)
   const { deterministic, backend } = settings
   const used = engine ?? (await createEngine(settings.engine, { deterministic, backend, threads: settings.threads }))
   const moments: RunningMoments[] = []
   const environments: WrappedVector[] = []
-  const faults = { ...before }
-  let first = 0
-  const tell = (message: string): void => {
-    faults.restarts++
-    faults.lastFault = message
-  }
-  const absurd = { count: 0, last: '' }
-  const warn = (finding: string): void => {
-    absurd.count++
-    absurd.last = finding
-  }
-  const game = takesTurns(settings.environment.id, settings.environment.options) ? (await import('./games/self-play.ts')).selfPlay() : null
+  const faults = new Faults(before)
+  const { tell, warn } = faults
+  let first = firstEnvironment
+  const game = takesTurns(settings.environment.id, settings.environment.options)
+    ? (await import('./games/self-play.ts')).selfPlay(firstEnvironment)
+    : null
   const make = (count: number, again = false) => {
-    if (again) first = environments.length = 0
+    if (again) [first, environments.length] = [firstEnvironment, 0]
     const own = makeEnvironments(settings, count, { first, tell, warn, stepped: () => watch?.stepped() }, again ? moments : undefined)
     const made = game === null ? own : { ...own, rival: game.rival }
     first += count
+    sizer.setAgents(made.count / count)
     if (!again) moments.push(...made.moments)
     environments.push(made, ...(made.split?.vectors ?? []))
     return watch === undefined ? made : watchedEnvironments(made, watch)
   }
-  const { id } = settings.algorithm
-  const hyperparameters = widened(id, resolveHyperparameters(id, settings.algorithm.hyperparameters), settings.machine?.widening)
+  const { id, hyperparameters } = settings.algorithm
   if (settings.experienceShare) requireSharing(id, hyperparameters, settings.experienceShare)
   const { load, optimiser } = algorithmNamed(id)
-  const complete = { ...settings, algorithm: { ...settings.algorithm, hyperparameters } }
   const Chosen = await load()
   const algorithm = new Chosen({
-    settings: complete,
+    settings,
     engine: used,
     threads: settings.actors > 0 ? (threads ?? null) : null,
     makeEnvironments: make,
     warn,
-    overlap: { isParallel: settings.machine?.overlaps === true, needsMore: (): boolean => core.needsMore },
-    remaking: {
-      // A vector environment of a fixed size would step all its rows anyway.
-      least:
-        settings.machine?.reason === 'one_vector'
-          ? settings.machine.environments
-          : Math.max(settings.machine?.workers ?? 1, Number(settings.environment.options.processes) || 1),
-      make: (count) => make(count, true),
+    overlap: {
+      isParallel: settings.machine?.overlaps === true,
+      needsMore: (): boolean => (link ? core.member!.portion!.needsMore : core.needsMoreAfter(0)),
     },
-    makeUpdateStep: (network, parameters) => new UpdateStep(network, parameters, optimiser(hyperparameters), complete.algorithm),
+    remaking: { least: sizer.leastEach, make: (count) => make(count, true) },
+    sizer,
+    makeUpdateStep: (network, parameters) => new UpdateStep(network, parameters, optimiser(hyperparameters), settings.algorithm),
   })
-  const core = new LearnerCore(algorithm, used, settings, moments, faults)
-  core.absurd = absurd
-  const parts = { settings: complete, core, algorithm, engine: used, environments, watch, tell }
+  const core = new LearnerCore(algorithm, used, settings, moments, faults, sizer)
+  const { member } = core
+  if (link && member) {
+    const gameState = (fields: StateFields): void => game?.rival.state(fields, algorithm.network.parameterCount)
+    member.shard = new Shard(link, { member, episodes: algorithm.episodes, faults, gameState }, settings.machine?.balances === true)
+  }
+  algorithm.episodes.isSelfPlay = game !== null
+  if (link && link.rank > 0) return core
+  const parts = { settings, core, algorithm, engine: used, environments, watch, tell }
   core.selfPlay = game?.begin(parts) ?? null
   core.population = populationOf(parts)
   return core

@@ -266,6 +266,12 @@ export function optimiserFields(fields: StateFields, network: EngineNetwork, opt
   )
 }
 
+export function normaliserFields(fields: StateFields, normalisers: readonly RunningMoments[]): void {
+  for (const [i, { memory }] of normalisers.entries()) {
+    for (const [part, array] of memory.entries()) fields.array(`normaliser/${i}/${part}`, array)
+  }
+}
+
 export function randomField(fields: StateFields, name: string, random: Pick<SeededRandom, 'state'>): void {
   fields.numbers(
     name,

@@ -15,7 +15,7 @@ import { wrapFor } from '../envs/wrappers/channels-first.ts'
 import { brightnesses } from '../envs/wrappers/pictures.ts'
 import { normalisedSpans, openVectors } from '../envs/wrappers/spans.ts'
 import { type WrapperUse, wrapVector } from '../envs/wrappers/wrap.ts'
-import type { HyperValue } from '../ports/learner-settings.ts'
+import type { HyperValue, Sizing } from '../ports/learner-settings.ts'
 import type { Activation, LayerSpec, NetworkSpec } from '../ports/model.ts'
 import type { SearchSpace } from '../ports/search-space.ts'
 import type { Architecture } from '../ports/tensors.ts'
@@ -34,17 +34,18 @@ import {
   withNormalisers,
   withValueNormaliser,
 } from './defaults/normalisers.ts'
-import { defaultLag, type LagFacts, requireLagFits } from './defaults/policy-lag.ts'
+import { collectsAlone, defaultLag, type LagFacts, requireLagFits } from './defaults/policy-lag.ts'
 import { fittedPreset } from './defaults/recipe.ts'
 import { besideGrids, gridsIn, needsFrames } from './defaults/shapes.ts'
 import { suitsGames } from './games-support.ts'
 import { overPreset, resolveHyperparameters } from './hyperparameters.ts'
-import { DEFAULT_REPLAY_BYTES, MAX_ROLLOUT_BYTES } from './limits.ts'
+import { DEFAULT_REPLAY_BYTES } from './limits.ts'
 import { boardPlan } from './networks/boards.ts'
 import { requireChosen, withActivation, withLogStd } from './networks/chosen.ts'
 import type { NetworkPlan } from './networks/networks.ts'
 import { hasPicture, isConvolutional, withoutPictures } from './networks/pictures.ts'
 import { CLASSIC_PRESET, forHindsight, hasPreset, networkFor, preset } from './presets.ts'
+import { fragmentInMemory } from './sizes/sizes.ts'
 import { presetSubject } from './trial-plan.ts'
 
 /** The choices with which a run's creator can override the preset or the defaults. */
@@ -106,6 +107,10 @@ export interface TaskPlan {
   readonly wrappers: readonly WrapperUse[]
   readonly network: NetworkSpec
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
+  /** Absent if the hyperparameters' sizes hold for the whole run. */
+  readonly sizing?: Sizing
+  /** Set if PPO's general defaults train this run in a way that allows shards and groups. */
+  readonly prefersGroup?: true
 }
 
 /** Throws the errors of the registry, the wrappers and the networks, and `usage` for a choice that does not suit the environment. */
@@ -160,7 +165,10 @@ export function planTask(task: Task): TaskPlan {
     const network = task.network ?? (source === undefined ? planned : inheritedNetwork(source.network, planned, task))
     requireChosen(network, task.convolves, task.criticLayers !== undefined)
     const untunedValues = suited({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped)
+    const prefersGroup = fitted !== null && collectsAlone(task)
     return {
+      ...(prefersGroup && { prefersGroup }),
+      ...(prefersGroup && !task.given?.includes('rolloutLength') && { sizing: fitted.sizing }),
       wrappers: fitted === null ? wrappers : discounted(fitted.hyperparameters),
       network: withLogStd(withActivation(network, task.activation), task.logStdInit),
       hyperparameters: withDemonstrations(fitted?.hyperparameters ?? (tuned ? hyperparameters : untunedValues), task, chosen),
@@ -179,7 +187,7 @@ function fittedTo(
   { observationSpace: space, actionSpace, count: agents }: VectorEnvironment,
   raw: BoxSpace,
   wrappers: readonly WrapperUse[],
-): Preset {
+): ReturnType<typeof fittedPreset> {
   const { algorithm, horizonSteps: budget = general.horizonSteps, search = {} } = task
   // A three-dimensional observation that no convolution reads counts as a vector.
   const isRead = task.network === undefined ? task.convolutions !== undefined : isConvolutional(task.network)
@@ -360,7 +368,7 @@ function suited(
   const observationBytes = observationSpace.low.length * Float32Array.BYTES_PER_ELEMENT
   const { environments } = hyperparameters
   const most = {
-    rolloutLength: Math.max(1, Math.floor(MAX_ROLLOUT_BYTES / observationBytes / Number(environments ?? 1))),
+    rolloutLength: fragmentInMemory(observationBytes, Number(environments ?? 1)),
     replayCapacity: Math.max(1, Math.floor(DEFAULT_REPLAY_BYTES / observationBytes)),
     ...(actionSpace.kind === 'box' ? { entropyCoefficient: 0 } : {}),
   }

@@ -83,7 +83,7 @@ export interface PeerFlags {
   readonly backend?: 'auto' | 'tensorflow' | 'wasm' | 'cpu'
   /** A custom tf.LayersModel: ./my-model.ts (tfjs). */
   readonly network?: string
-  /** Cores for environment workers and kernels (all). */
+  /** Cores for shards, workers and kernels (all). */
   readonly cores?: number
   /** Actor threads beside the learner: a number or auto (0). */
   readonly actors?: number | 'auto'

@@ -36,7 +36,11 @@ export interface LearnerSettings {
   readonly environment: { readonly id: string; readonly options: Readonly<Record<string, unknown>>; readonly opponent?: string | undefined }
   /** Names of wrappers with their options, innermost first. */
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
-  readonly algorithm: { readonly id: string; readonly hyperparameters: Readonly<Record<string, HyperValue>> } & Horizon
+  readonly algorithm: {
+    readonly id: string
+    readonly hyperparameters: Readonly<Record<string, HyperValue>>
+    readonly sizing?: Sizing
+  } & Horizon
   readonly network: NetworkSpec
   /** The module that builds the custom model `network.own`. Null or absent if none was given on this machine. */
   readonly networkModule?: OwnModule | null
@@ -57,6 +61,8 @@ export interface LearnerSettings {
   readonly memoryLimitBytes?: number | null | undefined
   /** The path of the file through which a callback's `set_attr` calls reach the training instances of a Python environment. */
   readonly attributesFile?: string
+  /** The number of peers that this peer expects to train with, itself included. If absent, it plans to train alone. */
+  readonly members?: number
   readonly chosen?: readonly Chosen[]
   /**
    * How the learner uses this machine's cores, as planned by the daemon's `Workers` port. If absent, environments are stepped as their
@@ -91,6 +97,19 @@ export interface LearnerSettings {
   readonly untilSteps: number | null
   /** Like `untilSteps`, but counts the steps of all trusted peers together. If absent, there is no limit. */
   readonly untilTotal?: number
+}
+
+/**
+ * The rule by which rollouts and minibatches follow the steps that the run will make (learn/sizes/sizes.ts). Peers that do not know the
+ * rule, and runs without one, use the hyperparameters `rolloutLength` and `batchSize`.
+ */
+export interface Sizing {
+  /** A rollout has `perRoot` times the square root of the run's steps, in `minibatches` minibatches. */
+  readonly rule: 'root'
+  readonly perRoot: number
+  readonly minibatches: number
+  /** The sizes that the user gave, which hold as the hyperparameters state them. */
+  readonly given: readonly ('environments' | 'batchSize')[]
 }
 
 /** Whose steps the schedules count: one peer's (`peer`), or those of all trusted peers together (`total`). */

@@ -59,7 +59,9 @@ export interface Progress extends TrainingInfo {
    * if there were none.
    */
   readonly absurd?: { readonly count: number; readonly last: string }
-  /** The CPU time of the learner's thread in milliseconds, or null if it is unknown. */
+  /** The size of the next iteration in a group, if the run's sizes change as it goes on. */
+  readonly iteration?: GroupDescription
+  /** The CPU time of the learner's shards in milliseconds, or null if it is unknown. */
   readonly cpuMs: number | null
   /** With shared rollouts, the fraction of the learner's time spent stepping environments. Absent if it is unknown. */
   readonly collecting?: number

@@ -11,17 +11,19 @@ export interface StepCost {
 }
 
 /**
- * What limits the speed of collection:
- * - `unmeasured`: the environment is built in, or cannot be stepped in a worker.
- * - `fast_steps`: communicating with another worker would cost as much as it saves.
+ * What limits a peer's speed:
+ * - `unmeasured`: the environment's steps could not be timed.
+ * - `fast_steps`: communicating with another shard or worker would cost as much as it saves.
  * - `given`: the user set the number of workers.
- * - `cores`, `memory`: the machine has no more.
- * - `environments`: every environment already has its own worker.
+ * - `cores`, `memory`, `open_files`: the machine has no more.
+ * - `budget`: the run is too short for a larger rollout, or to make up for the start of more processes.
+ * - `one_shard`: the algorithm, the engine or the environment allows no shards.
+ * - `environments`: more cores would need more environments than the run allows.
  * - `updates`: updates take longer than collecting.
  * - `pace`: `maxStepsPerSecond` is the limit.
  * - `refused`: the environment could not be created in more workers or instances.
  * - `shared_state`: a module's instances depend on each other, and `--deterministic` requires the same results on any machine.
- * - `one_vector`: the user's vector environment has a fixed size, or `--deterministic` keeps it whole.
+ * - `one_vector`: the user's vector environment is never divided, and the run allows no copies of it.
  */
 export type MachineReason =
   | 'unmeasured'
@@ -29,6 +31,9 @@ export type MachineReason =
   | 'given'
   | 'cores'
   | 'memory'
+  | 'open_files'
+  | 'budget'
+  | 'one_shard'
   | 'environments'
   | 'updates'
   | 'pace'
@@ -42,21 +47,33 @@ export type Chosen = 'actors' | 'threads' | 'environments' | 'rolloutLength'
 export interface MachinePlan {
   /** The number of CPU cores that this peer may use (`--cores`). */
   readonly cores: number
-  /** The processes (Python) or threads (modules) that step one vector environment. For a module, 1 means the learner's own thread. */
+  readonly usedCores: number
+  /** The threads that each step their own environments and compute their part of each minibatch. */
+  readonly shards: number
+  /** The processes (Python) or threads (modules) that step environments, over all shards. A module's only worker is its shard's thread. */
   readonly workers: number
-  /** The size of the vector environment on this machine: the manifest's number times `widening`. */
+  /** The environments of all shards: the manifest's number times `widening`. */
   readonly environments: number
-  /**
-   * The factor by which the number of environments is raised. An on-policy rollout keeps its total size, so each environment makes
-   * proportionally fewer steps.
-   */
   readonly widening: number
-  /** The number of threads for the numerical kernels. */
+  /** The number of each shard's threads for the numerical kernels. */
   readonly threads: number
+  /**
+   * The samples of a rollout and of a minibatch, and the consecutive steps of one environment, while this peer trains alone. With a time
+   * limit they are a forecast, and without a budget they are those of a run that has grown long.
+   */
+  readonly rollout: number
+  readonly minibatch: number
+  readonly fragment: number
   /** Set if the workers step while the learner updates. */
   readonly overlaps?: true
-  /** Set if each worker steps half of its environments while the policy acts on the other half. */
+  /** Set if faster shards make longer fragments. */
+  readonly balances?: true
+  /** Set if each worker steps one whole vector environment of the user's. */
+  readonly wholeVectors?: true
+  /** @deprecated Never set. */
   readonly halves?: true
+  /** With the reason `budget`: the steps of a run that would use more cores, and how many. */
+  readonly suggested?: { readonly steps: number; readonly cores: number }
   readonly reason: MachineReason
   /** The measured cost of a step, or null if it was not measured. */
   readonly step: StepCost | null

@@ -8,6 +8,7 @@ import { sourceOf } from '../envs/source.ts'
 import { algorithmNamed, algorithmsWith } from '../learn/algorithms/registry.ts'
 import { CLASSIC_PRESET, hasPreset, MODERN_PRESET } from '../learn/presets.ts'
 import { hasMemory, type Task } from '../learn/task-plan.ts'
+import { isLoopback } from '../util/addresses/address.ts'
 import { flag } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 import type { Faults } from './faults.ts'
@@ -38,6 +39,7 @@ export function cooperationRequest(
     averages: given.strategy !== 'none',
     changed: [...preset, ...AVERAGING_FLAGS.filter((name) => given[name] !== undefined), ...changed],
     expectedPeers: given.expect ?? 1,
+    spansMachines: spansMachines(given),
     deterministic: given.deterministic === true,
     algorithm: task?.algorithm ?? null,
   } as const
@@ -48,6 +50,10 @@ export function cooperationRequest(
     environment: kind === 'program' ? 'driven' : kind === 'builtin' && hasPreset(task.algorithm, task.environment) ? 'fast' : undefined,
     network: given.network !== undefined ? 'custom_model' : hasMemory(task) ? 'recurrent' : undefined,
   }
+}
+
+function spansMachines({ hosts, rendezvous, lan, listen = [], expect = 1 }: GivenSettings): boolean {
+  return hosts !== undefined || rendezvous !== undefined || lan === true || expect > 1 || !listen.every(isLoopback)
 }
 
 /** The default of `--share-experience`. */

@@ -134,7 +134,7 @@ export const LOCAL_FLAGS = {
   cores: {
     value: '<n>',
     type: { min: 1, max: MAX_CORES },
-    help: 'cores for environment workers and kernels',
+    help: 'cores for shards, workers and kernels',
     otherwise: 'all',
     inherited: 'adapted',
     combined: true,

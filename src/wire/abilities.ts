@@ -22,7 +22,7 @@ const GROWING_MINOR = 2
 interface Plan {
   readonly protocol: readonly [number, number]
   readonly environment?: Partial<StatedEnvironment>
-  readonly algorithm?: { readonly id: string; readonly hyperparameters?: Readonly<Record<string, unknown>> }
+  readonly algorithm?: { readonly id: string; readonly hyperparameters?: Readonly<Record<string, unknown>>; readonly sizing?: unknown }
   readonly wrappers?: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly network?: NetworkSpec
   readonly search?: unknown
@@ -74,9 +74,10 @@ export function withProtocol<Planned extends Plan>(plan: Planned): Planned {
   const [major] = PROTOCOL_VERSION
   const needs = Object.keys(ABILITIES).filter((name) => ABILITIES[name]!(plan))
   if (needs.length > 0) return { ...plan, protocol: [major, GROWING_MINOR], needs: needs.sort() }
-  // `coversData` says how much of a pickled environment's data its digest covers. Version 0.2.0 can safely skip it, so the field needs
-  // protocol 1.2 but no ability.
-  if (plan.environment?.coversData !== undefined) return { ...plan, protocol: [major, GROWING_MINOR] }
+  // `coversData` says how much of a pickled environment's data its digest covers. Older peers can safely skip it and `sizing`,
+  // so these fields need protocol 1.2 but no ability.
+  if (plan.environment?.coversData !== undefined || plan.algorithm?.sizing !== undefined)
+    return { ...plan, protocol: [major, GROWING_MINOR] }
   return { ...plan, protocol: isPpo(plan) && sharesWhilePaying(plan) ? [major, SHARING_MINOR] : PROTOCOL_VERSION }
 }
 

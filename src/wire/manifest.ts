@@ -9,7 +9,7 @@ import { decode, encode } from 'cborg'
 import * as z from 'zod/mini'
 import english from 'zod/v4/locales/en.js'
 import type { StatedEnvironment } from '../ports/files.ts'
-import type { Horizon, HyperValue } from '../ports/learner-settings.ts'
+import type { Horizon, HyperValue, Sizing } from '../ports/learner-settings.ts'
 import type { NetworkSpec } from '../ports/model.ts'
 import type { ProgramSpec } from '../ports/program.ts'
 import type { MomentsPolicy } from '../ports/replica.ts'
@@ -82,7 +82,11 @@ export interface Manifest extends Agreed {
   readonly program?: never
   readonly environment: StatedEnvironment
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
-  readonly algorithm: { readonly id: string; readonly hyperparameters: Readonly<Record<string, HyperValue>> } & Horizon
+  readonly algorithm: {
+    readonly id: string
+    readonly hyperparameters: Readonly<Record<string, HyperValue>>
+    readonly sizing?: Sizing
+  } & Horizon
   readonly network: NetworkSpec
   /**
    * Experience sharing; if absent, none is shared. `share` is the fraction of a learner's data that may come from other peers, and 1 means
@@ -255,6 +259,14 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
     horizonCounts: z.exactOptional(z.enum(HORIZON_COUNTS)),
     horizonSeconds: z.exactOptional(z.int().check(z.positive(), z.lte(MAX_HORIZON_SECONDS))),
     horizonOpen: z.exactOptional(z.literal(true)),
+    sizing: z.exactOptional(
+      z.strictObject({
+        rule: z.literal('root'),
+        perRoot: z.number().check(z.positive()),
+        minibatches: z.int().check(z.positive()),
+        given: z.array(z.enum(['environments', 'batchSize'])),
+      }),
+    ),
   }),
   network: networkSchema,
   experience: z.exactOptional(z.strictObject({ share: z.number().check(z.positive(), z.lte(1)), auto: z.exactOptional(z.literal(true)) })),

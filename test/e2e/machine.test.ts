@@ -22,10 +22,26 @@ async function started(context: TestContext, words: readonly string[], dataDir =
 
 test('a module that computes gets a thread for each core, on a joiner too, unless --actors says otherwise', async (context) => {
   const creator = await started(context, ['start', ...COMPUTING, ...CLASSIC, '--actors', '0', '--wait-for-peers', '2'])
-  assert.match(creator.machine.summary, /^8 environments \([\d.]+ ms a step\) in the learner's thread; /)
+  assert.match(creator.machine.summary, /^8 environments \([\d.]+ ms a step\) in the learner's thread, on 1 of /)
   const { daemon, machine } = await started(context, ['join', creator.address, ...COMPUTING, '--cores', '2'])
-  assert.match(machine.summary, /^8 environments \([\d.]+ ms a step\) in 2 worker threads; the speed is limited by 2 cores \(--cores\)$/)
+  assert.match(
+    machine.summary,
+    /^8 environments \([\d.]+ ms a step\) in 2 worker threads, on 2 of 2 cores; the speed is limited by 2 cores \(--cores\)$/,
+  )
   await daemon.status(PATIENCE_MS, ({ episodes }) => episodes > 0)
+})
+
+test('--cores is believed, Ctrl-C leaves a checkpoint, and little memory gives fewer shards and says so', async (context) => {
+  const { daemon, machine } = await started(context, ['start', ...COMPUTING, '--algo', 'ppo', '--cores', '4', '--until', 'total=1M'])
+  assert.match(machine.summary, / in 4 shards, on 4 of 4 cores; /)
+  const { updates } = await daemon.status(PATIENCE_MS, (status) => status.updates > 0)
+  daemon.signal('SIGINT')
+  assert.equal((await daemon.ended).code, 0)
+
+  const resumed = await started(context, ['start', '--resume', ...COMPUTING, '--cores', '64', '--max-memory', '700MiB'], daemon.dataDir)
+  assert.ok(resumed.machine.workers < 10, resumed.machine.summary)
+  assert.match(resumed.machine.summary, /of 64 cores; the speed is limited by the memory/)
+  assert.ok((await resumed.daemon.status(PATIENCE_MS)).updates >= updates)
 })
 
 describe('in Python', { skip: withoutGymnasium() }, () => {
@@ -62,7 +78,10 @@ describe('in Python', { skip: withoutGymnasium() }, () => {
   test('an environment that cannot be in two processes trains in one, and says so', async (context) => {
     const own = ['--set', 'env.step_s=0.001', '--set', `env.lock=${join(scratchFolder(), 'lock')}`, '--set', 'environments=2']
     const { daemon, machine } = await started(context, ['start', ...DRAWING, ...CLASSIC, ...own])
-    assert.match(machine.summary, /^2 environments .* in 1 Python process; the speed is limited by the environment, which failed/)
+    assert.match(
+      machine.summary,
+      /^2 environments .* in 1 Python process, on 1 of \d+ cores?; the speed is limited by the environment, which failed/,
+    )
     await daemon.status(PATIENCE_MS, ({ episodes }) => episodes > 0)
   })
 })

@@ -62,7 +62,7 @@ const CASES = [
 ]
 
 /** What follows from the machine, as the reasons for the algorithm and the cooperation may. */
-const LOCAL = ['cores', 'chosen', 'threads', 'actors', 'memoryLimitBytes', 'cooperation', 'choice']
+const LOCAL = ['cores', 'chosen', 'threads', 'actors', 'memoryLimitBytes', 'cooperation', 'choice', 'machine']
 
 async function lastLine(words: string) {
   // These were recorded before the general defaults of PPO and Ape-X changed, so they show that the preset has kept them.

@@ -1,20 +1,16 @@
-/** Members with unequal shares make the update of one learner that is handed all their samples. */
+/** Members with unequal shares, and a peer's shards, make the update of one learner that is handed all their samples. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { RunningMoments } from '../../src/envs/wrappers/moments.ts'
 import { Minibatches, type Samples } from '../../src/learn/algorithms/minibatches.ts'
+import { sumOf } from '../../src/learn/algorithms/reducing.ts'
 import { Rollout } from '../../src/learn/collect/rollout.ts'
 import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
-import { sumOf } from '../../src/peer/group/exchange.ts'
-import { planRun } from '../../src/peer/joining/create.ts'
-import { learnerSettings } from '../../src/peer/run/run.ts'
 import type { Part } from '../../src/ports/group.ts'
-import type { NewRun } from '../../src/settings/new-run.ts'
-import { resolveSettings } from '../../src/settings/settings.ts'
-import { seededRandom } from '../../src/util/random.ts'
 import { NATIVE_BUILDS } from '../support/kernel-builds.ts'
+import { inlineShards, inShards, SMALL_PPO as PPO, SMALL_RUNS as RUNS, settingsOfFlags } from '../support/machine.ts'
 
 const ENGINES = (['deterministic', 'relaxed', ...NATIVE_BUILDS.toReversed()] as const).map((kernels) =>
   createWasmEngine({ deterministic: false, kernels }),
@@ -25,21 +21,9 @@ const SHARES = [
   [8, 6, 2],
   [4, 3, 2, 2, 2, 1, 1, 1],
 ]
-const SIZE = ['environments=16', 'rolloutLength=16']
-const PPO = [...SIZE, 'batchSize=128', 'epochs=2']
-const RUNS = {
-  'the adaptive PPO': { env: 'Pendulum-v1', algo: 'ppo', preset: 'modern', set: PPO },
-  'PPO that standardises each minibatch': { env: 'Acrobot-v1', algo: 'ppo', set: PPO },
-  'PPO with a convolution': { env: 'MinAtar/Breakout-v0', algo: 'ppo', set: [...PPO, 'layers=8'] },
-  'PPO in a game with masks': { env: 'ConnectFour-v0', algo: 'ppo', set: [...PPO, 'layers=8'] },
-  'PPO with several agents': { env: 'Spread-v0', algo: 'ppo', set: [...SIZE, 'batchSize=384', 'epochs=2'] },
-  A2C: { env: 'CartPole-v1', algo: 'a2c', set: [...SIZE, 'normaliseAdvantages=true'] },
-}
 
 function learner(flags: Record<string, unknown>, rank: number) {
-  const settings = resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 1 })
-  const plan = planRun((settings.run as { newRun: NewRun }).newRun, seededRandom(1), 'peer')
-  return createLearner(learnerSettings(plan, settings, `peer ${rank}`, true), ENGINES[rank % ENGINES.length])
+  return createLearner(settingsOfFlags(flags, `peer ${rank}`), ENGINES[rank % ENGINES.length])
 }
 
 function stateOf(core: LearnerCore) {
@@ -73,9 +57,11 @@ function assertSameMove(start: Float32Array, expected: Float32Array, actual: Flo
 const joined = (arrays: readonly ArrayLike<number>[]) => arrays.flatMap((array) => Array.from(array))
 
 for (const [name, flags] of Object.entries(RUNS)) {
-  for (const shares of SHARES) {
-    test(`${shares.length} members make one learner's update: ${name}`, async (t) => {
-      const { cores, iterate } = await group(flags, shares)
+  for (const [kind, shares] of ['members', 'shards'].flatMap((kind) => SHARES.map((shares) => [kind, shares] as const))) {
+    test(`${shares.length} ${kind} make one learner's update: ${name}`, async (t) => {
+      const { cores, iterate } = await (kind === 'members'
+        ? group(flags, shares)
+        : inlineShards(inShards(settingsOfFlags(flags), shares.length)))
       const one = await learner(flags, 0)
       const start = stateOf(one).values.subarray(0, one.description.parameterCount)
       const { estimate } = Rollout.prototype

@@ -27,20 +27,24 @@ const adapting = (given: Situation['given'], actions = 0) => new Adaptation(with
 const SEEN: Observed = { kl: 0.01, rateShare: 1, entropy: 1, steps: 100, terminated: false, isUnrewarded: false, gains: false }
 
 test('rollouts grow with the budget, and have eight updates', () => {
-  const sizes = [1e3, 1e5, 1e6, 1e10].map((budget) => fitted({ budget }).hyperparameters)
+  const sizes = [1e3, 1e5, 1e6, 1e8].map((budget) => fitted({ budget }).hyperparameters)
   assert.deepEqual(
     sizes.map(({ rolloutLength }) => rolloutLength),
     [16, 64, 256, 2_048],
   )
   for (const { epochs, rolloutLength, batchSize } of sizes)
     assert.equal((Number(epochs) * 8 * Number(rolloutLength)) / Number(batchSize), 8)
+  assert.equal(fitted({ budget: 1e10 }).hyperparameters.rolloutLength, 16_384)
   assert.equal(fitted({ given: { environments: 2 } }).hyperparameters.rolloutLength, 256)
 })
 
 test('what is given or searched is not adapted, and a low learning rate gets more updates', () => {
   const { hyperparameters: h } = fitted({ given: { learningRate: 3e-4, gamma: 0.9, entropyCoefficient: 0.1 }, searched: ['lambda'] })
   assert.deepEqual([h.adaptiveKl, h.endlessGamma, h.explorationSteps, h.adaptiveLambda, h.batchSize], [null, null, 0, false, 64])
-  assert.deepEqual(fitted({ given: fitted().hyperparameters }), fitted())
+  assert.deepEqual(fitted({ given: fitted().hyperparameters }), {
+    ...fitted(),
+    sizing: { ...fitted().sizing, given: ['environments', 'batchSize'] },
+  })
 })
 
 test('the rate settles where the divergence is the wanted one, and never above the schedule', () => {

@@ -1,4 +1,5 @@
 /** Collecting from lanes that step at their own pace, and with more environments than the manifest's. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
@@ -10,12 +11,13 @@ import { epsilonGreedyPolicy } from '../../src/learn/collect/epsilon-greedy-poli
 import { Experience } from '../../src/learn/collect/experience.ts'
 import { samplingPolicy } from '../../src/learn/collect/sampling-policy.ts'
 import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
-import { wideningsOf } from '../../src/learn/machine/widening.ts'
+import { keepsEnvironments, runSizesOf } from '../../src/learn/machine/run-sizes.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
 import type { SharedRollout } from '../../src/ports/experience.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
 import type { NetworkSpec } from '../../src/ports/model.ts'
 import { seededRandom } from '../../src/util/random.ts'
+import { machineOf } from '../support/machine.ts'
 import { someParameters } from '../support/networks.ts'
 import { assertClose } from './helpers.ts'
 import { LaneWorld, type StepMs } from './lanes.ts'
@@ -104,16 +106,7 @@ function settingsOf(id: keyof typeof QUICK, world: LaneWorld, changes: Partial<L
     ...preset(id, world.id, id === 'ppo' ? 'classic' : 'default').hyperparameters,
     ...QUICK[id],
   }
-  const machine = {
-    cores: 2,
-    workers: 8,
-    environments: 8 * widening,
-    widening,
-    threads: 1,
-    reason: 'cores',
-    step: null,
-    summary: '',
-  } as const
+  const machine = machineOf({ workers: 8, environments: Number(hyperparameters.environments) * widening, widening })
   return {
     ...toySettings(world.id),
     algorithm: { id, hyperparameters, horizonSteps: 10_000 },
@@ -199,9 +192,10 @@ test("the manifest's number of environments stays where it matters", () => {
   const given = (values: object) => ({
     algorithm: { ...usual.algorithm, hyperparameters: { ...usual.algorithm.hyperparameters, ...values } },
   })
-  assert.deepEqual(wideningsOf(usual), [1, 2, 4])
-  assert.deepEqual(wideningsOf({ ...settingsOf('apex', world), chosen: ['rolloutLength'] }), [1, 2, 4, 8])
-  assert.deepEqual(wideningsOf(settingsOf('impala', world)), [1])
+  const keeps = (settings: LearnerSettings) => keepsEnvironments(settings, runSizesOf(settings, 1))
+  assert.ok(!keeps(usual))
+  assert.ok(!keeps({ ...settingsOf('apex', world), chosen: ['rolloutLength'] }))
+  assert.ok(keeps(settingsOf('impala', world)))
   for (const changes of [
     { deterministic: true },
     { chosen: ['environments'] as const },
@@ -211,5 +205,5 @@ test("the manifest's number of environments stays where it matters", () => {
     { network: { ...usual.network, memory: 8 } },
     { environment: { id: world.id, options: { port: '{index+5000}' } } },
   ])
-    assert.deepEqual(wideningsOf({ ...usual, ...changes }), [1], JSON.stringify(changes))
+    assert.ok(keeps({ ...usual, ...changes }), JSON.stringify(changes))
 })

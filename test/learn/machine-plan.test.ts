@@ -1,56 +1,136 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import fc from 'fast-check'
 import { stepCostOf } from '../../src/envs/step-cost.ts'
-import { planMachine, type Workload } from '../../src/learn/machine/plan.ts'
+import { choose, planMachine, type Workload } from '../../src/learn/machine/plan.ts'
+import { baseSizes, environmentsOf, fragmentWith, sizesAlone, sizesInGroup, steppedEnvironments } from '../../src/learn/sizes/sizes.ts'
 
 const MIB = 1_048_576
-const waiting = { stepMs: 2.1, cpuMs: 0.04, workerBytes: 40 * MIB }
-const computing = { ...waiting, cpuMs: 2.1 }
-const usual = {
-  cores: 2,
-  memoryBytes: 8_192 * MIB,
-  updateMs: 0.02,
-  environments: 8,
-  widenings: [1, 2, 4],
-  batch: 64,
-  kernelCores: 2,
-  given: {},
+const computing = (stepMs: number) => ({ stepMs, cpuMs: stepMs, workerBytes: 40 * MIB })
+const waiting = { ...computing(2.1), cpuMs: 0.04 }
+const rule = { perRoot: 1.6, minibatches: 2, most: { fragment: 65_536, minibatch: 32_768 }, keepsMinibatch: false }
+const general = { environments: 8, agents: 1, fragment: 256, minibatch: 1_024, traceSteps: Infinity, isRecurrent: false, rule }
+const usual: Workload = {
+  ...{ cores: 16, kernelCores: 1, members: 1, memoryBytes: 65_536 * MIB, openFiles: Infinity, mostShards: 256, mostWorkersEach: Infinity },
+  ...{ run: general, step: computing(0.1), updates: { epochs: 4 }, budget: { steps: 30e6 }, given: {} },
+  network: { parameters: 11_000, inputs: 17, activations: 520, forwardMs: 0.001 },
+  ...{ inPython: true, keepsEnvironments: false, wholeVectors: false, collectsAhead: false },
 }
+const KINDS = {
+  general: {},
+  gru: { run: { ...general, isRecurrent: true } },
+  camera: {
+    run: { ...general, rule: { ...rule, perRoot: 0.8, most: { fragment: 99, minibatch: 396 } } },
+    network: { parameters: 1.7e6, inputs: 84_672, activations: 22_000, forwardMs: 0.9 },
+  },
+  preset: { run: { ...general, fragment: 128, minibatch: 64, traceSteps: 16.8, rule: null } },
+  replay: { run: { ...general, environments: 1, fragment: 1, minibatch: 128, rule: null }, updates: { perStep: 1 }, mostShards: 1 },
+} satisfies Record<string, Partial<Workload>>
 
-const CASES: readonly (readonly [string, Partial<Workload>, workers: number, environments: number, reason: string])[] = [
-  ['what is not measured', { cores: 64 }, 1, 8, 'unmeasured'],
-  ['CartPole', { cores: 64, step: { ...computing, stepMs: 0.01, cpuMs: 0.01 } }, 1, 8, 'fast_steps'],
-  ['computing on one core', { cores: 1, step: computing }, 1, 8, 'cores'],
-  ['computing on two cores', { step: computing }, 2, 8, 'cores'],
-  ['computing on five cores, of which a fifth worker would shorten no step', { cores: 5, step: computing, widenings: [1] }, 4, 8, 'cores'],
-  ['computing on a large machine', { cores: 63, step: computing }, 32, 32, 'environments'],
-  ['a robot whose updates take longer', { cores: 63, step: { ...computing, stepMs: 0.25, cpuMs: 0.25 }, updateMs: 0.3 }, 8, 8, 'updates'],
-  ['barely slow steps', { cores: 63, step: { ...computing, stepMs: 0.1, cpuMs: 0.1 }, widenings: [1] }, 4, 8, 'fast_steps'],
-  ['waiting on one core', { cores: 1, step: waiting }, 11, 32, 'cores'],
-  ['waiting on two cores', { step: waiting }, 11, 32, 'memory'],
-  ['waiting on a large machine, below 1 GB', { cores: 63, step: waiting }, 11, 32, 'memory'],
-  ['waiting in small workers', { step: { ...waiting, workerBytes: 30 * MIB } }, 16, 16, 'memory'],
-  ['waiting, where the run has to keep its environments', { step: waiting, widenings: [1] }, 8, 8, 'environments'],
-  ['large workers', { step: { ...waiting, workerBytes: 2_000 * MIB } }, 4, 8, 'memory'],
-  ['workers larger than all memory', { step: { ...waiting, workerBytes: 9_000 * MIB } }, 1, 8, 'memory'],
-  ['a limit on the steps a second', { step: waiting, given: { maxStepsPerSecond: 100 } }, 1, 8, 'pace'],
-  ['two given workers', { step: waiting, given: { workers: 2 } }, 2, 8, 'given'],
-  ['more given workers than environments', { given: { workers: 20 } }, 16, 16, 'given'],
+const CASES: readonly (readonly [string, Partial<Workload>, expected: object])[] = [
+  ['one core', { cores: 1 }, { shards: 1, workers: 1, rollout: 8_192, minibatch: 4_096, reason: 'cores' }],
+  ['a robot', {}, { shards: 16, workers: 16, usedCores: 16, fragment: 128, minibatch: 4_096, reason: 'cores' }],
+  ['a cheap module', { step: computing(0.001), inPython: false }, { shards: 16, workers: 16 }],
+  ['a GRU', KINDS.gru, { shards: 16 }],
+  ['a camera', KINDS.camera, { shards: 16, fragment: 99 }],
+  ['a short run', { budget: { steps: 10_000 }, step: computing(0.01) }, { shards: 1, rollout: 128, reason: 'budget' }],
+  ['a night on 64 cores', { cores: 64, budget: { seconds: 480 * 60 } }, { shards: 64 }],
+  ['a given number of environments', { keepsEnvironments: true }, { shards: 8, environments: 8, reason: 'environments' }],
+  ['a vector function', { wholeVectors: true }, { workers: 16, environments: 16 * 8 }],
+  ['a vector of a given size', { wholeVectors: true, keepsEnvironments: true }, { workers: 1, environments: 8, reason: 'one_vector' }],
+  ['little memory', { memoryBytes: 50 * MIB }, { shards: 1, workers: 1, reason: 'memory' }],
+  [
+    'large instances with fast steps',
+    { cores: 2, step: { ...computing(0.001), workerBytes: 4_000 * MIB } },
+    { shards: 2, environments: 16 },
+  ],
+  ['few open files', { openFiles: 25 }, { shards: 1, workers: 1, reason: 'open_files' }],
+  ['a slow preset on a large machine', { ...KINDS.preset, cores: 63, step: computing(5) }, { workers: 32, environments: 32, fragment: 32 }],
+  ['SAC with slow steps', { ...KINDS.replay, cores: 64, step: computing(100) }, { workers: 64, environments: 64 }],
+  ['SAC with fast steps', { ...KINDS.replay, step: computing(0.01) }, { workers: 1, reason: 'updates' }],
+  ['waiting on two cores', { cores: 2, step: waiting }, { workers: 14, reason: 'memory' }],
+  ['large workers', { step: { ...waiting, workerBytes: 16_000 * MIB } }, { workers: 4, reason: 'memory' }],
+  ['a limit on the steps a second', { step: waiting, given: { maxStepsPerSecond: 100 } }, { workers: 1, environments: 8, reason: 'pace' }],
+  ['two given workers', { step: waiting, given: { workers: 2 } }, { workers: 2, reason: 'given' }],
+  ['more given workers than environments', { ...KINDS.preset, given: { workers: 20 } }, { workers: 16 }],
+  ['kernel threads in place of shards', { mostShards: 1, kernelCores: 16, budget: { steps: 10e6 } }, { threads: 8 }],
+  ['given kernel threads', { given: { threads: 4 } }, { shards: 4, threads: 4 }],
+  ['a lag with a spare core', { collectsAhead: true, mostShards: 1 }, { overlaps: true }],
+  ['a lag without a spare core', { collectsAhead: true }, { overlaps: undefined }],
 ]
 
-for (const [name, workload, ...expected] of CASES) {
+for (const [name, workload, expected] of CASES) {
   test(`the plan for ${name}`, () => {
-    const { workers, environments, reason } = planMachine({ ...usual, step: null, ...workload })
-    assert.deepEqual([workers, environments, reason], expected)
+    const plan = planMachine({ ...usual, ...workload })
+    assert.deepEqual(Object.fromEntries(Object.keys(expected).map((key) => [key, plan[key as keyof typeof plan]])), expected)
   })
 }
 
-test('kernel threads follow the batch and the cores, unless they are given', () => {
-  const threads = (workload: Partial<Workload>) => planMachine({ ...usual, step: null, ...workload }).threads
-  assert.equal(threads({ kernelCores: 16 }), 1)
-  assert.equal(threads({ batch: 2_048 }), 2)
-  assert.equal(threads({ batch: 2_048, kernelCores: 16 }), 8)
-  assert.equal(threads({ given: { threads: 3 } }), 3)
+test('the budget that a plan suggests uses the cores that it promises', () => {
+  const { usedCores, suggested } = planMachine({ ...usual, cores: 64, budget: { steps: 100_000 } })
+  assert.ok(usedCores < 16)
+  assert.deepEqual([suggested!.cores, planMachine({ ...usual, cores: 64, budget: suggested! }).usedCores], [64, 64])
+})
+
+const between = (least: number, most: number) => fc.noBias(fc.nat(1_000)).map((at) => least * (most / least) ** (at / 1_000))
+const workloads = fc
+  .record({
+    kind: fc.constantFrom(...Object.values(KINDS)),
+    cores: between(1, 256).map(Math.round),
+    members: between(1, 16).map(Math.round),
+    stepMs: between(0.001, 1_000),
+    busy: fc.constantFrom(1, 0.5, 0.01),
+    inPython: fc.boolean(),
+    budget: fc.record({
+      steps: fc.option(between(1e3, 1e10), { nil: undefined, freq: 2 }),
+      seconds: fc.option(between(10, 1e5), { nil: undefined, freq: 2 }),
+    }),
+  })
+  .map(
+    ({ kind, stepMs, busy, ...rest }): Workload => ({
+      ...usual,
+      ...kind,
+      ...rest,
+      kernelCores: rest.cores,
+      step: { ...computing(stepMs), cpuMs: busy * stepMs },
+    }),
+  )
+const RUNS = { seed: 1, numRuns: 200, endOnFailure: true }
+
+test('a tenth more in the cost of a step changes the predicted speed by about as much', () => {
+  const hasNoCliff = (workload: Workload) => {
+    const { step, budget } = workload
+    const ratio = choose({ ...workload, step: { ...step, stepMs: 1.1 * step.stepMs, cpuMs: 1.1 * step.cpuMs } }).ms / choose(workload).ms
+    // A timed run that is slower also makes fewer steps, which can use fewer environments.
+    const [least, most] = budget.seconds === undefined ? [1, 1.1] : [0.95, 1.3]
+    assert.ok(ratio > least - 1e-9 && ratio < most + 1e-9, `${ratio}`)
+  }
+  fc.assert(fc.property(workloads, hasNoCliff), RUNS)
+})
+
+test('more cores never give a slower plan', () => {
+  const isNoSlower = (workload: Workload, times: number) => {
+    const cores = Math.min(256, Math.ceil(times * workload.cores))
+    const ratio = choose({ ...workload, cores, kernelCores: cores }).ms / choose(workload).ms
+    assert.ok(ratio <= 1, `${ratio}`)
+  }
+  fc.assert(fc.property(workloads, between(1.01, 4), isNoSlower), RUNS)
+})
+
+test('no fragment is below its floor, alone or in a group, at any point of a run', () => {
+  const keepsFloor = (workload: Workload, steps: number) => {
+    const { run, members } = workload
+    const plan = choose(workload)
+    const floor = Math.min(baseSizes(run, steps).fragment, run.rule === null ? 32 : 128)
+    assert.ok(sizesAlone(run, plan, steps).fragment >= floor)
+    // A run with fixed sizes keeps its rollout in a group, as its released peers expect.
+    if (run.rule === null) return
+    const { environments, workersEach: leastEach } = plan
+    const sizes = sizesInGroup(run, plan, steps, { share: 1 / members, demand: [members * environments, members * leastEach], leastEach })
+    const each = environmentsOf(plan, 1)
+    assert.ok(fragmentWith(sizes, each, steppedEnvironments(sizes, each, leastEach)) >= 0.625 * floor)
+  }
+  fc.assert(fc.property(workloads, between(1e3, 1e10), keepsFloor), RUNS)
 })
 
 test('a step costs its mean without the slowest one, and its share of the quickest reset', () => {
@@ -68,26 +148,4 @@ test('a step costs its mean without the slowest one, and its share of the quicke
   const noisy = [0.02, 0.02, 0.1, 0.15, 9].map((ms) => [ms, ms] as const)
   assert.equal(stepCostOf({ steps: noisy, resets: [], episodes: 0, workerBytes: 7 }, null, 'linux')?.stepMs, 0.02)
   assert.equal(stepCostOf({ steps: [], resets, episodes: 0, workerBytes: 7 }, null, 'linux'), null)
-})
-
-test('work is handed over only where a core is free for it', () => {
-  const handed = (workload: Partial<Workload>) => {
-    const step = { ...computing, stepMs: 0.02, cpuMs: 0.02 }
-    const plan = planMachine({ ...usual, step, inPython: true, collectsAhead: true, parameters: 10_000, ...workload })
-    return (['overlaps', 'halves'] as const).filter((name) => plan[name])
-  }
-  assert.deepEqual(handed({}), ['overlaps', 'halves'])
-  assert.deepEqual(handed({ cores: 1 }), [])
-  assert.deepEqual(handed({ inPython: false }), [])
-  assert.deepEqual(handed({ cores: 1, step: waiting }), ['overlaps', 'halves'])
-  assert.deepEqual(handed({ step: computing }), ['overlaps'])
-  assert.deepEqual(handed({ parameters: 130_000 }), ['overlaps'])
-  assert.deepEqual(handed({ collectsAhead: false }), ['halves'])
-})
-
-test('fast Python steps get a second worker only if it steps beside the learner and has enough to do', () => {
-  const workers = (stepMs: number, workload: Partial<Workload> = {}) =>
-    planMachine({ ...usual, step: { ...computing, stepMs, cpuMs: stepMs }, inPython: true, collectsAhead: true, ...workload }).workers
-  assert.deepEqual([workers(0.06), workers(0.04), workers(0.06, { cores: 64 })], [2, 1, 2])
-  assert.deepEqual([workers(0.06, { cores: 1 }), workers(0.06, { collectsAhead: false }), workers(0.06, { inPython: false })], [1, 1, 1])
 })

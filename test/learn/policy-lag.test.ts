@@ -1,4 +1,5 @@
 /** Collecting during the update: the lag is exactly one, and nothing that is learned or saved depends on when workers answer. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
@@ -12,9 +13,11 @@ import { defaultLag, requireLagFits } from '../../src/learn/defaults/policy-lag.
 import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
 import { createPolicyHead } from '../../src/learn/networks/policy-head.ts'
 import { presetNetwork } from '../../src/learn/presets.ts'
+import { sizesAlone } from '../../src/learn/sizes/sizes.ts'
 import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 import type { NetworkSpec } from '../../src/ports/model.ts'
 import { seededRandom } from '../../src/util/random.ts'
+import { machineOf } from '../support/machine.ts'
 import { someParameters } from '../support/networks.ts'
 import { assertClose } from './helpers.ts'
 import { toySettings } from './toy.ts'
@@ -22,7 +25,9 @@ import { toySettings } from './toy.ts'
 const hidden = { kind: 'dense', units: 8, activation: 'tanh' } as const
 const SPEC = presetNetwork('ppo', { torso: [], head: [hidden] }, 'CartPole-v1', {})
 const RECURRENT = { ...SPEC, torso: [hidden], memory: 8 }
-const MACHINE = { cores: 2, workers: 1, environments: 4, widening: 1, threads: 1, reason: 'cores', step: null, summary: '' } as const
+const MACHINE = machineOf({ environments: 4 })
+const RUN = { environments: 4, agents: 1, fragment: 16, minibatch: 16, traceSteps: 20, isRecurrent: false, rule: null }
+const shrunk = (times: number) => sizesAlone(RUN, MACHINE, 0, [times, 1])
 const WRAPPERS = [
   { id: 'normaliseValues', options: { popArt: true } },
   { id: 'normaliseObservations', options: {} },
@@ -84,7 +89,7 @@ function rolloutsOf(spec: NetworkSpec, lags: boolean, answered = 1) {
 
 test('a rollout has the actions of the previous weights, and the values and importance weights of the newest', () => {
   const [lagging, plain] = [rolloutsOf(SPEC, true), rolloutsOf(SPEC, false)]
-  const [rollout, expected] = [lagging.sized.next(1), plain.sized.next(1)]
+  const [rollout, expected] = [lagging.sized.next(shrunk(1)), plain.sized.next(shrunk(1))]
   for (const [newest, acting] of [0, 0, 1].entries()) {
     rollout.collect(lagging.weights[newest]!)
     expected.collect(plain.weights[acting]!)
@@ -107,7 +112,7 @@ for (const [kind, spec] of Object.entries({ 'a dense network': SPEC, 'a GRU': RE
   test(`with unchanged weights of ${kind}, a lag changes no value, also of final observations and in shorter rollouts`, () => {
     const [lagging, plain] = [rolloutsOf(spec, true, 0), rolloutsOf(spec, false)]
     for (const times of [1, 2, 4, 1]) {
-      const [rollout, expected] = [lagging.sized.next(times), plain.sized.next(times)]
+      const [rollout, expected] = [lagging.sized.next(shrunk(times)), plain.sized.next(shrunk(times))]
       rollout.collect(lagging.weights[0]!)
       expected.collect(plain.weights[0]!)
       assert.ok(times > 1 || expected.trajectory.truncated.includes(1))
@@ -174,13 +179,20 @@ for (const [id, name] of Object.entries({ sac: 'Pendulum-v1', apex: 'CartPole-v1
   })
 }
 
-test('the lag is the default where workers step the environments, and is refused where it cannot hold', () => {
-  const [python, slow] = [{ environment: 'gym:Hopper-v5' }, { environment: 'CartPole-v1', survey: { stepMs: 2 } }]
+test('the lag is the default where workers step the environments on several machines, and is refused where it cannot hold', () => {
+  const cooperation = { share: 'auto', deterministic: false, spansMachines: true }
+  const python = { environment: 'gym:Hopper-v5', cooperation }
+  const slow = { environment: 'CartPole-v1', survey: { stepMs: 2 }, cooperation }
   const refused = [
     { ...python, search: {} },
-    { ...python, cooperation: { share: 1, deterministic: false } },
+    { ...python, cooperation: { ...cooperation, share: 1 } },
   ]
-  const without = [...refused, { ...slow, survey: { stepMs: 0.01 } }, { ...slow, cooperation: { share: 'auto', deterministic: true } }]
+  const without = [
+    ...refused,
+    { ...slow, survey: { stepMs: 0.01 } },
+    { ...slow, cooperation: { ...cooperation, deterministic: true } },
+    { ...python, cooperation: { ...cooperation, spansMachines: false } },
+  ]
   assert.deepEqual([defaultLag(python, false), defaultLag(slow, false), defaultLag(python, true)], [1, 1, 0])
   for (const task of without) assert.equal(defaultLag(task, false), 0)
   for (const task of refused) assert.throws(() => requireLagFits(task, 1), { code: 'usage', message: /leave --set policyLag=1 out/ })

@@ -13,10 +13,12 @@ import { withDefaults } from '../../src/learn/algorithms/rules.ts'
 import { UpdateStep } from '../../src/learn/algorithms/update.ts'
 import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
 import { createLearner } from '../../src/learn/learner.ts'
+import { runSizesOf } from '../../src/learn/machine/run-sizes.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
 import { createPolicyHead } from '../../src/learn/networks/policy-head.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
+import { Sizer } from '../../src/learn/sizes/sizer.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { assertClose } from './helpers.ts'
@@ -142,6 +144,7 @@ test('a truncated episode bootstraps from its final observation, a terminated on
       remaking: { least: 1, make: () => assert.fail() },
       ...{ settings: own, engine, threads: null, makeEnvironments },
       warn: assert.fail,
+      sizer: new Sizer(own, (agents) => runSizesOf(own, agents)),
       makeUpdateStep: (network, parameters) =>
         new UpdateStep(network, parameters, adamSpec(hyperparameters), { ...own.algorithm, hyperparameters }),
     })

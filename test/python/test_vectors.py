@@ -162,6 +162,28 @@ class Training(InHome):
         loaded = grapevine.load_policy(self.folder / "policy.safetensors")
         self.assertEqual(loaded.predict(make(3).reset()[0], deterministic=True)[0].tolist(), [2, 2, 2])
 
+    def test_every_row_of_a_function_is_trained(self):
+        class Shop(gym.Env):
+            observation_space, action_space = gym.spaces.Discrete(8), gym.spaces.Discrete(4)
+
+            def __init__(self, shop):
+                self.shop = shop
+
+            def reset(self, *, seed=None, options=None):
+                return self.shop, {}
+
+            def step(self, action):
+                time.sleep(0.0002)
+                return self.shop, float(action == self.shop // 2), True, False, {}
+
+        def shops(n):
+            return gym.vector.SyncVectorEnv([lambda row=row: Shop(row) for row in range(n)])
+
+        # The first run has one vector, and the second is long enough for copies of it.
+        for settings in ({"n_envs": 8}, {"horizon_steps": 200_000}):
+            policy = train(shops, 6_000, vector=True, cores=2, seed=1, eval_every=0, **settings)
+            self.assertEqual([policy.predict(shop, deterministic=True)[0] for shop in range(8)], [0, 0, 1, 1, 2, 2, 3, 3])
+
     def test_env_method_reaches_the_environments_of_other_processes(self):
         seen = []
 

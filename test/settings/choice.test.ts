@@ -10,7 +10,7 @@ import { registerEnv } from '../../src/envs/registry.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import type { Space } from '../../src/envs/types.ts'
 import { SLOW_STEP_MS } from '../../src/learn/defaults/algorithm.ts'
-import { wideningsOf } from '../../src/learn/machine/widening.ts'
+import { keepsEnvironments, runSizesOf } from '../../src/learn/machine/run-sizes.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import { requireProposed } from '../../src/peer/joining/proposed.ts'
 import { learnerSettings } from '../../src/peer/run/run.ts'
@@ -155,7 +155,10 @@ test('a saved dry run gives the same manifest, and its derived values stay deriv
 })
 
 test('a joiner may add environments where the rollout length was derived, and not where it was given', () => {
-  const widens = (flags: Flags) => wideningsOf(learnerSettings(planned(flags), resolved({}), 'self', true)).length > 1
+  const widens = (flags: Flags) => {
+    const settings = learnerSettings(planned(flags), resolved({}), 'self', true)
+    return !keepsEnvironments(settings, runSizesOf(settings, 1))
+  }
   assert.ok(widens({ env: ARM, until: 'steps=20M' }))
   assert.ok(widens({ env: ARM, preset: 'classic' }))
   assert.ok(!widens({ env: ARM, set: ['rolloutLength=192'] }))

@@ -99,7 +99,19 @@ async function check(base: Values, singly: boolean, program: ProgramOffer | null
     ...set.map(([name, value]) => ({ set: { [name]: value, ...whole(name) } })),
   ]
   for (const given of [...(singly ? each : []), { ...Object.fromEntries(flags), set: Object.fromEntries(set) }])
-    assert.deepEqual((await planned({ ...base, ...given }, program)).manifest, usual.manifest, JSON.stringify([base, given]))
+    assert.deepEqual(
+      (await planned({ ...base, ...given }, program)).manifest,
+      withGivenSizes(usual.manifest, Object(given.set)),
+      JSON.stringify([base, given]),
+    )
+}
+
+/** Under a rule, a size has no one default value. So the manifest names each size that was given, and a given fragment ends the rule. */
+function withGivenSizes(manifest: Awaited<ReturnType<typeof planned>>['manifest'], set: Values) {
+  if (manifest.algorithm?.sizing === undefined) return manifest
+  const { sizing, ...fixed } = manifest.algorithm
+  const given = ['environments', 'batchSize'].filter((name) => name in set)
+  return { ...manifest, algorithm: 'rolloutLength' in set ? fixed : { ...fixed, sizing: { ...sizing, given } } }
 }
 
 const TWO = { kind: 'discrete', n: 2 } as const

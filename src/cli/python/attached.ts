@@ -148,7 +148,7 @@ class Reporter {
 
   #ready(): void {
     const { dataDir, attributesName, dashboard, invitation = null, tabLink = null } = this.#daemon
-    const { environment, algorithm, steps, search, choice, kernels } = this.#daemon.status()
+    const { environment, algorithm, steps, search, choice, kernels, machine } = this.#daemon.status()
     const plain = (id: string) => id.replace(/^gym:/, '').toLowerCase()
     if (this.#named !== null && plain(this.#named) !== plain(environment)) {
       const message = `Cannot take part in this run: it trains ${environment}, and the environment here is ${this.#named}; give the run's.`
@@ -173,6 +173,7 @@ class Reporter {
     })
     if (choice !== undefined) this.#say({ event: 'line', text: `Using ${choice.algorithm}: ${choice.settings}.` })
     if (choice?.schedule !== undefined) this.#say({ event: 'line', text: `Schedule: ${choice.schedule}.` })
+    if (machine !== undefined) this.#say({ event: 'line', text: `Machine: ${machine.summary}.` })
     if (kernels?.fixable) this.#say({ event: 'line', text: `Kernels: ${kernels.summary}.` })
     const tick = () => {
       this.#progress()

@@ -49,9 +49,8 @@ export class ActorCriticWorker {
   #returns!: Float32Array
 
   constructor({ settings, environment, network, episodes, random, seed, rollout }: ActorCriticWorkerOptions) {
-    const rows = actorCriticRows(environment, settings)
     requireOutput(network, 'value', 1)
-    const policy = createPolicyHead(network, environment.actionSpace, rows)
+    const policy = createPolicyHead(network, environment.actionSpace, network.maxBatch)
     const { rolloutLength: length, gamma } = settings
     this.#settings = settings
     this.#network = network
@@ -60,7 +59,7 @@ export class ActorCriticWorker {
     this.use(rollout ?? new Rollout({ environment, network, policy, episodes, random, length, gamma, seed }))
   }
 
-  /** Switches to another rollout source, which must not have more rows than the first one. */
+  /** Switches to another rollout source, which must not have more rows than the network accepts. */
   use(rollout: RolloutSource): void {
     if (rollout === this.rollout) return
     const { rows } = rollout

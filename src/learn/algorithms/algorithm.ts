@@ -16,6 +16,7 @@ import type { Episodes } from '../collect/episodes.ts'
 import type { LaggingActor, Overlap } from '../collect/lagging-actor.ts'
 import type { Remaking } from '../collect/sized-rollouts.ts'
 import type { Sharing } from '../sharing/sharing.ts'
+import type { Sizer } from '../sizes/sizer.ts'
 import type { StateFields } from '../state.ts'
 import type { GroupAlgorithm } from './reducing.ts'
 import type { Iteration, UpdateStep } from './update.ts'
@@ -37,6 +38,8 @@ export interface AlgorithmContext {
   /** Recreates the environments, for an algorithm that changes their number. */
   readonly remaking: Remaking
   readonly overlap: Overlap
+  /** Gives the sizes of each iteration, for an algorithm whose rollouts follow the budget and the hardware. */
+  readonly sizer: Sizer
   /** Creates the optimiser that the algorithm's definition names, for `parameters`, with the run's learning rate schedule. */
   makeUpdateStep(network: EngineNetwork, parameters: Arena): UpdateStep
 }

@@ -48,7 +48,8 @@ const COLUMNS = ['observations', 'actions', 'masks', 'absent', 'logProbs', 'valu
 
 /**
  * Asks for exactly `count` minibatches of nearly equal size, which may be empty. `rank` is this peer's index in its group. It shifts which
- * minibatches get the leftover samples, so that they are not the same ones on every peer.
+ * minibatches get the leftover samples, so that they are not the same ones on every peer. If the minibatches have no room for
+ * all samples, as when a larger rollout was collected ahead, each epoch leaves some out.
  */
 export interface Dealing {
   readonly count: number
@@ -87,7 +88,8 @@ export class Minibatches {
     this.#steps = steps
     const each = Math.max(1, Math.min(Math.floor(size / steps), sequences))
     const count = dealing?.count ?? Math.ceil(sequences / each)
-    const bound = (i: number) => (dealing ? Math.floor((i * sequences + (dealing.rank % count)) / count) : Math.min(i * each, sequences))
+    const used = Math.min(sequences, count * each)
+    const bound = (i: number) => (dealing ? Math.floor((i * used + (dealing.rank % count)) / count) : Math.min(i * each, sequences))
     this.count = count
     this.#bounds = Array.from({ length: count + 1 }, (_, i) => bound(i))
     this.#order = Uint32Array.from({ length: sequences }, (_, i) => i)
@@ -105,6 +107,11 @@ export class Minibatches {
   begin(random: SeededRandom): void {
     this.#random = random
     for (let i = 0; i < this.#order.length; i++) this.#order[i] = i
+  }
+
+  /** Takes over the order of `before`, if that has the same length. */
+  continueFrom(before: Minibatches): void {
+    if (before.#order.length === this.#order.length) this.#order.set(before.#order)
   }
 
   /** Begins an epoch: shuffles the order, and copies the samples' current values into it. [Fisher and Yates 1938] */

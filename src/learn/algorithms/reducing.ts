@@ -2,20 +2,36 @@
  * Helpers for an iteration that a group of peers makes together, averaging their gradients at every update. The algorithm is a generator:
  * it yields its contribution to an all-reduce, and resumes with the total.
  */
-import type { GroupDescription, Part, Share } from '../../ports/group.ts'
+import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
+import type { GroupDescription, GroupState, Part, Share } from '../../ports/group.ts'
 import { ofPresent } from '../maths/absent.ts'
+import type { IterationSizes } from '../sizes/sizes.ts'
 import type { Iteration } from './update.ts'
 
 export type Reducing<Result> = Generator<Part, Result, Part>
 
+/** What a member or a shard is asked to do in one iteration. */
+export interface Portion extends Share {
+  readonly sizes: IterationSizes
+  /** The schedules' position, and the factor for the learning rate. */
+  readonly scheduleAt: number
+  readonly rateFactor: number
+  /** Whether other peers take part, rather than only this peer's shards. */
+  readonly inGroup: boolean
+  /** Whether the step limit allows another rollout after this one. */
+  readonly needsMore: boolean
+}
+
 /** The interface of an algorithm that can average gradients in a group. */
 export interface GroupAlgorithm {
   readonly description: GroupDescription
+  /** The description of an iteration of other sizes than the manifest states. Absent if the sizes never change. */
+  describe?(sizes: IterationSizes): GroupDescription
   /**
    * Like `Algorithm.iterate`. The rollout is collected before the first yield. Whether it yields again depends only on the totals, so all
    * members yield equally often.
    */
-  iterate(steps: number, share: Share): Reducing<Iteration>
+  iterate(steps: number, portion: Portion): Reducing<Iteration>
   /** Adaptive state, other than the optimiser's, that must be equal on all members. */
   readonly adapted?: { numbers: readonly number[] }
 }
@@ -24,6 +40,20 @@ const NO_VALUES = new Float32Array(0)
 
 export function* summed(numbers: readonly number[]): Reducing<readonly number[]> {
   return [...(yield { weight: 0, sums: Float64Array.from(numbers), values: NO_VALUES }).sums]
+}
+
+/**
+ * The total of an all-reduce: sums the contributions' `weight` and `sums`, and takes the weighted mean of their `values`. With no
+ * contributions, it returns zeros in the shape of `like`. `values` receives the mean, and must hold zeros.
+ */
+export function sumOf(parts: readonly Part[], like: GroupState, values: Float32Array = new Float32Array(like.values.length)): Part {
+  const weight = parts.reduce((sum, part) => sum + part.weight, 0)
+  const sums = new Float64Array(like.sums.length)
+  for (const part of parts) {
+    for (let i = 0; i < sums.length; i++) sums[i]! += part.sums[i]!
+    if (part.weight > 0) arrayMaths().axpy(values, part.weight / weight, part.values)
+  }
+  return { weight, sums, values }
 }
 
 /**

@@ -3,8 +3,8 @@
  * and handles action masks, recurrent state, agents that sit out a step (`absent`), the turns of two-player games, and final observations
  * for every algorithm. Episodes continue across rollouts. Nothing is allocated per step.
  *
- * The environments may be split into lanes: sets of adjacent rows that one worker process or thread steps together (one or two lanes per
- * worker). Each lane then makes its T steps at its own pace, and the policy acts for one lane while the others step. While a slow lane
+ * The environments may be split into lanes: sets of adjacent rows that one worker process or thread steps together.
+ * Each lane then makes its T steps at its own pace, and the policy acts for one lane while the others step. While a slow lane
  * finishes, the others may continue into the next rollouts, as far as the caller allows. The order of random draws then depends on timing.
  *
  * A learner that collects during its update calls `open`, then `advance` as often as it can, and `collect` when it needs the rollout.

@@ -22,10 +22,10 @@ export function makeEnvironments(
   faults?: FaultTeller,
   moments?: WrappedVector['moments'],
 ): TrainingVector {
-  const { environment, network, wrappers, machine, deterministic } = settings
+  const { environment, network, wrappers, deterministic } = settings
   const { id } = environment
   const { input } = network
-  const inner = makeVectorEnv(id, count, trainingOptions(settings), faults, machine?.workers)
+  const inner = makeVectorEnv(id, count, trainingOptions(settings), faults, workersEach(settings))
   const training = { warn: (finding: string) => faults?.warn?.(finding) }
   const made = { ...wrapFor(input, inner, wrappers, moments, training), ...(inner.hasAnswer && { hasAnswer: inner.hasAnswer.bind(inner) }) }
   const { shape } = made.observationSpace
@@ -47,6 +47,12 @@ export function makeEnvironments(
     `The network takes observations of shape [${input}], but ${findEnvironment(id).id} gives [${shape}].`,
     { input, shape },
   )
+}
+
+/** The workers of each shard. */
+export function workersEach({ machine }: LearnerSettings): number {
+  const { workers = 1, shards = 1 } = machine ?? {}
+  return workers / shards
 }
 
 /** The environment's options, plus the file through which Python training instances receive `set_attr`. */

@@ -12,7 +12,20 @@ import type { LearnerState } from '../../ports/replica.ts'
 import { requireLength } from '../../util/shapes.ts'
 import { ABSURD_RETURN_RATIO, ABSURD_THRESHOLD_RATIO, EPISODE_WINDOW, MAX_ABSURD_RETURNS } from '../limits.ts'
 import type { StateFields } from '../state.ts'
-import { Signs } from './signs.ts'
+import { type EpisodeSigns, Signs } from './signs.ts'
+
+/** A shard reports this many times its even share of the window. More would rarely enter it, and would cost the leader time. */
+const LOGGED_SHARES = 4
+
+/** `at` is the number of steps that the shard had made of its rollout when the episode ended. */
+type Logged = readonly [at: number, episodeReturn: number, length: number, info: EpisodeInfo | undefined]
+
+/** One shard's steps and episodes in one rollout. */
+export interface EpisodeLog {
+  readonly steps: number
+  readonly signs: EpisodeSigns
+  readonly last: readonly Logged[]
+}
 
 export class Episodes {
   /** Environment steps recorded. */
@@ -34,8 +47,14 @@ export class Episodes {
   /** The number of episodes that have entered the window so far. */
   #recorded = 0
   #lowest = Number.POSITIVE_INFINITY
-  /** Episodes that began at or before this count of `steps` do not enter the window. */
+  /** Episodes that began at or before this count of `#ownSteps` do not enter the window. */
   #freshFrom = Number.NEGATIVE_INFINITY
+  /** The part of `steps` that other shards have made since this learner was built. */
+  #pooledSteps = 0
+  /** The calls of `restart` so far, and the last one's argument. */
+  #restarts = { count: 0, length: 0 }
+  /** In a shard, the episodes since `from` steps, which enter the window only together with those of the other shards. */
+  #log: { readonly from: number; readonly episodes: Logged[] } | null = null
 
   /**
    * `environments` is the number of rows. With a null `threshold`, the task is never solved. `counted` [rows] has a 1 for each row whose
@@ -44,8 +63,10 @@ export class Episodes {
   constructor(environments: number, threshold: number | null, counted: Uint8Array | null = null) {
     this.#threshold = threshold
     this.#running = new RunningEpisodes(environments, (row, episodeReturn, length, info) => {
-      if (this.isSelfPlay || (counted !== null && counted[row] !== 1)) this.#count(episodeReturn, length)
-      else this.recordFinished(episodeReturn, length, info)
+      this.#count(episodeReturn, length)
+      if (this.isSelfPlay || (counted !== null && counted[row] !== 1) || !this.#isFresh(length)) return
+      if (this.#log === null) this.#enter(episodeReturn, length, info)
+      else this.#log.episodes.push([this.#ownSteps - this.#log.from, episodeReturn, length, info])
     })
   }
 
@@ -122,7 +143,49 @@ export class Episodes {
   /** Empties the window, and keeps out the episodes whose reset comes with or before each environment's next `length` steps. */
   restart(length: number): void {
     this.clear()
-    this.#freshFrom = this.steps + length * this.#running.returns.length
+    this.#freshFrom = this.#ownSteps + length * this.#running.returns.length
+    this.#restarts = { count: this.#restarts.count + 1, length }
+  }
+
+  /** From now on, training episodes enter the window only through `takeLog` and `pool`. */
+  keepLog(): void {
+    this.#log = { from: this.#ownSteps, episodes: [] }
+  }
+
+  /** Returns what this shard, one of `shards`, has recorded since the last call. */
+  takeLog(shards: number): EpisodeLog {
+    const { from, episodes } = this.#log!
+    this.keepLog()
+    const last = episodes.slice(-Math.ceil(EPISODE_WINDOW * Math.min(1, LOGGED_SHARES / shards)))
+    return { steps: this.#ownSteps - from, signs: this.signs.take(), last }
+  }
+
+  /** Counts the other shards' rollouts, and adds all shards' episodes to the window in the order in which they ended. */
+  pool(own: EpisodeLog, others: readonly EpisodeLog[]): void {
+    this.signs.add(own.signs)
+    for (const { steps, signs } of others) {
+      this.steps += steps
+      this.#pooledSteps += steps
+      this.finished += signs.episodes
+      this.signs.add(signs)
+    }
+    const all = [own, ...others].flatMap(({ steps, last }) => last.map((episode) => ({ when: episode[0] / steps, episode })))
+    for (const { episode } of all.sort((a, b) => a.when - b.when)) this.#enter(episode[1], episode[2], episode[3])
+  }
+
+  /** Saves or restores what other shards need of the leader's window: its returns, by which PPO adapts, and its restarts. */
+  windowState(fields: StateFields): void {
+    fields.array('returns', this.#lastReturns)
+    fields.numbers(
+      'window',
+      () => [this.#recorded, this.#lowest, this.#restarts.count, this.#restarts.length],
+      ([recorded, lowest, count, length]) => {
+        if (count !== this.#restarts.count) this.restart(length!)
+        this.#restarts.count = count!
+        this.#recorded = recorded!
+        this.#lowest = lowest!
+      },
+    )
   }
 
   /** Saves or restores the counters and the window. `runningState` covers the episodes in progress. */
@@ -136,6 +199,7 @@ export class Episodes {
       () => [this.steps, this.finished, this.#recorded, this.solved?.steps ?? -1, this.solved?.returnMean ?? 0],
       ([steps, finished, recorded, solvedSteps, returnMean]) => {
         this.steps = steps!
+        if (this.#log !== null) this.keepLog()
         this.finished = finished!
         this.#recorded = recorded!
         // A run may be continued with a higher threshold than the one that it reached.
@@ -165,10 +229,21 @@ export class Episodes {
     if (fields.restoring ? fields.has('missed') : missed.some((steps) => steps > 0)) fields.array('missed', missed)
   }
 
-  /** Adds a finished episode to the window. Also used for episodes that were played elsewhere. */
+  /** Adds an episode that was played elsewhere to the window. */
   recordFinished(episodeReturn: number, length: number, info?: EpisodeInfo): void {
     this.#count(episodeReturn, length)
-    if (this.steps - length * this.#running.returns.length <= this.#freshFrom) return
+    if (this.#isFresh(length)) this.#enter(episodeReturn, length, info)
+  }
+
+  get #ownSteps(): number {
+    return this.steps - this.#pooledSteps
+  }
+
+  #isFresh(length: number): boolean {
+    return this.#ownSteps - length * this.#running.returns.length > this.#freshFrom
+  }
+
+  #enter(episodeReturn: number, length: number, info: EpisodeInfo | undefined): void {
     const slot = this.#recorded++ % EPISODE_WINDOW
     this.#lastReturns[slot] = episodeReturn
     this.#lowest = Math.min(this.#lowest, episodeReturn)

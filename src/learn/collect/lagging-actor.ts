@@ -1,6 +1,6 @@
 /**
  * The actor of an on-policy algorithm with a policy lag of one: rollout k + 1 is collected with the weights from before update k. If
- * workers step the environments, that happens during update k, whose forward and backward passes pause now and then to call `advance`.
+ * workers step the environments, that happens during update k, which calls `keepUp` between its passes.
  * Otherwise it happens after the update. Both orders give bit-identical results, because the actor has its own network, and nothing of a
  * rollout is counted (steps, episodes, normaliser statistics) before the learner asks for that rollout. So a checkpoint holds the actor's
  * weights, but no rollout.
@@ -22,7 +22,9 @@ export interface Overlap {
 
 export class LaggingActor {
   /** The steps per environment that are collected ahead. */
-  length = 0
+  #length = 0
+  /** The steps per environment that the buffer of the next rollout must have room for. */
+  #room = 0
   readonly #learning: EngineNetwork
   readonly #network: EngineNetwork
   readonly #parameters: Arena
@@ -34,6 +36,8 @@ export class LaggingActor {
   #moments: readonly RunningMoments[] = []
   #hasWeights = false
   #isAhead = false
+  /** Whether the collector has begun the next rollout, whose buffer can then not be replaced. */
+  #isOpen = false
 
   constructor(engine: Engine, { network, environment }: CollectorOptions, overlap: Overlap) {
     const { spec } = network
@@ -47,24 +51,31 @@ export class LaggingActor {
     this.#overlap = overlap
   }
 
-  /** Resets the environments of `options`, and acts in them from now on, for rollouts of at most `mostLength` steps. */
-  enter(options: CollectorOptions, mostLength: number): Collector {
-    this.#setAhead(false)
+  /** Resets the environments of `options`, and acts in them from now on. */
+  enter(options: CollectorOptions): Collector {
+    this.#isAhead = this.#isOpen = false
     this.#moments = options.environment.moments
     this.#collector = new Collector({ ...options, network: this.#network }, samplingPolicy)
-    this.#experience = new Experience(experienceShape(options.environment, mostLength, this.#network.spec))
+    this.#experience = new Experience(experienceShape(options.environment, 1, this.#network.spec))
     return this.#collector
   }
 
-  /** The steps that the fastest environments have begun of the next rollout, which therefore cannot be shorter. */
-  get begunLength(): number {
-    return this.#collector.begunLength
+  /** Collects `length` steps ahead from now on. A later rollout may be up to twice as long as that or as `usual`, without notice. */
+  expect(length: number, usual: number): void {
+    this.#length = length
+    this.#room = 2 * Math.max(length, usual)
+  }
+
+  /** The length nearest to `wanted` that the next rollout can have: it holds the steps that were begun, and fits into its buffer. */
+  possibleLength(wanted: number): number {
+    return this.#isOpen ? Math.min(this.#experience.shape.steps, Math.max(wanted, this.#collector.begunLength)) : wanted
   }
 
   /** Completes a rollout of `length` steps, which is valid until `begin`. Only a run's first rollout uses the learner's `parameters`. */
   finish(parameters: Arena, length: number): Experience {
     if (!this.#hasWeights) this.#copy(parameters)
-    this.#setAhead(false)
+    if (!this.#isOpen) this.#makeRoom()
+    this.#isAhead = this.#isOpen = false
     this.#stage(true)
     this.#collector.collect(this.#parameters, 0, this.#experience, 0, length)
     this.#stage(false)
@@ -75,7 +86,8 @@ export class LaggingActor {
   /** Fixes the weights of the next rollout. Call this before the update. */
   begin(parameters: Arena): void {
     this.#copy(parameters)
-    this.#setAhead(this.#overlap.needsMore() && this.#collector.open(this.#parameters, 0, this.#experience, this.length))
+    this.#makeRoom()
+    this.#isAhead = this.#isOpen = this.#overlap.needsMore() && this.#collector.open(this.#parameters, 0, this.#experience, this.#length)
     this.keepUp()
   }
 
@@ -88,14 +100,14 @@ export class LaggingActor {
   advance(waits: boolean): boolean {
     if (!this.#isAhead) return false
     this.#stage(true)
-    if (!this.#collector.advance(waits)) this.#setAhead(false)
+    this.#isAhead = this.#collector.advance(waits)
     this.#stage(false)
     return this.#isAhead
   }
 
   /** Collects ahead as far as it can. Returns true if it stopped early, because `isLate` held once it had `leastLength` steps. */
   collectUnless(isLate: () => boolean, leastLength: number): boolean {
-    while (this.advance(true)) if (isLate() && this.begunLength >= leastLength) return true
+    while (this.advance(true)) if (isLate() && this.#collector.begunLength >= leastLength) return true
     return false
   }
 
@@ -113,8 +125,9 @@ export class LaggingActor {
     this.#network.dispose()
   }
 
-  #setAhead(isAhead: boolean): void {
-    this.#isAhead = isAhead
+  #makeRoom(): void {
+    const { shape } = this.#experience
+    if (shape.steps < this.#room) this.#experience = new Experience({ ...shape, steps: this.#room })
   }
 
   #stage(isStaging: boolean): void {

@@ -75,8 +75,8 @@ export interface RolloutOptions {
   readonly seed: number
   /** Whether `logProbs` are recorded, as they always are with a recurrent layer. */
   readonly scores?: boolean
-  /** The actor of a run with a policy lag, and the longest rollout that these environments may be asked for. */
-  readonly lagging?: { readonly actor: LaggingActor; readonly mostLength: number } | null
+  /** The actor of a run with a policy lag. */
+  readonly actor?: LaggingActor | null
 }
 
 /**
@@ -125,7 +125,7 @@ export class Rollout implements RolloutSource {
 
   /** `before` is a rollout of another length whose episodes continue in this one. Without it, the environments are reset. */
   constructor(options: RolloutOptions, before: Rollout | null = null) {
-    const { environment, network, policy, length, lagging = null } = options
+    const { environment, network, policy, length, actor: lagging = null } = options
     const experience = new Experience({ ...experienceShape(environment, length, network.spec), values: true })
     const { rewards, truncated, values, nextValues } = experience
     const rows = rewards.length
@@ -139,7 +139,7 @@ export class Rollout implements RolloutSource {
     this.#piece = inPieces && length > PIECE_STEPS ? new Experience({ ...experience.shape, steps: PIECE_STEPS }) : experience
     this.#collector =
       before === null
-        ? (lagging?.actor.enter(options, lagging.mostLength) ?? new Collector(options, (acting) => valuingPolicy(acting, policy, scores)))
+        ? (lagging?.enter(options) ?? new Collector(options, (acting) => valuingPolicy(acting, policy, scores)))
         : before.#collector
     this.trajectory = {
       steps: length,
@@ -163,11 +163,11 @@ export class Rollout implements RolloutSource {
 
   /** Steps the environments T times; afterwards every array of this rollout and its trajectory is complete. */
   collect(parameters: Arena): true {
-    const { network, policy, lagging } = this.#options
+    const { network, policy, actor: lagging } = this.#options
     const { environments: count, discounts } = this.trajectory
     const { lastObservations, terminated, truncated, handedOver, values, nextValues } = this.#experience
     const beforeLast = this.rows - count
-    const finals = lagging && this.#takeFrom(lagging.actor, parameters)
+    const finals = lagging && this.#takeFrom(lagging, parameters)
     for (let step = 0; !lagging && step < this.trajectory.steps; step += this.#piece.shape.steps) {
       this.#collector.collect(parameters, 0, this.#piece)
       if (this.#piece !== this.#experience) this.#place(this.#piece, step, PIECE_STEPS)
@@ -193,7 +193,7 @@ export class Rollout implements RolloutSource {
   }
 
   state(fields: StateFields): boolean {
-    this.#options.lagging?.actor.state(fields)
+    this.#options.actor?.state(fields)
     return this.#collector.state(fields)
   }
 

@@ -10,11 +10,18 @@ const SAMPLED_ROWS = 64
 /** `atBounds` is a moving average over about this many sampled action values. */
 const BOUND_WINDOW = 128
 
+export interface EpisodeSigns {
+  readonly episodes: number
+  readonly first: { readonly episodeReturn: number; readonly length: number } | null
+  readonly returnsDiffer: boolean
+  readonly lengthsDiffer: boolean
+}
+
 export class Signs {
   /** The share of recent action values at their bounds. Set directly if the actions are seen only in other threads. */
   atBounds = 0
   #episodes = 0
-  #first: { readonly episodeReturn: number; readonly length: number } | null = null
+  #first: EpisodeSigns['first'] = null
   #returnsDiffer = false
   #lengthsDiffer = false
 
@@ -23,6 +30,21 @@ export class Signs {
     this.#first ??= { episodeReturn, length }
     this.#returnsDiffer ||= episodeReturn !== this.#first.episodeReturn
     this.#lengthsDiffer ||= length !== this.#first.length
+  }
+
+  /** Returns the episodes noted since the last call, for `add` of another shard's signs. */
+  take(): EpisodeSigns {
+    const episodes = this.#episodes
+    this.#episodes = 0
+    return { episodes, first: this.#first, returnsDiffer: this.#returnsDiffer, lengthsDiffer: this.#lengthsDiffer }
+  }
+
+  add({ episodes, first, returnsDiffer, lengthsDiffer }: EpisodeSigns): void {
+    if (first === null) return
+    this.noteEpisode(first.episodeReturn, first.length)
+    this.#episodes += episodes - 1
+    this.#returnsDiffer ||= returnsDiffer
+    this.#lengthsDiffer ||= lengthsDiffer
   }
 
   /** A rollout's `actions` [rows, a], not yet clipped to `space`. */

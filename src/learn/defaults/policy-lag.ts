@@ -16,14 +16,23 @@ export interface LagFacts {
   readonly environment: string
   readonly search?: unknown
   readonly survey?: { readonly stepMs?: number | null } | null
-  /** `share` is the value of `--share-experience`. */
-  readonly cooperation?: { readonly share: number | string; readonly deterministic: boolean }
+  /** `share` is the value of `--share-experience`. `spansMachines` is set if the settings expect peers on other machines. */
+  readonly cooperation?: { readonly share: number | string; readonly deterministic: boolean; readonly spansMachines?: boolean }
 }
 
-/** A lag saves time only if workers step the environments. A recurrent policy gets none, because its stored states would be stale too. */
+/**
+ * A lag hides the link between machines, if workers step the environments. On one machine, shards keep the cores busy without it. A
+ * recurrent policy gets none, because its stored states would be stale too.
+ */
 export function defaultLag(task: LagFacts, isRecurrent: boolean): number {
-  const isSlow = !task.cooperation?.deterministic && (task.survey?.stepMs ?? 0) >= LAGGING_MODULE_STEP_MS
-  return Number((sourceOf(task.environment).inPython || isSlow) && !isRecurrent && conflictOf(task) === null)
+  if (!task.cooperation?.spansMachines) return 0
+  const isSlow = !task.cooperation.deterministic && (task.survey?.stepMs ?? 0) >= LAGGING_MODULE_STEP_MS
+  return Number((sourceOf(task.environment).inPython || isSlow) && !isRecurrent && collectsAlone(task))
+}
+
+/** Whether one learner alone decides when and how far its environments step. */
+export function collectsAlone(task: LagFacts): boolean {
+  return conflictOf(task) === null
 }
 
 /** Throws `usage`. */

@@ -4,12 +4,12 @@
  */
 
 import type { BoxSpace, Space } from '../../envs/types.ts'
-import type { HyperValue } from '../../ports/learner-settings.ts'
+import type { HyperValue, Sizing } from '../../ports/learner-settings.ts'
 import { pow } from '../../util/maths.ts'
 import type { Preset } from '../algorithms/definition.ts'
-import { MAX_ROLLOUT_BYTES } from '../limits.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import { hasPicture } from '../networks/pictures.ts'
+import { fragmentInMemory, MOST_STEPS, nearestPowerOfTwo, ROLLOUT_PER_ROOT, sizesByRule } from '../sizes/sizes.ts'
 
 type Values = Readonly<Record<string, HyperValue>>
 
@@ -33,16 +33,10 @@ export interface Situation {
   readonly searched: readonly string[]
 }
 
-/**
- * A rollout's steps divided by the square root of the budget, so that a longer run gets both more iterations and less noise in each.
- * Convolutional networks need more updates.
- */
-const ROLLOUT_PER_ROOT = { dense: 1.6, convolutional: 0.8 }
-const ROLLOUT_STEPS = { least: 128, most: 16_384 }
-/** The fewest steps per environment in a rollout. With fewer, advantages are mostly the critic's guess. */
-const LEAST_STRETCH = 16
+/** The minibatches of a rollout at the usual learning rate. Few, large updates are fast on a CPU and over a network. */
 const MINIBATCHES = 2
-const LEAST_BATCH = 64
+/** The largest minibatch that a manifest states, in samples. Whether a larger one fits into memory depends on the network. */
+const MOST_STATED_BATCH = 8_192
 
 /**
  * The initial log standard deviation, indexed by the number of continuous actions. The noise of many actions adds up, so each starts with
@@ -103,7 +97,7 @@ const ADAPTED_BY = {
 }
 
 /** The returned hyperparameters are fitted to the user's given ones, but do not include them. */
-export function fittedPreset(preset: Preset, situation: Situation): Preset {
+export function fittedPreset(preset: Preset, situation: Situation): Preset & { readonly sizing: Sizing } {
   const { actionSpace, budget, given, searched } = situation
   const actions = actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length
   const usual: Values = {
@@ -121,17 +115,13 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset {
   }
   const isChosen = (name: string) => searched.includes(name) || (name in given && given[name] !== usual[name])
   const unadapted = Object.entries(ADAPTED_BY).flatMap(([name, off]) => (isChosen(name) ? Object.entries(off) : []))
+  const sizing = sizingOf(usual, situation)
   return {
     ...preset,
-    hyperparameters: { ...usual, ...sizes(usual, situation), ...Object.fromEntries(unadapted) },
+    sizing,
+    hyperparameters: { ...usual, ...statedSizes(sizing, usual, situation), ...Object.fromEntries(unadapted) },
     network: { ...layers(preset.network, situation), logStd: FIRST_LOG_STD[actions] ?? FIRST_LOG_STD.at(-1)! },
   }
-}
-
-/** The size of a rollout over all environments, as a power of two. */
-export function rolloutSteps(budget: number, isConvolutional: boolean): number {
-  const wanted = ROLLOUT_PER_ROOT[isConvolutional ? 'convolutional' : 'dense'] * Math.sqrt(budget)
-  return Math.min(ROLLOUT_STEPS.most, Math.max(ROLLOUT_STEPS.least, nearestPowerOfTwo(wanted)))
 }
 
 /** Overrides for grid and image observations. The preset itself is for vectors. */
@@ -142,14 +132,23 @@ function byObservation({ observationSpace: space, isFlags }: Situation): Values 
   return isGrid && high.length <= GRID_VALUES ? GRID : IMAGE
 }
 
-function sizes(usual: Values, { observationSpace, agents, budget, given }: Situation): Values {
-  const rows = agents * Number(given.environments ?? usual.environments)
-  const wanted = Math.max(LEAST_STRETCH, Math.round(rolloutSteps(budget, hasPicture(observationSpace)) / rows))
-  const rolloutLength = Math.max(1, Math.min(wanted, Math.floor(MAX_ROLLOUT_BYTES / observationSpace.low.byteLength / rows)))
+function sizingOf(usual: Values, { observationSpace, given }: Situation): Sizing {
   // A learning rate below the usual one needs proportionally more updates, and so smaller minibatches.
-  const slower = nearestPowerOfTwo(Number(usual.learningRate) / Number(given.learningRate ?? usual.learningRate))
-  const steps = Math.min(ROLLOUT_STEPS.most, rows * Math.min(rolloutLength, Number(given.rolloutLength ?? rolloutLength)))
-  return { rolloutLength, batchSize: Math.max(LEAST_BATCH, Math.ceil(steps / MINIBATCHES / slower)) }
+  const slower = Math.min(MOST_STEPS, Number(usual.learningRate) / Number(given.learningRate ?? usual.learningRate))
+  return {
+    rule: 'root',
+    perRoot: ROLLOUT_PER_ROOT[hasPicture(observationSpace) ? 'convolutional' : 'dense'],
+    minibatches: MINIBATCHES * nearestPowerOfTwo(slower),
+    given: (['environments', 'batchSize'] as const).filter((name) => name in given),
+  }
+}
+
+/** The sizes for the manifest. */
+function statedSizes(sizing: Sizing, usual: Values, { observationSpace, agents, budget, given }: Situation): Values {
+  const rows = agents * Number(given.environments ?? usual.environments)
+  const longest = Math.min(fragmentInMemory(observationSpace.low.byteLength, rows), Number(given.rolloutLength ?? MOST_STEPS))
+  const { fragment, minibatch } = sizesByRule({ ...sizing, most: { fragment: longest, minibatch: MOST_STATED_BATCH } }, rows, budget)
+  return { rolloutLength: fragment, batchSize: minibatch }
 }
 
 function layers(plan: NetworkPlan, { observationSpace, budget }: Situation): NetworkPlan {
@@ -158,13 +157,6 @@ function layers(plan: NetworkPlan, { observationSpace, budget }: Situation): Net
   const times = budget < WIDE_FROM.budget || observationSpace.low.length < WIDE_FROM.values ? 1 : 2
   const head = plan.head.map((layer) => (layer.kind === 'dense' ? { ...layer, units: times * layer.units } : layer))
   return { ...plan, head }
-}
-
-/** The nearest power of two on a logarithmic scale, and at least 1. */
-function nearestPowerOfTwo(value: number): number {
-  let power = 1
-  while (power * Math.SQRT2 < value) power *= 2
-  return power
 }
 
 function rounded(value: number): number {

@@ -5,6 +5,7 @@ import type { OtherPlayer, Turn } from '../collect/collector.ts'
 import type { ExperienceStep } from '../collect/experience.ts'
 import type { Actions, PolicyHead } from '../networks/heads/head.ts'
 import { createPolicyHead, forbidChoices } from '../networks/policy-head.ts'
+import type { StateFields } from '../state.ts'
 import { RIVAL_EVERY_ROWS } from './limits.ts'
 
 export class Rival implements OtherPlayer {
@@ -15,6 +16,26 @@ export class Rival implements OtherPlayer {
   /** The parameters that were last written to the engine's buffer in `#acting`. */
   #written: Float32Array | null = null
   #acting: { readonly arena: Arena; readonly head: PolicyHead; readonly actions: Actions } | null = null
+
+  readonly #first: number
+
+  /** `first` is the index of this shard's first environment among the peer's. */
+  constructor(first = 0) {
+    this.#first = first
+  }
+
+  /** Saves or restores the rival, for the other shards. */
+  state(fields: StateFields, parameterCount: number): void {
+    if (fields.restoring) this.parameters = fields.has('rival') ? new Float32Array(parameterCount) : null
+    if (this.parameters !== null) fields.array('rival', this.parameters)
+    fields.numbers(
+      'seat',
+      () => [this.seat],
+      ([seat]) => {
+        this.seat = seat!
+      },
+    )
+  }
 
   /** The share of `rows` environments in which the rival plays. */
   shareOf(rows: number): number {
@@ -37,7 +58,7 @@ export class Rival implements OtherPlayer {
     forbidChoices(network, step.masks)
     head.sample(random, actions)
     for (let row = 0; row < count; row++) {
-      const place = (first + row) / RIVAL_EVERY_ROWS
+      const place = (this.#first + first + row) / RIVAL_EVERY_ROWS
       if (!Number.isInteger(place) || movers!.observations[row] !== (place + this.seat) % 2) continue
       step.actions.set(actions.subarray(row * head.width, (row + 1) * head.width), row * head.width)
       step.absent![row] = 1

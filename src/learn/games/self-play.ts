@@ -19,10 +19,10 @@ import { Rival } from './rival.ts'
 
 /**
  * Sets up self-play in two stages, because the training environments need the `rival` (an earlier snapshot that plays one side in some
- * games) before the learner is built.
+ * games) before the learner is built. `first` is the index of the shard's first environment.
  */
-export function selfPlay(): { readonly rival: Rival; begin(parts: LearnerParts): SelfPlay } {
-  const rival = new Rival()
+export function selfPlay(first: number): { readonly rival: Rival; begin(parts: LearnerParts): SelfPlay } {
+  const rival = new Rival(first)
   return { rival, begin: (parts) => new SelfPlay(parts, rival) }
 }
 
@@ -45,7 +45,6 @@ export class SelfPlay {
     this.#parts = parts
     this.#algorithm = parts.algorithm
     this.#pool = new Pool(this.#parameters())
-    parts.algorithm.episodes.isSelfPlay = true
     this.#rival = rival
     this.#exploitability = Exploitability.of(parts.settings, parts.engine)
   }
@@ -67,7 +66,7 @@ export class SelfPlay {
   }
 
   statistics(): Record<string, number> {
-    const { environments } = this.#parts.settings.algorithm.hyperparameters
+    const { environments } = this.#parts.settings.machine ?? this.#parts.settings.algorithm.hyperparameters
     const exact = this.#exploitability?.measure({ parameters: this.#parameters(), normalisers: this.#parts.core.normalisers().all }, false)
     return {
       'game/elo': this.#pool.rating,

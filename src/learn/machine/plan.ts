@@ -1,43 +1,68 @@
 /**
- * Plans how many environment workers, environments and kernel threads (which compute the network's passes) a peer runs. The plan is a pure
- * function of measurements, and the same for Python environments and JavaScript ones (modules). Workers and kernel threads may each use all
- * `cores`, because both sleep while they have no work. A worker that mostly waits counts as only the fraction of a core that it keeps busy.
+ * Plans how a peer uses its machine: shards, workers, kernel threads and environments, and with them the sizes of an iteration (sizes.ts).
+ * The plan is a pure function. It tries the arrangements that the run, the machine and the user allow, and takes the one with the least
+ * expected time to the same return (costs.ts). A measured time never rules an arrangement out, so the plan's speed has no cliffs.
  */
-import { usefulThreads } from '../../engines/capabilities.ts'
-import type { MachinePlan, MachineReason, StepCost } from '../../ports/machine.ts'
-import {
-  EXCHANGE_CPU_MS,
-  FORWARD_MS_PER_PARAMETER,
-  MAX_WORKERS,
-  PACE_HEADROOM,
-  WAITING_WORKERS_BYTES,
-  WIDENING_GAIN,
-  WORKER_SHARE_MS,
-  WORKER_STEP_MS,
-} from './limits.ts'
+import type { MachinePlan, MachineReason } from '../../ports/machine.ts'
+import { pow } from '../../util/maths.ts'
+import { baseSizes, fragmentFloor, mostEnvironments } from '../sizes/sizes.ts'
+import { type Arrangement, type Costs, instanceBytes, learningMs, mostlyWaits, processBytes, sizesOf, threadsOf, timesOf } from './costs.ts'
 
-export interface Workload {
-  readonly cores: number
-  /** Bytes that the workers of one vector may take together. */
+/** The numbers of a shard's workers that are tried. The Python bridge has at most 128 workers. */
+const COUNTS = [1, 2, 3, 4, 5, 6, 7, 8, 10, 12, 14, 16, 20, 24, 28, 32, 40, 48, 56, 64, 96, 128]
+/** The numbers of a worker's environments that are tried. They fill the kernels' tiles, and divide a rollout evenly. */
+const ENVIRONMENTS_EACH = [1, 2, 4, 8, 16, 32, 64, 128]
+
+/**
+ * The share of the time that twice the processes or environments must save to be worth their memory. Sizes without a rule
+ * were tuned for their number of environments, so more of those must save more.
+ */
+const DOUBLING_COST = { processes: 0.04, environments: 0.03, tunedEnvironments: 0.12 }
+
+/** Workers may outnumber both the cores and the manifest's environments within this much memory. The peer then stays below 1 GB. */
+const SURPLUS_WORKERS_BYTES = 600 * 1_048_576
+
+/** Without a rule, a peer adds environments only to occupy its workers, and gives each worker at most this many. */
+const MOST_ADDED_EACH = 4
+
+/**
+ * With a replay buffer, a peer may step `times` the manifest's environments, or more if each still makes `steps` steps. With more, few
+ * episodes would end early in a run, and the buffer would hold only their beginnings.
+ */
+const REPLAY = { times: 8, steps: 10_000 }
+
+/** The file descriptors of a shard's two threads, and those of a worker. */
+const FILES = { shard: 14, worker: 8 }
+
+/** With `maxStepsPerSecond`, the plan aims at this many times that pace, because steps come in bursts between updates. */
+const PACE_HEADROOM = 3
+
+/** A run without a budget may be stopped at any time, so its arrangement must suit runs of all these lengths, in steps. */
+const OPEN_STEPS = [1e4, 1e5, 1e6, 1e7, 1e8]
+
+/** The budgets that the plan may suggest, in steps. */
+const SUGGESTED_STEPS = [1e5, 1e6, 1e7, 1e8, 1e9, 1e10]
+
+/** The steps of a timed run depend on its speed, and the speed on the steps. Each pass at least halves the error of their logarithm. */
+const TIMED_PASSES = 6
+
+export interface Workload extends Costs {
+  /** The most steps of all members together, and the most seconds. Both are absent without a budget. Only a rule uses the seconds. */
+  readonly budget: { readonly steps?: number | undefined; readonly seconds?: number | undefined }
+  /** The peers that are expected to train as one group, each on a machine like this one. */
+  readonly members: number
+  /** The bytes and the file descriptors that shards, workers and the rollout may take together. */
   readonly memoryBytes: number
-  /** The cost of one environment step, or null if it was not measured. */
-  readonly step: StepCost | null
-  /** The single-threaded update time per environment step, or 0 if it was not measured. */
-  readonly updateMs: number
-  /** The samples in one update's batch. */
-  readonly batch: number
-  /** The network's size. Absent in a deterministic run, whose environments step together. */
-  readonly parameters?: number | undefined
+  readonly openFiles: number
+  /** The most shards that this run can have, and the most workers of each. */
+  readonly mostShards: number
+  readonly mostWorkersEach: number
+  /** Whether the peer must step exactly the manifest's environments. */
+  readonly keepsEnvironments: boolean
+  /** Whether the environments come as a vector whose rows may differ. Each worker then steps one whole vector of the manifest's size. */
+  readonly wholeVectors: boolean
   /** Whether the algorithm can collect its next rollout during an update. */
-  readonly collectsAhead?: boolean
-  /** Whether the workers are Python processes. A module's single worker is the learner's own thread. */
-  readonly inPython?: boolean
-  /** The cores that actor threads leave for the kernels; 1 if the engine has no threads. */
-  readonly kernelCores: number
-  /** The number of environments in the manifest. */
-  readonly environments: number
-  /** The factors by which the run may multiply `environments`, ascending from 1. */
-  readonly widenings: readonly number[]
+  readonly collectsAhead: boolean
   /** The user's choices, which override the plan. */
   readonly given: {
     readonly workers?: number | undefined
@@ -46,75 +71,155 @@ export interface Workload {
   }
 }
 
+interface Choice extends Arrangement {
+  /** The expected milliseconds for each step, with the price of the processes and environments. */
+  readonly ms: number
+  /** The steps of the run that the arrangement is for. */
+  readonly steps: number
+}
+
 export function planMachine(workload: Workload): MachinePlan {
-  const { cores, step, given, environments, batch, kernelCores, parameters, collectsAhead, inPython } = workload
-  const threads = given.threads ?? Math.min(kernelCores, usefulThreads(batch))
-  const updateMs = workload.updateMs / Math.min(threads, usefulThreads(batch))
-  const { workers, widening, reason } = planWorkers({ ...workload, updateMs })
-  const collectMs = (step?.stepMs ?? 0) / workers
-  const isPaced = 1_000 / (given.maxStepsPerSecond ?? Number.POSITIVE_INFINITY) > collectMs + updateMs
-  const limit = isPaced ? 'pace' : paysForWorkers(step) && updateMs > collectMs ? 'updates' : reason
-  const waits = step !== null && mostlyWaits(step)
-  const overlaps = collectsAhead && (inPython || workers > 1) && (cores > 1 || waits)
-  // With `halves`, each worker steps half of its environments while the policy acts on the other half. That doubles the policy's forward
-  // passes, so it pays only if the policy has a core to itself, and a pass is quicker than stepping one half.
-  const halfMs = Math.floor((widening * environments) / workers / 2) * (step?.stepMs ?? 0)
-  const halves = inPython && (workers < cores || waits) && parameters !== undefined && halfMs > parameters * FORWARD_MS_PER_PARAMETER
-  const overlap = { ...(overlaps && { overlaps }), ...(halves && { halves }) }
-  return { cores, workers, environments: widening * environments, widening, threads, ...overlap, reason: limit, step }
-}
-
-/** Whether a step is slow enough for workers to pay off. */
-export function paysForWorkers(step: StepCost | null): step is StepCost {
-  return step !== null && step.stepMs >= WORKER_STEP_MS
-}
-
-/** Whether the environment waits for longer than it computes. */
-export function mostlyWaits({ stepMs, cpuMs }: StepCost): boolean {
-  return cpuMs < stepMs / 2
-}
-
-type Workers = Pick<MachinePlan, 'workers' | 'widening' | 'reason'>
-
-function planWorkers(workload: Workload): Workers {
-  const { step, updateMs, environments, widenings, given } = workload
-  if (given.workers !== undefined) {
-    const wanted = given.workers
-    const widening = widenings.findLast((times) => times * environments <= wanted) ?? 1
-    return { workers: Math.min(wanted, widening * environments), widening, reason: 'given' }
+  const { cores, run, step, given, collectsAhead, inPython, wholeVectors, keepsEnvironments } = workload
+  const best = choose(workload)
+  const { shards, workersEach, environments } = best
+  const sizes = sizesOf(workload, best, best.steps)
+  const overlaps = collectsAhead && (inPython || workersEach > 1) && (cores > shards || mostlyWaits(step))
+  const balances = shards > 1 && environments % shards === 0 && !keepsEnvironments && !run.isRecurrent
+  return {
+    ...{ cores, usedCores: usedCores(workload, best), shards, workers: shards * workersEach },
+    ...{ environments, widening: environments / run.environments, threads: given.threads ?? threadsOf(workload, best, sizes) },
+    ...{ rollout: sizes.rollout * run.agents, minibatch: sizes.minibatch, fragment: sizes.fragment },
+    ...{ ...(overlaps && { overlaps }), ...(balances && { balances }), ...(wholeVectors && { wholeVectors }) },
+    ...{ ...limitOf(workload, best), step },
   }
-  if (step === null) return { workers: 1, widening: 1, reason: 'unmeasured' }
-  if (step.stepMs < WORKER_STEP_MS) {
-    // Python environments run in another process, so even one worker costs a round trip per step. If they step during the learner's update,
-    // a second worker pays off once each has WORKER_SHARE_MS of work.
-    const shared = workload.inPython && workload.collectsAhead ? spread(workload, step, 1) : null
-    return shared !== null && shared.workers > 1 ? shared : { workers: 1, widening: 1, reason: 'fast_steps' }
+}
+
+/** The arrangement with the least expected time. */
+export function choose(workload: Workload): Choice {
+  const { budget, members, given } = workload
+  const { steps = Number.POSITIVE_INFINITY, seconds } = budget
+  if (seconds === undefined || workload.run.rule === null) return cheapest(workload, budget.steps === undefined ? OPEN_STEPS : [steps])
+  const stepsAt = (ms: number): number => members * seconds * Math.min(1_000 / ms, given.maxStepsPerSecond ?? Number.POSITIVE_INFINITY)
+  let best = cheapest(workload, OPEN_STEPS.slice(0, 1))
+  for (let pass = 0; pass < TIMED_PASSES; pass++) {
+    const next = cheapest(workload, [Math.min(steps, stepsAt(best.ms))])
+    if (pass > 0 && next.ms >= best.ms) break
+    best = next
   }
-  const options = widenings.map((widening) => spread(workload, step, widening))
-  const isBetter = (next: Spread, best: Spread) => best.collectMs + updateMs >= WIDENING_GAIN * (next.collectMs + updateMs)
-  const best = options.reduce((chosen, next) => (isBetter(next, chosen) ? next : chosen))
-  const wider = options[options.indexOf(best) + 1]
-  return best.reason === 'environments' && wider !== undefined ? { ...best, reason: wider.reason } : best
+  return best
 }
 
-interface Spread extends Workers {
-  /** The wall time of collecting, per environment step. */
-  readonly collectMs: number
+/** `lengths` are the steps that the run may have, ascending. Each of them counts alike. */
+function cheapest(workload: Workload, lengths: readonly number[]): Choice {
+  const { run, given } = workload
+  const steps = lengths.at(-1)!
+  const pacedMs = 1_000 / PACE_HEADROOM / (given.maxStepsPerSecond ?? Number.POSITIVE_INFINITY)
+  const priced = (arrangement: Arrangement): Choice => {
+    const { shards, workersEach, environments } = arrangement
+    const product = lengths.reduce((all, each) => all * Math.max(pacedMs, learningMs(workload, arrangement, each)), 1)
+    const price =
+      pow(shards * workersEach, DOUBLING_COST.processes / Math.LN2) *
+      pow(environments / run.environments, DOUBLING_COST[run.rule ? 'environments' : 'tunedEnvironments'] / Math.LN2)
+    return { shards, workersEach, environments, steps, ms: price * pow(product, 1 / lengths.length) }
+  }
+  const least = leastArrangement(workload, steps)
+  let best = priced(least)
+  for (const arrangement of arrangements(workload, steps, least)) {
+    if (!fits(workload, arrangement, lengths)) continue
+    const next = priced(arrangement)
+    if (next.ms < best.ms) best = next
+  }
+  return best
 }
 
-/** The fewest workers that step `widening` times the manifest's environments as fast as this machine can. */
-function spread({ cores, memoryBytes, environments, given }: Workload, step: StepCost, widening: number): Spread {
-  const { stepMs, cpuMs, workerBytes } = step
-  const count = widening * environments
-  const modest = mostlyWaits(step) ? Math.max(environments, WAITING_WORKERS_BYTES / workerBytes) : count
-  const bounds: readonly (readonly [MachineReason, number])[] = [
-    ['environments', Math.min(count, MAX_WORKERS)],
-    ['cores', Math.max(cores, (cores * stepMs) / (cpuMs + EXCHANGE_CPU_MS))],
-    ['memory', Math.min(modest, memoryBytes / workerBytes)],
-    ['pace', (PACE_HEADROOM * stepMs * (given.maxStepsPerSecond ?? Number.POSITIVE_INFINITY)) / 1_000],
-    ['fast_steps', (count * stepMs) / WORKER_SHARE_MS],
+/** One shard, with one worker or with as many of the user's as there can be environments. It is allowed whatever it costs. */
+function leastArrangement(workload: Workload, steps: number): Arrangement {
+  const { run, given, wholeVectors } = workload
+  const { workers = 1 } = given
+  const rows = wholeVectors ? run.environments : 1
+  let environments = run.environments
+  for (let more = environments + rows; more <= workers * rows; more += rows) if (mayStep(workload, more, steps)) environments = more
+  return { shards: 1, workersEach: Math.min(workers, environments / rows), environments }
+}
+
+function* arrangements(workload: Workload, steps: number, least: Arrangement): Generator<Arrangement> {
+  const { cores, run, given, mostShards, mostWorkersEach, wholeVectors } = workload
+  for (let shards = 1; shards <= Math.min(mostShards, cores / (given.threads ?? 1)); shards++) {
+    for (const workersEach of given.workers === undefined ? COUNTS : [least.workersEach / shards]) {
+      if (workersEach > mostWorkersEach || !Number.isInteger(workersEach)) break
+      const workers = shards * workersEach
+      const added =
+        run.rule !== null
+          ? ENVIRONMENTS_EACH.map((each) => each * workers)
+          : COUNTS.map((times) => times * run.environments).filter((all) => workers > run.environments && all <= MOST_ADDED_EACH * workers)
+      for (const environments of wholeVectors ? [workers * run.environments] : [run.environments, ...added])
+        if (environments >= workers && mayStep(workload, environments, steps)) yield { shards, workersEach, environments }
+    }
+  }
+}
+
+/** Whether the run lets a peer step this many environments. */
+function mayStep({ run, updates, members, keepsEnvironments }: Workload, environments: number, steps: number): boolean {
+  const times = environments / run.environments
+  if (times <= 1 || keepsEnvironments) return times === 1
+  if (run.rule !== null) return environments * members <= mostEnvironments(run, steps)
+  if (!Number.isInteger(times)) return false
+  if ('perStep' in updates) return times <= REPLAY.times || environments * members * REPLAY.steps <= steps
+  return run.fragment % times === 0 && environments <= mostEnvironments(run, steps)
+}
+
+function fits(workload: Workload, arrangement: Arrangement, lengths: readonly number[]): boolean {
+  const { cores, run, network, memoryBytes, openFiles, inPython, collectsAhead } = workload
+  const { shards, workersEach, environments } = arrangement
+  const workers = shards * workersEach
+  const bytes = processBytes(workload, arrangement)
+  if (workers > Math.max(cores, run.environments) && bytes > SURPLUS_WORKERS_BYTES) return false
+  if (shards * FILES.shard + (inPython || workersEach > 1 ? workers * FILES.worker : 0) > openFiles) return false
+  const samples = environments * run.agents * fragmentFloor(run, baseSizes(run, lengths.at(-1)!))
+  const rolloutBytes = (collectsAhead ? 2 : 1) * samples * network.inputs * Float32Array.BYTES_PER_ELEMENT
+  // The manifest's instances exist in every plan, so only a plan with more of them, or with more copies of a module, pays for instances.
+  const instances = environments > run.environments ? environments : workers
+  if (bytes + rolloutBytes + instanceBytes(workload, { ...arrangement, environments: instances }) > memoryBytes) return false
+  if (run.rule === null) return true
+  // Only more hardware gets a larger rollout. A shard always steps all its environments, so they must suit the shortest run too.
+  const shortest = baseSizes(run, lengths[0]!)
+  return (environments / workers) * fragmentFloor(run, shortest) <= run.environments * shortest.fragment
+}
+
+function usedCores(workload: Workload, choice: Choice): number {
+  const threads = workload.given.threads ?? threadsOf(workload, choice, sizesOf(workload, choice, choice.steps))
+  return Math.min(workload.cores, choice.shards * Math.max(threads, choice.workersEach))
+}
+
+/** Finds what limits the plan by lifting one limit after another, until more shards or workers pay. */
+function limitOf(workload: Workload, best: Choice): Pick<MachinePlan, 'reason' | 'suggested'> {
+  const { cores, step, given, run, wholeVectors } = workload
+  const { collectMs, updateMs } = timesOf(workload, best, sizesOf(workload, best, best.steps))
+  if (1_000 / (given.maxStepsPerSecond ?? Number.POSITIVE_INFINITY) > collectMs + updateMs) return { reason: 'pace' }
+  if (given.workers !== undefined) return { reason: 'given' }
+  const workersOf = ({ shards, workersEach }: Arrangement): number => shards * workersEach
+  if (workersOf(best) >= cores && !mostlyWaits(step)) return { reason: 'cores' }
+  const lifts: readonly (readonly [MachineReason, Partial<Workload>])[] = [
+    ['open_files', { openFiles: Number.POSITIVE_INFINITY }],
+    ['memory', { memoryBytes: Number.POSITIVE_INFINITY, step: { ...step, workerBytes: 0 } }],
+    [wholeVectors ? 'one_vector' : 'environments', { keepsEnvironments: false }],
   ]
-  const [reason, most] = bounds.reduce((lowest, bound) => (bound[1] < lowest[1] ? bound : lowest))
-  const each = Math.ceil(count / Math.max(1, Math.floor(most)))
-  return { workers: Math.ceil(count / each), widening, reason, collectMs: (each * stepMs) / count }
+  let lifted = workload
+  for (const [reason, lift] of lifts) {
+    lifted = { ...lifted, ...lift }
+    if (workersOf(choose(lifted)) > workersOf(best)) return { reason }
+  }
+  let larger = best
+  for (const steps of SUGGESTED_STEPS.filter((each) => each > best.steps)) {
+    if (workersOf(larger) >= cores) break
+    const next = cheapest(workload, [steps])
+    if (workersOf(next) > workersOf(larger)) larger = next
+  }
+  if (larger !== best) return { reason: 'budget', suggested: { steps: larger.steps, cores: usedCores(workload, larger) } }
+  if (workersOf(choose({ ...workload, mostShards: cores })) > workersOf(best) && 'epochs' in workload.updates)
+    return { reason: 'one_shard' }
+  if (usedCores(workload, best) >= cores && !mostlyWaits(step)) return { reason: 'cores' }
+  if (updateMs > collectMs) return { reason: 'updates' }
+  const isFull = workersOf(best) * (wholeVectors ? run.environments : 1) === best.environments
+  return { reason: isFull ? 'environments' : 'fast_steps' }
 }

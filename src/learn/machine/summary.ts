@@ -1,40 +1,75 @@
-/** Describes in one sentence how a peer uses its machine: its environments, workers and threads, and what limits its speed. */
+/** Describes in one sentence how a peer uses its machine: how many cores, what limits that number, and what would use more. */
 
 import { sourceOf } from '../../envs/source.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { MachinePlan, MachineReason } from '../../ports/machine.ts'
-import { flag } from '../../util/advice.ts'
-import { mostlyWaits } from './plan.ts'
+import { assignedName, byCaller, flag } from '../../util/advice.ts'
+import { type RunSizes, sizesAlone } from '../sizes/sizes.ts'
+import { mostlyWaits } from './costs.ts'
 
-/**
- * `vectors` is the number of planned vector environments that the learner has. `actors` is the number of actor threads that step them, or
- * 0.
- */
-export function summaryOf(plan: MachinePlan, { environment, maxStepsPerSecond }: LearnerSettings, vectors: number, actors: number): string {
-  const { cores, workers, environments, threads, step } = plan
-  const { inPython } = sourceOf(environment.id)
-  const own = actors > 0 ? several(actors, 'actor thread') : "the learner's thread"
-  const where = inPython
+export interface Circumstances {
+  readonly run: RunSizes
+  /** The number of planned vector environments that the learner has. */
+  readonly vectors: number
+  /** The number of actor threads that step the vectors, or 0. */
+  readonly actors: number
+  /** Why the run has at most one shard, as a phrase that continues "limited by". Null if it can have more. */
+  readonly whyOneShard: string | null
+  /** Whether the number of environments is not the plan's to choose. */
+  readonly keepsEnvironments: boolean
+}
+
+export function summaryOf(plan: MachinePlan, settings: LearnerSettings, circumstances: Circumstances): string {
+  const { cores, usedCores, shards, workers, environments, threads, step } = plan
+  const { vectors, actors } = circumstances
+  const own = actors > 0 ? several(actors, 'actor thread') : shards > 1 ? null : "the learner's thread"
+  const stepping = sourceOf(settings.environment.id).inPython
     ? several(vectors * workers, 'Python process', 'es')
-    : workers > 1
+    : workers > shards
       ? several(vectors * workers, 'worker thread')
       : own
+  const where = [shards > 1 && `${shards} shards`, stepping].filter(Boolean).join(' with ')
   const cost = step === null ? '' : ` (${Number(step.stepMs.toPrecision(2))} ms a step${mostlyWaits(step) ? ', mostly waiting' : ''})`
-  const kernels = threads > 1 ? `, updates in ${threads} threads` : ''
+  const kernels = threads > 1 ? `, updates in ${shards * threads} threads` : ''
+  const used = `${usedCores} of ${several(cores, 'core')}${settings.algorithm.horizonOpen ? growthText(plan, circumstances.run) : ''}`
+  const limit = limitText(plan, settings, circumstances)
+  return `${several(vectors * environments, 'environment')}${cost} in ${where}${kernels}, on ${used}; the speed is limited by ${limit}`
+}
+
+/** In a run without a budget: when all shards have woken. Empty if all work from the start. */
+function growthText(plan: MachinePlan, run: RunSizes): string {
+  const awake = (steps: number): number => sizesAlone(run, plan, steps).shards
+  if (awake(0) === plan.shards) return ''
+  let [digit, power] = [1, 1]
+  while (awake(digit * power) < plan.shards) [digit, power] = digit === 9 ? [1, 10 * power] : [digit + 1, power]
+  return ` by step ${(digit * power).toLocaleString('en-US')} (without a budget it begins with ${several(awake(0), 'shard')})`
+}
+
+function limitText(plan: MachinePlan, settings: LearnerSettings, { actors, whyOneShard, keepsEnvironments }: Circumstances): string {
+  const { cores, workers, suggested } = plan
+  const { environment, maxStepsPerSecond, deterministic } = settings
+  const steps = suggested?.steps.toLocaleString('en-US') ?? ''
+  const budget = byCaller({ shell: `--until total=${suggested?.steps}`, python: `total_steps=${steps.replaceAll(',', '_')}` })
+  const count = assignedName('environments')
+  const { batchSize, updatesPerStep } = settings.algorithm.hyperparameters
+  const batch = updatesPerStep !== undefined ? 'batchSize' : batchSize === undefined ? 'environments' : 'both environments and batchSize'
   const limits: Readonly<Record<MachineReason, string>> = {
-    unmeasured: threads + actors > 1 ? 'the cores that these run on' : 'one core',
-    fast_steps: `${workers * threads > 1 || plan.overlaps || plan.halves ? 'the cores that these run on' : 'one core'}, as more workers would not pay`,
-    given: inPython && actors === 0 ? `env.processes=${workers}` : `the number of ${flag('actors')}`,
+    unmeasured: 'the environment, whose steps could not be timed',
+    fast_steps: `steps so fast that more cores would not pay; several times the ${count} may use more`,
+    given: sourceOf(environment.id).inPython && actors === 0 ? `env.processes=${workers}` : `the number of ${flag('actors')}`,
     cores: `${several(cores, 'core')} (${flag('cores')})`,
-    memory: 'the memory that more workers would take',
-    environments: 'the number of environments',
-    updates: 'the updates',
+    memory: `the memory that more shards or workers would take (${flag('max-memory')})`,
+    open_files: 'the number of open files; a higher ulimit -n would use more',
+    environments: `the number of environments${keepsEnvironments ? ', which the settings fix' : ''}; a larger ${count} would use more`,
+    budget: `the budget, which is too small for more; ${budget} would use ${several(suggested?.cores ?? cores, 'core')}`,
+    updates: `the updates, which are too small to divide further; thousands of samples in each would use more, through ${assignedName(batch)}`,
     pace: `maxStepsPerSecond=${maxStepsPerSecond}`,
     refused: 'the environment, which failed in more workers or instances',
-    one_vector: `the vector environment, which is not divided if it is given as an instance or with ${flag('deterministic', true)}`,
+    one_shard: whyOneShard ?? 'one shard',
+    one_vector: `the vector environment, which is never divided; a function is copied to more cores unless ${deterministic ? flag('deterministic', true) : `${count} or ${assignedName('rolloutLength')}`} is given`,
     shared_state: `one thread, which ${flag('deterministic', true)} needs as the instances share state or draw without a seed`,
   }
-  return `${several(vectors * environments, 'environment')}${cost} in ${where}${kernels}; the speed is limited by ${limits[plan.reason]}`
+  return limits[plan.reason]
 }
 
 function several(count: number, noun: string, ending = 's'): string {

@@ -52,8 +52,6 @@ export interface Greeting {
   /** How the peer uses this machine, and what limits its speed. Absent if that is unknown. */
   readonly machine?: PeerStatus['machine']
   readonly kernels?: PeerStatus['kernels']
-  /** Advice on using the cores that the peer leaves idle. Absent if there are none. */
-  readonly idleCores?: string | undefined
   /**
    * In meta-learning, the number of episodes on one variant of the environment that form a trial. Absent in other runs, or if the number is
    * unknown.
@@ -84,7 +82,6 @@ export function greeting(facts: Greeting): string[] {
     ...(facts.trusts === undefined ? [] : [`  trusts       ${trustsText(facts.trusts, facts.search)}`]),
     ...(facts.machine === undefined ? [] : [`  machine      ${facts.machine.summary}`]),
     ...(facts.kernels === undefined ? [] : [`  kernels      ${facts.kernels.summary}`]),
-    ...(facts.idleCores === undefined ? [] : [`  idle cores   ${facts.idleCores}`]),
     ...(facts.trialEpisodes === undefined
       ? []
       : [`  trials       of ${facts.trialEpisodes} episodes each; a trial counts as one episode, and its return is their sum`]),

@@ -20,6 +20,7 @@ import { RATE_RISE } from '../../average/limits.ts'
 import { NO_OUTER_STEP } from '../../average/outer.ts'
 import { pooling } from '../../cooperation/manifest.ts'
 import { hasTrials } from '../../envs/trials/option.ts'
+import { traceStepsOf } from '../../learn/sizes/sizes.ts'
 import { SHARING_PERIOD_TIMES } from '../../settings/limits.ts'
 import type { Manifest, ProgramManifest } from '../../wire/manifest.ts'
 import { LEAST_SPLIT_BATCH, MAX_SPLIT } from './limits.ts'
@@ -115,8 +116,8 @@ function mostSplit(manifest: ScaledManifest): number {
   if (manifest.program) return shrink ?? 1
   // A meta-learning rollout must contain whole trials (series of episodes on one variant of the environment), so it is never shortened.
   if (hasTrials(manifest.environment?.options ?? {})) return 1
-  const { rolloutLength = 0, gamma = 1, lambda = 1 } = manifest.algorithm?.hyperparameters ?? {}
-  return Math.min(shrink ?? MAX_SPLIT, Number(rolloutLength) * (1 - Number(gamma) * Number(lambda)))
+  const { hyperparameters = {} } = manifest.algorithm ?? {}
+  return Math.min(shrink ?? MAX_SPLIT, Number(hyperparameters.rolloutLength ?? 0) / traceStepsOf(hyperparameters))
 }
 
 function powerOfTwoWithin(most: number): number {

@@ -35,11 +35,11 @@ export class GroupChoice {
    * The timings and link speed that predict the speed of a group of this peer and `others`, or null if something has not been measured yet.
    */
   factsWith(others: readonly PeerId[], link: Link | null = this.#presence.link): GroupFacts | null {
-    const { group, parameterCount: values } = this.#options.learner.describe()
+    const { parameterCount: values } = this.#options.learner.describe()
     const [ownMs, othersMs] = [this.#times.iterationMs, this.#presence.iterationMs(others)]
     return ownMs === null || link === null || othersMs.length === 0
       ? null
-      : { ...group!, values, link, ownMs, othersMs, overlap: this.#times.overlap }
+      : { ...this.#times.work, values, link, ownMs, othersMs, overlap: this.#times.overlap }
   }
 
   /**

@@ -43,7 +43,8 @@ export class GradientAveraging extends Group {
 
   constructor(options: WayContext) {
     const { engine, group } = options.learner.describe()
-    super(options, 'gradients', engine.split(' ')[0])
+    // Released peers do not follow a rule for the sizes. Under another name, their groups and ours stay apart, and average parameters.
+    super(options, 'gradients', `${engine.split(' ')[0]}${options.run.manifest.algorithm?.sizing ? '-sized' : ''}`)
     this.#times = new Times(group!)
     this.#choice = new GroupChoice(options, this.presence, this.#times)
     if (options.driven) this.#times.iterationMs = 1
@@ -111,7 +112,7 @@ export class GradientAveraging extends Group {
 
   protected iterationMsOf(members: readonly PeerId[]): number {
     const facts = this.#choice.factsWith(members)
-    return facts === null ? 0 : groupMs(facts.othersMs, facts)
+    return facts === null ? 0 : this.#times.scale * groupMs(facts.othersMs, facts)
   }
 
   protected isWilling(others?: readonly PeerId[]): boolean {
@@ -135,15 +136,21 @@ export class GradientAveraging extends Group {
   }
 
   protected async iterate(exchange: Exchange): Promise<boolean> {
-    const { clock, turns, driven } = this.options
+    const { clock, turns, driven, learner, run } = this.options
     const { cards, isNew, tag } = exchange.plan
-    const longestMs = Math.max(this.#times.groupMs ?? 0, ...cards.map(({ share, iterationMs }) => share * iterationMs))
-    exchange.deadlineMs = DEADLINE.iterations * longestMs + (isNew ? DEADLINE.firstMs : DEADLINE.leastMs)
+    const statedMs = Math.max(this.#times.groupMs ?? 0, ...cards.map(({ share, iterationMs }) => share * iterationMs))
+    const setDeadline = (): void => {
+      if (run.manifest.algorithm?.sizing) this.#times.resize(learner.progress())
+      exchange.deadlineMs = DEADLINE.iterations * this.#times.scale * statedMs + (isNew ? DEADLINE.firstMs : DEADLINE.leastMs)
+    }
+    setDeadline()
     if (isNew) this.#times.restart()
     if (this.#stateDigest!.digest !== tag.digest) this.#counts.groupCopies++
     if (!(await agreeOnState(this.options, exchange, this.mailbox))) return false
+    // The group's state may have larger rollouts than this peer's had.
+    if (isNew) setDeadline()
     await mixOutsiders(this.options, exchange, this.takeOutside())
-    const made = await learnInGroup(this.options, exchange, PATIENCE.iterations * longestMs + PATIENCE.leastMs)
+    const made = await learnInGroup(this.options, exchange, PATIENCE.iterations * this.#times.scale * statedMs + PATIENCE.leastMs)
     if (made === null) return false
 
     const { stateDigest, allReduceMs } = made

@@ -1,6 +1,7 @@
 /**
  * Measures how long this peer needs for an iteration (a rollout and its updates): from the learner's progress when it trains alone, and
- * from the duration of each stage when it is in a gradient-averaging group.
+ * from the duration of each stage when it is in a gradient-averaging group. Times are those of an iteration of the size that the
+ * manifest states, so that they stay comparable while rollouts grow.
  */
 import { TIMING_NOISE } from '../../cooperation/limits.ts'
 import { USUAL_COLLECTING } from '../../learn/limits.ts'
@@ -20,6 +21,8 @@ export class Times {
   aloneMs = Number.POSITIVE_INFINITY
   /** The running mean of each stage's milliseconds in the current group. Null before the group's second iteration. */
   spent: Spent | null = null
+  readonly #stated: GroupDescription
+  #next: GroupDescription
   readonly #steps: number
   /**
    * A lower bound on `iterationMs`. A throttled learner would otherwise appear fast: it makes a rollout at full speed and sleeps afterwards,
@@ -36,10 +39,29 @@ export class Times {
   /** The step count outside a group, and when it last rose. */
   #stepped = { steps: 0, atMs: Number.NEGATIVE_INFINITY }
 
-  constructor({ steps, throttledMs = LEAST_MS, collectsAhead = false }: GroupDescription) {
+  constructor(stated: GroupDescription) {
+    const { steps, throttledMs = LEAST_MS, collectsAhead = false } = stated
+    this.#stated = this.#next = stated
     this.#collectsAhead = collectsAhead
     this.#leastMs = throttledMs
     this.#steps = steps
+  }
+
+  /** Follows the size of the learner's iterations. */
+  resize({ iteration }: Progress): void {
+    this.#next = iteration ?? this.#stated
+  }
+
+  /** The size of the group's next iteration, as a multiple of the stated one. */
+  get scale(): number {
+    return this.#next.steps / this.#steps
+  }
+
+  /** The updates and all-reduces that the steps of a stated iteration take now. */
+  get work(): GroupDescription {
+    const { updates, exchanges } = this.#next
+    // Each iteration also has one exchange of the members' statuses, which `exchanges` does not count.
+    return { ...this.#stated, updates: updates / this.scale, exchanges: (1 + exchanges) / this.scale - 1 }
   }
 
   get groupMs(): number | undefined {
@@ -61,12 +83,14 @@ export class Times {
    * could not be corrected once this peer is a member. So the first result waits until the process has warmed up, and the median leaves out
    * a single stall.
    */
-  alone({ steps, holding }: Progress, nowMs: number): void {
+  alone(progress: Progress, nowMs: number): void {
+    const { steps, holding } = progress
+    this.resize(progress)
     if (steps > this.#stepped.steps) this.#stepped = { steps, atMs: nowMs }
     const mark = this.#mark
     if (mark !== null && !holding) {
       // A throttled learner sleeps between rollouts, so only whole rollouts show its speed.
-      const leastSteps = this.#leastMs > TIMED_MS ? this.#steps : 1
+      const leastSteps = this.scale * this.#leastMs > TIMED_MS ? this.scale * this.#steps : 1
       if (nowMs - mark.atMs < TIMED_MS || steps - mark.steps < leastSteps) return
       const ms = Math.max(this.#leastMs, ((nowMs - mark.atMs) * this.#steps) / (steps - mark.steps))
       const lastMs = this.#samples.at(-1) ?? Number.POSITIVE_INFINITY
@@ -84,7 +108,8 @@ export class Times {
    * would wait for it anyway.
    */
   owedMs(nowMs: number): number {
-    return this.#leastMs > DEADLINE.leastMs ? Math.max(0, this.#stepped.atMs + this.#leastMs - nowMs) : 0
+    const sleepMs = this.scale * this.#leastMs
+    return sleepMs > DEADLINE.leastMs ? Math.max(0, this.#stepped.atMs + sleepMs - nowMs) : 0
   }
 
   /** Discards the current measurements. Call it when this peer joins or leaves a group, or the group's members change. */
@@ -99,7 +124,8 @@ export class Times {
     this.iterationMs = Math.max(this.#leastMs, towards(this.iterationMs ?? ms, ms))
     const updatingMs = (spent.updating * this.#steps) / ownSteps
     this.#updatingMs = towards(this.#updatingMs ?? updatingMs, updatingMs)
-    this.spent ??= spent
-    for (const name of ['collecting', 'updating', 'waiting'] as const) this.spent[name] = towards(this.spent[name], spent[name])
+    const stated = { collecting: spent.collecting / this.scale, updating: spent.updating / this.scale, waiting: spent.waiting / this.scale }
+    this.spent ??= stated
+    for (const name of ['collecting', 'updating', 'waiting'] as const) this.spent[name] = towards(this.spent[name], stated[name])
   }
 }

@@ -8,7 +8,7 @@
  */
 
 import { allReduceOf, type Link } from '../../cooperation/group-time.ts'
-import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
+import { sumOf } from '../../learn/algorithms/reducing.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { GroupState, Part } from '../../ports/group.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -213,18 +213,4 @@ export class Exchange {
     }
     return isBroken || messages.some(saysSo)
   }
-}
-
-/**
- * Sums the contributions' `weight` and `sums`, and takes the weighted mean of their `values`. With no contributions, it returns zeros in
- * the shape of `like`.
- */
-export function sumOf(parts: readonly Part[], like: GroupState): Part {
-  const weight = parts.reduce((sum, part) => sum + part.weight, 0)
-  const [sums, values] = [new Float64Array(like.sums.length), new Float32Array(like.values.length)]
-  for (const part of parts) {
-    for (let i = 0; i < sums.length; i++) sums[i]! += part.sums[i]!
-    if (part.weight > 0) arrayMaths().axpy(values, part.weight / weight, part.values)
-  }
-  return { weight, sums, values }
 }

@@ -49,13 +49,14 @@ export function planRun(newRun: NewRun, random: Random, self: PeerId, files: Fil
 export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: FileChoice): { plan: RunPlan; cooperation: Cooperation } {
   const environment = findEnvironment(newRun.environment, newRun.environmentOptions)
   const { algorithm } = newRun
-  const { wrappers, network, hyperparameters } = planTask(newRun)
+  const { wrappers, network, hyperparameters, sizing, prefersGroup = false } = planTask(newRun)
   const { parameterCount, slices } = layout(network)
   const moments = newRun.moments === 'averaged' ? momentsOf(algorithm, hyperparameters) : []
   const model = { parameterCount, slices: slices.map(({ length }) => length), moments }
   const facts = {
     times: newRun.times,
     hasPolicyLag: hyperparameters.policyLag === 1,
+    prefersGroup,
     roundWork: samplesPerRound(newRun, hyperparameters) * parameterCount,
   }
   const { agreed, cooperation } = agreedBy(newRun, model, facts, random, self)
@@ -81,6 +82,7 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
       ...(newRun.horizonCounts && { horizonCounts: newRun.horizonCounts }),
       ...(newRun.horizonSeconds && { horizonSeconds: newRun.horizonSeconds }),
       ...(newRun.horizonOpen && { horizonOpen: true }),
+      ...(sizing && { sizing }),
     },
     network,
     ...(cooperation.experience && { experience: cooperation.experience }),

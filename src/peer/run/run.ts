@@ -132,6 +132,7 @@ export function learnerSettings(
     deterministic: settings.deterministic,
     // An observer steps no environment.
     ...(settings.observe ? {} : { cores: settings.cores, chosen: settings.chosen, memoryLimitBytes: settings.memoryLimitBytes }),
+    ...('newRun' in settings.run && settings.run.newRun.expect !== undefined && { members: settings.run.newRun.expect }),
     threads: settings.threads,
     // A hyperparameter search trains its candidates in turn. It uses no actor threads, because they would keep the previous candidate's
     // hyperparameters.

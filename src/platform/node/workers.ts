@@ -1,13 +1,11 @@
 /**
- * The Workers port over threads: one thread per learner, and one helper thread for work on large arrays. `stop` ends them all, including
+ * The Workers port over threads: one thread per shard, and one helper thread for work on large arrays. `stop` ends them all, including
  * learners that are still being built.
  *
  * An environment or algorithm that the user's program registered exists only in this thread. Its learner therefore runs here, and yields to
  * the event loop between updates. Only in that case is the learner's code loaded in this thread.
  */
-import { findEnvironment } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
-import { isCustomAlgorithm } from '../../learn/algorithms/registry.ts'
 import { StepPace } from '../../learn/step-pace.ts'
 import type { ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { Learner } from '../../ports/learner.ts'
@@ -19,6 +17,7 @@ import { systemClock } from './clock.ts'
 import { startLearnerThread } from './learner/learner-thread.ts'
 import { startPlanned } from './learner/planned.ts'
 import { raiseLearnerThread } from './learner/watched-thread.ts'
+import { livesHereOnly, runsInline } from './learner/workload.ts'
 import { defaultMemoryLimit } from './memory-watchdog.ts'
 import { registerOwn } from './modules/own-network.ts'
 import { ThreadCompute } from './threads/compute.ts'
@@ -49,7 +48,7 @@ export function threadWorkers({
     compute,
     memoryBytes: defaultMemoryLimit(),
     learner(settings) {
-      const isInline = isCustomAlgorithm(settings.algorithm.id) || livesHereOnly(settings)
+      const isInline = runsInline(settings)
       const learner = startPlanned(settings, (planned) =>
         isInline ? inlineLearner(planned) : startLearnerThread(planned, stopping.signal, nextThread()),
       )
@@ -77,12 +76,6 @@ export function threadWorkers({
       await Promise.all([raised?.worker.terminate(), ...stopped, ...evaluators.map((evaluator) => evaluator.stop()), compute.stop()])
     },
   }
-}
-
-function livesHereOnly({ environment: { id, options }, modules }: LearnerSettings): boolean {
-  if (sourceOf(id).bundled) return false
-  const { version } = findEnvironment(id, options)
-  return !modules.some((module) => module.version === version)
 }
 
 async function inlineLearner(settings: LearnerSettings): Promise<Learner> {

@@ -1,4 +1,5 @@
 /** The instances of a module in worker threads, against the same instances in one thread. */
+
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,6 +14,7 @@ import { loadOwnModule } from '../../../src/platform/node/modules/own-module.ts'
 import type { LearnerSettings } from '../../../src/ports/learner-settings.ts'
 import { passPrintsOn } from '../../../src/util/prints.ts'
 import { faultySettings } from '../../support/faulty.ts'
+import { machineOf } from '../../support/machine.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 import { assertAllEnded, livesIn, running, simulator, until } from '../../support/simulators.ts'
 
@@ -142,7 +144,7 @@ test('closing in the middle of a step closes every instance, and ends the proces
 
 function inWorkers(settings: LearnerSettings, workers: number): LearnerSettings {
   const environments = Number(settings.algorithm.hyperparameters.environments)
-  return { ...settings, machine: { cores: 2, workers, environments, widening: 1, threads: 1, reason: 'given', step: null, summary: '' } }
+  return { ...settings, machine: machineOf({ workers, environments }) }
 }
 
 test('an instance that hangs in a worker is reported, and the learner goes on', async () => {

@@ -6,7 +6,7 @@ import { describe, test } from 'node:test'
 import { allocateBuffers } from '../../../src/envs/buffers.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
-import { mostlyWaits, paysForWorkers } from '../../../src/learn/machine/plan.ts'
+import { mostlyWaits } from '../../../src/learn/machine/costs.ts'
 import { pythonStepCost } from '../../../src/platform/node/threads/task-times.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 import { buffers, children, withoutGymnasium } from './support.ts'
@@ -15,7 +15,7 @@ const idOf = (file: string, options: Readonly<Record<string, unknown>>) => choos
 
 describe('lanes', { skip: withoutGymnasium() }, () => {
   test("CartPole's steps are too fast for workers, and one that sleeps counts as waiting", () => {
-    assert.equal(paysForWorkers(pythonStepCost('gym:CartPole-v1', {})), false)
+    assert.ok(pythonStepCost('gym:CartPole-v1', {})!.stepMs < 0.1)
     const options = { step_s: 0.005 }
     const cost = pythonStepCost(idOf('workers.py', options), options)!
     assert.ok(cost.stepMs > 4 && mostlyWaits(cost) && cost.workerBytes > 10e6, JSON.stringify(cost))

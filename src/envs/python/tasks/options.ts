@@ -10,6 +10,7 @@ import { hasTrials, withoutTrials } from '../../trials/option.ts'
 import { defaultPython } from '../command.ts'
 import { PROCESSES_MAX, START_TIMEOUT_MS, STEP_TIMEOUT_MS } from '../limits.ts'
 import { ATTRIBUTES_FILE } from './attributes.ts'
+import { FIRST_ENVIRONMENT } from './first-environment.ts'
 
 export interface BridgeOptions {
   /** The command that starts Python 3. It must never be taken from another machine. */
@@ -45,9 +46,6 @@ export const DRAWING = 'rgb_array'
 
 /** The option name for `separateRandom`. It contains a space, so it cannot clash with a keyword argument. */
 export const SEPARATE_RANDOM = 'separate random'
-
-/** The option name for `firstEnvironment`. It contains a space, so it cannot clash with a keyword argument. */
-export const FIRST_ENVIRONMENT = 'first environment'
 
 /** A JSON value. */
 export type Argument = string | number | boolean | null | readonly Argument[] | { readonly [name: string]: Argument }

@@ -6,7 +6,6 @@
  */
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
-import type { Share } from '../../../ports/group.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { Episodes } from '../../collect/episodes.ts'
 import { LaggingActor } from '../../collect/lagging-actor.ts'
@@ -14,10 +13,11 @@ import { SizedRollouts } from '../../collect/sized-rollouts.ts'
 import { ofPresent } from '../../maths/absent.ts'
 import { createPolicyHead } from '../../networks/policy-head.ts'
 import { SharedRollouts } from '../../sharing/shared-rollouts.ts'
+import type { Sizer } from '../../sizes/sizer.ts'
 import type { StateFields } from '../../state.ts'
-import { ActorCriticWorker, actorCriticRows } from '../actor-critic-worker.ts'
+import { ActorCriticWorker } from '../actor-critic-worker.ts'
 import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
-import type { GroupAlgorithm, Reducing } from '../reducing.ts'
+import type { GroupAlgorithm, Portion, Reducing } from '../reducing.ts'
 import { withDefaults } from '../rules.ts'
 import type { Iteration, UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS } from './hyperparameters.ts'
@@ -39,12 +39,15 @@ export class A2C implements Algorithm {
   readonly group: GroupAlgorithm | null
   /** Null if rollouts are shared with other peers. */
   readonly #rollouts: SizedRollouts | null
+  readonly #sizer: Sizer
   readonly #worker: ActorCriticWorker
 
-  constructor({ settings, engine, makeEnvironments, remaking, makeUpdateStep, overlap }: AlgorithmContext) {
+  constructor({ settings, engine, makeEnvironments, remaking, makeUpdateStep, overlap, sizer }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
-    this.network = engine.build(settings.network, actorCriticRows(environment, own))
+    const rows = sizer.mostBatch
+    this.#sizer = sizer
+    this.network = engine.build(settings.network, rows)
     this.parameters = this.network.allocate()
     this.update = makeUpdateStep(this.network, this.parameters)
     this.episodes = new Episodes(environment.count, settings.threshold)
@@ -55,35 +58,35 @@ export class A2C implements Algorithm {
       random: seededRandom(settings.actorSeed, 'actions'),
       seed: settings.actorSeed,
     }
-    const sized = { ...acting, length: own.rolloutLength, gamma: own.gamma }
-    const rows = actorCriticRows(environment, own)
+    const sized = { ...acting, length: sizer.alone().fragment, gamma: own.gamma }
     const policy = createPolicyHead(this.network, environment.actionSpace, rows)
     this.sharing = SharedRollouts.of(settings, { ...sized, maxRows: rows, maxLag: MAX_PART_LAG })
     this.actor = own.policyLag === 1 ? new LaggingActor(engine, acting, overlap) : null
     this.#rollouts = this.sharing ? null : new SizedRollouts({ ...sized, policy, actor: this.actor }, own.environments, remaking)
-    this.#worker = new ActorCriticWorker({ ...acting, settings: own, rollout: this.#rollouts?.next(1) ?? this.sharing })
+    this.#worker = new ActorCriticWorker({ ...acting, settings: own, rollout: this.#rollouts?.next(sizer.alone()) ?? this.sharing })
     const description = { steps: rows, updates: 1, exchanges: own.normaliseAdvantages ? 2 : 1 }
-    this.group = this.#rollouts && { description, iterate: (steps, share) => this.#iterateInGroup(steps, share) }
+    this.group = this.#rollouts && { description, iterate: (steps, portion) => this.#iterateInGroup(steps, portion) }
   }
 
-  *#iterateInGroup(steps: number, share: Share): Reducing<Iteration> {
-    this.#worker.use(this.#rollouts!.next(1 / share.share, share))
-    const iteration = this.update.begin(steps, 1)
+  *#iterateInGroup(steps: number, { sizes, isLate, rateFactor }: Portion): Reducing<Iteration> {
+    this.#worker.use(this.#rollouts!.next(sizes, isLate))
+    const iteration = this.update.begin(steps, rateFactor)
     const { rollout, gradient, loss } = this.#worker
     rollout.collect(this.parameters, steps)
     if (!(yield* this.#worker.differentiateInGroup(this.parameters))) this.update.skip(loss.badTerms())
-    // The peers of the group now average their gradients. If this peer's loss is not finite, its gradient is left out of the average.
+    // A loss that is not finite makes all of this peer's shards skip the update. A group leaves such a peer out of the average.
     const { weight, sums } = yield* this.update.averaged(
       gradient,
       ofPresent(rollout.values, rollout.absent).length,
       Float64Array.of(loss.total),
     )
     if (weight > 0 && Number.isFinite(sums[0])) this.update.apply(gradient)
+    else if (weight > 0) iteration.bad ??= 'loss'
     return iteration
   }
 
   iterate(steps: number, rateFactor: number): Iteration {
-    if (this.#rollouts !== null) this.#worker.use(this.#rollouts.next(1))
+    if (this.#rollouts !== null) this.#worker.use(this.#rollouts.next(this.#sizer.alone()))
     const iteration = this.update.begin(steps, rateFactor)
     const { rollout, gradient, loss } = this.#worker
     const complete = rollout.collect(this.parameters, steps)

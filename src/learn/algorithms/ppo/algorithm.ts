@@ -8,9 +8,9 @@
  */
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
-import type { Share } from '../../../ports/group.ts'
+import type { GroupDescription } from '../../../ports/group.ts'
 import { exp } from '../../../util/maths.ts'
-import { seededRandom } from '../../../util/random.ts'
+import { type SeededRandom, seededRandom } from '../../../util/random.ts'
 import { Episodes } from '../../collect/episodes.ts'
 import { LaggingActor } from '../../collect/lagging-actor.ts'
 import type { RolloutSource } from '../../collect/rollout.ts'
@@ -21,10 +21,12 @@ import { linearSchedule } from '../../maths/schedules.ts'
 import type { PolicyHead } from '../../networks/heads/head.ts'
 import { createPolicyHead, forbidChoices, requireOutput } from '../../networks/policy-head.ts'
 import { SharedRollouts } from '../../sharing/shared-rollouts.ts'
+import type { Sizer } from '../../sizes/sizer.ts'
+import type { IterationSizes } from '../../sizes/sizes.ts'
 import type { StateFields } from '../../state.ts'
 import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
 import type { Samples } from '../minibatches.ts'
-import { alone, type GroupAlgorithm, powerSums, type Reducing, standardiseBy, summed } from '../reducing.ts'
+import { alone, type GroupAlgorithm, type Portion, powerSums, type Reducing, standardiseBy, summed } from '../reducing.ts'
 import { withDefaults } from '../rules.ts'
 import type { Iteration, UpdateStep } from '../update.ts'
 import { Adaptation } from './adaptation.ts'
@@ -33,7 +35,7 @@ import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import { type PpoCoefficients, PpoLoss, type PpoTerms } from './loss.ts'
 import { PolicyRate } from './policy-rate.ts'
 import { PopArt } from './pop-art.ts'
-import { type PpoSamples, type Spread, samplesOf, weighSamples } from './samples.ts'
+import { normalises, type PpoSamples, samplesOf, weighSamples } from './samples.ts'
 import { badTerms, meansOf, Sums, weighted } from './sums.ts'
 import { TraceLength } from './trace-length.ts'
 
@@ -45,11 +47,6 @@ const KL_TOLERANCE = 1.5
  * iterations old, because by then the policy has moved so far that PPO's clipping leaves little of the part's gradient.
  */
 const MAX_PART_LAG = 2
-
-/** The factors by which rollouts and minibatches are smaller than configured. */
-type Shrink = readonly [rollouts: number, batches: number]
-
-const WHOLE: Shrink = [1, 1]
 
 export class PPO implements Algorithm {
   readonly network: EngineNetwork
@@ -66,14 +63,14 @@ export class PPO implements Algorithm {
   readonly #commonSeed: number
   readonly #gradient: Arena
   readonly #policy: PolicyHead
-  /**
-   * Returns the sample buffers for rollouts and minibatches shrunk by `shrink`, or for this peer's `share` of the rollout of a group that
-   * averages its gradients.
-   */
-  readonly #sized: (shrink: Shrink, share: Share | null) => PpoSamples<RolloutSource>
-  #at: PpoSamples<RolloutSource>
-  /** The shrink factors of the current rollout and of the next one. */
-  #shrink = { now: WHOLE, next: WHOLE }
+  readonly #sizer: Sizer
+  readonly #source: SizedRollouts | SharedRollouts
+  readonly #shuffling: SeededRandom
+  /** The most samples of a minibatch that the buffers hold. */
+  readonly #batchRows: number
+  #at!: PpoSamples<RolloutSource>
+  /** The sizes that `#at` was made for, as text. */
+  #dealing = ''
   readonly #loss: PpoLoss
   readonly #coefficients: PpoCoefficients
   readonly #adaptation: Adaptation
@@ -86,13 +83,13 @@ export class PPO implements Algorithm {
   /** The updates on the current rollout stop when a minibatch's approximate KL exceeds this. */
   #mostKl = Number.POSITIVE_INFINITY
 
-  constructor({ settings, engine, makeEnvironments, remaking, makeUpdateStep, overlap }: AlgorithmContext) {
+  constructor({ settings, engine, makeEnvironments, remaking, makeUpdateStep, overlap, sizer }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     const { count, actionSpace } = environment
-    const batchSize = Math.min(own.batchSize, count * own.rolloutLength)
-    // With a recurrent network, a minibatch holds all steps of at least one environment.
-    const batchRows = settings.network.memory === undefined ? batchSize : Math.max(batchSize, own.rolloutLength, count)
+    const batchRows = settings.network.memory === undefined ? sizer.mostBatch : Math.max(sizer.mostBatch, count)
+    this.#sizer = sizer
+    this.#batchRows = batchRows
     this.#settings = own
     this.#horizonSteps = settings.algorithm.horizonSteps
     this.#commonSeed = settings.weightsSeed
@@ -108,36 +105,20 @@ export class PPO implements Algorithm {
       network: this.network,
       episodes: this.episodes,
       random: seededRandom(settings.actorSeed, 'actions'),
-      length: own.rolloutLength,
+      length: sizer.alone().fragment,
       gamma: own.gamma,
       seed: settings.actorSeed,
     }
-    const clipped = { policy: this.#policy, rows: batchSize }
-    this.sharing = SharedRollouts.of(settings, { ...acting, clipped, maxRows: Math.max(batchSize, count), maxLag: MAX_PART_LAG })
+    const clipped = { policy: this.#policy, rows: batchRows }
+    this.sharing = SharedRollouts.of(settings, { ...acting, clipped, maxRows: this.network.maxBatch, maxLag: MAX_PART_LAG })
     this.actor = own.policyLag === 1 ? new LaggingActor(engine, acting, overlap) : null
-    const random = seededRandom(settings.actorSeed, 'minibatches')
+    this.#shuffling = seededRandom(settings.actorSeed, 'minibatches')
     // With one environment, log-probabilities are computed later in batches, because the engine rounds differently for a single row than
     // for a batch, and PPO's probability ratios should be exactly 1 before the first update.
-    const source =
+    this.#source =
       this.sharing ??
       new SizedRollouts({ ...acting, policy: this.#policy, scores: count > 1, actor: this.actor }, own.environments, remaking)
-    const dealt = (rollout: RolloutSource, size: number, spread?: Spread) =>
-      samplesOf(rollout, size, own, random, this.network.inputs, spread)
-    this.#at = dealt(source instanceof SizedRollouts ? source.next(1) : source, batchSize)
-    const {
-      normalise,
-      minibatches: { count: batches },
-    } = this.#at
-    let last = { shrink: WHOLE, rank: -1 }
-    this.#sized = (shrink, share) => {
-      const isSame = last.rank === (share?.rank ?? -1) && shrink.every((times, i) => times === last.shrink[i])
-      if (!isSame) this.sharing?.shrink(shrink[0])
-      last = { shrink, rank: share?.rank ?? -1 }
-      const rollout = source instanceof SizedRollouts ? source.next(share ? 1 / share.share : shrink[0], share) : source
-      if (isSame && rollout === this.#at.rollout) return this.#at
-      if (share !== null) return dealt(rollout, batchSize, { count: batches, rank: share.rank, normalise })
-      return dealt(rollout, Math.min(Math.max(1, Math.round(batchSize / shrink[1])), rollout.rows))
-    }
+    this.#resize(null)
     this.#loss = new PpoLoss(this.network, this.#policy, batchRows)
     const trace = own.adaptiveLambda ? new TraceLength(own.lambda, this.network, this.#policy, batchRows) : null
     this.#adaptation = new Adaptation(own, actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length, trace)
@@ -146,20 +127,24 @@ export class PPO implements Algorithm {
     this.#advantages = new Advantages(own, this.#adaptation, this.episodes, popArt, count)
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own
     this.#coefficients = { clipRange, valueClipRange, valueCoefficient, entropyCoefficient }
-    const updates = own.epochs * batches
-    const description = { steps: count * own.rolloutLength, updates, exchanges: 1 + updates + (normalise ? own.epochs : 0) }
-    this.group = this.sharing ? null : { description, adapted: this.#adaptation, iterate: (steps, share) => this.#iterate(steps, 1, share) }
+    const group: GroupAlgorithm = {
+      description: this.#describe(sizer.stated),
+      describe: (sizes) => this.#describe(sizes),
+      adapted: this.#adaptation,
+      iterate: (steps, portion) => this.#iterate(steps, portion.rateFactor, portion),
+    }
+    this.group = this.sharing ? null : group
   }
 
   iterate(steps: number, rateFactor: number): Iteration {
     return alone(this.#iterate(steps, rateFactor, null))
   }
 
-  *#iterate(steps: number, rateFactor: number, share: Share | null): Reducing<Iteration> {
+  *#iterate(steps: number, rateFactor: number, portion: Portion | null): Reducing<Iteration> {
     const { clipRange, finalClipRange, learningRate, entropyCoefficient, targetKl } = this.#settings
     const adaptation = this.#adaptation
     this.#warmth = adaptation.warmth(steps)
-    this.#resize(share)
+    this.#resize(portion)
     const { rollout, minibatches } = this.#at
     const iteration = this.update.begin(steps, rateFactor)
     this.#coefficients.clipRange = linearSchedule(clipRange, finalClipRange, this.#horizonSteps, this.update.scheduleSteps)
@@ -170,13 +155,13 @@ export class PPO implements Algorithm {
     iteration.othersSteps = rollout.othersSteps
     if (!complete) return iteration
     const rateShare = this.update.learningRate / learningRate
-    const collected = yield* this.#advantages.estimate(this.#at, rateShare, share !== null)
+    const collected = yield* this.#advantages.estimate(this.#at, rateShare, portion !== null)
     weighSamples(this.#at)
     if (rollout.logProbs === null) this.#recordLogProbs()
     if (targetKl !== null) this.#mostKl = KL_TOLERANCE * targetKl + (this.sharing === null ? 0 : this.#klOfActors())
     // Peers that learn from the same rollout shuffle it identically, and so make the same updates.
     if (this.sharing !== null) minibatches.begin(seededRandom(this.#commonSeed, 'minibatches', steps))
-    yield* this.#learn(share !== null)
+    yield* this.#learn(portion !== null)
 
     const { approximateKl, klSamples, firstKl, entropy, updates } = this.#sums
     adaptation.observe({ ...collected, kl: approximateKl / klSamples - (firstKl ?? 0), rateShare, entropy: entropy / updates }, steps)
@@ -218,24 +203,12 @@ export class PPO implements Algorithm {
   }
 
   shrink(times: number, batchTimes: number): void {
-    this.#shrink.next = [times, batchTimes]
+    this.#sizer.shrink = [times, batchTimes]
   }
 
   state(fields: StateFields): void {
-    const [rollouts, batches] = this.#shrink.now
-    // If rollouts and batches shrink by the same factor, it is saved as `shrink`, the field that earlier releases use. Two different
-    // factors are saved as `shrinks`.
-    const name = (fields.restoring ? fields.has('shrink') : rollouts === batches) ? 'shrink' : 'shrinks'
-    if (fields.restoring ? fields.has(name) : rollouts !== 1 || batches !== 1) {
-      fields.numbers(
-        name,
-        () => (name === 'shrink' ? [rollouts] : [rollouts, batches]),
-        ([times, batchTimes = times]) => {
-          this.shrink(times!, batchTimes!)
-          this.#resize(null)
-        },
-      )
-    }
+    this.#sizer.state(fields)
+    if (fields.restoring) this.#resize(null)
     this.#adaptation.state(fields)
     this.#advantages.state(fields)
     this.#at.minibatches.state(fields.under('minibatches'))
@@ -248,9 +221,32 @@ export class PPO implements Algorithm {
     this.network.dispose()
   }
 
-  #resize(share: Share | null): void {
-    this.#shrink.now = share === null ? this.#shrink.next : WHOLE
-    this.#at = this.#sized(this.#shrink.now, share)
+  #describe(sizes: IterationSizes): GroupDescription {
+    const { epochs } = this.#settings
+    const updates = epochs * sizes.minibatches
+    return { steps: sizes.rollout * this.#sizer.run.agents, updates, exchanges: 1 + updates + (this.#normalises(sizes) ? epochs : 0) }
+  }
+
+  #normalises({ minibatch, sequence }: IterationSizes): boolean {
+    return normalises(this.#settings.normaliseAdvantages, Math.max(minibatch, sequence))
+  }
+
+  /** Fits the buffers to the next iteration. With a `portion`, each minibatch is spread over all shards and members. */
+  #resize(portion: Portion | null): void {
+    const [source, sizer] = [this.#source, this.#sizer]
+    const sizes = portion?.sizes ?? sizer.alone()
+    const dealing = String([sizes.minibatch, portion ? [sizes.minibatches, portion.rank] : sizer.shrink])
+    const isSame = dealing === this.#dealing
+    if (!isSame) this.sharing?.shrink(sizes.usualFragment / sizes.fragment)
+    const rollout = source instanceof SizedRollouts ? source.next(sizes, portion?.isLate) : source
+    if (isSame && rollout === this.#at.rollout) return
+    this.#dealing = dealing
+    const spread = portion ? { count: sizes.minibatches, rank: portion.rank, normalise: this.#normalises(sizes) } : undefined
+    const size = spread ? this.#batchRows : Math.min(sizes.minibatch, rollout.rows)
+    const before = this.#at?.minibatches
+    this.#at = samplesOf(rollout, size, this.#settings, this.#shuffling, this.network.inputs, spread)
+    // A checkpoint from before the rollout grew restores the order of the sequences, so an uninterrupted run must keep that order too.
+    if (before && sizer.run.rule !== null) this.#at.minibatches.continueFrom(before)
   }
 
   /** Computes the log-probabilities of the rollout's actions under the parameters that took them. */
@@ -318,6 +314,7 @@ export class PPO implements Algorithm {
     forbidChoices(network, masks)
     if (this.#sums.epochs === 1) this.#adaptation.trace?.measure(batch)
     const terms = this.#loss.evaluate(batch, this.#coefficients)
+    this.actor?.keepUp()
     network.backward(parameters, observations, rows, this.#gradient)
     return terms
   }

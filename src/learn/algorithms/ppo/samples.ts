@@ -58,10 +58,13 @@ export function samplesOf<Source extends RolloutSource>(
     ...{ rollout, samples },
     stretches: starts.map((start) => rowsOf(samples, start, Math.min(start + batchSize, rows))),
     minibatches: new Minibatches(samples, batchSize, random, inputs, spread),
-    normalise:
-      spread?.normalise ??
-      (normalise === 'always' || (normalise === 'auto' && Math.max(batchSize, memory?.steps ?? 0) >= NORMALISED_SAMPLES)),
+    normalise: spread?.normalise ?? normalises(normalise, Math.max(batchSize, memory?.steps ?? 0)),
   }
+}
+
+/** Whether the advantages of a minibatch of `samples` samples are standardised. */
+export function normalises(setting: Hyperparameters['normaliseAdvantages'], samples: number): boolean {
+  return setting === 'always' || (setting === 'auto' && samples >= NORMALISED_SAMPLES)
 }
 
 /**

@@ -6,6 +6,8 @@
  *
  * An update may take minutes, so the thread publishes its state in shared memory between updates. It does so before it answers a call, so
  * that the published state is never older than an answer. Otherwise it publishes every LEAVE_EVERY_MS, or less often if the state is large.
+ *
+ * With several shards, this is the leader's life. The other shards' threads have the same entry point, and follow (shards/follower.ts).
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
@@ -43,6 +45,8 @@ import { SharedStateWriter } from '../learner/shared-state.ts'
 import { LEARNER_NICENESS, LEAVE_EVERY_MS, LEFT_BYTES_PER_MS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
 import { lowerPriority } from '../priority.ts'
+import { follow } from '../shards/follower.ts'
+import { SharedLink } from '../shards/shared-link.ts'
 import { inheritKernelRanking, shareKernelRanking } from '../threads/kernel-ranking.ts'
 import { threadCpuMs } from '../threads/thread-cpu.ts'
 import { plainError } from '../threads/thread-errors.ts'
@@ -68,6 +72,7 @@ class LearnerThread {
   readonly #pace: StepPace
   readonly #watch: RolloutWatch
   readonly #agents: LearningSide | null
+  readonly #link: SharedLink | undefined
   readonly #times = new CollectingTime()
   readonly #work = new WorkTime()
   readonly #left = new SharedStateWriter((shared) => post({ kind: 'shared', shared }))
@@ -88,12 +93,13 @@ class LearnerThread {
   #nextReach = Number.POSITIVE_INFINITY
 
   /** `agents` is null unless a user's program runs the environment loop itself and sends its steps to this learner. */
-  constructor(core: LearnerCore, pace: StepPace, watch: RolloutWatch, agents: LearningSide | null) {
+  constructor(core: LearnerCore, pace: StepPace, watch: RolloutWatch, agents: LearningSide | null, link: SharedLink | undefined) {
+    this.#link = link
     this.#core = core
     this.#agents = agents
     this.#pace = pace
     this.#watch = watch
-    watch.onProgress = (steps) => this.#report(steps)
+    watch.onProgress = (steps) => this.#report(steps + (link?.followersSteps ?? 0))
     const { experience } = core.description
     this.#together = experience !== undefined && sharesRollouts(experience)
     const pacer = { holding: () => this.#holding, run: () => this.#run(), hold: () => this.#hold(), release: () => this.#control.release() }
@@ -104,13 +110,6 @@ class LearnerThread {
   /** Runs until asked to stop. */
   async live(): Promise<void> {
     const core = this.#core
-    post({
-      kind: 'ready',
-      description: core.description,
-      kernels: shareKernelRanking(),
-      progress: this.#progress(),
-    })
-    lowerPriority(LEARNER_NICENESS)
     while (!this.#stopping) {
       if (Atomics.load(mailbox, MESSAGES) !== this.#handled) this.#drain()
       else if (this.#holding) this.#rest()
@@ -308,7 +307,8 @@ class LearnerThread {
   }
 
   #progress(within: number | null = null): Progress {
-    const progress = this.#core.progress(this.#holding, threadCpuMs(), within)
+    const cpuMs = threadCpuMs()
+    const progress = this.#core.progress(this.#holding, cpuMs && cpuMs + (this.#link?.followersCpuMs ?? 0), within)
     const { share } = this.#times
     return share === null ? progress : { ...progress, collecting: share }
   }
@@ -332,15 +332,19 @@ try {
   // Nearly every run uses the kernels, so benchmark them while waiting for the settings.
   if (Atomics.load(mailbox, MESSAGES) === 0) rankKernels()
   Atomics.wait(mailbox, MESSAGES, 0)
-  const { settings, before, descriptions } = receiveMessageOnPort(port)!.message as Extract<LearnerMessage, { kind: 'build' }>
+  const { settings, before, descriptions, shard } = receiveMessageOnPort(port)!.message as Extract<LearnerMessage, { kind: 'build' }>
   inheritDescriptions(descriptions)
   await registerOwn(settings)
   // Only custom environments are watched for hangs here.
   const watch = new RolloutWatch(settings.modules.length === 0 ? null : mailbox)
   watchCalls(() => watch.called())
-  const core = await createLearner(settings, undefined, actorThreads(settings.actors), watch, before)
+  const link = shard && new SharedLink(shard)
+  const core = await createLearner(settings, undefined, actorThreads(settings.actors), watch, before, link)
   const agents = await learningSide(settings, core)
-  await new LearnerThread(core, new StepPace(settings.maxStepsPerSecond ?? null), watch, agents).live()
+  post({ kind: 'ready', description: core.description, kernels: shareKernelRanking(), progress: core.progress(true, threadCpuMs()) })
+  lowerPriority(LEARNER_NICENESS)
+  if (link && link.rank > 0) await follow(core, link, watch, { port, mailbox })
+  await new LearnerThread(core, new StepPace(settings.maxStepsPerSecond ?? null), watch, agents, link).live()
 } catch (error) {
   post({ kind: 'failed', error: plainError(error) })
 } finally {

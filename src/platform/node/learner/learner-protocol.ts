@@ -10,6 +10,7 @@ import type { knownDescriptions } from '../../../envs/python/tasks/description.t
 import type { GroupCall, GroupResult } from '../../../ports/group.ts'
 import type { Learner, LearnerCalls, LearnerDescription, Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
+import type { ShardData } from '../shards/protocol.ts'
 import type { PlainError } from '../threads/thread-errors.ts'
 import type { SharedState } from './shared-state.ts'
 
@@ -61,6 +62,8 @@ export type LearnerMessage =
       readonly settings: LearnerSettings
       readonly before: NonNullable<Progress['actors']>
       readonly descriptions: ReturnType<typeof knownDescriptions>
+      /** Absent if the learner has one shard. */
+      readonly shard?: ShardData | undefined
     }
   /** Answered by `answer` or `refused` with the same id. */
   | { readonly kind: 'call'; readonly id: number; readonly call: ThreadCall }

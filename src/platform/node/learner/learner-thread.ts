@@ -1,6 +1,6 @@
 /**
- * The Learner port over a worker thread. Calls are answered in order, between updates. If an update takes long because the environment is
- * slow, snapshots and saved states come from the state that the learner last published in shared memory. A crash of the thread rejects
+ * The Learner port over a worker thread, or over one for each shard. Calls are answered in order, between updates. If an update takes
+ * long, snapshots and saved states come from the state that the learner last published in shared memory. A crash of the thread rejects
  * `failed` and all pending calls. `stop` terminates the thread after LEARNER_STOP_MS, unless it is still closing environments.
  *
  * A custom environment that hangs blocks the whole thread. A new thread then resumes from the last published state, with new episodes and
@@ -16,16 +16,18 @@ import { withNewEpisodes } from '../../../learn/state.ts'
 import type { AllReduce, GroupCall, GroupResult } from '../../../ports/group.ts'
 import type { Learner, LearnerDescription, Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
+import type { LearnerState } from '../../../ports/replica.ts'
 import { checking } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { LEARNER_HANG_MS, LEARNER_STOP_MS } from '../limits.ts'
+import { ShardThreads } from '../shards/shard-threads.ts'
 import { shareKernelRanking } from '../threads/kernel-ranking.ts'
 import { restoredError } from '../threads/thread-errors.ts'
-import { LATE, type LearnerReply, REDUCED, type ThreadCall } from './learner-protocol.ts'
+import { type LearnerReply, REDUCED, type ThreadCall } from './learner-protocol.ts'
 import { OpenCalls } from './open-calls.ts'
 import { PromptState } from './prompt-state.ts'
 import { readPart, writePart } from './shared-part.ts'
-import { type RaisedThread, raiseLearnerThread, type ThreadOwner, WatchedThread } from './watched-thread.ts'
+import { type RaisedThread, raiseLearnerThread, type ThreadOwner } from './watched-thread.ts'
 
 type Ready = Extract<LearnerReply, { kind: 'ready' }>
 
@@ -65,8 +67,10 @@ class ThreadLearner extends CalledByName implements Learner {
   readonly #hangMs: number
   readonly #listeners = new Set<(progress: Progress) => void>()
   readonly #calls = new OpenCalls()
-  readonly #state = new PromptState(this.#calls, () => this.#thread.catchUp())
-  #thread: WatchedThread
+  readonly #state = new PromptState(this.#calls, () => this.#thread.leader.catchUp())
+  #thread: ShardThreads
+  /** The state of the shards that were replaced last, other than the leader's. */
+  #followers: LearnerState = {}
   #ready!: Ready
   #progress!: Progress
   /** Whether the learner was told to run. */
@@ -104,11 +108,14 @@ class ThreadLearner extends CalledByName implements Learner {
 
   override readonly snapshot: Learner['snapshot'] = () => this.#state.snapshot(this.#ready.description)
   override readonly saveState: Learner['saveState'] = (options, hurry) =>
-    this.#state.saveState(options, hurry).catch((error: unknown) => {
-      const left = isEnvironmentGivenUp(error) ? this.#state.last() : null
-      if (left === null) throw error
-      return withNewEpisodes(left, this.#restarts + 1)
-    })
+    this.#state.saveState(options, hurry).then(
+      (state) => ({ ...state, ...this.#thread.followersState() }),
+      (error: unknown) => {
+        const left = isEnvironmentGivenUp(error) ? this.#state.last() : null
+        if (left === null) throw error
+        return withNewEpisodes(left, this.#restarts + 1)
+      },
+    )
 
   reach(updates: number, signal?: AbortSignal): Promise<Progress> {
     return this.#calls.make('reach', [updates], signal)
@@ -118,19 +125,19 @@ class ThreadLearner extends CalledByName implements Learner {
 
   inGroup(call: GroupCall, allReduce?: AllReduce): Promise<GroupResult | null> {
     this.#allReduce = allReduce
-    this.#thread.signal(LATE, 0)
+    this.#thread.setLate(false)
     return this.#calls.make('inGroup', [call])
   }
 
   hurry(): void {
-    this.#thread.signal(LATE, 1)
+    this.#thread.setLate(true)
   }
 
   async #reduce(id: number, buffer: SharedArrayBuffer): Promise<void> {
     const thread = this.#thread
     this.#reducing = { id, buffer }
     writePart(await this.#allReduce!(readPart(buffer)), buffer)
-    thread.signal(REDUCED, 1)
+    thread.leader.signal(REDUCED, 1)
   }
 
   progress(): Progress {
@@ -173,7 +180,7 @@ class ThreadLearner extends CalledByName implements Learner {
     await this.#thread.leave(LEARNER_STOP_MS)
   }
 
-  #begin(raised: RaisedThread, lastFault: string | null): WatchedThread {
+  #begin(raised: RaisedThread, lastFault: string | null): ShardThreads {
     // A replaced thread never calls these, because `leave` has silenced it.
     const owner: ThreadOwner = {
       receive: (reply) => this.#receive(reply),
@@ -181,7 +188,7 @@ class ThreadLearner extends CalledByName implements Learner {
       hung: () => this.#replace(),
     }
     const before = { restarts: this.#restarts, lastFault }
-    const thread = new WatchedThread(raised, this.#settings, before, this.#hangMs, owner)
+    const thread = new ShardThreads(raised, this.#settings, before, this.#hangMs, owner)
     this.#calls.hold()
     thread.ready.then(
       (ready) => this.#takeOver(ready),
@@ -197,7 +204,8 @@ class ThreadLearner extends CalledByName implements Learner {
     const steps = this.#progress?.steps ?? 0
     this.#hangsInARow = steps - this.#hungAtSteps < ENVIRONMENT_RECOVERED_STEPS ? this.#hangsInARow + 1 : 1
     this.#hungAtSteps = steps
-    this.#thread.abandon()
+    this.#followers = this.#thread.followersState()
+    void this.#thread.leave(0)
     if (this.#hangsInARow > ENVIRONMENT_FAULTS_MAX) {
       this.#crash(hung(id, hangMs, this.#hangsInARow))
       return
@@ -218,7 +226,7 @@ class ThreadLearner extends CalledByName implements Learner {
     shareKernelRanking(ready.kernels)
     const first: ThreadCall[] = []
     const left = this.#state.last()
-    if (left !== null) first.push({ name: 'restoreState', args: [withNewEpisodes(left, this.#restarts)] })
+    if (left !== null) first.push({ name: 'restoreState', args: [withNewEpisodes({ ...left, ...this.#followers }, this.#restarts)] })
     if (this.#rateFactor !== null) first.push({ name: 'setRateFactor', args: this.#rateFactor })
     if (this.#shrink !== null) first.push({ name: 'setShrink', args: this.#shrink })
     if (this.#running) first.push({ name: 'run', args: [] })

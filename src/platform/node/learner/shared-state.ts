@@ -86,6 +86,12 @@ export function readSharedState(told: () => SharedState | null, wanted: (name: s
   }
 }
 
+/** The last complete state without a copy, for a reader whom the writer waits for. */
+export function viewSharedState({ words, places }: SharedState): LearnerState {
+  const present = places[(Atomics.load(words, DONE) & 1) as 0 | 1].filter(({ length }) => length[0] !== ABSENT)
+  return Object.fromEntries(present.map(({ name, array, length }) => [name, array.subarray(0, length[0])]))
+}
+
 function words(count: number): Int32Array {
   return new Int32Array(new SharedArrayBuffer(count * Int32Array.BYTES_PER_ELEMENT))
 }

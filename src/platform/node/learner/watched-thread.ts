@@ -12,6 +12,7 @@ import type { GrapevineError } from '../../../util/errors.ts'
 import { asError } from '../../../util/errors.ts'
 import { startWorker } from '../entries/start-worker.ts'
 import { LEARNER_WATCH_MS } from '../limits.ts'
+import type { ShardData } from '../shards/protocol.ts'
 import { shareKernelRanking } from '../threads/kernel-ranking.ts'
 import { crashed, restoredError } from '../threads/thread-errors.ts'
 import {
@@ -109,6 +110,7 @@ export class WatchedThread {
     before: NonNullable<Progress['actors']>,
     hangMs: number,
     owner: ThreadOwner,
+    shard?: ShardData,
   ) {
     this.#thread = thread
     this.#owner = owner
@@ -133,11 +135,11 @@ export class WatchedThread {
       lose(crashed(crash?.message ?? 'it ended by itself'))
     })
     this.#watch = this.#watchSteps(hangMs)
-    this.post({ kind: 'build', settings, before, descriptions: knownDescriptions() })
+    this.post({ kind: 'build', settings, before, descriptions: knownDescriptions(), shard }, shard?.ports)
   }
 
-  post(message: LearnerMessage): void {
-    this.#thread.port.postMessage(message)
+  post(message: LearnerMessage, handedOver: readonly MessagePort[] = []): void {
+    this.#thread.port.postMessage(message, handedOver)
     this.#wake()
   }
 
@@ -161,7 +163,6 @@ export class WatchedThread {
   /** Terminates a hung thread at once, because it cannot close its environments anyway. */
   abandon(): void {
     void this.#thread.worker.terminate()
-    void this.leave(0)
   }
 
   /**

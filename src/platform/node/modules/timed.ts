@@ -3,7 +3,7 @@
 import { allocateActions, allocateBuffers } from '../../../envs/buffers.ts'
 import type { OwnEnvironment } from '../../../envs/module/declared.ts'
 import { makeVectorEnv, registerEnv } from '../../../envs/registry.ts'
-import type { CallTime, CallTimes } from '../../../envs/step-cost.ts'
+import { type CallTime, type CallTimes, USUAL_WORKER_BYTES } from '../../../envs/step-cost.ts'
 import type { VectorEnvironment } from '../../../envs/types.ts'
 import { overlay } from '../../../envs/wrappers/layer.ts'
 import { threadCpuMs, threadQueuedMs } from '../threads/thread-cpu.ts'
@@ -29,7 +29,13 @@ export function timedVector(vector: VectorEnvironment): { readonly vector: Vecto
   // If every step ends an episode, steps and resets cannot be told apart, so all of them count as steps.
   const times = () =>
     steps.length === 0 ? { steps: resets.slice(1), resets: [], episodes: 0 } : { steps, resets, episodes: resets.length - 1 }
-  return { vector: timed, times: () => ({ ...times(), workerBytes: null }) }
+  return { vector: timed, times: () => ({ ...times(), workerBytes: threadBytes() }) }
+}
+
+/** The memory of this thread, with the data of the module and its instance. */
+function threadBytes(): number {
+  const { heapUsed, arrayBuffers } = process.memoryUsage()
+  return Math.max(USUAL_WORKER_BYTES, heapUsed + arrayBuffers)
 }
 
 /**

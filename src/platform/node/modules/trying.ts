@@ -47,7 +47,7 @@ export function tryOut(id: string, trying: Trying): Preflight {
     if (sourceOf(id).kind === 'module') warmUp()
     // Time a game for longer. Its first moves are slow enough to make worker threads look worthwhile, although most games then take
     // microseconds a move.
-    const { masked, stepMs, times, saves } = stepped(id, trying, 1, isGame ? CHECK_STEPS : PREFLIGHT_STEPS)
+    const { masked, stepMs, times, saves, rows } = stepped(id, trying, 1, isGame ? CHECK_STEPS : PREFLIGHT_STEPS)
     const { maxEpisodeSteps } = findEnvironment(id, trying.options)
     return {
       id,
@@ -57,6 +57,7 @@ export function tryOut(id: string, trying: Trying): Preflight {
       ...(goals && { goals }),
       stepMs,
       saves,
+      agents: rows,
       cost: stepCostOf(times, maxEpisodeSteps, process.platform),
     }
   } catch (error) {
@@ -152,6 +153,7 @@ function stepped(id: string, { options, enter }: Trying, rows: number, steps: nu
       masked: actionMasks !== undefined,
       stepMs: medianMs(times.steps) / count,
       times,
+      rows: count,
       saves: vector.saveState !== undefined,
     }
   } finally {

@@ -36,6 +36,8 @@ export interface Preflight {
   readonly cost?: StepCost | null
   /** Whether the instances can save their state. Only the quick check sets this. */
   readonly saves?: boolean
+  /** The agents of one instance. Only the quick check sets this. */
+  readonly agents?: number
   /**
    * The results of random actions, from a full check that was able to step. The means are null if no episode ended. In a game, the return
    * is player 0's.

@@ -66,15 +66,16 @@ async function triedEnvironment<T extends Preflight | Survey>(
     ...(last?.what === what ? last : {}),
     what,
     stepMs: found.stepMs,
-    ...('cost' in found ? { cost: found.cost, saves: found.saves === true } : {}),
+    ...('cost' in found ? { cost: found.cost, saves: found.saves === true, agents: found.agents ?? 1 } : {}),
+    ...('differs' in found && { differs: found.differs }),
   }
   return found
 }
 
-type Measured = Pick<Preflight, 'cost' | 'saves'>
+type Measured = Pick<Preflight, 'cost' | 'saves' | 'agents'>
 
 /** The cached measurements of the last completed preflight. Start-up checks a module first and asks for its step time later. */
-let last: ({ readonly what: string; readonly stepMs: number | undefined } & Measured) | null = null
+let last: ({ readonly what: string; readonly stepMs: number | undefined } & Measured & Partial<Pick<Survey, 'differs'>>) | null = null
 
 /**
  * The time of one step of the environment in milliseconds, from the cache or from a new preflight. Returns null if the preflight fails for
@@ -92,6 +93,13 @@ export async function stepMsOf(path: string, options: Readonly<Record<string, un
 export async function measuredModule(path: string, options: Readonly<Record<string, unknown>>): Promise<Measured> {
   if (last?.what === nameOf(path, options) && last.cost !== undefined) return last
   return tryModule(path, false, undefined, options).catch(() => ({}))
+}
+
+/** Whether one instance of the environment changes another's steps, from the cache or from a new survey. False if the survey fails. */
+export async function sharesState(path: string, options: Readonly<Record<string, unknown>>): Promise<boolean> {
+  const isKnown = last?.what === nameOf(path, options) && last.differs !== undefined
+  const survey = isKnown ? last : await surveyModule(path, options, { instances: 2, depth: 'brief' }).catch(() => null)
+  return survey?.differs === 'state'
 }
 
 function nameOf(path: string, options: Readonly<Record<string, unknown>>): string {

@@ -1,13 +1,14 @@
 /** Briefly measures, before a learner starts, how long environment steps and updates take on this machine. */
 
 import { createEngine } from '../../../engines/create.ts'
+import { allocateActions, allocateBuffers } from '../../../envs/buffers.ts'
 import { timeDescribedTasks } from '../../../envs/python/tasks/description.ts'
-import { findEnvironment } from '../../../envs/registry.ts'
+import { findEnvironment, makeVectorEnv } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { type Holder, requireFits } from '../../../learn/footprint.ts'
 import { stepsOfPart } from '../../../learn/sharing/shared-rollouts.ts'
 import { planTask, type Task } from '../../../learn/task-plan.ts'
-import type { LearnerSettings, OwnModule } from '../../../ports/learner-settings.ts'
+import type { OwnModule } from '../../../ports/learner-settings.ts'
 import type { StepCost } from '../../../ports/machine.ts'
 import type { NetworkSpec } from '../../../ports/model.ts'
 import { TIMED_UPDATES } from '../limits.ts'
@@ -23,8 +24,8 @@ const STEP_BYTES = 16
  */
 const PART_ROOM = 3
 
-/** The batch size that is timed for planning workers. It is small so that a large network blocks the main thread only briefly. */
-const TIMED_ROWS = 32
+/** A built-in environment is timed in a vector of `rows`, for `steps` steps. */
+const BUILTIN_TIMING = { rows: 8, steps: 30 }
 
 type Sizes = {
   readonly environments: number
@@ -73,18 +74,27 @@ export function pythonStepCost(id: string, options: Task['environmentOptions']):
   return findEnvironment(id, options).stepCost ?? null
 }
 
-/** The single-threaded update time per environment step, in milliseconds. Returns 0 for engines other than wasm. */
-export async function updateMsPerStep({ algorithm, network, engine }: LearnerSettings): Promise<number> {
-  if (engine !== 'wasm') return 0
-  const own = algorithm.hyperparameters as Sizes
-  const { batch, updates } = updatesOf(own)
-  const timed = Math.min(batch, TIMED_ROWS)
-  const updateMs = (await timeUpdate({ ...network, memory: undefined }, timed)) * (batch / timed)
-  return (updates * updateMs) / (own.environments * own.rolloutLength)
+/** The cost of a built-in environment's fastest step, because the first steps run before V8 has optimised them. */
+export function builtinStepCost(id: string, options: Task['environmentOptions']): StepCost {
+  const { rows, steps } = BUILTIN_TIMING
+  const vector = makeVectorEnv(id, rows, options)
+  const [actions, out] = [allocateActions(vector.actionSpace, vector.count), allocateBuffers(vector)]
+  const masks = vector.actionMasks?.observations
+  const choices = (masks?.length ?? 0) / vector.count
+  vector.reset(0, out.observations)
+  let least = Number.POSITIVE_INFINITY
+  for (let step = 0; step < steps; step++) {
+    if (masks) for (let row = 0; row < vector.count; row++) actions[row] = masks.indexOf(1, row * choices) - row * choices
+    const beganMs = performance.now()
+    vector.step(actions, out)
+    least = Math.min(least, (performance.now() - beganMs) / rows)
+  }
+  vector.close()
+  return { stepMs: least, cpuMs: least, workerBytes: 0 }
 }
 
 /** The number of optimiser steps per rollout, and their batch size. */
-export function updatesOf(hyperparameters: object): { readonly batch: number; readonly updates: number } {
+function updatesOf(hyperparameters: object): { readonly batch: number; readonly updates: number } {
   const own = hyperparameters as Sizes
   const rows = own.environments * own.rolloutLength
   const { batchSize = rows, epochs = 1, updatesPerStep } = own

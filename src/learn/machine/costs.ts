@@ -1,0 +1,144 @@
+/**
+ * Predicts the time and the memory that a peer needs with a given arrangement of shards, workers and environments. The prediction is
+ * continuous in every measured cost. The constants are those of a 2 GHz x86 core; the plan depends only on their rough proportions.
+ */
+import { usefulThreads } from '../../engines/capabilities.ts'
+import type { NetworkLayout } from '../../engines/layout/layout.ts'
+import { USUAL_WORKER_BYTES } from '../../envs/step-cost.ts'
+import type { StepCost } from '../../ports/machine.ts'
+import { activationsOf } from '../footprint.ts'
+import { baseSizes, environmentsOf, type IterationSizes, type Layout, type RunSizes, sizesAlone } from '../sizes/sizes.ts'
+
+/** The milliseconds of a forward pass on one sample: for each multiply-add, and for each input and activation. */
+const FORWARD_MS = { multiplyAdd: 5e-8, value: 1e-6 }
+/** A sample's forward and backward passes and its loss take this many forward passes. */
+const UPDATE_PASSES = 3
+/** The milliseconds of a sample beside the network: wrappers, sampling and advantages. */
+const SAMPLE_MS = 0.002
+/** The milliseconds of work that does not depend on the number of samples: a fixed time, and a time for each parameter. */
+const ACTING_MS = { fixed: 0.025, parameter: 6e-7 }
+const OPTIMISER_MS = { fixed: 0.02, parameter: 2e-6 }
+const ALL_REDUCE_MS = { fixed: 0.15, parameter: 4e-6 }
+/** The milliseconds of an all-reduce for each shard that has to arrive, and whose slot is read. */
+const SLOT_MS = 0.005
+/** What shards exchange once in an iteration costs as much as this many all-reduces. */
+const ITERATION_ALL_REDUCES = 5
+/** The CPU milliseconds of one round trip to a worker, on both sides together. */
+const EXCHANGE_MS = 0.12
+/** The share of their time that shards wait for the slowest of them, and that several workers wait for each other and for their thread. */
+const WAITING = { shards: 0.08, workers: 0.25 }
+/** The share of an update that kernel threads divide. The loss and the sum of their gradients stay in one thread. */
+const THREADED_SHARE = 0.6
+/** The milliseconds by which further shards or workers delay the start. */
+const START_MS = 800
+/** A larger rollout costs a run about this many of its iterations, because each iteration moves the policy only so far. */
+const SERIAL_ITERATIONS = 30
+
+/** The memory of a shard's threads, and the copies that it holds of each parameter (with the optimiser's and the all-reduce's). */
+const SHARD = { bytes: 60 * 1_048_576, copies: 10 }
+
+export interface NetworkCost {
+  readonly parameters: number
+  /** The floats of one sample's observation, and of its activations. */
+  readonly inputs: number
+  readonly activations: number
+  readonly forwardMs: number
+}
+
+/** What the time and memory of a run depend on, apart from its arrangement. */
+export interface Costs {
+  readonly cores: number
+  readonly run: RunSizes
+  readonly step: StepCost
+  readonly network: NetworkCost
+  /** An on-policy algorithm's passes over each rollout, or the updates for each step from a replay buffer. */
+  readonly updates: { readonly epochs: number } | { readonly perStep: number }
+  /** Whether the workers are Python processes. A module's single worker is its shard's own thread. */
+  readonly inPython: boolean
+  /** The cores that actor threads leave for the kernels; 1 if the engine has no threads. */
+  readonly kernelCores: number
+}
+
+export interface Arrangement extends Layout {
+  /** The workers of each shard. */
+  readonly workersEach: number
+}
+
+export function networkCostOf(network: NetworkLayout): NetworkCost {
+  const { parameterCount: parameters, inputSize: inputs, parts, torso } = network
+  const activations = activationsOf(network)
+  // Each parameter is used once, except that a convolution's kernel is used at each place of its output.
+  const multiplyAdds = [...parts.flatMap(({ layers }) => layers), ...torso].reduce(
+    (sum, layer) => sum + (layer.kind === 'conv' ? layer.kernel.length * (layer.output[0] * layer.output[1] - 1) : 0),
+    parameters,
+  )
+  return { parameters, inputs, activations, forwardMs: multiplyAdds * FORWARD_MS.multiplyAdd + (inputs + activations) * FORWARD_MS.value }
+}
+
+/** The sizes of an iteration in a run of `steps` steps. With a replay buffer, more environments change no other size. */
+export function sizesOf({ run, updates }: Costs, layout: Layout, steps: number): IterationSizes {
+  if ('epochs' in updates) return sizesAlone(run, layout, steps)
+  return { ...sizesAlone({ ...run, environments: layout.environments }, layout, steps), minibatch: run.minibatch }
+}
+
+/** The kernel threads of each shard. */
+export function threadsOf({ kernelCores }: Costs, { shards }: Layout, { minibatch }: IterationSizes): number {
+  return Math.max(1, Math.min(Math.floor(kernelCores / shards), usefulThreads(minibatch / shards)))
+}
+
+/** The wall time of collecting and of updating, in milliseconds for each sample of the whole peer. */
+export function timesOf(costs: Costs, arrangement: Arrangement, sizes: IterationSizes): { collectMs: number; updateMs: number } {
+  const { cores, run, step, network, updates, inPython } = costs
+  const { workersEach } = arrangement
+  const { shards, rollout, minibatch, minibatches, sequence } = sizes
+  const once = ({ fixed, parameter }: typeof ACTING_MS): number => fixed + parameter * network.parameters
+  const each = Math.ceil(arrangement.environments / arrangement.shards)
+  const samples = rollout * run.agents
+
+  const exchangeMs = inPython || workersEach > 1 ? EXCHANGE_MS : 0
+  const threadMs = workersEach * (once(ACTING_MS) + exchangeMs) + each * run.agents * (network.forwardMs + SAMPLE_MS)
+  const workerMs = Math.ceil(each / workersEach) * step.stepMs + threadMs / workersEach
+  const machineMs = (shards * (threadMs + each * step.cpuMs)) / cores
+  const collectMs = Math.max(threadMs, workerMs, machineMs) / environmentsOf(arrangement, shards) / run.agents
+
+  const count = 'epochs' in updates ? updates.epochs * minibatches : updates.perStep * samples
+  const rows = 'epochs' in updates ? sequence * Math.ceil((each * run.agents * sizes.fragment) / sequence / minibatches) : minibatch
+  const threaded = 1 - THREADED_SHARE + THREADED_SHARE / threadsOf(costs, arrangement, sizes)
+  const reducingMs = shards > 1 ? (count + ITERATION_ALL_REDUCES) * (once(ALL_REDUCE_MS) + shards * SLOT_MS) : 0
+  const updatesMs = count * (rows * UPDATE_PASSES * network.forwardMs * threaded + once(OPTIMISER_MS))
+  const waiting = shards > 1 ? 1 + WAITING.shards : 1
+  return {
+    collectMs: (waiting + (workersEach > 1 ? WAITING.workers : 0)) * collectMs,
+    updateMs: (waiting * updatesMs + reducingMs) / samples,
+  }
+}
+
+/** The milliseconds in which the arrangement learns as much as one core does from one sample, in a run of `steps` steps. */
+export function learningMs(costs: Costs, arrangement: Arrangement, steps: number): number {
+  const { run } = costs
+  const sizes = sizesOf(costs, arrangement, steps)
+  const { collectMs, updateMs } = timesOf(costs, arrangement, sizes)
+  const added = Math.max(0, sizes.rollout - run.environments * baseSizes(run, steps).fragment) * run.agents
+  const startMs = arrangement.shards * arrangement.workersEach > 1 ? START_MS : 0
+  return (collectMs + updateMs) * (1 + (SERIAL_ITERATIONS * added) / steps) + startMs / steps
+}
+
+/** The memory of the workers and of all shards but the first, in bytes. */
+export function processBytes({ step, network, inPython }: Costs, { shards, workersEach }: Arrangement): number {
+  const shardBytes = SHARD.bytes + SHARD.copies * network.parameters * Float32Array.BYTES_PER_ELEMENT
+  return (shards - 1) * shardBytes + (inPython || workersEach > 1 ? shards * workersEach * step.workerBytes : 0)
+}
+
+/**
+ * The most memory of the instances that `processBytes` does not count, in bytes. Whatever makes a worker larger than usual may belong to
+ * its instance. That includes a module's data, which each shard loads again.
+ */
+export function instanceBytes({ step, inPython }: Costs, { shards, workersEach, environments }: Arrangement): number {
+  const counted = inPython || workersEach > 1 ? shards * workersEach : 0
+  return (environments - counted) * Math.max(0, step.workerBytes - USUAL_WORKER_BYTES)
+}
+
+/** Whether the environment waits for longer than it computes. */
+export function mostlyWaits({ stepMs, cpuMs }: StepCost): boolean {
+  return cpuMs < stepMs / 2
+}

@@ -1,0 +1,75 @@
+/** Reads from a learner's settings what the run says about sizes, and which of the sizes the user has fixed. */
+import { layout } from '../../engines/layout/layout.ts'
+import { hasIndex } from '../../envs/indexed.ts'
+import type { LearnerSettings } from '../../ports/learner-settings.ts'
+import type { Chosen } from '../../ports/machine.ts'
+import { algorithmNamed } from '../algorithms/registry.ts'
+import { activationsOf } from '../footprint.ts'
+import { resolveHyperparameters } from '../hyperparameters.ts'
+import { isConvolutional } from '../networks/pictures.ts'
+import { forHindsight, preset, presetNames } from '../presets.ts'
+import { fragmentInMemory, MOST_STEPS, ROLLOUT_PER_ROOT, type RunSizes, sizesByRule, traceStepsOf } from '../sizes/sizes.ts'
+
+/** A minibatch grows until its inputs and activations take this many bytes, which each shard reserves at its start. */
+const MINIBATCH_BYTES = 64 * 1_048_576
+
+/** The largest rollout that PPO's general defaults gave in versions 0.3.0 and 0.4.0, in steps. */
+const RELEASED_MOST_ROLLOUT = 16_384
+
+/** `agents` is the number of samples in one environment step. */
+export function runSizesOf({ algorithm, network }: Pick<LearnerSettings, 'algorithm' | 'network'>, agents: number): RunSizes {
+  const values = resolveHyperparameters(algorithm.id, algorithm.hyperparameters)
+  const { environments, rolloutLength: fragment } = values
+  const minibatch = Number(values.batchSize ?? environments * agents * fragment)
+  const isRecurrent = network.memory !== undefined
+  const traceSteps = values.adaptiveLambda || isRecurrent ? Number.POSITIVE_INFINITY : traceStepsOf(values)
+  const fixed = { environments, agents, fragment, minibatch, traceSteps, isRecurrent, rule: null }
+  if (algorithm.sizing === undefined) return fixed
+  const { perRoot, minibatches, given } = algorithm.sizing
+  const made = layout(network)
+  const rowBytes = Float32Array.BYTES_PER_ELEMENT * (made.inputSize + activationsOf(made))
+  const mostRows = Math.min(MOST_STEPS, Math.floor(MINIBATCH_BYTES / rowBytes))
+  const inMemory = fragmentInMemory(Float32Array.BYTES_PER_ELEMENT * made.inputSize, environments * agents)
+  const most = {
+    fragment: Math.max(fragment, isRecurrent ? Math.min(mostRows, inMemory) : inMemory),
+    minibatch: Math.max(minibatch, mostRows),
+  }
+  return { ...fixed, rule: { perRoot, minibatches, most, keepsMinibatch: given.includes('batchSize') } }
+}
+
+/** The hyperparameters that change if a peer of the algorithm `id` steps more environments than the manifest has. */
+export function changedByMoreEnvironments(id: string): readonly Chosen[] {
+  return algorithmNamed(id).widens === 'rollouts' ? ['environments', 'rolloutLength'] : ['environments']
+}
+
+/**
+ * Whether a peer must step exactly the manifest's environments, because the user numbers them with `{index}` or set a size that would
+ * change, or because their number affects what is learned.
+ */
+export function keepsEnvironments(settings: LearnerSettings, run: RunSizes): boolean {
+  const { algorithm, environment, deterministic, chosen = [] } = settings
+  const names = changedByMoreEnvironments(algorithm.id)
+  if (deterministic || hasIndex(environment.options) || names.some((name) => chosen.includes(name))) return true
+  if (algorithm.sizing !== undefined) return algorithm.sizing.given.includes('environments')
+  // A manifest without a rule does not say what the user gave, so any size that is no default counts as given.
+  const isDefault = (name: Chosen): boolean => defaultsOf(name, settings, run).includes(Number(algorithm.hyperparameters[name]))
+  return algorithmNamed(algorithm.id).widens === undefined || run.isRecurrent || !names.every(isDefault)
+}
+
+/** The values that the presets would give the size `name` in this run. */
+function defaultsOf(name: Chosen, { algorithm, environment, network }: LearnerSettings, run: RunSizes): number[] {
+  const { id, hyperparameters, horizonSteps } = algorithm
+  const rules = algorithmNamed(id).hyperparameters
+  return presetNames(id, environment.id).flatMap((each) => {
+    const { adapts, hyperparameters: values } = forHindsight(id, preset(id, environment.id, each), hyperparameters.hindsight)
+    if (!adapts) return Number(resolveHyperparameters(id, values)[name])
+    // A preset that adapts to the environment always sets some hyperparameters that older releases lack (`added`). If the run has none of
+    // those, it was not created from this preset, which is therefore skipped.
+    if (!Object.keys(values).some((key) => rules[key]?.added && key in hyperparameters)) return []
+    if (name !== 'rolloutLength') return Number(values[name])
+    const rows = run.environments * run.agents
+    const perRoot = ROLLOUT_PER_ROOT[isConvolutional(network) ? 'convolutional' : 'dense']
+    const most = { fragment: Math.round(RELEASED_MOST_ROLLOUT / rows), minibatch: MOST_STEPS }
+    return sizesByRule({ perRoot, minibatches: 1, most }, rows, horizonSteps).fragment
+  })
+}

@@ -1,0 +1,29 @@
+/** One shard's part of a peer's settings. A peer without shards is shard 0 of 1. */
+import { FIRST_ENVIRONMENT } from '../../envs/python/tasks/first-environment.ts'
+import { findEnvironment } from '../../envs/registry.ts'
+import { sourceOf } from '../../envs/source.ts'
+import type { LearnerSettings } from '../../ports/learner-settings.ts'
+import { resolveHyperparameters } from '../hyperparameters.ts'
+import { environmentsOf, type Layout } from '../sizes/sizes.ts'
+
+/**
+ * The settings have complete hyperparameters, in which `environments` is the shard's number. `firstEnvironment` is the index of its first
+ * one among the peer's. No two of the peer's environments get the same seed.
+ */
+export function shardSettings(
+  ofPeer: LearnerSettings,
+  layout: Layout,
+  rank: number,
+): { readonly settings: LearnerSettings; readonly firstEnvironment: number } {
+  const { algorithm, environment, actorSeed } = ofPeer
+  const first = environmentsOf(layout, rank)
+  const environments = environmentsOf(layout, rank + 1) - first
+  const isMarked = layout.shards > 1 && sourceOf(environment.id).inPython
+  const settings = {
+    ...ofPeer,
+    algorithm: { ...algorithm, hyperparameters: { ...resolveHyperparameters(algorithm.id, algorithm.hyperparameters), environments } },
+    environment: isMarked ? { ...environment, options: { ...environment.options, [FIRST_ENVIRONMENT]: first } } : environment,
+    actorSeed: actorSeed + first * (findEnvironment(environment.id, environment.options).agents ?? 1),
+  }
+  return { settings, firstEnvironment: first }
+}

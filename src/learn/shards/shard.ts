@@ -1,0 +1,117 @@
+/**
+ * One of a peer's shards: a member of a group (group-member.ts) whose all-reduce goes through shared memory. The leader begins each
+ * iteration by giving the followers its state, so whatever changes the learner between iterations needs to reach only the leader. The
+ * followers give the leader their episodes. If the peer is in a group, the shards' total is its one contribution.
+ */
+import type { Portion, Reducing } from '../algorithms/reducing.ts'
+import type { Episodes } from '../collect/episodes.ts'
+import type { Faults } from '../faults.ts'
+import { restoreFields, type StateFields } from '../state.ts'
+import { Balance } from './balance.ts'
+import type { ShardLink } from './link.ts'
+
+/** The learner of a shard. */
+export interface ShardLearner {
+  readonly episodes: Episodes
+  readonly faults: Faults
+  readonly member: {
+    /** Saves or restores what is equal on all shards. */
+    commonState(fields: StateFields): void
+    iterate(portion: Portion): Reducing<void>
+    collectAhead(): boolean
+  }
+  /** Saves or restores the earlier snapshot that plays one side of a game. */
+  gameState(fields: StateFields): void
+}
+
+/** What the leader asks of the followers. It travels as JSON. */
+interface Order {
+  readonly portion: Portion
+  readonly fragments: readonly number[]
+}
+
+const ORDER_FIELD = 'order'
+
+export class Shard {
+  readonly #link: ShardLink
+  readonly #learner: ShardLearner
+  readonly #balance: Balance | null
+  /** This shard's working time for a step in its last iteration. */
+  #stepMs = Number.NaN
+  /** When this iteration began, moved forward by the time that the leader has waited for its group. */
+  #beganMs = 0
+  #inGroup = false
+
+  /** With `balances`, faster shards make longer fragments. */
+  constructor(link: ShardLink, learner: ShardLearner, balances: boolean) {
+    this.#link = link
+    this.#learner = learner
+    this.#balance = balances ? new Balance() : null
+    learner.episodes.keepLog()
+  }
+
+  /** The leader's side of an iteration. It yields the shards' totals only if the peer is in a group. */
+  *lead(portion: Portion): Reducing<void> {
+    const { shards, fragment } = portion.sizes
+    const order: Order = { portion, fragments: this.#balance?.fragments(fragment, shards) ?? [] }
+    this.#link.lead(shards, (fields) => {
+      fields.array(ORDER_FIELD, new TextEncoder().encode(JSON.stringify(order)))
+      this.#commonState(fields)
+    })
+    const work = this.#work(order)
+    for (let next = work.next(), isFirst = true; !next.done; isFirst = false) {
+      let total = this.#link.allReduce(next.value)
+      if (isFirst) this.#gather(shards)
+      if (portion.inGroup) {
+        const askedMs = this.#link.workedMs()
+        total = yield total
+        this.#beganMs += this.#link.workedMs() - askedMs
+        this.#link.sendTotal(total)
+      }
+      next = work.next(total)
+    }
+  }
+
+  /** A follower's side of an iteration, for which it first waits. `isLate` is as in `Share`. */
+  follow(isLate: () => boolean): void {
+    const [link, learner] = [this.#link, this.#learner]
+    const idle = (): boolean => this.#inGroup && learner.member.collectAhead()
+    const state = link.follow(idle)
+    const { portion, fragments } = JSON.parse(new TextDecoder().decode(state[ORDER_FIELD]!.slice())) as Order
+    restoreFields(state, (fields) => this.#commonState(fields))
+    this.#inGroup = portion.inGroup
+    const work = this.#work({ portion: portion.inGroup ? { ...portion, isLate } : portion, fragments })
+    let next = work.next()
+    link.report({ episodes: learner.episodes.takeLog(portion.sizes.shards), faults: learner.faults.take(), stepMs: this.#stepMs })
+    while (!next.done) {
+      const total = link.allReduce(next.value)
+      next = work.next(portion.inGroup ? link.receiveTotal(idle) : total)
+    }
+  }
+
+  /** This shard's part of the iteration, which it also times. */
+  *#work({ portion, fragments }: Order): Reducing<void> {
+    const link = this.#link
+    const { sizes } = portion
+    const fragment = fragments[link.rank] ?? sizes.fragment
+    this.#beganMs = link.workedMs()
+    yield* this.#learner.member.iterate({ ...portion, rank: portion.rank * sizes.shards + link.rank, sizes: { ...sizes, fragment } })
+    this.#stepMs = (link.workedMs() - this.#beganMs) / fragment
+  }
+
+  #commonState(fields: StateFields): void {
+    this.#learner.member.commonState(fields)
+    this.#learner.gameState(fields)
+  }
+
+  #gather(shards: number): void {
+    const { episodes, faults } = this.#learner
+    const reports = this.#link.reports()
+    episodes.pool(
+      episodes.takeLog(shards),
+      reports.map((report) => report.episodes),
+    )
+    for (const report of reports) faults.add(report.faults)
+    this.#balance?.observe([this.#stepMs, ...reports.map(({ stepMs }) => stepMs)])
+  }
+}

@@ -1,0 +1,89 @@
+/** Keeps what a running learner's sizes depend on, and asks sizes.ts for those of each iteration. */
+import type { Horizon, LearnerSettings } from '../../ports/learner-settings.ts'
+import type { StateFields } from '../state.ts'
+import {
+  baseSizes,
+  type Demand,
+  expectedSteps,
+  type IterationSizes,
+  type Layout,
+  type RunSizes,
+  type Shrink,
+  sizesAlone,
+  sizesInGroup,
+  WHOLE,
+} from './sizes.ts'
+
+/** More steps than any run makes. */
+const ENDLESS_STEPS = Number.MAX_SAFE_INTEGER
+
+export class Sizer {
+  /** The steps that the replica has learned from, the schedules' position, and this peer's steps. The learner replaces this function. */
+  position = (): readonly [steps: number, scheduleAt: number, ownSteps: number] => [0, 0, 0]
+  /** Applies from the next iteration on. */
+  shrink: Shrink = WHOLE
+  /** The group's demand in its last iteration, which is equal on all members. */
+  groupDemand: Demand = [0, 0]
+  readonly demand: Demand
+  run: RunSizes
+  readonly layout: Layout
+  /** The fewest environments that a shard can step: one for each worker, or its whole vector. */
+  readonly leastEach: number
+  readonly #horizon: Horizon
+  readonly #runFor: (agents: number) => RunSizes
+
+  /** `runFor` gives the run's sizes if one environment has this many agents. */
+  constructor(settings: LearnerSettings, runFor: (agents: number) => RunSizes) {
+    this.run = runFor(1)
+    const { environments = this.run.environments, shards = 1, workers = 1, wholeVectors } = settings.machine ?? {}
+    this.layout = { environments, shards }
+    this.leastEach = wholeVectors ? environments / shards : Math.max(workers / shards, Number(settings.environment.options.processes) || 1)
+    this.demand = [workers > 1 ? environments : 0, this.leastEach]
+    this.#horizon = settings.algorithm
+    this.#runFor = runFor
+  }
+
+  /** A module's number of agents is known only once it has been created. Call this before asking for sizes. */
+  setAgents(agents: number): void {
+    this.run = this.#runFor(agents)
+  }
+
+  /** The sizes that the manifest states. Peers measure their speeds in iterations of these sizes. */
+  get stated(): IterationSizes {
+    return sizesAlone({ ...this.run, rule: null }, { environments: this.run.environments, shards: 1 }, 0)
+  }
+
+  /** The most samples that a minibatch can ever have in this run. */
+  get mostBatch(): number {
+    const { fragment, minibatch } = baseSizes(this.run, expectedSteps(this.#horizon, ENDLESS_STEPS, 1))
+    return this.run.isRecurrent ? Math.max(minibatch, fragment) : minibatch
+  }
+
+  alone(): IterationSizes {
+    const [steps, scheduleAt, ownSteps] = this.position()
+    const expected = (made: number): number => expectedSteps(this.#horizon, made, scheduleAt)
+    // A joiner has the steps of the replica that it adopted, but may not know how much of the budget they took.
+    return sizesAlone(this.run, this.layout, Math.min(expected(steps), steps + expected(ownSteps)), this.shrink)
+  }
+
+  /** `scheduleAt` is the schedules' position that the members have agreed on. */
+  inGroup(share: number, scheduleAt = this.position()[1]): IterationSizes {
+    const steps = expectedSteps(this.#horizon, this.position()[0], scheduleAt)
+    return sizesInGroup(this.run, this.layout, steps, { share, demand: this.groupDemand, leastEach: this.leastEach })
+  }
+
+  state(fields: StateFields): void {
+    const [rollouts, batches] = this.shrink
+    // If rollouts and batches shrink by the same factor, it is saved as `shrink`, the field that earlier releases use. Two different
+    // factors are saved as `shrinks`.
+    const name = (fields.restoring ? fields.has('shrink') : rollouts === batches) ? 'shrink' : 'shrinks'
+    if (fields.restoring ? !fields.has(name) : rollouts === 1 && batches === 1) return
+    fields.numbers(
+      name,
+      () => (name === 'shrink' ? [rollouts] : [rollouts, batches]),
+      ([times, batchTimes = times]) => {
+        this.shrink = [times!, batchTimes!]
+      },
+    )
+  }
+}

@@ -1,0 +1,216 @@
+/**
+ * The sizes of an iteration, as pure functions: the rollout, its fragments (the consecutive steps of one environment) and its minibatches.
+ * The budget decides the minibatch and the least rollout. More hardware gets more environments, first with shorter fragments and then, once
+ * the fragments are at their floor, with a larger rollout of more minibatches. The members of a group call these functions with numbers
+ * that they agree on, and so get the same rollout and the same number of minibatches.
+ */
+import type { Horizon } from '../../ports/learner-settings.ts'
+import { MAX_ROLLOUT_BYTES } from '../limits.ts'
+
+/**
+ * A rollout's steps divided by the square root of the run's steps, so that a longer run gets both more iterations and less noise in each.
+ * Convolutional networks need more updates.
+ */
+export const ROLLOUT_PER_ROOT = { dense: 1.6, convolutional: 0.8 }
+/** The least sizes that the rule gives, in steps. In shorter fragments, advantages are mostly the critic's guess. */
+const LEAST = { rollout: 128, fragment: 16, minibatch: 64 }
+/** The upper limit of the hyperparameters `rolloutLength` and `batchSize`. */
+export const MOST_STEPS = 65_536
+
+/**
+ * Hardware never shortens fragments below this many of GAE's traces, which hold 85 % of an advantage's weight, or below `least` steps.
+ * Beyond `most` steps, advantages gain nothing, whereas more environments step faster.
+ */
+const FLOOR = { traces: 1.9, least: 32, most: 128 }
+/** A shard or member that is slower than the others may shorten its fragments to this share of the floor, while theirs get longer. */
+export const SLOW_FRAGMENT_SHARE = 0.625
+
+/**
+ * Hardware may enlarge the rollout of a run of more than `fromSteps` steps, by the root of the excess, and at most `most` times. The run
+ * then keeps about 100 iterations or more. Four times the rollout cost HalfCheetah no return while the number of updates stayed the same.
+ */
+const GROWTH = { fromSteps: 40_000, most: 4 }
+
+/** The run's time reaches the learner up to this many seconds late. */
+const CLOCK_DELAY_SECONDS = 1
+
+export interface Sizes {
+  readonly fragment: number
+  /** In samples. Each agent's step is one sample. */
+  readonly minibatch: number
+}
+
+/** How the sizes follow the steps of a run. */
+export interface Rule {
+  readonly perRoot: number
+  /** The minibatches of a rollout that hardware has not enlarged. */
+  readonly minibatches: number
+  readonly most: Sizes
+}
+
+/** What a manifest says about sizes. */
+export interface RunSizes extends Sizes {
+  readonly environments: number
+  readonly agents: number
+  /** The steps that GAE looks across. */
+  readonly traceSteps: number
+  readonly isRecurrent: boolean
+  /** Null if the sizes above hold for the whole run. */
+  readonly rule: (Rule & { readonly keepsMinibatch: boolean }) | null
+}
+
+/** A peer's environments and shards. */
+export interface Layout {
+  readonly environments: number
+  readonly shards: number
+}
+
+/** The factors by which peers that average parameters divide the rollout and the minibatch. */
+export type Shrink = readonly [rollout: number, minibatch: number]
+export const WHOLE: Shrink = [1, 1]
+
+/** The environments that a member's hardware can keep busy, and the fewest that it can step. A group adds up those of its members. */
+export type Demand = readonly [wanted: number, least: number]
+
+export interface IterationSizes extends Sizes {
+  /** The environment steps of all shards and members together. */
+  readonly rollout: number
+  readonly minibatches: number
+  /** The shards that take part. The others sleep. */
+  readonly shards: number
+  /** The steps that stay together in a minibatch: 1 unless the network is recurrent. */
+  readonly sequence: number
+  /** This peer's fragment when it trains alone. */
+  readonly usualFragment: number
+  /** A member of a group steps fewer environments rather than make shorter fragments than this. It is 0 outside a group. */
+  readonly shortFragment: number
+  /** The fragment that a member makes even if its share of the rollout is smaller. */
+  readonly leastFragment: number
+}
+
+/** The rule's sizes for a run of `steps` steps that collects `rows` samples at a time. */
+export function sizesByRule({ perRoot, minibatches, most }: Rule, rows: number, steps: number): Sizes {
+  const rollout = Math.max(LEAST.rollout, nearestPowerOfTwo(perRoot * Math.sqrt(steps)))
+  const fragment = Math.min(most.fragment, Math.max(LEAST.fragment, Math.round(rollout / rows)))
+  return { fragment, minibatch: Math.min(most.minibatch, Math.max(LEAST.minibatch, Math.ceil((rows * fragment) / minibatches))) }
+}
+
+/** The longest fragment whose observations fit into MAX_ROLLOUT_BYTES. */
+export function fragmentInMemory(observationBytes: number, rows: number): number {
+  return within(Math.floor(MAX_ROLLOUT_BYTES / observationBytes / rows), 1, MOST_STEPS)
+}
+
+/** The sizes with the manifest's number of environments, in a run of `steps` steps. */
+export function baseSizes(run: RunSizes, steps: number): Sizes {
+  const rows = run.environments * run.agents
+  const { fragment, minibatch } = run.rule === null ? run : sizesByRule(run.rule, rows, steps)
+  return { fragment, minibatch: Math.min(rows * fragment, run.rule?.keepsMinibatch ? run.minibatch : minibatch) }
+}
+
+export function traceStepsOf({ gamma = 1, lambda = 1 }: Readonly<Record<string, unknown>>): number {
+  return 1 / (1 - Number(gamma) * Number(lambda))
+}
+
+/** The fragment below which more hardware brings no shorter one. */
+export function fragmentFloor(run: RunSizes, { fragment }: Sizes): number {
+  return Math.min(fragment, within(Math.ceil(FLOOR.traces * run.traceSteps), FLOOR.least, FLOOR.most))
+}
+
+/** The most environments that a run of `steps` steps can use. With a rule, the number rises with `steps` without a jump. */
+export function mostEnvironments(run: RunSizes, steps: number): number {
+  if (run.rule === null) return (run.environments * run.fragment) / fragmentFloor(run, run)
+  const atFloor = (run.rule.perRoot * Math.sqrt(steps)) / run.agents / FLOOR.most
+  return Math.max(run.environments, atFloor) * within(Math.sqrt(steps / GROWTH.fromSteps), 1, GROWTH.most)
+}
+
+/**
+ * The steps that the replica will have learned from when the run ends, or without a budget, the `steps` that it has learned from so far.
+ * `scheduleAt` is the schedules' position, which tells how much of the budget those steps took.
+ */
+export function expectedSteps(horizon: Horizon, steps: number, scheduleAt: number): number {
+  const { horizonSteps, horizonCounts, horizonSeconds, horizonOpen } = horizon
+  if (horizonOpen) return steps
+  const members = horizonCounts === 'peer' && scheduleAt > 0 ? Math.max(1, steps / scheduleAt) : 1
+  if (horizonSeconds === undefined) return members * horizonSteps
+  const inTime = steps / Math.min(1, scheduleAt / horizonSteps + CLOCK_DELAY_SECONDS / horizonSeconds)
+  return horizonCounts === 'total' ? Math.min(inTime, horizonSteps) : inTime
+}
+
+/** The environments of the first `shards` shards. */
+export function environmentsOf(layout: Layout, shards: number): number {
+  return Math.floor((shards * layout.environments) / layout.shards)
+}
+
+/** The sizes of a peer that is in no group, in a run of `steps` steps. */
+export function sizesAlone(run: RunSizes, layout: Layout, steps: number, [times, batchTimes]: Shrink = WHOLE): IterationSizes {
+  const base = baseSizes(run, steps)
+  const shardsOf = (environments: number): number => (environments * layout.shards) / layout.environments
+  const usable = run.rule === null ? layout.shards : Math.floor(shardsOf(mostEnvironments(run, steps)))
+  const shards = within(usable, Math.ceil(shardsOf(run.environments)), layout.shards)
+  const environments = environmentsOf(layout, shards)
+  const usualFragment = Math.max(fragmentFloor(run, base), Math.floor((run.environments * base.fragment) / environments))
+  // Shrink factors are chosen for the manifest's fragment, so a fragment that is already shorter needs a limit.
+  const shortest = usualFragment < run.fragment ? Math.min(usualFragment, LEAST.fragment) : 1
+  const fragment = Math.max(shortest, Math.round(usualFragment / times))
+  const dealt = dealing(run, environments * fragment, { fragment, minibatch: Math.max(1, Math.round(base.minibatch / batchTimes)) })
+  return { shards, fragment, usualFragment, shortFragment: 0, leastFragment: 1, ...dealt }
+}
+
+export interface Membership {
+  /** This member's share of the rollout. */
+  readonly share: number
+  /** The whole group's demand. */
+  readonly demand: Demand
+  /** The fewest environments that one of this member's shards can step. */
+  readonly leastEach: number
+}
+
+/** The sizes of a member of a group. `fragment` may be fractional, and holds if the member's shards step all their environments. */
+export function sizesInGroup(run: RunSizes, layout: Layout, steps: number, { share, demand, leastEach }: Membership): IterationSizes {
+  const base = baseSizes(run, steps)
+  const floor = fragmentFloor(run, base)
+  const { usualFragment, shards: mostShards } = sizesAlone(run, layout, steps)
+  const demanded = run.rule === null ? 0 : Math.max(Math.min(demand[0], mostEnvironments(run, steps)), SLOW_FRAGMENT_SHARE * demand[1])
+  const rollout = Math.max(run.environments * base.fragment, Math.floor(demanded) * floor)
+  const kept = run.rule !== null ? floor : run.isRecurrent ? usualFragment : Math.min(usualFragment, FLOOR.most)
+  const shortFragment = SLOW_FRAGMENT_SHARE * kept
+  const shards = within(Math.floor((share * rollout) / shortFragment / leastEach), 1, mostShards)
+  const fragment = (share * rollout) / environmentsOf(layout, shards)
+  const leastFragment = run.rule === null ? 1 : Math.ceil(shortFragment)
+  return { shards, fragment, usualFragment, shortFragment, leastFragment, ...dealing(run, rollout, base) }
+}
+
+/** How many of its `all` environments a shard steps: it halves them while fragments would be short, but keeps `least`. */
+export function steppedEnvironments({ fragment, shortFragment }: IterationSizes, all: number, least: number): number {
+  let count = all
+  while (count >= 2 * least && (fragment * all) / count < shortFragment) count = Math.ceil(count / 2)
+  return count
+}
+
+/** The fragment of a shard that steps `count` of its `all` environments. */
+export function fragmentWith({ fragment, leastFragment, rollout, sequence }: IterationSizes, all: number, count: number): number {
+  const longest = sequence > 1 ? sequence : Math.floor(rollout / count)
+  return Math.max(leastFragment, Math.min(longest, Math.round((fragment * all) / count)))
+}
+
+function dealing(run: RunSizes, rollout: number, sizes: Sizes): Pick<IterationSizes, 'rollout' | 'minibatch' | 'minibatches' | 'sequence'> {
+  const samples = rollout * run.agents
+  const sequence = run.isRecurrent ? sizes.fragment : 1
+  const minibatch = Math.min(samples, sizes.minibatch)
+  const minibatches = Math.ceil(samples / sequence / Math.max(1, Math.floor(minibatch / sequence)))
+  // An enlarged rollout need not be a multiple of the minibatch. Equal minibatches avoid a last one of a few samples.
+  const isEven = run.rule?.keepsMinibatch === false && !run.isRecurrent
+  return { rollout, minibatch: isEven ? Math.ceil(samples / minibatches) : minibatch, sequence, minibatches }
+}
+
+/** The nearest power of two on a logarithmic scale, and at least 1. */
+export function nearestPowerOfTwo(value: number): number {
+  let power = 1
+  while (power * Math.SQRT2 < value) power *= 2
+  return power
+}
+
+/** `most` wins if it is below `least`. */
+function within(value: number, least: number, most: number): number {
+  return Math.min(most, Math.max(least, value))
+}

@@ -1,0 +1,151 @@
+/**
+ * Gathers what the plan (learn/machine/plan.ts) needs to know about a learner and this machine. The step times come from earlier checks of
+ * the environment where possible, so measuring usually creates no instance.
+ */
+import { ENGINES } from '../../../engines/capabilities.ts'
+import { layout } from '../../../engines/layout/layout.ts'
+import { findEnvironment, stepsInThreads } from '../../../envs/registry.ts'
+import { sourceOf } from '../../../envs/source.ts'
+import { algorithmNamed, isCustomAlgorithm } from '../../../learn/algorithms/registry.ts'
+import { resolveHyperparameters } from '../../../learn/hyperparameters.ts'
+import { networkCostOf } from '../../../learn/machine/costs.ts'
+import type { Workload } from '../../../learn/machine/plan.ts'
+import { keepsEnvironments, runSizesOf } from '../../../learn/machine/run-sizes.ts'
+import type { Circumstances } from '../../../learn/machine/summary.ts'
+import type { LearnerSettings } from '../../../ports/learner-settings.ts'
+import type { StepCost } from '../../../ports/machine.ts'
+import { flag } from '../../../util/advice.ts'
+import { ranksOnNode } from '../../../util/ranks.ts'
+import { spareAddresses } from '../../../util/threads/address-space.ts'
+import { defaultMemoryLimit } from '../memory-watchdog.ts'
+import { spareFiles } from '../system/open-files.ts'
+import { measuredModule } from '../threads/preflight.ts'
+import { builtinStepCost, pythonStepCost } from '../threads/task-times.ts'
+
+/** The share of a peer's memory and of its open files that the plan may use. The rest is for a replay buffer, evaluations and the network. */
+const PLANNED_SHARE = 0.5
+
+/** The number of Python processes per actor thread: one steps while the policy computes actions for the other. */
+const ACTOR_PROCESSES = 2
+
+/** A module is timed before V8 has optimised it, which adds up to this many milliseconds to a step. */
+const COLD_MS = 0.2
+
+/** Stands in for the cost of a step that was not measured. */
+const FREE_STEP: StepCost = { stepMs: 0, cpuMs: 0, workerBytes: 0 }
+
+/** `measured` is the cost of a custom or Python environment's step, or null. */
+export type Situation = Workload & Circumstances & { readonly measured: StepCost | null }
+
+export async function situationOf(settings: LearnerSettings, cores: number): Promise<Situation> {
+  const { algorithm, environment, threads, chosen, maxStepsPerSecond, members = 1 } = settings
+  const { id, options } = environment
+  const { inPython, kind } = sourceOf(id)
+  const spec = findEnvironment(id, options)
+  const { cost: measured = null, saves = false, agents = spec.agents ?? 1 } = await measure(settings)
+  const { epochs = 1, updatesPerStep, workers = 1 } = resolveHyperparameters(algorithm.id, algorithm.hyperparameters)
+  const run = runSizesOf(settings, agents)
+  const actors = actorsOf(settings)
+  const vectors = actors || Number(workers)
+  const vector = inPython ? spec.vector : kind === 'module' && spec.makeVector && !stepsInThreads(id, options) ? { size: null } : undefined
+  const whyOneShard = whyNoShards(settings)
+  const mostShards = whyOneShard === null ? cores : 1
+  const memoryBytes = Math.min(settings.memoryLimitBytes ?? Number.POSITIVE_INFINITY, defaultMemoryLimit() / ranksOnNode(process.env))
+  return {
+    ...{ cores, run, members, inPython, measured, actors, vectors, whyOneShard, mostShards },
+    step: measured
+      ? inPython
+        ? measured
+        : warmed(measured)
+      : kind === 'builtin' && mostShards > 1
+        ? builtinStepCost(id, options)
+        : FREE_STEP,
+    network: networkCostOf(layout(settings.network)),
+    updates: updatesPerStep === undefined ? { epochs: Number(epochs) } : { perStep: Number(updatesPerStep) },
+    budget: budgetOf(settings),
+    kernelCores: threads,
+    memoryBytes: (PLANNED_SHARE * memoryBytes) / vectors,
+    openFiles: (PLANNED_SHARE * spareFiles()) / vectors,
+    mostWorkersEach: measured !== null && (inPython || stepsInThreads(id, options)) ? Number.POSITIVE_INFINITY : 1,
+    // Without a rule, instances that save their state keep their number, so that a checkpoint continues their episodes on any machine.
+    keepsEnvironments: (saves && run.rule === null) || actors > 0 || vector?.size != null || keepsEnvironments(settings, run),
+    wholeVectors: vector !== undefined,
+    collectsAhead: !saves && collectsAhead(settings),
+    given: {
+      threads: chosen?.includes('threads') ? threads : undefined,
+      workers: givenWorkers(settings),
+      maxStepsPerSecond: maxStepsPerSecond ?? undefined,
+    },
+  }
+}
+
+/** Whether the user's program registered the environment or the algorithm, which then exists only in this thread. */
+export function runsInline(settings: LearnerSettings): boolean {
+  return isCustomAlgorithm(settings.algorithm.id) || livesHereOnly(settings)
+}
+
+export function livesHereOnly({ environment: { id, options }, modules }: LearnerSettings): boolean {
+  if (sourceOf(id).bundled) return false
+  const { version } = findEnvironment(id, options)
+  return !modules.some((module) => module.version === version)
+}
+
+/** The cost of a module's step in training. The faster the step, the more of its measured CPU time was due to cold code. */
+function warmed(cost: StepCost): StepCost {
+  const coldMs = (cost.cpuMs * COLD_MS) / (cost.cpuMs + COLD_MS)
+  return { ...cost, stepMs: cost.stepMs - coldMs, cpuMs: cost.cpuMs - coldMs }
+}
+
+/** See `Circumstances.whyOneShard`. */
+function whyNoShards(settings: LearnerSettings): string | null {
+  const { algorithm, environment, engine, deterministic, search, experienceShare, chosen } = settings
+  const without = (what: string): string => `${what}, without which shards would use more`
+  if (runsInline(settings)) return "this program's thread, in which the environment or the algorithm was registered"
+  if (!algorithmNamed(algorithm.id).averagesGradients) return `${algorithm.id}, which has no shards; ${flag('actors')} would use more`
+  if (deterministic) return without(flag('deterministic', true))
+  if (search) return `${flag('search')}, whose candidates take turns; more peers would use more`
+  if (experienceShare) return `shared rollouts; with ${flag('share-experience', 'none')}, shards would use more`
+  if (!ENGINES[engine].threads) return `the engine ${engine}, which has no shards`
+  if (chosen?.includes('actors') && !sourceOf(environment.id).inPython) return without(flag('actors'))
+  return Number.isFinite(spareAddresses()) ? without('ulimit -v') : null
+}
+
+/** A rule sizes the rollout for the run's horizon. With fixed sizes, the budget only says how long this peer is likely to train. */
+function budgetOf({ algorithm, members = 1, untilSteps, untilTotal }: LearnerSettings): Workload['budget'] {
+  const { horizonSteps, horizonCounts, horizonSeconds: seconds, horizonOpen, sizing } = algorithm
+  if (sizing === undefined) return { steps: untilTotal ?? untilSteps ?? horizonSteps }
+  if (horizonOpen || (seconds !== undefined && horizonCounts === undefined)) return { seconds }
+  return { seconds, steps: horizonSteps * (horizonCounts === 'peer' ? members : 1) }
+}
+
+/**
+ * Whether the environments keep stepping while the learner updates. They do with `policyLag` 1, which allows steps from the previous
+ * policy. They also do with a replay buffer, except in three cases: in a deterministic run, because the steps made during an update depend
+ * on timing; in a hyperparameter search, because those steps could end up with another candidate; and with actor threads.
+ */
+function collectsAhead(settings: LearnerSettings): boolean {
+  const { policyLag, updatesPerStep } = settings.algorithm.hyperparameters
+  return policyLag === 1 || (updatesPerStep !== undefined && !settings.deterministic && !settings.search && actorsOf(settings) === 0)
+}
+
+async function measure({ environment: { id, options }, modules: [module] }: LearnerSettings): ReturnType<typeof measuredModule> {
+  if (sourceOf(id).inPython) return { cost: pythonStepCost(id, options) }
+  return module === undefined ? {} : measuredModule(module.file, options)
+}
+
+/**
+ * The number of workers per vector environment, if it is not the plan's to choose: `env.processes` for Python, `--actors` for a module, or
+ * a fixed number with actor threads.
+ */
+function givenWorkers(settings: LearnerSettings): number | undefined {
+  const { environment, actors, chosen } = settings
+  const { id, options } = environment
+  const hasActors = actorsOf(settings) > 0
+  if (sourceOf(id).inPython) return (options.processes as number | undefined) ?? (hasActors ? ACTOR_PROCESSES : undefined)
+  if (hasActors) return 1
+  return chosen?.includes('actors') && stepsInThreads(id, options) ? Math.max(1, actors) : undefined
+}
+
+function actorsOf({ algorithm, actors }: LearnerSettings): number {
+  return algorithmNamed(algorithm.id).loadActor === undefined ? 0 : actors
+}

@@ -1,0 +1,44 @@
+/**
+ * The life of a shard's thread that follows the leader. It takes its orders from the leader, and from the main thread only a saved state.
+ * It publishes the state of its environments after each rollout, for checkpoints. The thread exits when the main thread asks it to.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { receiveMessageOnPort } from 'node:worker_threads'
+import type { LearnerCore } from '../../../learn/learner.ts'
+import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
+import { LATE, type LearnerMessage, type LearnerReply, type LearnerThreadData } from '../learner/learner-protocol.ts'
+import type { RolloutWatch } from '../learner/rollout-watch.ts'
+import { SharedStateWriter } from '../learner/shared-state.ts'
+import type { SharedLink } from './shared-link.ts'
+
+export async function follow(
+  core: LearnerCore,
+  link: SharedLink,
+  watch: RolloutWatch,
+  { port, mailbox }: LearnerThreadData,
+): Promise<never> {
+  const published = new SharedStateWriter((shared) => port.postMessage({ kind: 'shared', shared } satisfies LearnerReply))
+  watch.onProgress = (steps) => link.showSteps(steps)
+  link.onOrder = () => {
+    for (let packet = receiveMessageOnPort(port); packet !== undefined; packet = receiveMessageOnPort(port)) {
+      const message = packet.message as LearnerMessage
+      if (message.kind === 'call' && message.call.name === 'restoreState') core.restoreShard(...message.call.args)
+    }
+    watch.begun(performance.now())
+  }
+  link.onRollout = () => {
+    try {
+      published.write((room) => core.saveShard(room))
+    } catch {
+      // A custom environment may fail to save its state. The checkpoint then holds this shard's previous state, or none.
+    }
+  }
+  for (let turnedAtMs = 0; ; ) {
+    core.member!.shard!.follow(() => Atomics.load(mailbox, LATE) === 1)
+    if (performance.now() - turnedAtMs < PROGRESS_INTERVAL_MS) continue
+    link.showCpuTime()
+    // Yield to the event loop, so that native finalisers and the inspector can run.
+    await nextTurn()
+    turnedAtMs = performance.now()
+  }
+}

@@ -1,0 +1,92 @@
+/**
+ * The threads of a peer's shards, which the main thread treats as one learner thread. Calls go to the leader. If one shard is lost or
+ * hangs, the owner is told, and ends or replaces all of them. A checkpoint holds the followers' environments under `shard/RANK/`.
+ */
+import { NO_FAULTS } from '../../../learn/collect/actors.ts'
+import type { Progress } from '../../../ports/learner.ts'
+import type { LearnerSettings } from '../../../ports/learner-settings.ts'
+import type { LearnerState } from '../../../ports/replica.ts'
+import { availableCores } from '../cores.ts'
+import { LATE, type LearnerMessage } from '../learner/learner-protocol.ts'
+import { readSharedState, type SharedState } from '../learner/shared-state.ts'
+import { type RaisedThread, raiseLearnerThread, type ThreadOwner, WatchedThread } from '../learner/watched-thread.ts'
+import { connectShards, type ShardData, wakeShard } from './protocol.ts'
+
+/** A follower's fields that are large, and that it can resume without. */
+const UNSAVED = /\/(order|actor)$/
+
+export class ShardThreads {
+  /** Resolves with the leader's first reply once all shards are built. */
+  readonly ready: WatchedThread['ready']
+  readonly leader: WatchedThread
+  readonly #threads: readonly WatchedThread[]
+  readonly #shards: readonly ShardData[]
+  /** Where each follower publishes its state, by rank. */
+  readonly #published = new Map<number, SharedState>()
+  /** The followers' fields of the state that was restored. They stand until a follower publishes its own. */
+  readonly #restored = new Map<number, LearnerState>()
+
+  /** `first` becomes the leader's thread. */
+  constructor(first: RaisedThread, settings: LearnerSettings, before: NonNullable<Progress['actors']>, hangMs: number, owner: ThreadOwner) {
+    const count = settings.machine?.shards ?? 1
+    this.#shards = count > 1 ? connectShards(count, count <= availableCores()) : []
+    this.#threads = Array.from({ length: count }, (_, rank) => {
+      const own: ThreadOwner = {
+        lost: owner.lost,
+        receive: (reply) => (rank === 0 ? owner.receive(reply) : reply.kind === 'shared' && this.#published.set(rank, reply.shared)),
+        hung: () => {
+          this.#threads[rank]!.abandon()
+          owner.hung()
+        },
+      }
+      const [thread, faults] = rank === 0 ? [first, before] : [raiseLearnerThread(), NO_FAULTS]
+      return new WatchedThread(thread, settings, faults, hangMs, own, this.#shards[rank])
+    })
+    this.leader = this.#threads[0]!
+    this.ready = Promise.all(this.#threads.map(({ ready }) => ready)).then(([ready]) => ready!)
+  }
+
+  /** Posts to the leader. Each follower gets its own part of a state to restore. */
+  post(message: LearnerMessage): void {
+    if (message.kind === 'call' && message.call.name === 'restoreState') {
+      const fields = Object.entries(message.call.args[0])
+      for (const [rank, thread] of this.#threads.entries()) {
+        const prefix = prefixOf(rank)
+        const own = fields.flatMap(([name, array]) => (name.startsWith(prefix) ? [[name.slice(prefix.length), array] as const] : []))
+        if (own.length === 0) continue
+        this.#restored.set(rank, Object.fromEntries(own))
+        thread.post({ ...message, call: { name: 'restoreState', args: [this.#restored.get(rank)!] } })
+      }
+    }
+    this.leader.post(message)
+  }
+
+  /** Tells all shards whether the other members of the peer's group are waiting for their rollout. */
+  setLate(isLate: boolean): void {
+    for (const thread of this.#threads) thread.signal(LATE, Number(isLate))
+  }
+
+  /** The followers' fields of a checkpoint. */
+  followersState(): LearnerState {
+    const fields = this.#threads.flatMap((thread, rank) => {
+      const told = (): SharedState | null => {
+        thread.catchUp()
+        return this.#published.get(rank) ?? null
+      }
+      const state = rank === 0 ? {} : (readSharedState(told, (name) => !UNSAVED.test(name)) ?? this.#restored.get(rank) ?? {})
+      return Object.entries(state).map(([name, array]) => [prefixOf(rank) + name, array] as const)
+    })
+    return Object.fromEntries(fields)
+  }
+
+  /** Ends all threads, as `WatchedThread.leave` does. */
+  async leave(graceMs: number): Promise<void> {
+    const left = this.#threads.map((thread) => thread.leave(graceMs))
+    for (const shard of this.#shards) wakeShard(shard)
+    await Promise.all(left)
+  }
+}
+
+function prefixOf(rank: number): string {
+  return `shard/${rank}/`
+}

@@ -1,0 +1,236 @@
+/**
+ * The link between shards, through shared memory. In an all-reduce each shard writes its contribution to its own slot, adds up one slice of
+ * all slots, and reads the whole total. So a shard's work does not grow with the number of shards, and all get the same bits.
+ *
+ * A shard waits only for the work of other shards, whose steps have deadlines. If one of them hangs or fails, the main thread asks all to
+ * exit (shard-threads.ts), which a waiting shard notices within LOOK_MS.
+ */
+import { receiveMessageOnPort } from 'node:worker_threads'
+import { beforeCall } from '../../../envs/python/life/instances.ts'
+import { sumOf } from '../../../learn/algorithms/reducing.ts'
+import type { ShardLink, ShardReport } from '../../../learn/shards/link.ts'
+import { type StateFields, saveFields } from '../../../learn/state.ts'
+import type { Part } from '../../../ports/group.ts'
+import type { LearnerState } from '../../../ports/replica.ts'
+import { type SharedState, SharedStateWriter, viewSharedState } from '../learner/shared-state.ts'
+import { threadCpuMs } from '../threads/thread-cpu.ts'
+import { ARRIVED, CALLS, CPU, OPENED, SHARDS, type ShardData, STEPS, wordOf } from './protocol.ts'
+
+/** A shard with a core of its own polls for this many milliseconds before it sleeps. Waking a sleeping core takes about as long. */
+const SPIN_MS = 0.3
+/** The milliseconds between two looks at whether a waiting thread should exit. */
+const LOOK_MS = 250
+/** Each shard that wakes at the barrier wakes this many others, so that no shard has to wake all. */
+const WAKES = 2
+/** Slices begin at multiples of this many elements, so that two shards rarely write to one cache line. */
+const SLICE_UNIT = 16
+/** The milliseconds in one unit of the word CPU. */
+const CPU_UNIT_MS = 10
+
+/** The memory of one contribution. */
+interface Slot {
+  readonly weight: Float64Array
+  readonly sums: Float64Array
+  readonly values: Float32Array
+}
+
+/** How the leader announces new shared memory. `slots` has one entry for each shard, and then one for the total. */
+type Notice = { readonly state: SharedState } | { readonly slots: readonly Slot[] }
+
+export class SharedLink implements ShardLink {
+  readonly rank: number
+  /** A follower's thread sets these. `onOrder` runs before each of its iterations, and `onRollout` after the rollout. */
+  onOrder = (): void => undefined
+  onRollout = (): void => undefined
+  readonly #data: ShardData
+  readonly #writer = new SharedStateWriter((state) => this.#announce({ state }))
+  #state: SharedState | null = null
+  #slots: readonly Slot[] = []
+  /** The shards of this iteration. */
+  #shards = 1
+  /** The leader's calls that this follower has answered. */
+  #calls = 0
+  #waitedMs = 0
+  #lengths = { sums: 0, values: 0 }
+
+  constructor(data: ShardData) {
+    this.rank = data.rank
+    this.#data = data
+  }
+
+  workedMs(): number {
+    return this.#data.hasCore ? performance.now() - this.#waitedMs : Number.NaN
+  }
+
+  /** For the leader: the steps of the followers' unfinished rollouts. */
+  get followersSteps(): number {
+    return this.#overFollowers(STEPS)
+  }
+
+  get followersCpuMs(): number {
+    return CPU_UNIT_MS * this.#overFollowers(CPU)
+  }
+
+  /** A follower says how far its rollout is. */
+  showSteps(steps: number): void {
+    Atomics.store(this.#data.words, wordOf(this.rank, STEPS), steps)
+  }
+
+  showCpuTime(): void {
+    Atomics.store(this.#data.words, wordOf(this.rank, CPU), (threadCpuMs() ?? 0) / CPU_UNIT_MS)
+  }
+
+  lead(shards: number, describe: (fields: StateFields) => void): void {
+    this.#shards = shards
+    if (shards > 1) this.#writer.write((room) => saveFields(describe, room))
+    this.#callFollowers()
+  }
+
+  follow(idle: () => boolean): LearnerState {
+    this.#awaitCall(idle)
+    this.#shards = Atomics.load(this.#data.words, wordOf(this.rank, SHARDS))
+    this.#readNotices()
+    this.onOrder()
+    return viewSharedState(this.#state!)
+  }
+
+  allReduce(own: Part): Part {
+    if (this.#shards === 1) return own
+    const lengths = { sums: own.sums.length, values: own.values.length }
+    this.#lengths = lengths
+    this.#makeRoom()
+    write(own, this.#slots[this.rank]!)
+    this.#meet()
+    const [sums, values] = [this.#sliceOf(lengths.sums), this.#sliceOf(lengths.values)]
+    const sliced = (slot: Slot): Part => ({
+      weight: slot.weight[0]!,
+      sums: slot.sums.subarray(...sums),
+      values: slot.values.subarray(...values),
+    })
+    const into = sliced(this.#slots.at(-1)!)
+    const total = sumOf(this.#slots.slice(0, this.#shards).map(sliced), into, into.values.fill(0))
+    into.sums.set(total.sums)
+    this.#meet()
+    return this.#total(total.weight)
+  }
+
+  sendTotal(total: Part): void {
+    if (this.#shards > 1) write(total, this.#slots.at(-1)!)
+    this.#callFollowers()
+  }
+
+  receiveTotal(idle: () => boolean): Part {
+    this.#awaitCall(idle)
+    return this.#total(this.#slots.at(-1)!.weight[0]!)
+  }
+
+  report(report: ShardReport): void {
+    this.#data.ports[0]!.postMessage(report)
+    this.onRollout()
+  }
+
+  reports(): ShardReport[] {
+    const { ports, words } = this.#data
+    for (let rank = 1; rank < this.#shards; rank++) Atomics.store(words, wordOf(rank, STEPS), 0)
+    return ports.slice(0, this.#shards - 1).map((port) => receiveMessageOnPort(port)!.message as ShardReport)
+  }
+
+  #overFollowers(word: number): number {
+    const { ports, words } = this.#data
+    return ports.reduce((sum, _, i) => sum + Atomics.load(words, wordOf(i + 1, word)), 0)
+  }
+
+  #total(weight: number): Part {
+    const { sums, values } = this.#slots.at(-1)!
+    return { weight, sums: sums.slice(0, this.#lengths.sums), values: values.subarray(0, this.#lengths.values) }
+  }
+
+  #sliceOf(length: number): readonly [number, number] {
+    const each = SLICE_UNIT * Math.ceil(length / this.#shards / SLICE_UNIT)
+    return [Math.min(length, this.rank * each), Math.min(length, (this.rank + 1) * each)]
+  }
+
+  /** All shards contribute the same lengths, so all find at the same all-reduce that the slots are too small. */
+  #makeRoom(): void {
+    const [first] = this.#slots
+    const sums = Math.max(this.#lengths.sums, first?.sums.length ?? 0)
+    const values = Math.max(this.#lengths.values, first?.values.length ?? 0)
+    if (sums === first?.sums.length && values === first.values.length) return
+    // A follower that is still reading its order must not see the new slots before it has found the old ones too small.
+    this.#meet()
+    if (this.rank === 0) {
+      this.#slots = slotsOf(this.#data.ports.length + 2, sums, values)
+      this.#announce({ slots: this.#slots })
+    }
+    this.#meet()
+    if (this.rank > 0) this.#readNotices()
+  }
+
+  #announce(notice: Notice): void {
+    for (const port of this.#data.ports) port.postMessage(notice)
+  }
+
+  #readNotices(): void {
+    const port = this.#data.ports[0]!
+    for (let packet = receiveMessageOnPort(port); packet !== undefined; packet = receiveMessageOnPort(port)) {
+      const notice = packet.message as Notice
+      if ('state' in notice) this.#state = notice.state
+      else this.#slots = notice.slots
+    }
+  }
+
+  #callFollowers(): void {
+    const { words } = this.#data
+    for (let rank = 1; rank < this.#shards; rank++) {
+      Atomics.store(words, wordOf(rank, SHARDS), this.#shards)
+      Atomics.add(words, wordOf(rank, CALLS), 1)
+      Atomics.notify(words, wordOf(rank, CALLS))
+    }
+  }
+
+  #awaitCall(idle: () => boolean): void {
+    const word = wordOf(this.rank, CALLS)
+    while (Atomics.load(this.#data.words, word) === this.#calls && idle());
+    this.#awaitChange(word, this.#calls)
+    this.#calls = (this.#calls + 1) | 0
+  }
+
+  /** Returns once all shards of the iteration have called this. */
+  #meet(): void {
+    const { words } = this.#data
+    const opened = Atomics.load(words, OPENED)
+    if (Atomics.add(words, ARRIVED, 1) + 1 < this.#shards) this.#awaitChange(OPENED, opened)
+    else {
+      Atomics.store(words, ARRIVED, 0)
+      Atomics.add(words, OPENED, 1)
+    }
+    Atomics.notify(words, OPENED, WAKES)
+  }
+
+  #awaitChange(word: number, from: number): void {
+    const { words, hasCore } = this.#data
+    const beganMs = performance.now()
+    while (Atomics.load(words, word) === from) {
+      if (hasCore && performance.now() - beganMs < SPIN_MS) continue
+      beforeCall()
+      Atomics.wait(words, word, from, LOOK_MS)
+    }
+    this.#waitedMs += performance.now() - beganMs
+  }
+}
+
+function write({ weight, sums, values }: Part, slot: Slot): void {
+  slot.weight[0] = weight
+  slot.sums.set(sums)
+  slot.values.set(values)
+}
+
+function slotsOf(count: number, sums: number, values: number): Slot[] {
+  const doubles = 1 + sums + Math.ceil(values / 2)
+  const buffer = new SharedArrayBuffer(8 * doubles * count)
+  return Array.from({ length: count }, (_, i) => ({
+    weight: new Float64Array(buffer, 8 * doubles * i, 1),
+    sums: new Float64Array(buffer, 8 * (doubles * i + 1), sums),
+    values: new Float32Array(buffer, 8 * (doubles * i + 1 + sums), values),
+  }))
+}
