@@ -48,6 +48,9 @@ const STORED: readonly Stored[] = [
   { release: '19b934f', name: 'goals', version: 3_001, mean: -2.1, until: 5_500, env: './tasks/marks.py' },
   { release: '19b934f', name: 'grid', version: 752, mean: 1, until: 15_000, env: './tasks/catch.py' },
   { release: '19b934f', name: 'adaptive', version: 632, mean: -580.5, until: 23_000 },
+  { release: 'c3625b9', name: 'table', version: 752, mean: 812, until: 15_000, env: './tasks/bids.py' },
+  { release: 'c3625b9', name: 'apex', version: 2_501, mean: 758, until: 9_000, env: './tasks/bids.py' },
+  { release: 'c3625b9', name: 'clock', version: 504, mean: 810, until: 11_000, env: './tasks/bids.py' },
 ]
 
 /** 6a90513 took no notice of `players`. Each of ten moves earns 1 where it is the number of the next player; an option would change that. */
@@ -128,7 +131,7 @@ describe('of the releases', { concurrency: 2 }, () => {
     })
   }
 
-  for (const release of ['95b1df5', '19b934f'] as const)
+  for (const release of ['95b1df5', '19b934f', 'c3625b9'] as const)
     test(`a program that calls train of ${release} continues its stored runs`, { skip: withoutGymnasium() }, async () => {
       const cwd = unpacked(release, 'stored')
       const { stdout } = await run('python3', ['program.py'], { cwd, env: { ...packaged(), TMPDIR: cwd } })
