@@ -27,7 +27,7 @@ export const study: Study<PinnedRun & Run<'episodes' | 'flags'>> = {
     // After 100,000 steps, its return is still that of random actions.
     Asterix: { ...logged('asterix'), steps: 250_000, episodes: 64 },
   },
-  sides: { before: { before: '' }, 'no-lag': { flags: { 'set.policyLag': '0' } }, now: {} },
+  sides: { before: { before: '' }, 'no-lag': { flags: { 'set.policyLag': '0' } }, now: { flags: { 'set.policyLag': '1' } } },
   seeds: { first: 1, count: 10 },
   figure: { name: 'seconds', better: 'lower' },
   async measure(run) {

@@ -13,7 +13,7 @@ export const study: Study<PinnedRun & Run<'flags'>> = {
     flags: { 'set.environments': '8', 'set.rolloutLength': '32', 'set.layers': '[256,256]', 'set.batchSize': '64', 'set.epochs': '20' },
   },
   tasks: { waiting: { env: 'cores/environments.py:Waiting' } },
-  sides: { before: { before: '' }, 'no-lag': { flags: { 'set.policyLag': '0' } }, now: {} },
+  sides: { before: { before: '' }, 'no-lag': { flags: { 'set.policyLag': '0' } }, now: { flags: { 'set.policyLag': '1' } } },
   seeds: { first: 1, count: 1 },
   figure: { name: 'busy', better: 'higher' },
   async measure(run) {

@@ -2,6 +2,7 @@
 
 import importlib
 import json
+import math
 import sys
 import time
 from pathlib import Path
@@ -11,6 +12,8 @@ from typing import Any
 ACTIONS = 10_000
 BARE_SECONDS = 4
 STEPS_PER_REPORT = 100
+# A run outlasts its time limit until it has so many reports, because a long iteration gives only one.
+REPORTS_MIN = 5
 # Far from the seeds of training.
 EVALUATION_SEED = 1_000_000
 
@@ -52,19 +55,28 @@ def train(run: dict[str, Any]) -> dict[str, Any]:
     import grapevine
 
     reports: list[tuple[float, grapevine.Statistics]] = []
+
+    def goes_on(now: grapevine.Statistics) -> bool:
+        if now.steps > 0:
+            reports.append((time.monotonic(), now))
+        return len(reports) < REPORTS_MIN or reports[-1][0] - reports[0][0] < run.get("limit", math.inf)
+
     policy = grapevine.train(
         find(run["env"]),
         run["steps"],
         algo=run.get("algo", "ppo"),
         seed=run["seed"],
         data_dir="run",
-        callback=lambda now: reports.append((time.monotonic(), now)),
+        callback=goes_on,
         verbose=False,
         **run.get("keywords", {}),
         **{name.removeprefix("set."): value_of(text) for name, text in run.get("flags", {}).items()},
     )
     ended, last = reports[-1]
-    final = policy.evaluate(run["episodes"], seed=EVALUATION_SEED).mean if "episodes" in run else last.return_mean
+    final = None
+    # Runs that the time limit ended have made unequal steps, so their returns cannot be compared.
+    if last.steps >= run["steps"]:
+        final = policy.evaluate(run["episodes"], seed=EVALUATION_SEED).mean if "episodes" in run else last.return_mean
     return {
         "began": ended - last.seconds,
         "progress": [(at, now.steps) for at, now in reports],

@@ -17,8 +17,7 @@ export class CpuWatch {
 
   get seconds(): number {
     const { user, system } = process.cpuUsage()
-    const ticks = this.#others.map(statOf).reduce((sum, stat) => sum + (stat[USER_TICKS] ?? 0) + (stat[SYSTEM_TICKS] ?? 0), 0)
-    return (user + system) / 1e6 + ticks / TICKS_PER_SECOND - this.#zero
+    return this.#others.reduce((sum, pid) => sum + processSeconds(pid), (user + system) / 1e6) - this.#zero
   }
 
   without<T>(run: () => T): T {
@@ -33,6 +32,17 @@ export class CpuWatch {
 export function mainThreadSeconds(pid: number): number {
   const stat = statOf(`${pid}/task/${pid}`)
   return (stat[USER_TICKS]! + stat[SYSTEM_TICKS]!) / TICKS_PER_SECOND
+}
+
+/** CPU seconds of a process, or of the thread PID/task/ID. Linux only; 0 elsewhere, and after its exit. */
+export function processSeconds(pid: number | string): number {
+  const stat = statOf(pid)
+  return ((stat[USER_TICKS] ?? 0) + (stat[SYSTEM_TICKS] ?? 0)) / TICKS_PER_SECOND
+}
+
+/** CPU seconds of each thread of a process, by thread id. Linux only. */
+export function threadSeconds(pid: number): Map<number, number> {
+  return new Map(readdirSync(`/proc/${pid}/task`).map((id) => [Number(id), processSeconds(`${pid}/task/${id}`)]))
 }
 
 /** The processes below this one, such as environment workers. Linux only; none elsewhere. */

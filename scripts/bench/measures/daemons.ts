@@ -12,7 +12,7 @@ import type { Run } from '../runner/study.ts'
 import { LAUNCHER, wordsOf } from './command.ts'
 import { descendants, mainThreadSeconds } from './cpu.ts'
 
-/** A daemon whose benchmark was killed ends by itself after this time. */
+/** A daemon whose benchmark was killed ends by itself after this time, unless it has a budget of its own. */
 const ORPHAN_MINUTES = 15
 
 /** More processes that start at once on two cores miss the deadline for their first answer. */
@@ -58,7 +58,8 @@ class Daemon {
   readonly #command = Promise.withResolvers<string>()
 
   constructor([program, ...words]: readonly string[]) {
-    const own = ['--data-dir', this.dataDir, '--no-http', '--until', `minutes=${ORPHAN_MINUTES}`]
+    const until = words.some((word) => word.startsWith('--until=')) ? [] : ['--until', `minutes=${ORPHAN_MINUTES}`]
+    const own = ['--data-dir', this.dataDir, '--no-http', ...until]
     const child = spawn(program!, [...words, ...own], { stdio: ['ignore', 'pipe', 'inherit'] })
     this.#child = child
     this.#ended = once(child, 'close').finally(() => this.#command.reject(new Error(`${words.join(' ')} ended before it trained.`)))
@@ -67,6 +68,10 @@ class Daemon {
       if (before === 'Paste this to join:') this.#command.resolve(line.trim())
       before = line
     })
+  }
+
+  get pid(): number {
+    return this.#child.pid!
   }
 
   /** Resolves once it runs. */

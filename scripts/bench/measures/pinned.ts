@@ -17,6 +17,9 @@ const LOOK_MS = 1_000
 /** The share of a run's steps that is not timed, because workers start and V8 compiles. */
 export const WARM_UP = 0.2
 
+/** The distance between the seeds of programs side by side: more than any study has seeds. */
+const SEED_STRIDE = 1_000
+
 /** Where Python caches compiled modules, so that runs start quickly and write nothing into another checkout. */
 const BYTECODE = join(import.meta.dirname, '../../../node_modules/.cache/bench-bytecode')
 
@@ -53,7 +56,7 @@ export async function pinned(run: PinnedRun) {
   const readings: (readonly [seconds: number, megabytes: number])[] = []
   const watch = setInterval(() => readings.push([nowSeconds(), proportionalMegabytes(descendants())]), LOOK_MS)
   const launched = nowSeconds()
-  const running = run.cores.map((cores) => reportOf(run, cores, logFile))
+  const running = run.cores.map((cores, i) => reportOf({ ...run, seed: run.seed + i * SEED_STRIDE }, cores, logFile))
   await Promise.allSettled(running)
   clearInterval(watch)
   const reports = await Promise.all(running)
@@ -66,7 +69,7 @@ export async function pinned(run: PinnedRun) {
     .split('\n')
     .map((line) => line.split(' ').map(Number))
   const log = rows.flatMap(([at = 0, ...rest]) => (at >= began && at <= ended ? [[at - began, ...rest]] : []))
-  return { figures: { stepsPerSecond, megabytes, ...Object.fromEntries(own) }, startSeconds: began - launched, log }
+  return { figures: { stepsPerSecond, megabytes, ...Object.fromEntries(own) }, startSeconds: began - launched, log, reports }
 }
 
 async function reportOf(run: PinnedRun, cores: string, logFile: string): Promise<Report> {
