@@ -1,6 +1,6 @@
 /**
  * Steps a second of default PPO as one peer on two cores, over those of two separate one-core runs, and the returns at equal steps.
- * `--steps 10000000 --limit 8` times the first seconds of a long run instead. It needs taskset, idle cores and MuJoCo. README.md has the
+ * `--steps 10000000 --limit 15` times the first seconds of a long run instead. It needs taskset, idle cores and MuJoCo. README.md has the
  * method and the other sides.
  */
 import { short } from '../../src/sim/compare/table.ts'
@@ -42,7 +42,7 @@ export const study: Study<CoresRun> = {
     asterix: { env: 'cores/environments.py:asterix', steps: 60_000, episodes: 32 },
     stock: { env: 'tasks/stock.py:Stock', copy: 'tasks/stock.ts', steps: 200_000, episodes: 16 },
     module: { env: 'tasks/stock.ts', steps: 400_000, episodes: 32 },
-    breakout: { env: 'tasks/breakout.ts', steps: 30_000, episodes: 32 },
+    breakout: { env: 'tasks/breakout.ts', steps: 60_000, episodes: 32 },
     hopper: { env: 'cores/environments.py:hopper', steps: 60_000 },
     ant: { env: 'cores/environments.py:ant', steps: 40_000 },
     computing: { env: 'machines/computing.py:Computing', copy: 'machines/computing.ts', steps: 12_000 },
