@@ -172,6 +172,18 @@ export const MAX_GOSSIP_MESSAGE_BYTES = 1_048_576
  */
 export const MAX_GOSSIP_FRAME_BYTES = 4_194_304
 
+/**
+ * The most message data in a frame that we send, in bytes; a longer reply is split. The rest of the frame is left for signatures, and for
+ * the control messages that gossipsub adds.
+ */
+export const GOSSIP_FRAME_DATA_BYTES = MAX_GOSSIP_FRAME_BYTES / 2
+
+/**
+ * A neighbour for which this many frames of earlier replies are waiting asks faster than it reads. Further frames go straight to its
+ * stream, which closes at MAX_GOSSIP_BACKLOG_BYTES.
+ */
+export const MAX_WAITING_GOSSIP_FRAMES = 32
+
 /** The most unsent gossip for one neighbour, in bytes, before its stream is closed and repaired. It is two of the largest frames. */
 export const MAX_GOSSIP_BACKLOG_BYTES = 8_388_608
 

@@ -1,9 +1,17 @@
 /**
  * Patches gossipsub's sending methods to obey the congestion control in outboxes.ts, and measures delivery from the streams' yamux windows.
+ * An RPC whose messages do not fit one frame, such as a reply to IWANT, is split and written as the stream drains.
  */
 import type { PeerId } from '../../ports/network.ts'
 import type { Frame, Sending, SendingStream } from '../libp2p-internals.ts'
-import { HISTORY_GOSSIP_HEARTBEATS, STREAM_WINDOW_BYTES } from '../limits.ts'
+import {
+  GOSSIP_FRAME_DATA_BYTES,
+  HISTORY_GOSSIP_HEARTBEATS,
+  MAX_FRAME_MESSAGES,
+  MAX_WAITING_GOSSIP_FRAMES,
+  SMALL_MESSAGE_BYTES,
+  STREAM_WINDOW_BYTES,
+} from '../limits.ts'
 import type { Line, Outboxes } from './outboxes.ts'
 
 /** For each stream: the remote side's receive window, and the shortest round trip seen, which is taken as that of the idle link. */
@@ -24,23 +32,44 @@ export function lineOf(stream: SendingStream | undefined): Line | null {
 /** Installs the patches. On a topic for which `isCrowded` is true, each message is announced (IHAVE) in only one gossipsub heartbeat. */
 export function pace(service: Sending, outboxes: Outboxes, isCrowded: (topic: string) => boolean): void {
   const { sendRpc, sendRpcInBatch, selectPeersToForward, forwardMessage, doEmitGossip } = service
-  const watched = new WeakSet<SendingStream>()
+  /** For each watched stream, the messages of the frames that wait for room in its write buffer. */
+  const watched = new WeakMap<SendingStream, Frame['messages'][]>()
+  const send = (neighbour: PeerId, frame: Frame): boolean => {
+    const isSent = sendRpc.call(service, neighbour, frame)
+    if (isSent) outboxes.sent(neighbour, bytesOf(frame))
+    return isSent
+  }
+  const sendWaiting = (neighbour: PeerId): void => {
+    const stream = service.streamsOutbound.get(neighbour)?.rawStream
+    if (stream === undefined) return
+    const waiting = watched.get(stream) ?? []
+    while (waiting.length > 0 && stream.writeBufferLength <= GOSSIP_FRAME_DATA_BYTES)
+      send(neighbour, { subscriptions: [], messages: waiting.shift()! })
+  }
   const watch = (neighbour: PeerId) => {
     const stream = service.streamsOutbound.get(neighbour)?.rawStream
     if (stream === undefined || watched.has(stream)) return
-    watched.add(stream)
+    watched.set(stream, [])
     outboxes.renewed(neighbour)
     const { handleWindowUpdate } = stream
     stream.handleWindowUpdate = (frame) => {
       handleWindowUpdate.call(stream, frame)
       outboxes.advanced(neighbour)
+      sendWaiting(neighbour)
     }
   }
   service.sendRpc = (neighbour, frame) => {
     watch(neighbour)
-    const isSent = sendRpc.call(service, neighbour, frame)
-    if (isSent) outboxes.sent(neighbour, bytesOf(frame))
-    return isSent
+    const stream = service.streamsOutbound.get(neighbour)?.rawStream
+    const waiting = (stream && watched.get(stream)) ?? []
+    const parts = inFrames(frame.messages)
+    if (parts.length <= 1 && (waiting.length === 0 || bytesOf(frame) <= SMALL_MESSAGE_BYTES)) return send(neighbour, frame)
+    // Control messages do not wait.
+    if (!send(neighbour, { ...frame, messages: [] })) return false
+    if (waiting.length >= MAX_WAITING_GOSSIP_FRAMES) return parts.every((messages) => send(neighbour, { subscriptions: [], messages }))
+    waiting.push(...parts)
+    sendWaiting(neighbour)
+    return true
   }
   // `neighbours` is modified in place, because gossipsub afterwards reads the list of recipients from it.
   service.sendRpcInBatch = (neighbours, frame) => {
@@ -70,6 +99,22 @@ export function pace(service: Sending, outboxes: Outboxes, isCrowded: (topic: st
     const told = new Set([...neighbours].filter((peer) => !tabs.has(peer) && !outboxes.isBehind(peer)))
     doEmitGossip.call(service, topic, told, ids)
   }
+}
+
+/** Divides `messages`, in order, into lists that each fit one frame. */
+export function inFrames(messages: Frame['messages']): Frame['messages'][] {
+  const frames: Frame['messages'][number][][] = []
+  let roomBytes = 0
+  for (const message of messages) {
+    const bytes = message.data?.length ?? 0
+    if (frames.length === 0 || bytes > roomBytes || frames.at(-1)!.length === MAX_FRAME_MESSAGES) {
+      frames.push([])
+      roomBytes = GOSSIP_FRAME_DATA_BYTES
+    }
+    frames.at(-1)!.push(message)
+    roomBytes -= bytes
+  }
+  return frames
 }
 
 function bytesOf({ messages }: Frame): number {
