@@ -29,6 +29,7 @@ const SHAPES: Readonly<Record<string, string>> = {
 const HELP: Readonly<Record<string, string>> = {
   env: 'environment: one of `listEnvironments()`, or what `registerEnv` registered',
   search: 'tune hyperparameters in place of averaging: true, or ranges such as { learningRate: [1e-5, 1e-2] }',
+  cooperation: "with 'gossip', every peer trains on its own and averages parameters, and none waits for another (auto)",
   partner: "partners: all, random, matching, exponential, ring, groups, or along a graph: 'graph:0-1 1-2'",
   preset: "'default' takes the environment's tuned hyperparameters if it has any; 'classic' takes the defaults of earlier versions",
   server: "with `strategy: 'server'`, the peer that acts as parameter server (this peer)",

@@ -47,7 +47,7 @@ export async function readConfigFile(
     const maps = [entry && document.get(entry.id, true), document.contents, isMap(document.contents) && document.get('set', true)]
     return {
       path,
-      values: await withPartnerGraph(settingsIn(values, assigned, beside.search), note),
+      values: await withPartnerGraph(settingsIn(values, assigned, beside.search, beside.cooperation), note),
       entry,
       lines: Object.fromEntries(maps.flatMap((map) => linesOf(map, document, lineCounter))),
       scaled: Object.keys(scaledIn(parsed, assigned)),

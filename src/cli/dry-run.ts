@@ -30,7 +30,9 @@ export function dryRun(settings: PeerSettings, sources: Sources, json: boolean, 
   const local = rest.swarmKey !== null && 'hex' in rest.swarmKey ? { ...rest, swarmKey: 'from the invitation' } : rest
   const { manifest, cooperation, choice } = 'newRun' in run || 'program' in run ? planned(run, settings) : {}
   const which = 'join' in run ? { join: run.join } : 'resume' in run ? run : { manifest }
-  const printed = { ...which, settings: local, derived: derivedOf(settings, sources) }
+  // The manifest does not record this request, which a saved file needs in order to derive the same defaults.
+  const asked = cooperation?.reason === 'gossip' && { cooperation: 'gossip' }
+  const printed = { ...which, settings: { ...local, ...asked }, derived: derivedOf(settings, sources) }
   if (json) return `${JSON.stringify({ choice, cooperation, machine, ...printed })}\n`
   // Printed as a YAML comment, because editing it would have no effect.
   const comment = cooperation ? `# cooperation: ${wayShown(cooperation.way)} (${cooperation.reason})\n# ${cooperation.text}\n` : ''

@@ -47,6 +47,7 @@ function againstGroup(group: GroupFacts): Reason | null {
 function forNewRun(request: CooperationRequest, { times, roundWork, hasPolicyLag, prefersGroup }: Facts): Cooperation {
   const { search, share, outer, averages, environment } = request
   if (search) return { way: 'search', reason: 'asked' }
+  if (request.gossip) return { way: 'averaging', reason: 'gossip' }
   if (typeof share === 'number') return { way: sharesAll(share) ? 'rollouts' : 'samples', reason: 'asked', experience: { share } }
   if (outer === 'rounds') return { way: 'rounds', reason: 'asked' }
   // An environment that the user's program steps cannot be timed in advance, so such a run starts with shared rollouts.

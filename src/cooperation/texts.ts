@@ -16,6 +16,7 @@ function reasonText(reason: Reason, { times, changed = [] }: Partial<Cooperation
   const step = times && `a step takes ${Number(times.stepMs.toPrecision(2))} ms`
   const texts: Record<Reason, string> = {
     asked: 'the settings ask for it',
+    gossip: `the settings ask for it (${flag('cooperation', 'gossip')})`,
     manifest: 'the run was created that way',
     slow_steps: 'environments take most of the time',
     driven: "agents' steps may take most of the time",
@@ -82,6 +83,7 @@ export function cooperationText(run: Cooperation, status: Pick<PeerStatus, 'algo
     }
     case 'averaging': {
       if (run.reason === 'no_averaging') return why
+      if (run.reason === 'gossip') return gossipText(run, why)
       const averages = `peers average: ${why}${run.times ? unshared : ''}`
       // The updates from a replay buffer cannot be divided among peers.
       if (findAlgorithm(algorithm)?.sharing?.sampled !== 'replay') return averages
@@ -89,6 +91,11 @@ export function cooperationText(run: Cooperation, status: Pick<PeerStatus, 'algo
       return `a swarm brings little, because ${reasonText('slow_updates', run)}; peers average: ${why}`
     }
   }
+}
+
+function gossipText({ direct }: Cooperation, why: string): string {
+  const how = direct ? `over direct connections (${direct.strategy})` : 'over gossipsub'
+  return `every peer trains on its own and averages parameters ${how}, because ${why}${direct?.isTooLarge ? '; the model is too large for gossipsub' : ''}`
 }
 
 const SPEEDUP_LIMITS = {

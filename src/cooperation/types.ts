@@ -8,7 +8,7 @@ export type WayName = NonNullable<PeerStatus['way']>
 
 /** Why a way of cooperating was chosen or rejected. texts.ts has a sentence for each reason. */
 export type Reason =
-  | ('asked' | 'manifest' | 'slow_steps' | 'driven' | 'no_averaging' | 'fast_link')
+  | ('asked' | 'gossip' | 'manifest' | 'slow_steps' | 'driven' | 'no_averaging' | 'fast_link')
   // Settings that rule out a way for the whole run.
   | ('turned_off' | 'custom_averaging' | 'algorithm' | 'training_loop' | 'custom_model' | 'recurrent' | 'deterministic' | 'many_peers')
   // Sizes and timings that rule out a way for the whole run.
@@ -37,11 +37,15 @@ export interface Cooperation extends Pick<Manifest, 'experience'> {
   /** The timings on which a new run's choice was based. */
   readonly times?: TaskTimes | null | undefined
   readonly changed?: readonly string[]
+  /** Set if a run with `--cooperation gossip` averages over direct connections: its strategy, and whether the model's size forced that. */
+  readonly direct?: { readonly strategy: string; readonly isTooLarge: boolean }
 }
 
 /** The settings of a new run. Only values count: explicitly giving a default is the same as leaving it out. */
 export interface CooperationRequest {
   readonly search: boolean
+  /** Set with `--cooperation gossip`. `share` is then `none`, and `outer` is `none` or `nesterov`. */
+  readonly gossip?: true
   /** The value of `--share-experience`, with `all` as 1. */
   readonly share: number | 'auto' | 'adaptive' | 'none'
   /** If false, `share: 'auto'` shares nothing in this run. */

@@ -54,6 +54,9 @@ function costOf({ strategy, partner, stretch }: RunManifest['averaging'], peers:
  * growing.
  */
 function successor({ manifest, dataDir, settings }: SizeOptions, expect: number): string {
-  if (manifest.program) return `A run that your training loop creates with ${flag('expect', expect)} is for as many.`
-  return `To continue from these weights in a run for more peers: ${successorCommand(settings, manifest, dataDir, { expect: `${expect}` })}`
+  // With `--cooperation gossip`, `--expect` alone would keep `broadcast`.
+  const strategy = settings.typed?.cooperation === 'gossip' ? { strategy: 'pairwise' } : null
+  if (manifest.program)
+    return `A run that your training loop creates with ${flag('expect', expect)}${strategy ? ` and ${flag('strategy', 'pairwise')}` : ''} is for as many.`
+  return `To continue from these weights in a run for more peers: ${successorCommand(settings, manifest, dataDir, { expect: `${expect}`, ...strategy })}`
 }

@@ -13,6 +13,8 @@ export interface PeerFlags {
   readonly preset?: string
   /** Seed of the weights and of the run (random). */
   readonly seed?: number
+  /** With 'gossip', every peer trains on its own and averages parameters, and none waits for another (auto). */
+  readonly cooperation?: 'auto' | 'gossip'
   /** Averaging: auto, broadcast, pairwise, push-sum, server, none (auto). */
   readonly strategy?: 'auto' | 'broadcast' | 'pairwise' | 'push-sum' | 'server' | 'none' | (string & {})
   /** Expected number of peers; averaging is tuned for it. */
@@ -122,7 +124,7 @@ export interface PeerFlags {
 }
 
 // biome-ignore format: generated
-type SharedFlag = 'env' | 'algo' | 'preset' | 'seed' | 'strategy' | 'expect' | 'partner' | 'codec' | 'period' | 'moments' | 'outer' | 'robust' | 'shareExperience' | 'search' | 'name' | 'set'
+type SharedFlag = 'env' | 'algo' | 'preset' | 'seed' | 'cooperation' | 'strategy' | 'expect' | 'partner' | 'codec' | 'period' | 'moments' | 'outer' | 'robust' | 'shareExperience' | 'search' | 'name' | 'set'
 
 /** The flags of `grapevine simulate`. */
 export interface SimulationFlags extends Pick<PeerFlags, SharedFlag> {

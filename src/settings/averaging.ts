@@ -110,8 +110,7 @@ export function averagingChoice(
   const changed = [...(isUsualRate ? [] : ['rateRule']), ...(shrink === defaults.shrink ? [] : ['shrink'])]
   return {
     cooperation: cooperationRequest(given, changed, task, faults),
-    // A preset's strategy is tuned for few peers.
-    strategy: given.strategy ?? ((given.expect ?? 0) > BROADCAST_PEERS ? 'auto' : (strategyNeeded(given) ?? defaults.strategy)),
+    strategy: given.strategy ?? defaultStrategy(given, defaults.strategy),
     ...(given.expect === undefined ? {} : { expect: given.expect }),
     codec: given.codec ?? RUN_FLAGS.codec.default,
     robust: given.robust ?? RUN_FLAGS.robust.default,
@@ -126,6 +125,12 @@ export function averagingChoice(
     seed: given.seed ?? (given.deterministic === true ? DETERMINISTIC_SEED : randomSeed),
     name: given.name ?? defaults.name,
   }
+}
+
+function defaultStrategy(given: GivenSettings, ofPreset: string): string {
+  if (given.cooperation === 'gossip') return strategyNeeded(given) ?? 'auto'
+  // A preset's strategy is tuned for few peers.
+  return (given.expect ?? 0) > BROADCAST_PEERS ? 'auto' : (strategyNeeded(given) ?? ofPreset)
 }
 
 /** The strategy that the given partner rule or robust rule requires, whatever the model's size. Returns null if any strategy will do. */

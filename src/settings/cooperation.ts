@@ -1,6 +1,6 @@
 /**
  * Turns the settings of a new run into a request for `chooseCooperation`, and refuses settings that conflict with `--outer rounds` (rounds
- * in which all peers train from the same parameters and then combine their changes).
+ * in which all peers train from the same parameters and then combine their changes) or with `--cooperation gossip`.
  */
 
 import type { CooperationRequest } from '../cooperation/types.ts'
@@ -17,20 +17,23 @@ import type { GivenSettings } from './flags.ts'
 const AVERAGING_FLAGS = ['strategy', 'partner', 'server', 'period', 'codec', 'robust', 'moments', 'outer'] as const
 
 /**
- * `given` must hold no default values. `changed` lists other averaging settings that differ from their defaults. `task` is null for a
+ * `typed` must hold no default values. `changed` lists other averaging settings that differ from their defaults. `task` is null for a
  * user's training loop.
  */
 export function cooperationRequest(
-  given: GivenSettings,
+  typed: GivenSettings,
   changed: readonly string[],
   task: Task | null,
   faults: Faults,
 ): CooperationRequest {
+  const gossip = typed.cooperation === 'gossip'
+  const given = gossip ? onlyAveraging(typed, faults) : typed
   if (given.outer === 'rounds') checkRounds(given, task?.algorithm, faults)
   // A preset such as `swarm` is tuned for its own averaging, so it counts as a change. The general presets do not.
   const preset = [undefined, CLASSIC_PRESET, MODERN_PRESET].includes(given.preset) ? [] : ['preset']
   const request = {
     search: Boolean(given.search),
+    ...(gossip && { gossip }),
     // Defaults were removed from `given`, so it holds `auto` only where the default is `none`. There, `auto` keeps its meaning from earlier
     // releases, `adaptive`: share rollouts for as long as that helps.
     share: given['share-experience'] === 'auto' ? 'adaptive' : (given['share-experience'] ?? 'auto'),
@@ -50,6 +53,24 @@ export function cooperationRequest(
     environment: kind === 'program' ? 'driven' : kind === 'builtin' && hasPreset(task.algorithm, task.environment) ? 'fast' : undefined,
     network: given.network !== undefined ? 'custom_model' : hasMemory(task) ? 'recurrent' : undefined,
   }
+}
+
+/** Turns off groups and shared experience for `--cooperation gossip`, and adds a fault for each setting that contradicts it. */
+function onlyAveraging(given: GivenSettings, faults: Faults): GivenSettings {
+  const { outer, strategy, 'share-experience': share = 'auto' } = given
+  const conflicts = [
+    [outer === 'rounds', `${flag('outer', 'rounds')} makes peers wait for each other`],
+    [share !== 'auto' && share !== 'none', `${flag('share-experience')} makes peers learn from each other's experience`],
+    [strategy === 'none', `${flag('strategy', 'none')} turns averaging off`],
+    [strategy === 'server', `${flag('strategy', 'server')} makes all peers depend on one`],
+  ] as const
+  for (const [holds, what] of conflicts)
+    if (holds)
+      faults.add(
+        'usage',
+        `${what}, and with ${flag('cooperation', 'gossip')} each peer trains on its own and averages with the others; leave one out.`,
+      )
+  return { ...given, outer: outer === 'nesterov' ? outer : 'none', 'share-experience': 'none' }
 }
 
 function spansMachines({ hosts, rendezvous, lan, listen = [], expect = 1 }: GivenSettings): boolean {

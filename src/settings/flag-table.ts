@@ -45,6 +45,12 @@ export const RUN_FLAGS = {
   algo: { value: '<id>', type: 'algorithm', help: 'algorithm', otherwise: 'chosen for the environment' },
   preset: { value: '<name>', type: 'preset', help: 'tuned hyperparameters; classic: the earlier defaults', default: 'default' },
   seed: { value: '<n>', type: { min: 0, max: MAX_SEED }, help: 'seed of the weights and of the run', otherwise: 'random' },
+  cooperation: {
+    value: '<way>',
+    type: { noun: 'way of cooperating', words: ['auto', 'gossip'] },
+    help: 'auto, or gossip: only average, never wait',
+    default: 'auto',
+  },
   strategy: { value: '<name>', type: 'strategy', help: 'averaging: auto, broadcast, pairwise, push-sum, server, none', default: 'auto' },
   expect: { value: '<peers>', type: { min: 1, max: MAX_EXPECTED_PEERS }, help: 'expected number of peers; averaging is tuned for it' },
   partner: { value: '<rule>', type: 'partner', help: 'partners: all, random, matching, exponential, ring, groups, graph:FILE' },

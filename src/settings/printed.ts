@@ -26,14 +26,14 @@ import { defaultEngine, defaultListen } from './settings.ts'
 type Map = Readonly<Record<string, unknown>>
 
 /**
- * Converts the output of `--dry-run` to ordinary settings; any other settings file is returned unchanged. `assigned` and `search` are the
- * command line's `--set` and `--search`.
+ * Converts the output of `--dry-run` to ordinary settings; any other settings file is returned unchanged. The other arguments are the
+ * command line's `--set`, `--search` and `--cooperation`.
  */
-export function settingsIn(values: unknown, assigned: Assigned = {}, search?: unknown): unknown {
+export function settingsIn(values: unknown, assigned: Assigned = {}, search?: unknown, cooperation?: unknown): unknown {
   if (!isMap(values) || !isMap(values.settings)) return values
   const { manifest, settings, runDigits, resume } = values
   const newRun = isMap(manifest)
-    ? withSearch(newRunOf(withShapeOf(manifest, assigned), settings, mapOf(values.derived)), values, search)
+    ? withSearch(withGossip(newRunOf(withShapeOf(manifest, assigned), settings, mapOf(values.derived)), cooperation), values, search)
     : { set: { addEnvironments: listOf(settings.chosen).includes('environments') ? false : undefined } }
   const local = localOf(asGiven(settings, values), !isMap(manifest) || isInPython(manifest))
   // A new `horizonSteps` also discards the other printed horizon settings, which belonged to the old value.
@@ -123,6 +123,7 @@ function newRunOf(manifest: Map, settings: Map, { fitted }: Map) {
   const given = printed.filter(([key, value]) => value !== defaults[key] || listOf(settings.chosen).includes(key))
   return {
     preset: base,
+    cooperation: settings.cooperation,
     ...{ env: mapOf(module).file ?? mapOf(environment).id, algo, name, seed, strategy, codec, robust, moments, ...served, expect: stretch },
     period: periodTarget === undefined ? period : 'auto',
     outer: outer === undefined ? undefined : hasRounds ? 'rounds' : 'nesterov',
@@ -137,6 +138,16 @@ function newRunOf(manifest: Map, settings: Map, { fitted }: Map) {
       // A custom model is built by its module.
       network: mapOf(network).own === undefined ? network : undefined,
     },
+  }
+}
+
+/** If the command line asks for gossip, drops the group or the shared rollouts that `auto` had chosen for the printed run. */
+function withGossip(newRun: Map & { readonly set: Map }, onLine: unknown): Map & { readonly set: Map } {
+  if (onLine !== 'gossip') return newRun
+  return {
+    ...newRun,
+    ...(newRun.outer === 'rounds' && { outer: undefined }),
+    ...(newRun['share-experience'] === 'adaptive' && { 'share-experience': undefined }),
   }
 }
 

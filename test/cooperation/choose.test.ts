@@ -6,6 +6,7 @@ import { chooseCooperation } from '../../src/cooperation/choose.ts'
 import { cooperationOf, pooling } from '../../src/cooperation/manifest.ts'
 import { cooperationText } from '../../src/cooperation/texts.ts'
 import type { TaskTimes } from '../../src/cooperation/types.ts'
+import { defaultLag } from '../../src/learn/defaults/policy-lag.ts'
 import { explainRun } from '../../src/peer/joining/create.ts'
 import { withTimes } from '../../src/peer/joining/timed.ts'
 import { declareAgent } from '../../src/platform/node/agents/task.ts'
@@ -144,4 +145,62 @@ test('a simulation decides alike, by the time that it gives a step', () => {
   assert.equal(share({ ...slow, latency: '20ms', 'share-experience': 'auto' }), 'rollouts')
   for (const flags of [slow, { latency: '20ms' }, { ...slow, mode: 'free', 'share-experience': 'none' }])
     assert.equal(share(flags), 'rounds')
+})
+
+const GOSSIP = { cooperation: 'gossip' }
+
+test('with gossip, every run only averages over gossipsub, and is not timed', async () => {
+  const { id } = declareAgent({ observationSpace: { kind: 'box', shape: [2], low: -1, high: 1 }, actionSpace: { kind: 'discrete', n: 2 } })
+  for (const flags of [
+    {},
+    { expect: 8 },
+    { expect: 50 },
+    { hosts: 'localhost:3' },
+    { env: id },
+    { env: 'MinAtar/Breakout-v0', algo: 'a2c' },
+    { env: 'Pendulum-v1', algo: 'sac' },
+    { algo: 'apex', 'share-experience': 'auto' },
+    { outer: 'none', 'share-experience': 'none' },
+  ]) {
+    const { manifest, answer, text } = await chosen({ ...GOSSIP, ...flags })
+    const { strategy, outer } = manifest.averaging
+    assert.deepEqual(
+      [answer, strategy, outer, manifest.experience],
+      ['averaging gossip', 'broadcast', undefined, undefined],
+      JSON.stringify(flags),
+    )
+    assert.equal(
+      text,
+      'every peer trains on its own and averages parameters over gossipsub, because the settings ask for it (--cooperation gossip)',
+    )
+  }
+  assert.deepEqual((await chosen(GOSSIP)).manifest, (await chosen({ outer: 'none', 'share-experience': 'none' })).manifest)
+  assert.deepEqual((await chosen({ cooperation: 'auto' }, SLOW)).manifest, (await chosen({}, SLOW)).manifest)
+})
+
+test('gossip says when it averages over direct connections', async () => {
+  assert.match((await chosen({ ...GOSSIP, strategy: 'push-sum' })).text, /direct connections \(push-sum\), .*gossip\)$/)
+  assert.match((await chosen({ ...GOSSIP, set: ['net_arch=[512,512]'] })).text, /\(pairwise\), .*too large for gossipsub$/)
+})
+
+test('gossip has no default policy lag', async () => {
+  const lagOf = async (flags: object): Promise<number> => {
+    const { run } = (await chosen({ lan: true, ...flags }, null)).settings
+    assert.ok('newRun' in run)
+    return defaultLag({ ...run.newRun, survey: { stepMs: 5 } }, false)
+  }
+  assert.deepEqual([await lagOf({}), await lagOf(GOSSIP)], [1, 0])
+})
+
+test('gossip is refused beside settings that contradict it, and for an existing run', async () => {
+  for (const flags of [
+    { outer: 'rounds' },
+    ADAPTIVE,
+    { 'share-experience': 'all' },
+    { strategy: 'none' },
+    { strategy: 'server' },
+    { search: true },
+  ])
+    await assert.rejects(chosen({ ...GOSSIP, ...flags }), { code: 'usage', message: /^.*--cooperation.*; leave one out\.$/ })
+  await assert.rejects(chosen({ ...GOSSIP, resume: true }), /--cooperation is decided by the run that is resumed/)
 })

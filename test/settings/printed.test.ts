@@ -126,3 +126,13 @@ test("a graph's size is said, and that its weights are not used", async () => {
     `warning: The graph ${graph} has 4 peers and 4 edges; the third column is read as weights, which averaging does not use.\n`,
   )
 })
+
+test('--cooperation gossip is kept in the file, and replaces a group that the file has', async () => {
+  const line = '--env LunarLander-v3 --algo ppo --seed 1'
+  const gossip = await printed(line, '--cooperation=gossip')
+  assert.equal(gossip.settings.cooperation, 'gossip')
+  writeFileSync(file, stringify(gossip))
+  assert.deepEqual(await loaded(), gossip)
+  await save(line, ({ manifest }) => assert.ok(manifest.averaging.outer))
+  assert.deepEqual(await loaded('--cooperation gossip'), gossip)
+})

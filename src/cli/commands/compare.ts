@@ -12,6 +12,7 @@ const FLAGS: readonly [string, string][] = [
   ['--peers <a,b>', 'numbers of peers (1,2,4)'],
   ['--algo <a,b>', 'algorithm, as for `start`'],
   ['--preset <a,b>', 'preset of tuned hyperparameters (default)'],
+  ['--cooperation <a,b>', 'auto, or gossip: only average, never wait (auto)'],
   ['--strategy <a,b>', 'averaging strategy, as for `start` (auto)'],
   ['--partner <a,b>', 'partners: all, random, matching, ring, graph:FILE'],
   ['--share-experience <a,b>', "use other peers' experience: none, up to 0.2, all"],

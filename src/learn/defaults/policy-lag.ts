@@ -17,15 +17,20 @@ export interface LagFacts {
   readonly search?: unknown
   readonly survey?: { readonly stepMs?: number | null } | null
   /** `share` is the value of `--share-experience`. `spansMachines` is set if the settings expect peers on other machines. */
-  readonly cooperation?: { readonly share: number | string; readonly deterministic: boolean; readonly spansMachines?: boolean }
+  readonly cooperation?: {
+    readonly share: number | string
+    readonly deterministic: boolean
+    readonly spansMachines?: boolean
+    readonly gossip?: true
+  }
 }
 
 /**
  * A lag hides the link between machines, if workers step the environments. On one machine, shards keep the cores busy without it. A
- * recurrent policy gets none, because its stored states would be stale too.
+ * recurrent policy gets none, because its stored states would be stale too. Peers that only gossip never wait for the link.
  */
 export function defaultLag(task: LagFacts, isRecurrent: boolean): number {
-  if (!task.cooperation?.spansMachines) return 0
+  if (!task.cooperation?.spansMachines || task.cooperation.gossip) return 0
   const isSlow = !task.cooperation.deterministic && (task.survey?.stepMs ?? 0) >= LAGGING_MODULE_STEP_MS
   return Number((sourceOf(task.environment).inPython || isSlow) && !isRecurrent && collectsAlone(task))
 }

@@ -4,7 +4,7 @@
  */
 import { isPlainAveraging } from '../../average/outer.ts'
 import { chooseCooperation, takesPresetShrink } from '../../cooperation/choose.ts'
-import type { Facts } from '../../cooperation/types.ts'
+import type { Cooperation, Facts } from '../../cooperation/types.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import type { NewProgramRun, NewRun } from '../../settings/new-run.ts'
@@ -25,7 +25,8 @@ export function agreedBy(
     String(newRun.cooperation.changed) === 'partner' &&
     partner === resolveAveraging({ ...newRun, strategy: 'auto', partner: null }, model, self).partner
   const request = isUnchanged ? { ...newRun.cooperation, changed: [] } : newRun.cooperation
-  const cooperation = chooseCooperation(request, facts)
+  const direct = request.gossip && strategy !== 'broadcast' && { direct: { strategy, isTooLarge: newRun.strategy === 'auto' } }
+  const cooperation: Cooperation = { ...chooseCooperation(request, facts), ...direct }
   const shrink = newRun.shrink ?? (takesPresetShrink(request, cooperation) ? newRun.presetShrink : undefined) ?? 1
   const agreed = {
     protocol: PROTOCOL_VERSION,

@@ -15,6 +15,7 @@ import type { NamedRanges } from './read.ts'
 
 /** The flags about averaging and sharing experience. Each lists the values that change nothing, and that a search therefore accepts. */
 const OF_AVERAGING: Readonly<Record<string, readonly unknown[]>> = {
+  cooperation: [],
   strategy: ['none'],
   expect: [],
   partner: ['all'],

@@ -72,6 +72,8 @@ export function resolveAveraging(
     readonly codec: string
     readonly robust: string
     readonly expect?: number
+    /** With `gossip`, `auto` chooses `broadcast` for every model that gossipsub can carry. */
+    readonly cooperation?: { readonly gossip?: true }
   },
   model: { readonly parameterCount: number; readonly slices: readonly number[]; readonly moments: readonly MomentKind[] },
   self: PeerId,
@@ -79,7 +81,8 @@ export function resolveAveraging(
   const codec = codecNamed(chosen.codec, { run: '', slices: model.slices, moments: model.moments })
   const bytes = encodedFrameBytes(payloadBytes(codec, model.parameterCount))
   const many = (chosen.expect ?? 0) > BROADCAST_PEERS
-  const name = chosen.strategy !== 'auto' ? chosen.strategy : bytes <= AUTO_GOSSIP_FRAME_BYTES && !many ? 'broadcast' : 'pairwise'
+  const broadcasts = chosen.cooperation?.gossip ? bytes <= MAX_GOSSIP_FRAME_BYTES : bytes <= AUTO_GOSSIP_FRAME_BYTES && !many
+  const name = chosen.strategy !== 'auto' ? chosen.strategy : broadcasts ? 'broadcast' : 'pairwise'
   const strategy = strategyNamed(name)
   if (name === 'push-sum' && codec.shareOf(model.parameterCount) < 1) {
     throw usage(
