@@ -201,6 +201,14 @@ export const LOCAL_FLAGS = {
     inherited: true,
   },
   'wait-for-peers': { value: '<n>', type: { min: 0, max: MAX_WAIT_FOR_PEERS }, help: 'peers to wait for', default: 0, hidden: true },
+  'planned-peers': {
+    value: '<n>',
+    type: { min: 1, max: MAX_EXPECTED_PEERS },
+    help: "the launcher's count of the peers that train",
+    inherited: true,
+    hidden: true,
+    combined: true,
+  },
   program: { value: '<folder>', type: 'file', help: "where the user's training loop describes itself", hidden: true, combined: true },
 } as const satisfies Flags
 

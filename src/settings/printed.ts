@@ -71,6 +71,7 @@ function asGiven(settings: Map, { derived: listed, join }: Map): Map {
   const namesPython = listOf(modules).some((module) => namedSource(String(mapOf(module).file))?.inPython)
   return {
     ...settings,
+    plannedPeers: null,
     ...(trust === true && derived.trust === true ? { trust: null } : {}),
     ...(cores === derived.cores ? { cores: null } : {}),
     ...(actors === 0 && !listOf(settings.chosen).includes('actors') ? { actors: null } : {}),
@@ -207,6 +208,7 @@ export function localOf(settings: Map, inPython: boolean) {
     network: mapOf(settings.networkModule).file,
     'swarm-key': mapOf(settings.swarmKey).file,
     rendezvous: mapOf(settings.rendezvous).address,
+    'planned-peers': settings.plannedPeers ?? null,
     'no-http': settings.http === null || null,
     'init-from': settings.initFrom,
     demonstrations: settings.demonstrations ?? null,

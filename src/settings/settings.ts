@@ -32,6 +32,7 @@ import {
 } from './limits.ts'
 import { coresOfEach, type Host, hasRemote, isLocal, REQUIREMENTS_NEED_HOSTS, refuseWithHosts } from './machines/hosts.ts'
 import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
+import { plannedPeersOf } from './planned-peers.ts'
 import type { UntilGiven } from './readers.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
 import { untilTimesteps } from './sb3/entry.ts'
@@ -60,6 +61,8 @@ export interface PeerSettings extends CopiedSettings {
   /** The TensorFlow.js backend. If absent, the first that works on this machine is used. */
   readonly backend?: BackendName
   readonly hosts?: readonly Host[]
+  /** The number of peers that a launcher or a scheduler starts to train with the built-in learners. */
+  readonly plannedPeers?: number
   /** The requirements file that hosts install. */
   readonly requirements?: string
   readonly cores: number
@@ -224,6 +227,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   if (given.observe === true && hosts === undefined) refuseLearning(sources.command, given, faults)
   if (sources.program != null) refuseOwnLearner(given, assigned, faults)
   const rendezvous = sources.command === 'start' ? rendezvousOf(given, sources.variables ?? {}, faults) : null
+  const plannedPeers = sources.program == null ? plannedPeersOf(given, sources.variables ?? {}) : null
   const lan = given.lan === true
   const listen = given.listen ?? defaultListen(lan || rendezvous?.lan === true || hasRemote(hosts))
   if (given.upnp === true && listen.every(isLoopback))
@@ -247,6 +251,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       ...(given['peer-name'] === undefined ? {} : { peerName: given['peer-name'] }),
       ...(rendezvous === null ? {} : { rendezvous }),
       ...(hosts === undefined ? {} : { hosts }),
+      ...(plannedPeers === null ? {} : { plannedPeers }),
       ...(given.requirements === undefined ? {} : { requirements: given.requirements }),
       listen,
       mdns: lan && given['no-mdns'] !== true,

@@ -13,6 +13,11 @@ export function ranksOnNode(variables: Variables): number {
   return Math.max(slurmTasks(variables) ?? 1, countOf(variables.LOCAL_WORLD_SIZE) ?? 1)
 }
 
+/** The number of processes on all nodes, or null outside torchrun and srun. */
+export function ranksInJob({ WORLD_SIZE, SLURM_STEP_NUM_TASKS }: Variables): number | null {
+  return countOf(WORLD_SIZE) ?? countOf(SLURM_STEP_NUM_TASKS)
+}
+
 /** This process's share of the `available` cores, or null if it has them all. SLURM may already have bound each task to its share. */
 export function coresOfRank(available: number, variables: Variables): number | null {
   const tasks = slurmTasks(variables)

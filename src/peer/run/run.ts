@@ -115,6 +115,7 @@ export function learnerSettings(
   const manifest = requireOwn(run)
   const { id, opponent } = manifest.environment
   const options = asTrained(manifest.environment, optionsHere(manifest.environment, settings.environmentOptions))
+  const members = settings.plannedPeers ?? ('newRun' in settings.run ? settings.run.newRun.expect : undefined)
   return {
     modules: settings.modules,
     environment: { id, options, ...(opponent && { opponent }) },
@@ -132,7 +133,8 @@ export function learnerSettings(
     deterministic: settings.deterministic,
     // An observer steps no environment.
     ...(settings.observe ? {} : { cores: settings.cores, chosen: settings.chosen, memoryLimitBytes: settings.memoryLimitBytes }),
-    ...('newRun' in settings.run && settings.run.newRun.expect !== undefined && { members: settings.run.newRun.expect }),
+    // The peers of a search train separate candidates.
+    ...(members !== undefined && manifest.search === undefined && { members }),
     threads: settings.threads,
     // A hyperparameter search trains its candidates in turn. It uses no actor threads, because they would keep the previous candidate's
     // hyperparameters.

@@ -1,0 +1,52 @@
+/** The number of peers for which a learner plans its machine. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { taskOf } from '../../src/launch/task.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
+import { learnerSettings } from '../../src/peer/run/run.ts'
+import type { Variables } from '../../src/settings/machines/rendezvous.ts'
+import { settingsIn } from '../../src/settings/printed.ts'
+import { type PeerSettings, resolveSettings } from '../../src/settings/settings.ts'
+import { seededRandom } from '../../src/util/random.ts'
+import { scratchFolder } from '../support/scratch.ts'
+
+const folder = scratchFolder()
+
+function started(flags: Record<string, unknown>, variables: Variables = {}): PeerSettings {
+  return resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 1, variables })
+}
+
+function membersOf(settings: PeerSettings, { run }: PeerSettings = settings): number | undefined {
+  assert.ok('newRun' in run)
+  return learnerSettings(planRun(run.newRun, seededRandom(1), 'creator'), settings, 'self', false).members
+}
+
+test('a launcher and its peers plan for all that train', async () => {
+  for (const [more, members] of [
+    [{}, 4],
+    [{ observe: true }, 3],
+    [{ expect: 6 }, 6],
+    [{ search: true }, undefined],
+  ] as const) {
+    const launcher = started({ hosts: 'localhost:3', ...more })
+    const flags = (await taskOf(launcher, folder)).flags(0, undefined, false)
+    const launched = resolveSettings({ command: 'join', addresses: ['127.0.0.1:4001'], flags, file: null, randomSeed: 1 })
+    assert.deepEqual([membersOf(launcher), membersOf(launched, launcher)], [members, members])
+  }
+  assert.equal(membersOf(started({ resume: true, hosts: 'localhost:2' }), started({})), 3)
+})
+
+test("a rendezvous plans for the size of the scheduler's job", () => {
+  const flags = { rendezvous: '127.0.0.1:4001' }
+  const jobs = [{ WORLD_SIZE: '8', SLURM_STEP_NUM_TASKS: '2' }, { SLURM_STEP_NUM_TASKS: '5' }, { WORLD_SIZE: 'many' }]
+  assert.deepEqual(
+    jobs.map((job) => membersOf(started(flags, job))),
+    [8, 5, undefined],
+  )
+  assert.equal(membersOf(started({}, { WORLD_SIZE: '8' })), undefined)
+})
+
+test('a saved dry run does not keep the count without its hosts', () => {
+  const { hosts: _, ...settings } = started({ hosts: 'localhost:3' })
+  assert.equal(started(Object(settingsIn({ settings }))).plannedPeers, undefined)
+})
