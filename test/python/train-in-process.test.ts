@@ -10,13 +10,3 @@ test('what an environment is, and when two are the same', { skip }, () => runPyt
 test("the workers' environment is the user's", { skip }, () => runPython('test_copies'))
 
 test('policies, continued runs and errors', { skip }, () => runPython('test_train'))
-
-test('steps over several calls and peers', { skip }, () => runPython('test_steps'))
-
-test('a callback sets attributes', { skip }, () => runPython('test_curriculum'))
-
-test('the summary, the best policy and the plateau', { skip }, () => runPython('test_summary'))
-
-test('agents with different spaces, and games in turns', { skip }, () => runPython('test_agents'))
-
-test('vector environments', { skip }, () => runPython('test_vectors'))

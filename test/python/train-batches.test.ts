@@ -1,0 +1,10 @@
+/** `grapevine.train` on environments that take several actions at once. The tests themselves are in the Python files that are named here. */
+import { test } from 'node:test'
+import { withoutGymnasium } from '../envs/bridge/support.ts'
+import { runPython } from './support.ts'
+
+const skip = withoutGymnasium()
+
+test('agents with different spaces, and games in turns', { skip }, () => runPython('test_agents'))
+
+test('vector environments', { skip }, () => runPython('test_vectors'))

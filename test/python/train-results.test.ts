@@ -1,0 +1,12 @@
+/** What `grapevine.train` hands back, within one Python process. The tests themselves are in the Python files that are named here. */
+import { test } from 'node:test'
+import { withoutGymnasium } from '../envs/bridge/support.ts'
+import { runPython } from './support.ts'
+
+const skip = withoutGymnasium()
+
+test('steps over several calls and peers', { skip }, () => runPython('test_steps'))
+
+test('a callback sets attributes', { skip }, () => runPython('test_curriculum'))
+
+test('the summary, the best policy and the plateau', { skip }, () => runPython('test_summary'))
