@@ -80,7 +80,9 @@ export class Channel {
   }
 
   #send(message: Message): void {
-    if (!this.#ended.signal.aborted) this.#output.write(`${JSON.stringify(message)}\n`)
+    // JSON allows these two separators in a string, but Node's readline ends a line at them.
+    const line = JSON.stringify(message).replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029')
+    if (!this.#ended.signal.aborted) this.#output.write(`${line}\n`)
   }
 }
 

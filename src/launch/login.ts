@@ -16,8 +16,8 @@ export const REMOTE_COMMAND = '/bin/sh'
 
 const MARK = 'grapevine-host:'
 
-/** JavaScript that reads one line of base64 from stdin and runs it. */
-const LOADER = `let code = ""; process.stdin.setEncoding("latin1").on("data", function take(part) { code += part; if (part.endsWith("\\n")) { process.stdin.off("data", take); new Function("require", Buffer.from(code, "base64").toString())(require) } }); console.log("${MARK}node")`
+/** JavaScript that reads one line of base64 from stdin and runs it. It sets no encoding, because the agent reads UTF-8 from that stream. */
+const LOADER = `let code = ""; process.stdin.on("data", function take(part) { code += part; if (code.endsWith("\\n")) { process.stdin.off("data", take); new Function("require", Buffer.from(code, "base64").toString())(require) } }); console.log("${MARK}node")`
 
 /** The folder of the virtual environments for `--requirements`, relative to the home folder. */
 const VENVS = '.grapevine/hosts/venvs'

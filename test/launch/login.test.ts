@@ -1,7 +1,7 @@
 /** How a host's Node is found, and the one line for a host that cannot be logged in to. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { loginCause, loginScript } from '../../src/launch/login.ts'
@@ -61,4 +61,15 @@ test('a host that cannot be used gives its cause and the fix', async (context) =
     hosts.calls.slice(5).map((call) => call.includes('BatchMode')),
     [true, false],
   )
+})
+
+test('any UTF-8 reaches a host and comes back, also where a chunk ends inside a character', async (context) => {
+  const hosts = new FakeHosts(context)
+  hosts.add('a')
+  const link = await new Ssh({ command: hosts.ssh }).connect({ name: 'a', peers: 1 }, NO_NEWS, new AbortController().signal)
+  context.after(() => link.close())
+  const name = 'é東🍇\u2028\u2029'.repeat(40_000)
+  await link.call('store', 'données', 'run', 1, 'settings.json', JSON.stringify({ 'peer-name': name }))
+  assert.ok(readFileSync(join(hosts.home('a'), '.grapevine/hosts/données/run-1/settings.json'), 'utf8').includes(name))
+  assert.ok((await link.call('peers', 'données', 'run')).peers[0]!.name === name)
 })

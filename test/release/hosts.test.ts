@@ -239,11 +239,12 @@ test('a night on three hosts: one is killed and restarted, one is given back, an
 }, async (context) => {
   const [network, hosts] = [new NatNetwork(), new FakeHosts(context)]
   context.after(() => network.remove())
-  const cwd = join(hosts.root, 'project')
+  const cwd = join(hosts.root, 'données')
   const env = { ...process.env, SSH_CONNECTION: undefined, GRAPEVINE_SSH: await startServers(context, network, hosts) }
   const [program, ...words] = [...network.open().before, process.execPath, PROGRAM]
-  mkdirSync(cwd)
-  writeFileSync(join(cwd, 'signs.py'), SIGNS.replace('from prizes import PRIZE', 'PRIZE = 1'))
+  mkdirSync(join(cwd, 'données'), { recursive: true })
+  writeFileSync(join(cwd, 'données/prix.txt'), '1')
+  writeFileSync(join(cwd, 'signs.py'), SIGNS.replace('from prizes import PRIZE', 'PRIZE = int(open("données/prix.txt").read())'))
   const grapevine = async (line: string) => (await promisify(execFile)(program!, [...words, ...line.split(' ')], { cwd, env })).stdout
 
   await grapevine('start --env ./signs.py --set env.processes=1 --seed 1 --until plateau,total=20M --hosts a,b,c --detach --data-dir night')

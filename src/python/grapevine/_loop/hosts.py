@@ -73,7 +73,7 @@ def report(event: Mapping[str, Any]) -> None:
 def stop_all(data_dir: str) -> None:
     """For hosts whose launcher has ended without stopping them."""
     words = [*_daemon.command(), "stop", "--all", f"--data-dir={data_dir}"]
-    done = subprocess.run(words, env=_daemon.environment("loop"), capture_output=True, text=True, check=False)
+    done = subprocess.run(words, env=_daemon.environment("loop"), capture_output=True, encoding="utf-8", errors="replace", check=False)
     if done.returncode != 0:
         log.warning("%s", done.stderr.strip())
 
