@@ -5,15 +5,15 @@
 
 import { stat } from 'node:fs/promises'
 import { readTextFile } from '../platform/node/text-file.ts'
-import { type Host, isLocal, readHost } from '../settings/machines/hosts.ts'
+import { type Host, isLocal, readEntry } from '../settings/machines/hosts.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 
 /**
  * Matches one entry, up to the next comma. A comma inside a field's value does not count if it is in quotes, or if it lies in a path before
- * that path's last slash, as in `python=/opt/a,b/python`.
+ * that path's last slash, as in `python=/opt/a,b/python`. Nor does a comma in the brackets of a range.
  */
-const ENTRY = /(?:="[^"]*"|='[^']*'|=[^\s:]*[/\\]|[^,])+/g
+const ENTRY = /(?:\[[^[\]]*\]|="[^"]*"|='[^']*'|=[^\s:]*[/\\]|[^,])+/g
 
 /** Returns the flags or settings-file values with each hosts file's name replaced by its entries. */
 export async function withHostsFiles<Values>(values: Values): Promise<Values> {
@@ -44,10 +44,11 @@ async function readHostsFile(path: string): Promise<Host[]> {
         .match(ENTRY) ?? []
     return entries.flatMap((entry) => {
       if (entry.trim() === '') return []
-      const read = readHost(entry.trim())
+      const read = readEntry(entry.trim())
       if ('fault' in read) throw faulty(read.fault)
-      if (/[\s;]|^\d+$/.test(read.value.name)) throw faulty(`has "${read.value.name}", which is no host's name; write hosts as a,b:4`)
-      return [read.value]
+      const odd = read.value.find(({ name }) => /[\s;]|^\d+$/.test(name))
+      if (odd !== undefined) throw faulty(`has "${odd.name}", which is no host's name; write hosts as a,b:4`)
+      return read.value
     })
   })
 }

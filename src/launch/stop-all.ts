@@ -1,6 +1,6 @@
 /**
  * `stop --all` stops the daemon of a data folder and the peers that it launched, whether or not that daemon still runs. It also fetches the
- * results of those peers. `stop --host` does the same for one host.
+ * results of those peers. `stop --host` does the same for some hosts.
  */
 
 import type { HostEvent } from '../observe/events.ts'
@@ -8,9 +8,11 @@ import { stopDaemon } from '../platform/node/control.ts'
 import { findDaemon } from '../platform/node/data-folder.ts'
 import { lockHolder } from '../platform/node/lock.ts'
 import type { HostStatus } from '../ports/hosts.ts'
+import { readHosts } from '../settings/machines/hosts.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { listed } from '../util/listed.ts'
+import type { AskedHost } from './asking/asked-host.ts'
 import { RunHosts } from './asking/run-hosts.ts'
 import { LaunchedHost } from './launched-host.ts'
 import { HOSTS_STOP_MS } from './limits.ts'
@@ -54,27 +56,36 @@ export async function stopAll(named: string | null, ssh: SshOptions, emit: (even
 }
 
 /**
- * Stops the peers on one host and fetches their results. The other hosts and a launcher keep running. Throws `usage` for an unknown name,
- * and `hosts_running` if the peers could not be stopped.
+ * Gives back the hosts in `list`, which is written as for `--hosts`: stops their peers and fetches their results. The other hosts and a
+ * launcher keep running. Throws `usage` for an unknown name before it stops any peer, and `hosts_running` if some could not be stopped.
  */
-export async function stopHost(folder: string, name: string, ssh: SshOptions): Promise<Omit<StoppedAll, 'daemon'>> {
-  let failure: string | null = null
-  const emit = ({ state, message }: HostEvent) => {
-    if (state === 'failed') failure = message
+export async function stopHosts(folder: string, list: string, ssh: SshOptions): Promise<Omit<StoppedAll, 'daemon'>> {
+  const failures: string[] = []
+  const emit = ({ host, state, message }: HostEvent) => {
+    if (state === 'failed') failures.push(`Host ${host}: ${message}`)
   }
   const context = { folder, record: await HostRecord.load(folder), ssh: new Ssh(ssh), emit }
   const run = await RunHosts.open(folder, '', context.ssh)
-  const asked = run.hosts.find(({ known }) => known.host.name === name || (known.peers.length === 1 && known.peers[0]!.name === name))
-  if (asked === undefined) {
-    const names = run.hosts.map(({ known }) => known.host.name)
-    const known = names.length === 0 ? 'it has no hosts' : `its hosts are ${listed(names)}`
-    throw new GrapevineError('usage', 'local', `The run in ${folder} has no host ${name}; ${known}.`)
-  }
-  const host = new LaunchedHost(asked.known.host, context)
-  await host.stop()
-  if (failure !== null) throw new GrapevineError('hosts_running', 'local', `Host ${name}: ${failure}`)
-  const results = (await run.fetch(null, [asked])).filter((hostStatus) => hostStatus.host === host.host.name)
-  return { folder, results, hosts: [host.host.name], running: host.wasRunning ? [host.host.name] : [] }
+  const asked = hostsNamed(list, run.hosts, folder)
+  const launched = asked.map(({ known }) => new LaunchedHost(known.host, context))
+  await Promise.all(launched.map((host) => host.stop()))
+  const stopped = asked.filter(({ known }) => !context.record.hosts.some(({ name }) => name === known.host.name))
+  const hosts = launched.map(({ host }) => host.name)
+  const results = (await run.fetch(null, stopped)).filter(({ host }) => hosts.includes(host))
+  if (failures.length > 0) throw new GrapevineError('hosts_running', 'local', failures.join('. '))
+  return { folder, results, hosts, running: hosts.filter((_, i) => launched[i]!.wasRunning) }
+}
+
+/** A host with a single peer is also found by that peer's name. */
+function hostsNamed(list: string, hosts: readonly AskedHost[], folder: string): AskedHost[] {
+  const find = (name: string) =>
+    hosts.find(({ known }) => known.host.name === name || (known.peers.length === 1 && known.peers[0]!.name === name))
+  const read = find(list) === undefined ? readHosts(list) : { value: [{ name: list }] }
+  if ('fault' in read) throw new GrapevineError('usage', 'local', `--host ${read.fault}.`)
+  const unknown = read.value.find(({ name }) => find(name) === undefined)
+  if (unknown === undefined) return [...new Set(read.value.map(({ name }) => find(name)!))]
+  const names = hosts.length === 0 ? 'it has no hosts' : `its hosts are ${listed(hosts.map(({ known }) => known.host.name))}`
+  throw new GrapevineError('usage', 'local', `The run in ${folder} has no host ${unknown.name}; ${names}.`)
 }
 
 async function defaultFolder(): Promise<string> {

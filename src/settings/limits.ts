@@ -79,6 +79,9 @@ export const MAX_MEMORY_UNITS = 4_096
 /** The largest value of `--cores`. No machine has more, so a larger number is a typo. */
 export const MAX_CORES = 4_096
 
+/** The most hosts of `--hosts`. The launcher keeps an ssh process for each, and a larger range is more likely a typing error. */
+export const MAX_HOSTS = 1_024
+
 /** The most peers on one host of `--hosts`. Each takes about 200 MB, and a larger number is more likely meant as a port. */
 export const MAX_PEERS_PER_HOST = 256
 

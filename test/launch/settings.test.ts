@@ -111,3 +111,40 @@ test('the command that is suggested after an edit keeps the data folder, so that
   const manifest = { ...planRun(settings.run.newRun, seededRandom(1, 'run'), 'self'), initialDigest: '' }
   assert.match(successorCommand(settings, manifest, 'run'), /--hosts a,b --data-dir run --init-from run$/)
 })
+
+test("Slurm's ranges are expanded in a flag, a map and a file", async (context) => {
+  const path = join(new FakeHosts(context).root, 'hosts')
+  const names = (flags: Record<string, unknown>) =>
+    settingsOf(flags)
+      .hosts!.map((host) => Object.values(host).join('*'))
+      .join(' ')
+  const lists = {
+    'node[01-03,07],b': 'node01*1 node02*1 node03*1 node07*1 b*1',
+    'me@r[1,2]n[9-10].lab:2': 'me@r1n9.lab*2 me@r1n10.lab*2 me@r2n9.lab*2 me@r2n10.lab*2',
+    'n[099-100] python=/env[1]/python': 'n099*1*/env[1]/python n100*1*/env[1]/python',
+    'ssh://n[1,2]:22:3': 'ssh://n1:22*3 ssh://n2:22*3',
+    '[::1],me@[fe80::1%eth0]:2,ssh://[::2]:22': '::1*1 me@fe80::1%eth0*2 ssh://[::2]:22*1',
+  }
+  for (const [hosts, expected] of Object.entries(lists)) {
+    writeFileSync(path, hosts)
+    assert.deepEqual([names({ hosts }), names(await withHostsFiles({ hosts: path }))], [expected, expected])
+  }
+  assert.equal(names({ hosts: [{ name: 'n[1,3]', peers: 2 }] }), 'n1*2 n3*2')
+  assert.equal(settingsOf({ hosts: 'r[1-32]n[1-32]' }).hosts!.length, 1_024)
+})
+
+test('a malformed or enormous range is refused, and its part is named', () => {
+  const refused = {
+    'a,n[01-04': /unmatched bracket in "n\[01-04"/,
+    'n1]': /unmatched bracket in "n1\]"/,
+    'n[[1-2]]': /unmatched bracket/,
+    'n[]': /"" in "n\[\]"/,
+    'n[1,a-c]': /"a-c" in .* neither a number nor a range/,
+    'n[1:4]': /"1:4" in/,
+    'n[1,4-2]': /"4-2" in .* write 2-4/,
+    'n[1-99999999999999999999]': /"1-9+" in .* more than 1024 hosts/,
+    'r[1-32]n[1-33]': /"1-33" in .* more than 1024 hosts/,
+    'a[1-1000],b[1-1000]': /more than 1024 hosts, from "b25" on/,
+  }
+  for (const [hosts, message] of Object.entries(refused)) assert.throws(() => settingsOf({ hosts }), { code: 'usage', message })
+})

@@ -1,6 +1,6 @@
 /**
  * `grapevine stop`: asks the daemon of a data folder to stop, and waits until it has exited. With --all, it also stops the peers that the
- * daemon launched with --hosts. With --host, it stops only the peers on that host.
+ * daemon launched with --hosts. With --host, it stops only the peers on the named hosts.
  */
 import { Option } from 'commander'
 import type { HostEvent } from '../../observe/events.ts'
@@ -62,13 +62,15 @@ async function stopEverywhere(dataDir: string | null, json: boolean, io: Io): Pr
 }
 
 async function giveBack(name: string, dataDir: string | null, json: boolean, io: Io): Promise<void> {
-  const [{ stopHost }, { lackOf, runFolder, tellProblems }] = await Promise.all([
+  const [{ stopHosts }, { lackOf, runFolder, tellProblems }] = await Promise.all([
     import('../../launch/stop-all.ts'),
     import('../hosts/whole-run.ts'),
   ])
-  const { folder, hosts, running, results } = await stopHost(await runFolder(dataDir, io), name, sshOptions(io))
+  const { folder, hosts, running, results } = await stopHosts(await runFolder(dataDir, io), name, sshOptions(io))
   const lack = lackOf(results)
-  const text = `${running.length > 0 ? `stopped the peers on ${name}` : `no peer was running on ${name}`}${lack.text === '' ? '; its results are here' : ''}`
+  const names = hosts.length === 1 ? name : running.join(', ')
+  const fetched = lack.text === '' ? `; ${hosts.length === 1 ? 'its' : 'their'} results are here` : ''
+  const text = `${running.length > 0 ? `stopped the peers on ${names}` : `no peer was running on ${name}`}${fetched}`
   tellProblems(results, io)
   io.out.write(json ? `${JSON.stringify({ stopped: folder, hosts, ...lack.json })}\n` : `${harmless(text)}\n${lack.text}`)
 }

@@ -1,12 +1,13 @@
 /**
  * The setting `hosts` lists the machines on which `start` launches peers. An entry is `[USER@]HOST[:PEERS] [python=PATH] [node=PATH]
  * [cores=N]`, or a map with these fields. If a host has several entries, their numbers of peers add up, as in the node files of schedulers.
- * A host name is only passed on to ssh; it is not resolved here.
+ * HOST may have ranges (host-ranges.ts). A host name is only passed on to ssh; it is not resolved here.
  */
 import { byCaller, flag } from '../../util/advice.ts'
 import type { Faults } from '../faults.ts'
-import { MAX_CORES, MAX_PEERS_PER_HOST } from '../limits.ts'
+import { MAX_CORES, MAX_HOSTS, MAX_PEERS_PER_HOST } from '../limits.ts'
 import { type Read, shown, wholeNumber } from '../values.ts'
+import { expandRanges, splitHostList } from './host-ranges.ts'
 
 export interface Host {
   /** The host's name, as ssh accepts it. */
@@ -23,6 +24,8 @@ export interface Host {
 const LOCALHOST = 'localhost'
 
 const FIELDS = ['python', 'node', 'cores']
+
+const BEFORE_FIELD = /\s+(?=\w+=)/
 
 export const HOSTS_GO_WITH_START = byCaller({
   shell: '--hosts goes with start; to add hosts to a run that you have joined, give it with start --resume.',
@@ -77,20 +80,43 @@ export function refuseWithHosts(
 
 /** Reads comma-separated entries, or a list of such texts and of maps. */
 export function readHosts(value: unknown): Read<readonly Host[]> {
-  const entries = [value].flat().flatMap((one: unknown) => (typeof one === 'string' ? one.split(',') : [one]))
+  const entries = [value].flat().flatMap((one: unknown) => (typeof one === 'string' ? splitHostList(one) : [one]))
   const hosts = new Map<string, Host>()
   for (const entry of entries) {
-    const read = readHost(entry)
+    const read = readEntry(entry)
     if ('fault' in read) return read
-    const { name, peers } = read.value
-    const before = hosts.get(name)
-    const merged = { ...read.value, ...before, peers: peers + (before?.peers ?? 0) }
-    if (JSON.stringify({ ...merged, ...read.value, peers: merged.peers }) !== JSON.stringify(merged))
-      return { fault: `names ${shown(name)} twice with different settings; keep one of the entries` }
-    if (merged.peers > MAX_PEERS_PER_HOST) return { fault: `asks for more than ${MAX_PEERS_PER_HOST} peers on ${shown(name)}` }
-    hosts.set(name, merged)
+    for (const host of read.value) {
+      const merged = added(host, hosts.get(host.name))
+      if ('fault' in merged) return merged
+      hosts.set(host.name, merged.value)
+      if (hosts.size > MAX_HOSTS) return { fault: `names more than ${MAX_HOSTS} hosts, from ${shown(host.name)} on; name fewer` }
+    }
   }
   return hosts.size === 0 ? { fault: 'names no host; write them as a,b:4' } : { value: [...hosts.values()] }
+}
+
+function added(host: Host, before: Host | undefined): Read<Host> {
+  const merged = { ...host, ...before, peers: host.peers + (before?.peers ?? 0) }
+  if (JSON.stringify({ ...merged, ...host, peers: merged.peers }) !== JSON.stringify(merged))
+    return { fault: `names ${shown(host.name)} twice with different settings; keep one of the entries` }
+  if (merged.peers > MAX_PEERS_PER_HOST) return { fault: `asks for more than ${MAX_PEERS_PER_HOST} peers on ${shown(host.name)}` }
+  return { value: merged }
+}
+
+/** The hosts of one entry: several if its name has ranges. */
+export function readEntry(entry: unknown): Read<readonly Host[]> {
+  const target: unknown = typeof entry === 'string' ? entry.trim().split(BEFORE_FIELD)[0] : Object(entry).name
+  if (typeof target !== 'string') return readEach([entry])
+  const names = expandRanges(target)
+  if ('fault' in names) return names
+  return readEach(
+    names.value.map((name) => (typeof entry === 'string' ? name + entry.trim().slice(target.length) : { ...Object(entry), name })),
+  )
+}
+
+function readEach(entries: readonly unknown[]): Read<readonly Host[]> {
+  const all = entries.map(readHost)
+  return all.find((read) => 'fault' in read) ?? { value: all.flatMap((read) => ('value' in read ? read.value : [])) }
 }
 
 export function readHost(entry: unknown): Read<Host> {
@@ -119,7 +145,7 @@ function readCommand(value: unknown): Read<string> {
 }
 
 function fieldsOf(text: string): Record<string, unknown> {
-  const [target = '', ...rest] = text.split(/\s+(?=\w+=)/)
+  const [target = '', ...rest] = text.split(BEFORE_FIELD)
   // The colons of a bare IPv6 address, and the port of an ssh:// address, do not introduce a number of peers.
   const [, name = target, peers] = /^(ssh:\/\/.*:\d+|[^:]*|[^:]*\[.*\]):([^:/]*)$/.exec(target) ?? []
   const fields = rest.map((field) => /^(\w+)=(["']?)(.*)\2$/s.exec(field)!).map(([, key, , value]) => [key, value])

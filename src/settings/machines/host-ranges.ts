@@ -1,0 +1,43 @@
+/** Slurm's host lists, such as `node[01-04,07],rack[1-2]gpu[1-8]`. A range is counted before it is expanded, so any size is refused at once. */
+import { MAX_HOSTS } from '../limits.ts'
+import { type Read, shown } from '../values.ts'
+
+const EXAMPLE = 'write a range as node[01-04,07]'
+
+/** An IPv6 address in brackets, which is the whole host name. */
+const IPV6 = /^(?:ssh:\/\/)?(?:[^[\]]*@)?\[[\da-f]*:[\da-f]*:[^[\],]*\](?::[^[\]]*)?$/i
+
+/** Splits a list at its commas, except those in brackets or in the quoted value of a field. */
+export function splitHostList(text: string): string[] {
+  const entries = ['']
+  for (const [part] of text.matchAll(/\[[^[\]]*\]|="[^"]*"|='[^']*'|./gs)) entries.push(part === ',' ? '' : entries.pop() + part)
+  return entries
+}
+
+/** All names that `pattern` stands for, in Slurm's order. Text outside the brackets, such as `user@` or `:4`, is part of every name. */
+export function expandRanges(pattern: string): Read<readonly string[]> {
+  if (IPV6.test(pattern)) return { value: [pattern] }
+  let names = ['']
+  for (const [i, part] of pattern.split(/\[([^[\]]*)\]/).entries()) {
+    if (/[[\]]/.test(part)) return { fault: `has an unmatched bracket in ${shown(pattern)}; ${EXAMPLE}` }
+    const endings = i % 2 === 0 ? { value: [part] } : numbersIn(part, pattern, Math.floor(MAX_HOSTS / names.length))
+    if ('fault' in endings) return endings
+    names = names.flatMap((name) => endings.value.map((ending) => name + ending))
+  }
+  return { value: names }
+}
+
+/** The numbers in one pair of brackets, if there are at most `most`. A range pads its numbers with zeros to the width of its first. */
+function numbersIn(list: string, pattern: string, most: number): Read<readonly string[]> {
+  const numbers: string[] = []
+  for (const range of list.split(',')) {
+    const refusal = (why: string) => ({ fault: `has ${shown(range)} in ${shown(pattern)}, which ${why}` })
+    const [, from, to] = /^(\d+)(?:-(\d+))?$/.exec(range.trim()) ?? []
+    if (from === undefined) return refusal(`is neither a number nor a range; ${EXAMPLE}`)
+    const [first, last] = [BigInt(from), BigInt(to ?? from)]
+    if (last < first) return refusal(`is a range that runs backwards; write ${to}-${from}`)
+    if (last - first >= most - numbers.length) return refusal(`makes more than ${MAX_HOSTS} hosts; give a smaller range`)
+    for (let number = first; number <= last; number++) numbers.push(String(number).padStart(from.length, '0'))
+  }
+  return { value: numbers }
+}
