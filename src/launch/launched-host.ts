@@ -49,7 +49,7 @@ export interface HostContext {
   /** True if the launcher itself does not train. */
   readonly observes?: boolean
   /** Called if a peer was killed or the connection was lost. Returns whether the launcher will restart the host's peers. */
-  readonly restart?: (host: LaunchedHost) => boolean
+  readonly restart?: (host: LaunchedHost, why: 'killed' | 'disconnected') => boolean
 }
 
 /** The run that peers are to join. */
@@ -73,6 +73,8 @@ export class LaunchedHost {
   warnings: readonly HostWarning[] = []
   /** Whether `stop` found a peer that was running. */
   wasRunning = false
+  /** Whether `start` found all peers running, so that it started none. */
+  wasAdopted = false
   readonly #context: HostContext
   /** Aborts the preparation or start that is in progress. */
   readonly #leaving = new AbortController()
@@ -181,7 +183,7 @@ export class LaunchedHost {
         this.introductions.push(...joining.others.slice(-1).map(meet))
         joining.others.push(outward(addresses))
       }
-      this.#report(peers, replaced, staysTunnelled)
+      this.#report(peers, replaced, staysTunnelled, joining.admission)
       await this.#context.watch?.follow(host, link, this.#leaving.signal)
       await this.#forgetIfIdle()
       return peers.some((peer) => 'id' in peer || peer.cause === null)
@@ -344,7 +346,7 @@ export class LaunchedHost {
     return true
   }
 
-  #report(peers: readonly Started[], replaced: number, tunnelled: boolean): void {
+  #report(peers: readonly Started[], replaced: number, tunnelled: boolean, { adoptsOnly }: Joining['admission']): void {
     for (const [i, peer] of peers.entries()) {
       const row = this.#peers[i]!
       if ('id' in peer) row.id = peer.id
@@ -352,6 +354,7 @@ export class LaunchedHost {
     }
     const ready = peers.filter((peer) => 'id' in peer)
     const adopted = ready.filter((peer) => peer.adopted).length
+    this.wasAdopted = adopted === peers.length
     const clauses = [
       ...(this.#copied > 0 ? [`copied ${plural(this.#copied, 'file')}`] : []),
       ...(ready.length > adopted ? [`started ${plural(ready.length - adopted, 'peer')}`] : []),
@@ -361,15 +364,18 @@ export class LaunchedHost {
     ]
     if (ready.length > 0) this.#tell('running', clauses.join(', '))
     const causes = peers.flatMap((peer) => ('cause' in peer && peer.cause !== null ? [peer.cause] : []))
-    if (causes.length > 0)
-      this.#tell('failed', `${plural(causes.length, 'peer')} failed to start: ${withPythonHint(causes[0]!, this.#requirements)}`)
+    if (causes.length === 0) return
+    const what = adoptsOnly
+      ? `failed: ${causes[0]}; ${AGAIN} restarts the host`
+      : `failed to start: ${withPythonHint(causes[0]!, this.#requirements)}`
+    this.#tell('failed', `${plural(causes.length, 'peer')} ${what}`)
   }
 
   #ended(number: number, cause: string | null): void {
     if (this.#leaving.signal.aborted) return
     const peer = this.#peers[number]!
     peer.state = cause === null ? 'stopped' : 'failed'
-    const who = cause !== null && WAS_KILLED.test(cause) && this.#context.restart?.(this) ? 'this launcher' : AGAIN
+    const who = cause !== null && WAS_KILLED.test(cause) && this.#context.restart?.(this, 'killed') ? 'this launcher' : AGAIN
     const what = cause === null ? 'has stopped' : `failed: ${cause.replace(/\.?$/m, `; ${who} restarts it`)}`
     this.#tell(peer.state, `peer ${peer.name} ${what}`)
     this.#forgetIfIdle().catch(() => undefined)
@@ -387,7 +393,7 @@ export class LaunchedHost {
     if (this.#link !== link || this.#leaving.signal.aborted) return
     this.#link = null
     this.#tunnel.close()
-    const who = !this.#peers.every(hasEnded) && this.#context.restart?.(this) ? 'this launcher' : AGAIN
+    const who = !this.#peers.every(hasEnded) && this.#context.restart?.(this, 'disconnected') ? 'this launcher' : AGAIN
     this.#tell('disconnected', `${cause}; its peers continue if it is up, and ${who} restarts them if not`)
   }
 

@@ -199,7 +199,7 @@ export class Launcher implements PeerDaemon {
     signal.throwIfAborted()
     const context: HostContext = {
       ...{ folder, record: before, ssh: this.#ssh, emit: this.#emit, watch: this.#watch, observes: this.#settings.observe },
-      restart: (host) => this.#restarts?.ask(host) ?? false,
+      restart: (host, why) => this.#restarts?.ask(host, why) ?? false,
     }
     const named: readonly Host[] = this.#settings.hosts ?? []
     this.#context = context
@@ -236,10 +236,10 @@ export class Launcher implements PeerDaemon {
     if (task.script === undefined) {
       // `more` tells a peer to make that many steps beyond its checkpoint. It is cleared here, so that a restarted peer stops at the
       // launcher's step limit instead of making those steps once more.
-      const again = { ...joining, admission: { ...joining.admission, steps: { ...joining.admission.steps, more: null } } }
+      const again = { ...joining.admission, steps: { ...joining.admission.steps, more: null } }
       this.#restarts = new Restarts(this.#hosts, { ...context, ssh: this.#silentSsh }, signal, {
         prepare,
-        start: (host) => host.start(task, again),
+        start: (host, adoptsOnly) => host.start(task, { ...joining, admission: { ...again, adoptsOnly } }),
       })
     }
     const isNewRun = 'newRun' in this.#settings.run && !this.#settings.continues

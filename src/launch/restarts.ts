@@ -1,17 +1,25 @@
-/** Restarts the peers of hosts that died or rebooted while their launcher runs. Peers that failed with an error are left alone. */
+/**
+ * Restarts the peers of hosts that died or rebooted while their launcher runs. Peers that failed with an error are left alone. A lost
+ * connection is always opened again, and counts as a restart only if a peer had to be started.
+ */
 import type { HostEvent } from '../observe/events.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { AGAIN, type HostContext, LaunchedHost } from './launched-host.ts'
 import { RESTARTS } from './limits.ts'
 
-type Steps = Readonly<Record<'prepare' | 'start', (host: LaunchedHost) => Promise<boolean>>>
+interface Steps {
+  prepare(host: LaunchedHost): Promise<boolean>
+  /** With `adoptsOnly`, running peers are followed again, but none is started. */
+  start(host: LaunchedHost, adoptsOnly: boolean): Promise<boolean>
+}
 
 export class Restarts {
   readonly #hosts: LaunchedHost[]
   readonly #context: HostContext
   readonly #signal: AbortSignal
   readonly #steps: Steps
-  readonly #counts = new Map<string, number>()
+  /** For each replacement of a host, the restarts that were used before it. */
+  readonly #usedBefore = new WeakMap<LaunchedHost, number>()
   /**
    * The restarts in progress. The key is the `LaunchedHost` that went down and not the host's name, because its replacement, which has the
    * same name, may die before the restart is complete and then needs a restart of its own.
@@ -26,20 +34,22 @@ export class Restarts {
     this.#steps = steps
   }
 
-  /** Returns whether the host will be restarted. */
-  ask(down: LaunchedHost): boolean {
-    const { name } = down.host
-    if (this.#underWay.has(down)) return true
-    const count = this.#counts.get(name) ?? 0
-    if (count === RESTARTS.most) return false
-    this.#counts.set(name, count + 1)
+  /** Returns whether the host's dead peers will be restarted. */
+  ask(down: LaunchedHost, why: 'killed' | 'disconnected'): boolean {
+    const mayRestart = this.#used(down) < RESTARTS.most
+    if (this.#underWay.has(down) || (why === 'killed' && !mayRestart)) return mayRestart
     // The wait rejects if the launcher stops, which is not an error.
     const restart = this.#restart(down).catch(() => undefined)
     this.#underWay.set(
       down,
       restart.finally(() => this.#underWay.delete(down)),
     )
-    return true
+    return mayRestart
+  }
+
+  #used(host: LaunchedHost): number {
+    const before = this.#usedBefore.get(host)
+    return before === undefined ? 0 : before + (host.wasAdopted ? 0 : 1)
   }
 
   /** Waits for the restarts that are under way, and resolves with whether there were any. */
@@ -66,7 +76,8 @@ export class Restarts {
       if (!isReached) continue
       this.#hosts[this.#hosts.indexOf(down)] = host
       await down.close()
-      await this.#steps.start(host)
+      this.#usedBefore.set(host, this.#used(down))
+      await this.#steps.start(host, this.#used(down) >= RESTARTS.most)
       return
     }
     const { message = '' } = failure ?? {}

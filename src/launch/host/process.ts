@@ -47,6 +47,8 @@ export interface Admission {
   readonly secret: string | null
   readonly steps: RunSteps
   readonly deadline: Deadline | null
+  /** If true, running peers are followed again, but none is started. */
+  readonly adoptsOnly?: boolean
 }
 
 interface Launched extends ProcessName {
@@ -82,6 +84,7 @@ export async function ensurePeer(
 ): Promise<PeerProcess> {
   const running = await runningIn(folder)
   if (running !== null) return { adopted: true, ended: untilGone(running, WATCH_MS).then(() => causeOfEnd(folder, running, null)) }
+  if (job.adoptsOnly) return { adopted: true, ended: processIn(folder).then(({ failure }) => failure) }
   mkdirSync(folder, { recursive: true, mode: 0o700 })
   const privateFile = async (name: string, content: string) => {
     await folderStorage(folder).write(name, Buffer.from(content), { secret: true })
