@@ -16,7 +16,6 @@ import { MAX_NAME_LENGTH } from '../settings/limits.ts'
 import { coresOfEach, type Host, isLocal } from '../settings/machines/hosts.ts'
 import { loadDeadline } from '../store/deadline.ts'
 import { isLoopback, peerOf } from '../util/addresses/address.ts'
-import { byCaller } from '../util/advice.ts'
 import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
 import type { HostsWatch } from './asking/watch.ts'
@@ -28,6 +27,7 @@ import { localLink } from './local-link.ts'
 import type { Setup } from './login.ts'
 import { connectTo, firstReachable, outward } from './reach.ts'
 import type { HostRecord } from './record.ts'
+import { sameAgain } from './restart-advice.ts'
 import type { ScriptPeer } from './script/variables.ts'
 import { type HostWarning, hostWarnings, noSuchPython, withPythonHint } from './setup/advice.ts'
 import { differences } from './setup/versions.ts'
@@ -35,8 +35,6 @@ import type { Link, Ssh } from './ssh.ts'
 import type { Task } from './task.ts'
 import type { SourceFile } from './tree.ts'
 import { Tunnel } from './tunnel.ts'
-
-export const AGAIN = byCaller({ shell: 'the same command with --continue', python: "the same call with this run's data_dir=" })
 
 /** What all hosts of one data folder share. */
 export interface HostContext {
@@ -48,6 +46,8 @@ export interface HostContext {
   readonly watch?: HostsWatch
   /** True if the launcher itself does not train. */
   readonly observes?: boolean
+  /** The names of the hosts that were given back with `stop --host` since the launcher started. */
+  readonly givenBack?: () => readonly string[]
   /** Called if a peer was killed or the connection was lost. Returns whether the launcher will restart the host's peers. */
   readonly restart?: (host: LaunchedHost, why: 'killed' | 'disconnected') => boolean
 }
@@ -195,9 +195,14 @@ export class LaunchedHost {
     return followAttributes(
       resolve(folder, name),
       (text) => link.call('store', record.ownerOn(this.host), admission.run, this.#peers.length, name, text),
-      (error) => this.#tell('disconnected', `set_attr does not reach its peers (${messageOf(error)}); ${AGAIN} sends the values again`),
+      (error) =>
+        this.#tell('disconnected', `set_attr does not reach its peers (${messageOf(error)}); ${this.#again} sends the values again`),
       this.#leaving.signal,
     )
+  }
+
+  get isGivenBack(): boolean {
+    return this.#context.givenBack?.().includes(this.host.name) ?? false
   }
 
   get isConnected(): boolean {
@@ -366,7 +371,7 @@ export class LaunchedHost {
     const causes = peers.flatMap((peer) => ('cause' in peer && peer.cause !== null ? [peer.cause] : []))
     if (causes.length === 0) return
     const what = adoptsOnly
-      ? `failed: ${causes[0]}; ${AGAIN} restarts the host`
+      ? `failed: ${causes[0]}; ${this.#again} restarts the host`
       : `failed to start: ${withPythonHint(causes[0]!, this.#requirements)}`
     this.#tell('failed', `${plural(causes.length, 'peer')} ${what}`)
   }
@@ -375,8 +380,9 @@ export class LaunchedHost {
     if (this.#leaving.signal.aborted) return
     const peer = this.#peers[number]!
     peer.state = cause === null ? 'stopped' : 'failed'
-    const who = cause !== null && WAS_KILLED.test(cause) && this.#context.restart?.(this, 'killed') ? 'this launcher' : AGAIN
-    const what = cause === null ? 'has stopped' : `failed: ${cause.replace(/\.?$/m, `; ${who} restarts it`)}`
+    const who = cause !== null && WAS_KILLED.test(cause) && this.#context.restart?.(this, 'killed') ? 'this launcher' : this.#again
+    const what =
+      cause === null ? 'has stopped' : this.isGivenBack ? `failed: ${cause}` : `failed: ${cause.replace(/\.?$/m, `; ${who} restarts it`)}`
     this.#tell(peer.state, `peer ${peer.name} ${what}`)
     this.#forgetIfIdle().catch(() => undefined)
   }
@@ -393,8 +399,13 @@ export class LaunchedHost {
     if (this.#link !== link || this.#leaving.signal.aborted) return
     this.#link = null
     this.#tunnel.close()
-    const who = !this.#peers.every(hasEnded) && this.#context.restart?.(this, 'disconnected') ? 'this launcher' : AGAIN
+    if (this.isGivenBack) return
+    const who = !this.#peers.every(hasEnded) && this.#context.restart?.(this, 'disconnected') ? 'this launcher' : this.#again
     this.#tell('disconnected', `${cause}; its peers continue if it is up, and ${who} restarts them if not`)
+  }
+
+  get #again(): string {
+    return sameAgain(this.#context.givenBack?.())
   }
 
   #setAll(state: HostRow['state']): void {

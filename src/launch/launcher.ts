@@ -12,6 +12,7 @@
  * when all launched peers have ended.
  */
 
+import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
 import { createPeer } from '../daemon/daemon.ts'
@@ -28,11 +29,11 @@ import { ProgramLink } from '../platform/node/program/link.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import { type HostPeer, type HostRow, hasEnded } from '../ports/hosts.ts'
 import type { ProgramOffer } from '../ports/program.ts'
-import { exportFlags, restartAdvice } from '../settings/machines/commands.ts'
+import { exportFlags } from '../settings/machines/commands.ts'
 import type { Host } from '../settings/machines/hosts.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { beginDeadline, saveDeadline } from '../store/deadline.ts'
-import { saveAdvice } from '../store/hosts.ts'
+import { givenBackName, saveAdvice } from '../store/hosts.ts'
 import { loadRunSecret } from '../store/run-secret.ts'
 import { loadSteps } from '../store/steps.ts'
 import { flag } from '../util/advice.ts'
@@ -43,6 +44,7 @@ import { claimFolder, fetchSources } from './claim.ts'
 import { swarmKeyText, withSwarmKey } from './folder.ts'
 import { type HostContext, type Joining, LaunchedHost } from './launched-host.ts'
 import { HostRecord } from './record.ts'
+import { saveRestartAdvice, withKeptHosts } from './restart-advice.ts'
 import { Restarts } from './restarts.ts'
 import { scriptTask } from './script/task.ts'
 import { Ssh, type SshOptions } from './ssh.ts'
@@ -199,6 +201,7 @@ export class Launcher implements PeerDaemon {
     signal.throwIfAborted()
     const context: HostContext = {
       ...{ folder, record: before, ssh: this.#ssh, emit: this.#emit, watch: this.#watch, observes: this.#settings.observe },
+      givenBack: () => this.#givenBack(),
       restart: (host, why) => this.#restarts?.ask(host, why) ?? false,
     }
     const named: readonly Host[] = this.#settings.hosts ?? []
@@ -230,7 +233,8 @@ export class Launcher implements PeerDaemon {
       this.#hosts.map(({ host }) => host),
     )
     const [storage, { run, environment }] = [folderStorage(folder), this.status()]
-    await saveAdvice(storage, run, 'restart', restartAdvice(this.#settings, folder, process.cwd()))
+    for (const host of named) await storage.remove(givenBackName(run, before.ownerOn(host)))
+    await saveRestartAdvice(storage, run, this.#settings, folder, process.cwd())
     await saveAdvice(storage, run, 'export', exportFlags(this.#settings, environment))
     // Peers that run the user's training script are not restarted, because the script would begin again from its first line.
     if (task.script === undefined) {
@@ -298,6 +302,8 @@ export class Launcher implements PeerDaemon {
     )
     this.#daemon = daemon
     daemon.on((event) => {
+      if (event.event === 'warning' || event.event === 'error')
+        return this.#listeners.tell({ ...event, message: withKeptHosts(event.message, this.#settings, this.#givenBack()) })
       if (event.event !== 'stopped') return this.#listeners.tell(event)
       // If the daemon has failed, this event is how the launcher learns that it ended.
       this.#steps = event.steps
@@ -362,6 +368,13 @@ export class Launcher implements PeerDaemon {
   #warnOfRunning(record: HostRecord, folder: string): void {
     const message = record.stillRunning(folder)
     if (message !== null) this.#emit({ event: 'warning', code: 'hosts_running', message })
+  }
+
+  /** Reads the data folder each time, because `stop --host` runs in another process. */
+  #givenBack(): string[] {
+    const [run, { folder, record }] = [this.#run, this.#context!]
+    if (run === null) return []
+    return this.#hosts.flatMap(({ host }) => (existsSync(resolve(folder, givenBackName(run, record.ownerOn(host)))) ? host.name : []))
   }
 
   #noHosts(): GrapevineError {

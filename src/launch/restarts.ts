@@ -4,8 +4,9 @@
  */
 import type { HostEvent } from '../observe/events.ts'
 import { systemClock } from '../platform/node/clock.ts'
-import { AGAIN, type HostContext, LaunchedHost } from './launched-host.ts'
+import { type HostContext, LaunchedHost } from './launched-host.ts'
 import { RESTARTS } from './limits.ts'
+import { sameAgain } from './restart-advice.ts'
 
 interface Steps {
   prepare(host: LaunchedHost): Promise<boolean>
@@ -62,6 +63,7 @@ export class Restarts {
     let failure: HostEvent | null = null
     for (let attempt = 0; attempt < RESTARTS.attempts; attempt++) {
       await systemClock.sleep(Math.min(RESTARTS.lastMs, RESTARTS.firstMs * 2 ** attempt), this.#signal)
+      if (down.isGivenBack) return
       let isReached = false
       const heldBack = (event: HostEvent) => {
         if (isReached) emit(event)
@@ -73,6 +75,7 @@ export class Restarts {
       isReached = await this.#steps.prepare(host)
       this.#signal.removeEventListener('abort', hangUp)
       this.#signal.throwIfAborted()
+      if (down.isGivenBack) return host.close()
       if (!isReached) continue
       this.#hosts[this.#hosts.indexOf(down)] = host
       await down.close()
@@ -86,7 +89,7 @@ export class Restarts {
       host: down.host.name,
       state: 'failed',
       peers: [],
-      message: `it did not come back (${message}); ${AGAIN} tries again`,
+      message: `it did not come back (${message}); ${sameAgain(this.#context.givenBack?.())} tries again`,
     })
   }
 }

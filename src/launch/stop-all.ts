@@ -67,6 +67,8 @@ export async function stopHosts(folder: string, list: string, ssh: SshOptions): 
   const context = { folder, record: await HostRecord.load(folder), ssh: new Ssh(ssh), emit }
   const run = await RunHosts.open(folder, '', context.ssh)
   const asked = hostsNamed(list, run.hosts, folder)
+  // Mark the hosts first, so that a launcher which is logging in to them again starts nothing there.
+  for (const host of asked) await host.giveBack()
   const launched = asked.map(({ known }) => new LaunchedHost(known.host, context))
   await Promise.all(launched.map((host) => host.stop()))
   const stopped = asked.filter(({ known }) => !context.record.hosts.some(({ name }) => name === known.host.name))

@@ -25,6 +25,8 @@ export interface HostPeer {
   readonly exceptions: readonly Raised[]
   /** The peer's summary of its results: the current one, or the final one if the peer has ended. */
   readonly summary?: RunSummary | undefined
+  /** True if the peer's host was given back with `stop --host`. */
+  readonly givenBack?: boolean | undefined
 }
 
 /** The status of one host of a run, as printed by `--json`. */
@@ -40,7 +42,7 @@ export interface HostStatus {
 }
 
 /** One row of the status table that the launching peer shows for the peers that it launched. */
-export interface HostRow extends Partial<Pick<HostPeer, 'steps' | 'returnMean' | 'summary'>> {
+export interface HostRow extends Partial<Pick<HostPeer, 'steps' | 'returnMean' | 'summary' | 'givenBack'>> {
   readonly name: string
   /** The peer id, or null if the peer has not joined the run. */
   readonly id: string | null

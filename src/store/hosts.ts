@@ -16,8 +16,11 @@ import { digitsOf } from './numbered-files.ts'
  */
 const ENDINGS = { policy: 'safetensors', newest: 'newest.safetensors', record: 'jsonl' } as const
 
-/** `restart` says how the run's hosts are restarted. `export` holds the flags with which `grapevine export` finds the run's environment. */
-type Advice = 'restart' | 'export'
+/**
+ * `restart` says how the run's hosts are restarted, and `restart-parts` holds the same as JSON, from which hosts can be left out. `export`
+ * holds the flags with which `grapevine export` finds the run's environment.
+ */
+type Advice = 'restart' | 'restart-parts' | 'export'
 
 const [text, number] = [z.nullable(z.string()), z.nullable(z.number())]
 
@@ -39,6 +42,7 @@ export const hostPeersSchema = z.array(
     cause: text,
     exceptions: z.array(z.object({ message: z.string(), traceback: text })),
     summary: z.optional(summarySchema),
+    givenBack: z.optional(z.boolean()),
   }),
 )
 
@@ -102,6 +106,14 @@ export function saveAdvice(storage: Storage, run: string, kind: Advice, text: st
 export async function loadAdvice(storage: Storage, run: string, kind: Advice): Promise<string | null> {
   const bytes = await storage.read(`${folderOf(run)}/${kind}.txt`)
   return bytes && new TextDecoder().decode(bytes).trim()
+}
+
+/**
+ * An empty file that exists from `stop --host` until a launcher is given that host again. It is not part of the host's status, because a
+ * running launcher overwrites that.
+ */
+export function givenBackName(run: string, owner: string): string {
+  return `${folderOf(run)}/${owner}.given-back`
 }
 
 export function fetchedName(run: string, peer: string, kind: keyof typeof ENDINGS): string {

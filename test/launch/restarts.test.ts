@@ -45,3 +45,8 @@ test('a host that may only adopt peers starts none', async () => {
   assert.deepEqual((await link.call('start', 'owner', { ...admission, adoptsOnly: true }, [{}])).peers, [{ cause: null }])
   assert.deepEqual((await link.call('peers', 'owner', 'run')).peers, [])
 })
+
+test('a host that was given back is not restarted', async (context) => {
+  const after = setUp(context, { givenBack: () => ['a'] })
+  assert.deepEqual([await after('kill'), await after('reboot')], ['nothing', 'nothing'])
+})

@@ -5,11 +5,14 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { dryRun } from '../../src/cli/dry-run.ts'
 import { withHostsFiles } from '../../src/launch/hosts-file.ts'
+import { loadRestartAdvice, sameAgain, saveRestartAdvice, withKeptHosts } from '../../src/launch/restart-advice.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
+import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { successorCommand } from '../../src/settings/machines/commands.ts'
-import { readHosts } from '../../src/settings/machines/hosts.ts'
+import { hostsList, readHosts } from '../../src/settings/machines/hosts.ts'
 import { settingsIn } from '../../src/settings/printed.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
+import { saveAdvice } from '../../src/store/hosts.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { FakeHosts } from '../support/hosts.ts'
 
@@ -147,4 +150,23 @@ test('a malformed or enormous range is refused, and its part is named', () => {
     'a[1-1000],b[1-1000]': /more than 1024 hosts, from "b25" on/,
   }
   for (const [hosts, message] of Object.entries(refused)) assert.throws(() => settingsOf({ hosts }), { code: 'usage', message })
+})
+
+test('advice leaves out the hosts that were given back, however they were named', async () => {
+  const [storage, run, hosts] = [new MemoryStorage(), 'ab'.repeat(32), 'n[1-3]:2']
+  await saveAdvice(storage, run, 'restart', 'the text of an earlier release')
+  assert.equal(await loadRestartAdvice(storage, run, []), 'the text of an earlier release')
+  assert.match(await loadRestartAdvice(storage, run, ['n2']), /^repeat .* without n2 in --hosts$/)
+  for (const settings of [settingsOf({ hosts }), settingsOf({}, { hosts })]) {
+    await saveRestartAdvice(storage, run, settings, 'run', '/home')
+    assert.match(await loadRestartAdvice(storage, run, ['n2']), /^in .home, run: grapevine start .*--hosts n1:2,n3:2( |$)/)
+  }
+  assert.match(sameAgain(['n2']), /--continue and without n2 in --hosts$/)
+  assert.equal(withKeptHosts('start --hosts a,b --seed 1', settingsOf({ hosts: 'a,b' }), ['a']), 'start --hosts b --seed 1')
+  const odd = [
+    { name: 'me@::1', peers: 2 },
+    { name: 'ssh://c', peers: 2 },
+    { name: 'd', peers: 3, python: '/a, b/python', cores: 2 },
+  ]
+  assert.deepEqual(readHosts(hostsList(odd)), { value: odd })
 })

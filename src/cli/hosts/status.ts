@@ -5,6 +5,7 @@
 import { LOGIN_PERIOD_MS } from '../../launch/asking/limits.ts'
 import type { RunHosts } from '../../launch/asking/run-hosts.ts'
 import { HostRecord } from '../../launch/record.ts'
+import { loadRestartAdvice } from '../../launch/restart-advice.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import { count, harmless, plural } from '../../observe/format.ts'
 import { hostStatusText, missingOf, troubleLines } from '../../observe/terminal/host-status.ts'
@@ -14,7 +15,6 @@ import { systemClock } from '../../platform/node/clock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { type HostStatus, hasEnded } from '../../ports/hosts.ts'
 import type { RunSummary } from '../../ports/summary.ts'
-import { loadAdvice } from '../../store/hosts.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import type { Io } from '../io.ts'
@@ -37,7 +37,7 @@ export async function showWithDaemon(run: RunHosts, live: PeerStatus, folder: st
   const more = hosts.every(({ peers }) => peers.every(({ id }) => isHeard(id))) ? troubleLines(hosts) : hostStatusText(hosts)
   show(
     hosts,
-    json ? live : [...statusText(live), ...(more.length === 0 ? [] : ['', ...more]), ...(await restartLines(hosts, folder, live.run, io))],
+    json ? live : [...statusText(live), ...(more.length === 0 ? [] : ['', ...more]), ...(await restartLines(run, folder, live.run, io))],
     io,
   )
 }
@@ -64,7 +64,7 @@ export async function showWithoutDaemon(run: RunHosts, folder: string, { dataDir
     ]
     show(
       hosts,
-      json ? facts : [...head.map(harmless), '', ...hostStatusText(hosts), ...(await restartLines(hosts, folder, own?.run, io))],
+      json ? facts : [...head.map(harmless), '', ...hostStatusText(hosts), ...(await restartLines(run, folder, own?.run, io))],
       io,
     )
     isWatching = watch === true && (facts.state === 'running' || facts.state === 'unknown')
@@ -97,10 +97,12 @@ function factsOf(own: ListedRun | undefined, ofLauncher: RunSummary | undefined,
   return { run, name, environment, algorithm, launcher: false, state, swarm, ...(summary && { summary }) }
 }
 
-/** How to restart the peers that have failed. Empty if none has. */
-async function restartLines(hosts: readonly HostStatus[], folder: string, run: string | undefined, io: Io): Promise<string[]> {
-  if (run === undefined || !hosts.some(({ peers }) => peers.some(({ state }) => state === 'failed'))) return []
-  const advice = (await loadAdvice(folderStorage(folder), run, 'restart')) ?? 'repeat the command that started the run, with --continue'
+/** How to restart the peers that have failed. Empty if none has, apart from those on hosts that were given back. */
+async function restartLines({ hosts }: RunHosts, folder: string, run: string | undefined, io: Io): Promise<string[]> {
+  const isGivenBack = await Promise.all(hosts.map((host) => host.isGivenBack()))
+  if (run === undefined || !hosts.some(({ known }, i) => !isGivenBack[i] && known.peers.some(({ state }) => state === 'failed'))) return []
+  const givenBack = hosts.filter((_, i) => isGivenBack[i]).map(({ known }) => known.host.name)
+  const advice = await loadRestartAdvice(folderStorage(folder), run, givenBack)
   return [withProgram(harmless(`To restart the failed peers, ${advice}`), programOf(io))]
 }
 

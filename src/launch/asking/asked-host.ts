@@ -5,7 +5,7 @@
 import { systemClock } from '../../platform/node/clock.ts'
 import { type HostStatus, hasEnded } from '../../ports/hosts.ts'
 import type { Storage } from '../../ports/storage.ts'
-import { hostPeersSchema, type KnownHost, saveHost } from '../../store/hosts.ts'
+import { givenBackName, hostPeersSchema, type KnownHost, saveHost } from '../../store/hosts.ts'
 import type { Link } from '../ssh.ts'
 import { inTime } from './in-time.ts'
 import { ANSWER_MS } from './limits.ts'
@@ -37,7 +37,8 @@ export class AskedHost {
   async ask(link: Link): Promise<void> {
     const answer = await inTime(link.call('peers', this.#owner, this.#run), ANSWER_MS)
     const now = systemClock.unixSeconds()
-    const there = hostPeersSchema.parse(answer.peers)
+    const mark = (await this.isGivenBack()) ? { givenBack: true } : {}
+    const there = hostPeersSchema.parse(answer.peers).map((peer) => ({ ...peer, ...mark }))
     // Keep the peers whose folders are gone from the host, so that their fetched results stay usable.
     const gone = this.known.peers.filter(({ id, name }) => id !== null && !there.some((peer) => peer.name === name || peer.id === id))
     const lost = { state: 'failed', cause: 'its data folder on the host was removed' } as const
@@ -64,6 +65,14 @@ export class AskedHost {
   /** Fetches only the peers' run records, the files from which reports are made. Unlike `fetch`, this makes no peer write a checkpoint. */
   async fetchRecords(link: Link): Promise<void> {
     for (const { id, folder } of this.known.peers) if (id !== null) await fetchRecord(link, this.#storage, this.#run, { id, folder })
+  }
+
+  giveBack(): Promise<void> {
+    return this.#storage.write(givenBackName(this.#run, this.#owner), new Uint8Array())
+  }
+
+  async isGivenBack(): Promise<boolean> {
+    return (await this.#storage.read(givenBackName(this.#run, this.#owner))) !== null
   }
 
   save(): Promise<void> {

@@ -64,14 +64,6 @@ export function exportCommand(
   return commandLine(['export', folder], { out: `search-${run.slice(0, NAMING_DIGITS)}.safetensors`, env, set, network })
 }
 
-/** Advice on how to restart the peers of `--hosts`. The command may have relative paths, so the advice names `cwd`, where it was typed. */
-export function restartAdvice({ typed, dataDir }: CommandSettings, folder: string, cwd: string): string {
-  if (caller() !== 'shell') return `make the same call with data_dir=${JSON.stringify(folder)}`
-  const { resume, 'init-from': _, demonstrations: __, ...flags } = typed ?? {}
-  const again = resume === undefined ? { continue: true } : { resume }
-  return `in ${cwd}, run: ${commandLine(['start'], { ...flags, 'data-dir': dataDir ?? folder, ...again })}`
-}
-
 /** The quoted flags with which `grapevine export` finds the run's environment and network. Empty if those are built in. */
 export function exportFlags(settings: CommandSettings, environment: string): string {
   const { env, set, network } = environmentFlags(settings, environment)

@@ -95,6 +95,20 @@ export function readHosts(value: unknown): Read<readonly Host[]> {
   return hosts.size === 0 ? { fault: 'names no host; write them as a,b:4' } : { value: [...hosts.values()] }
 }
 
+/** The text from which `readHosts` reads `hosts`. */
+export function hostsList(hosts: readonly Host[]): string {
+  const field = ([key, value]: [string, unknown]) => {
+    const quote = String(value).includes('"') ? "'" : /[\s,']/.test(String(value)) ? '"' : ''
+    return ` ${key}=${quote}${value}${quote}`
+  }
+  const entries = hosts.flatMap(({ name, peers, ...fields }) => {
+    // After a name with a colon, `:PEERS` could be a port or part of an address, so the entry is repeated instead.
+    const targets = peers === 1 || name.includes(':') ? Array<string>(peers).fill(name) : [`${name}:${peers}`]
+    return targets.map((target) => target + Object.entries(fields).map(field).join(''))
+  })
+  return entries.join(',')
+}
+
 function added(host: Host, before: Host | undefined): Read<Host> {
   const merged = { ...host, ...before, peers: host.peers + (before?.peers ?? 0) }
   if (JSON.stringify({ ...merged, ...host, peers: merged.peers }) !== JSON.stringify(merged))

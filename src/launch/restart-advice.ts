@@ -1,0 +1,72 @@
+/**
+ * Advice on how to restart a run's hosts. The launcher stores it in the data folder, because later commands do not have its settings. It
+ * never includes a host that was given back with `stop --host`.
+ */
+import * as z from 'zod/mini'
+import type { Storage } from '../ports/storage.ts'
+import type { CommandSettings } from '../settings/machines/commands.ts'
+import { type Host, hasRemote, hostsList } from '../settings/machines/hosts.ts'
+import { loadAdvice, saveAdvice } from '../store/hosts.ts'
+import { byCaller, caller, flag } from '../util/advice.ts'
+import { listed } from '../util/listed.ts'
+import { commandLine, flagWords } from '../util/shell/command.ts'
+
+const partsSchema = z.object({
+  folder: z.string(),
+  /** Where the command was typed, which matters for its relative paths. */
+  cwd: z.string(),
+  /** Null for a call from Python. */
+  flags: z.nullable(z.record(z.string(), z.optional(z.union([z.boolean(), z.string(), z.readonly(z.array(z.string()))])))),
+  hosts: z.readonly(z.array(z.custom<Host>((host) => typeof Object(host).name === 'string'))),
+})
+
+type Parts = z.infer<typeof partsSchema>
+
+export async function saveRestartAdvice(
+  storage: Storage,
+  run: string,
+  { typed, dataDir, hosts = [] }: CommandSettings,
+  folder: string,
+  cwd: string,
+): Promise<void> {
+  const { resume, 'init-from': _, demonstrations: __, ...kept } = typed ?? {}
+  const flags = { ...kept, 'data-dir': dataDir ?? folder, ...(resume === undefined ? { continue: true } : { resume }) }
+  const parts: Parts = { folder, cwd, flags: caller() === 'shell' ? flags : null, hosts }
+  await saveAdvice(storage, run, 'restart', adviceOf(parts, []))
+  await saveAdvice(storage, run, 'restart-parts', JSON.stringify(parts))
+}
+
+/** Continues "To restart the failed peers, ...". */
+export async function loadRestartAdvice(storage: Storage, run: string, givenBack: readonly string[]): Promise<string> {
+  const general = 'repeat the command that started the run, with --continue'
+  if (givenBack.length === 0) return (await loadAdvice(storage, run, 'restart')) ?? general
+  // Earlier releases stored only the finished text.
+  return loadAdvice(storage, run, 'restart-parts')
+    .then((text) => adviceOf(partsSchema.parse(JSON.parse(text ?? '')), givenBack))
+    .catch(() => general + without(givenBack))
+}
+
+/** How a running launcher refers to the command that restarts hosts. */
+export function sameAgain(givenBack: readonly string[] = []): string {
+  return byCaller({ shell: 'the same command with --continue', python: "the same call with this run's data_dir=" }) + without(givenBack)
+}
+
+/** Takes the hosts that were given back out of a `message` that repeats the launcher's command line. */
+export function withKeptHosts(message: string, { typed, hosts = [] }: CommandSettings, givenBack: readonly string[]): string {
+  if (typed?.hosts === undefined || givenBack.length === 0) return message
+  const kept = hostsList(hosts.filter(({ name }) => !givenBack.includes(name)))
+  return message.split(flagWords({ hosts: typed.hosts }).join(' ')).join(flagWords({ hosts: kept || undefined }).join(' '))
+}
+
+function without(givenBack: readonly string[]): string {
+  return givenBack.length === 0 ? '' : ` and without ${listed(givenBack)} in ${flag('hosts')}`
+}
+
+function adviceOf({ folder, cwd, flags, hosts }: Parts, givenBack: readonly string[]): string {
+  const kept = hosts.filter(({ name }) => !givenBack.includes(name))
+  const list = kept.length < hosts.length ? hostsList(kept) : null
+  if (flags === null)
+    return `make the same call with data_dir=${JSON.stringify(folder)}${list === null ? '' : `, hosts=${JSON.stringify(list)}`}`
+  const changed = list === null ? {} : { hosts: list, requirements: hasRemote(kept) && flags.requirements }
+  return `in ${cwd}, run: ${commandLine(['start'], { ...flags, ...changed })}`
+}
