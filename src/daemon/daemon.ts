@@ -224,7 +224,8 @@ class Daemon implements PeerDaemon {
     run.learner.failed.catch((error: unknown) => this.#fail(error, 'failed'))
     const incarnation = await nextIncarnation(storage, systemClock.unixSeconds())
     const stored = await loadAddresses(storage, run.id)
-    this.#launched = await launchedRows(storage, run.id)
+    // These rows are never updated, and a peer that was frozen may recover, so only its heartbeats speak for it.
+    this.#launched = (await launchedRows(storage, run.id)).filter(({ state }) => state !== 'frozen')
     const knownSteps = await loadSteps(storage, run.id)
     signal.throwIfAborted()
     const knownAddresses = [...new Set([...('join' in settings.run ? settings.run.join : []), ...stored])]

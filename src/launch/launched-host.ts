@@ -177,7 +177,7 @@ export class LaunchedHost {
       const staysTunnelled = tunnelled && !(await this.#dialInstead(link, ready, joining))
       // Introduce each peer to an earlier one, so that they stay connected if the launcher exits. The peers then learn the remaining
       // addresses from each other's periodic heartbeat messages.
-      for (const { number, addresses, adopted } of ready) {
+      for (const { number, addresses, adopted } of ready.filter((peer) => peer.addresses.length > 0)) {
         const meet = (other: readonly string[]) => link.call('meet', number, other).catch(() => true)
         if (adopted) void meet([address])
         this.introductions.push(...joining.others.slice(-1).map(meet))

@@ -107,7 +107,10 @@ export class Launcher implements PeerDaemon {
     return this.#hosts.flatMap(({ host, rows }) =>
       rows.map((row) => {
         const known = this.#watch.of(host)?.known.peers.find(({ name }) => name === row.name)
-        return known === undefined ? row : { ...row, steps: known.steps, returnMean: known.returnMean, summary: known.summary }
+        if (known === undefined) return row
+        const { state, cause, steps, returnMean, summary, givenBack } = known
+        const frozen = state === 'frozen' && row.state === 'running' ? { state, cause: cause ?? undefined } : {}
+        return { ...row, ...frozen, steps, returnMean, summary, ...(givenBack && { givenBack }) }
       }),
     )
   }

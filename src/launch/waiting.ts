@@ -3,6 +3,7 @@
  * `signal`.
  */
 
+import { hasRunFailed } from '../observe/whole-run.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { type HostPeer, hasEnded } from '../ports/hosts.ts'
 import { listed } from '../util/listed.ts'
@@ -58,10 +59,10 @@ export async function apartWarning(hosts: readonly Pick<LaunchedHost, 'host' | '
   return `The peers on ${listed(names)} could not dial another host, so without the launcher they may train alone; allow TCP between the hosts.`
 }
 
-/** The stop reason of the most successful peer, or null if all peers failed. */
+/** The stop reason of the most successful peer, or null if the run failed. */
 export function reasonOfAll(peers: readonly HostPeer[]): string | null {
   const reasons = peers.flatMap(({ state, cause }) => (state === 'stopped' ? (cause ?? '') : []))
-  if (reasons.length === 0) return null
+  if (reasons.length === 0 || hasRunFailed(peers)) return null
   return (
     reasons.find((one) => /^(solved|success|plateau)/.test(one)) ??
     reasons.find((one) => one.startsWith('reached ')) ??

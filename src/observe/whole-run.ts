@@ -1,10 +1,14 @@
 /** Widens a peer's status to its whole run: all trusted peers, whether they are running or have finished. Pure functions. */
-import type { HostRow } from '../ports/hosts.ts'
+import { type HostRow, hasEnded } from '../ports/hosts.ts'
 import type { Contribution, RunSummary } from '../ports/summary.ts'
 import type { PeerStatus } from './events.ts'
 import { summaryLines } from './summary-text.ts'
 
-const STATES: Readonly<Partial<Record<HostRow['state'], Contribution['state']>>> = { stopped: 'finished', failed: 'failed' }
+const STATES: Readonly<Partial<Record<HostRow['state'], Contribution['state']>>> = {
+  stopped: 'finished',
+  failed: 'failed',
+  frozen: 'frozen',
+}
 
 /** `stored` has the last known steps of other trusted peers, by id. A peer's heartbeats replace that figure if they report more steps. */
 export function contributionsOf(status: PeerStatus, stored: Readonly<Record<string, number>>): Contribution[] {
@@ -27,10 +31,26 @@ export function contributionsOf(status: PeerStatus, stored: Readonly<Record<stri
     add(id ?? name, { id, name, state: STATES[state] ?? 'unknown', steps: made, returnMean: last })
   for (const heard of status.peers) {
     if (!heard.trusted || heard.observing || heard.steps === null) continue
-    const state = heard.state === 'alive' ? 'running' : heard.state === 'left' ? 'finished' : (all.get(heard.id)?.state ?? 'unknown')
+    const state = stateOfHeard(heard, all.get(heard.id)?.state ?? 'unknown')
     add(heard.id, { id: heard.id, name: heard.name ?? null, state, steps: heard.steps, returnMean: heard.returnMean })
   }
   return [...all.values()]
+}
+
+/** A host notices that its peer is dead or frozen before the peer's heartbeats are overdue. */
+function stateOfHeard({ state, connected }: PeerStatus['peers'][number], onHost: Contribution['state']): Contribution['state'] {
+  if (onHost === 'frozen' || (onHost === 'failed' && !(state === 'alive' && connected))) return onHost
+  return state === 'alive' ? 'running' : state === 'left' ? 'finished' : onHost
+}
+
+/**
+ * Whether a run on hosts ended because its peers failed or were killed. Hosts that were given back say nothing about that. `launcher` is
+ * the launcher's last status: if it trained and outlived its hosts, the run ended as the launcher did.
+ */
+export function hasRunFailed(peers: readonly Pick<HostRow, 'state' | 'givenBack'>[], launcher?: PeerStatus): boolean {
+  if (launcher?.summary?.reason && !launcher.observing && launcher.launched?.every(hasEnded)) return launcher.summary.reason === 'failed'
+  const counted = peers.filter(({ state, givenBack }) => !(givenBack && state === 'stopped'))
+  return counted.length > 0 && counted.every(({ state }) => state === 'failed')
 }
 
 /** `status` with the contributions of all peers, and with totals that include those that have finished. */
@@ -54,14 +74,17 @@ export function isFarAhead(hostSteps: number, launcherSteps: number): boolean {
  * summary.
  */
 export function summaryOfHosts(
-  peers: readonly Pick<HostRow, 'steps' | 'summary'>[],
+  peers: readonly Pick<HostRow, 'state' | 'givenBack' | 'steps' | 'summary'>[],
   steps: number,
   isOver: boolean,
   taking: string,
 ): RunSummary | undefined {
-  const [furthest] = peers.filter(({ summary }) => summary).sort((a, b) => b.steps! - a.steps!)
+  const ranked = peers.filter(({ summary }) => summary).sort((a, b) => b.steps! - a.steps!)
+  const [furthest] = ranked
   if (furthest === undefined) return undefined
   const { lines: own, ...theirs } = furthest.summary!
-  const figures = { ...theirs, steps, reason: isOver ? (theirs.reason ?? 'stopped') : null }
+  const ended = ranked.find(({ state, givenBack }) => state !== 'failed' && !givenBack) ?? furthest
+  const reason = hasRunFailed(peers) ? 'failed' : (ended.summary!.reason ?? 'stopped')
+  const figures = { ...theirs, steps, reason: isOver ? reason : null }
   return { ...figures, lines: [...own.slice(0, 1), ...summaryLines(figures, '', taking).slice(1)] }
 }

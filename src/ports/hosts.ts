@@ -16,10 +16,11 @@ export interface HostPeer {
   readonly folder: string
   /** The peer id, or null if the peer has not joined the run. */
   readonly id: string | null
-  readonly state: 'starting' | 'running' | 'stopped' | 'failed'
+  /** `frozen` means that the peer's process exists but does not answer. A peer that was killed has `failed`. */
+  readonly state: 'starting' | 'running' | 'frozen' | 'stopped' | 'failed'
   readonly steps: number
   readonly returnMean: number | null
-  /** Why the peer stopped or failed. */
+  /** Why the peer stopped, failed or counts as frozen. */
   readonly cause: string | null
   /** The exceptions since the peer was last started. */
   readonly exceptions: readonly Raised[]
@@ -46,10 +47,13 @@ export interface HostRow extends Partial<Pick<HostPeer, 'steps' | 'returnMean' |
   readonly name: string
   /** The peer id, or null if the peer has not joined the run. */
   readonly id: string | null
-  readonly state: 'connecting' | 'installing' | 'copying' | 'checking' | 'starting' | 'running' | 'stopped' | 'failed'
-  /** Why the peer failed. */
+  readonly state: 'connecting' | 'installing' | 'copying' | 'checking' | 'starting' | 'running' | 'frozen' | 'stopped' | 'failed'
+  /** Why the peer failed or counts as frozen. */
   readonly cause?: string | undefined
 }
+
+/** The state of a whole run on hosts. It is `frozen` if all peers that have not ended are frozen. */
+export type RunState = 'running' | 'frozen' | 'unknown' | 'stopped' | 'failed'
 
 export function hasEnded({ state }: Pick<HostRow, 'state'>): boolean {
   return state === 'stopped' || state === 'failed'

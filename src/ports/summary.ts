@@ -28,8 +28,8 @@ export interface RunSummary {
 export interface Contribution {
   readonly id: string | null
   readonly name: string | null
-  /** `unknown` means that neither the peer nor its host can be reached. */
-  readonly state: 'running' | 'finished' | 'failed' | 'unknown'
+  /** `unknown` means that neither the peer nor its host can be reached, and `frozen` that only its host answers. */
+  readonly state: 'running' | 'frozen' | 'finished' | 'failed' | 'unknown'
   readonly steps: number
   readonly returnMean: number | null
 }

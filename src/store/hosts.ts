@@ -36,7 +36,7 @@ export const hostPeersSchema = z.array(
     name: z.string().check(z.regex(/^\P{C}*$/u)),
     folder: z.string(),
     id: z.nullable(z.string().check(z.regex(/^\w+$/))),
-    state: z.enum(['starting', 'running', 'stopped', 'failed']),
+    state: z.enum(['starting', 'running', 'frozen', 'stopped', 'failed']),
     steps: z.number(),
     returnMean: number,
     cause: text,

@@ -25,7 +25,7 @@ export function detachedText(
     stop: commandLine(['stop'], { all: true, ...named }),
   }
   const namesOf = (wanted: HostRow['state']) => rows.filter(({ state }) => state === wanted).map(({ name }) => name)
-  const ended = (['stopped', 'failed'] as const).flatMap((state) =>
+  const ended = (['stopped', 'frozen', 'failed'] as const).flatMap((state) =>
     namesOf(state).length === 0 ? [] : `; ${listed(namesOf(state))} ${state}`,
   )
   const lines = [

@@ -10,11 +10,10 @@ import type { PeerStatus } from '../../observe/events.ts'
 import { count, harmless, plural } from '../../observe/format.ts'
 import { hostStatusText, missingOf, troubleLines } from '../../observe/terminal/host-status.ts'
 import { statusText, summaryRows } from '../../observe/terminal/status-text.ts'
-import { isFarAhead, summaryOfHosts } from '../../observe/whole-run.ts'
+import { hasRunFailed, isFarAhead, summaryOfHosts } from '../../observe/whole-run.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
-import { type HostStatus, hasEnded } from '../../ports/hosts.ts'
-import type { RunSummary } from '../../ports/summary.ts'
+import type { HostStatus, RunState } from '../../ports/hosts.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import type { Io } from '../io.ts'
@@ -53,11 +52,11 @@ export async function showWithoutDaemon(run: RunHosts, folder: string, { dataDir
   const launcher = own?.steps ? (await recordedRun(storage))?.record.lastStatus?.status : undefined
   for (let isWatching = !(isOver && json); isWatching; ) {
     const hosts = await run.ask()
-    const facts = factsOf(own, launcher?.summary, hosts, await exportAdvice(storage, own?.run, dataDir))
+    const facts = factsOf(own, launcher, hosts, await exportAdvice(storage, own?.run, dataDir))
     const logs = withProgram(`on the hosts: ${commandLine(['logs'], { 'data-dir': dataDir })}`, programOf(io))
     const head = [
       ...(own === undefined ? [] : [`run          ${own.name} (${shortRun(own.run)}), ${own.environment} with ${own.algorithm}`]),
-      `state        ${STATES[facts.state]}; no launcher runs here`,
+      `state        ${stateText(facts.state, hosts)}; no launcher runs here`,
       `swarm        ${plural(facts.swarm.steps, 'step')} of all peers together${own?.steps ? `, ${count(own.steps)} of them by the launcher` : ''}`,
       ...summaryRows(facts.summary).map(([name, line]) => `${name.padEnd(12)} ${withProgram(line, programOf(io))}`),
       `logs         ${logs}`,
@@ -67,33 +66,45 @@ export async function showWithoutDaemon(run: RunHosts, folder: string, { dataDir
       json ? facts : [...head.map(harmless), '', ...hostStatusText(hosts), ...(await restartLines(run, folder, own?.run, io))],
       io,
     )
-    isWatching = watch === true && (facts.state === 'running' || facts.state === 'unknown')
+    isWatching = watch === true && facts.state !== 'stopped' && facts.state !== 'failed'
     if (isWatching) await systemClock.sleep(LOGIN_PERIOD_MS, new AbortController().signal)
   }
-  if (isOver) throw new GrapevineError('no_daemon', 'local', `No daemon runs in ${folder}, and its peers on hosts have stopped.`)
+  if (isOver) throw new GrapevineError('no_daemon', 'local', `No daemon runs in ${folder}, and its peers on hosts have ended.`)
 }
 
-const STATES = {
-  running: 'its hosts are training',
-  unknown: 'unknown',
-  stopped: 'its peers have finished or were stopped',
-  failed: 'all its peers have failed',
-} as const
-
-export function stateOf(hosts: readonly HostStatus[]): keyof typeof STATES {
+function stateText(state: RunState, hosts: readonly HostStatus[]): string {
   const peers = hosts.flatMap((host) => (host.problem === null ? host.peers : []))
-  if (!peers.every(hasEnded)) return 'running'
-  if (missingOf(hosts).length > 0) return 'unknown'
-  return peers.length > 0 && peers.every(({ state }) => state === 'failed') ? 'failed' : 'stopped'
+  const troubles = (['frozen', 'failed'] as const).flatMap((trouble) => {
+    const { length } = peers.filter((peer) => peer.state === trouble)
+    return length === 0 ? [] : `${plural(length, 'peer')} ${trouble}`
+  })
+  const note = troubles.length === 0 ? '' : ` (${troubles.join(', ')})`
+  return {
+    running: `its hosts are training${note}`,
+    frozen: `no peer answers${note}`,
+    unknown: `unknown${note}`,
+    stopped: note === '' ? 'its peers have finished or were stopped' : `its peers have ended${note}`,
+    failed: peers.every((peer) => peer.state === 'failed') ? 'all its peers have failed' : `it has failed${note}`,
+  }[state]
 }
 
-/** The launcher's own summary, `ofLauncher`, is used once the run is over, unless a host went on to make far more steps. */
-function factsOf(own: ListedRun | undefined, ofLauncher: RunSummary | undefined, hosts: readonly HostStatus[], taking: string) {
+/** `launcher` is the last status that the launcher recorded. */
+export function stateOf(hosts: readonly HostStatus[], launcher?: PeerStatus): RunState {
+  const peers = hosts.flatMap((host) => (host.problem === null ? host.peers : []))
+  if (peers.some(({ state }) => state === 'starting' || state === 'running')) return 'running'
+  if (missingOf(hosts).length > 0) return 'unknown'
+  if (peers.some(({ state }) => state === 'frozen')) return 'frozen'
+  return hasRunFailed(peers, launcher) ? 'failed' : 'stopped'
+}
+
+/** The launcher's own summary is used once the run has stopped, unless a host went on to make far more steps. */
+function factsOf(own: ListedRun | undefined, launcher: PeerStatus | undefined, hosts: readonly HostStatus[], taking: string) {
   const { run, name, environment, algorithm, steps = 0 } = own ?? {}
-  const [peers, state] = [hosts.flatMap((host) => host.peers), stateOf(hosts)]
+  const [peers, state] = [hosts.flatMap((host) => host.peers), stateOf(hosts, launcher)]
   const swarm = { steps: peers.reduce((sum, peer) => sum + peer.steps, steps) }
-  const speaksForRun = ofLauncher?.reason && state === 'stopped' && !peers.some((peer) => isFarAhead(peer.steps, steps))
-  const summary = summaryOfHosts(speaksForRun ? [{ steps, summary: ofLauncher }] : peers, swarm.steps, state === 'stopped', taking)
+  const speaksForRun = launcher?.summary?.reason && state === 'stopped' && !peers.some((peer) => isFarAhead(peer.steps, steps))
+  const isOver = state === 'stopped' || state === 'failed'
+  const summary = summaryOfHosts(speaksForRun ? [{ state, steps, summary: launcher.summary }] : peers, swarm.steps, isOver, taking)
   return { run, name, environment, algorithm, launcher: false, state, swarm, ...(summary && { summary }) }
 }
 

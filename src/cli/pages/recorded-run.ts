@@ -5,7 +5,7 @@
 import { addCurves, loadHostRecords, type PeerRecord } from '../../daemon/host-records.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import { RunRecord } from '../../observe/reports/run-record.ts'
-import { contributionsOf, isFarAhead, ofWholeRun, summaryOfHosts } from '../../observe/whole-run.ts'
+import { contributionsOf, hasRunFailed, isFarAhead, ofWholeRun, summaryOfHosts } from '../../observe/whole-run.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { Contribution } from '../../ports/summary.ts'
 import { listCheckpoints } from '../../store/checkpoints.ts'
@@ -14,10 +14,10 @@ import { listRecords } from '../../store/records.ts'
 import { loadSteps } from '../../store/steps.ts'
 import { commandLine } from '../../util/shell/command.ts'
 
-/** The record of the folder's most recently saved run, and the first digits of that run's id. Null if there is none. */
-export async function recordedRun(storage: Storage): Promise<{ readonly run: string; readonly record: RunRecord } | null> {
+/** The record of the run `id`, by default the most recently saved one, and the first digits of that run's id. Null if there is none. */
+export async function recordedRun(storage: Storage, id?: string): Promise<{ readonly run: string; readonly record: RunRecord } | null> {
   const [records, [saved]] = [await listRecords(storage), await listCheckpoints(storage)]
-  const found = records.find(({ run }) => run === (saved?.run ?? run))
+  const found = records.find(({ run }) => (id ?? saved?.run ?? run).startsWith(run))
   const bytes = found && (await storage.read(found.name))
   return bytes ? { run: found.run, record: RunRecord.decode(bytes) } : null
 }
@@ -70,7 +70,9 @@ export async function statusOfRun(
   const isOver = contributions.every(({ state }) => state === 'finished' || state === 'failed')
   const ofHosts = summaryOfHosts(launched, whole.swarm!.steps, isOver, await exportAdvice(storage, run, folder))
   const isBehind = launched.some(({ steps = 0 }) => isFarAhead(steps, recorded.steps))
-  return ofHosts !== undefined && (isBehind || !recorded.summary) ? { ...whole, summary: ofHosts } : whole
+  return ofHosts !== undefined && (isBehind || hasRunFailed(launched, recorded) || !recorded.summary)
+    ? { ...whole, summary: ofHosts }
+    : whole
 }
 
 /** How to get the best policy of a run. `folder` is the path as the user typed it. */

@@ -9,7 +9,7 @@ import { readTensorMetadata } from '../../platform/node/bounded-file.ts'
 import { homeFolder } from '../../platform/node/data-folder.ts'
 import { isHeld } from '../../platform/node/lock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
-import type { HostStatus } from '../../ports/hosts.ts'
+import type { HostStatus, RunState } from '../../ports/hosts.ts'
 import { type CheckpointHeader, checkpointHeader } from '../../store/checkpoint-file.ts'
 import { bestName, listCheckpoints, scoreOf } from '../../store/checkpoints.ts'
 import { listRecords } from '../../store/records.ts'
@@ -36,6 +36,8 @@ export interface ListedRun {
   readonly folder: string
   /** Present only if the machines of `--hosts` were queried (see ../hosts/runs.ts). */
   readonly hosts?: readonly HostStatus[]
+  /** The state of the whole run. Present only together with `hosts`. */
+  readonly state?: RunState
 }
 
 export interface Problem {

@@ -11,7 +11,7 @@ export function shortRun(run: string): string {
 
 /** The table of runs. A run's name defaults to its environment, and is then shown as a dash. */
 export function runTable(runs: readonly ListedRun[]): string[] {
-  const rows = runs.map(({ run, name, environment, algorithm, steps, bestReturn, running, folder, date: saved, hosts }) => [
+  const rows = runs.map(({ run, name, environment, algorithm, steps, bestReturn, running, folder, date: saved, state }) => [
     shortRun(run),
     name === environment || name === '' ? '-' : name,
     environment,
@@ -19,7 +19,7 @@ export function runTable(runs: readonly ListedRun[]): string[] {
     date(Date.parse(saved) / 1_000).replace(' UTC', ''),
     count(steps),
     mean(bestReturn),
-    running ? 'running' : hosts?.some(({ problem }) => problem !== null) ? 'unknown' : 'stopped',
+    state ?? (running ? 'running' : 'stopped'),
     withTilde(folder),
   ])
   const head = ['ID', 'NAME', 'ENVIRONMENT', 'ALGORITHM', 'DATE (UTC)', 'STEPS', 'BEST RETURN', 'STATE', 'FOLDER']

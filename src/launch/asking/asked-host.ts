@@ -3,7 +3,7 @@
  * this over a link, which is the connection to that host. The methods pass on the errors of the link and the storage.
  */
 import { systemClock } from '../../platform/node/clock.ts'
-import { type HostStatus, hasEnded } from '../../ports/hosts.ts'
+import { type HostPeer, type HostStatus, hasEnded } from '../../ports/hosts.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { givenBackName, hostPeersSchema, type KnownHost, saveHost } from '../../store/hosts.ts'
 import type { Link } from '../ssh.ts'
@@ -38,7 +38,7 @@ export class AskedHost {
     const answer = await inTime(link.call('peers', this.#owner, this.#run), ANSWER_MS)
     const now = systemClock.unixSeconds()
     const mark = (await this.isGivenBack()) ? { givenBack: true } : {}
-    const there = hostPeersSchema.parse(answer.peers).map((peer) => ({ ...peer, ...mark }))
+    const there = hostPeersSchema.parse(answer.peers).map((peer) => ({ ...this.#withLatestFigures(peer), ...mark }))
     // Keep the peers whose folders are gone from the host, so that their fetched results stay usable.
     const gone = this.known.peers.filter(({ id, name }) => id !== null && !there.some((peer) => peer.name === name || peer.id === id))
     const lost = { state: 'failed', cause: 'its data folder on the host was removed' } as const
@@ -46,6 +46,13 @@ export class AskedHost {
     const isFinal = this.known.isFinal && JSON.stringify(peers) === JSON.stringify(this.known.peers)
     const failure = peers.every(hasEnded) ? this.known.failure : null
     this.known = { ...this.known, peers, isFinal, failure, askedAtUnixSeconds: now, clockAheadSeconds: Number(answer.unixSeconds) - now }
+  }
+
+  /** The files of a frozen or killed peer may be older than its last answer. */
+  #withLatestFigures(peer: HostPeer): HostPeer {
+    const before = this.known.peers.find(({ id }) => id === peer.id)
+    if ((peer.state !== 'frozen' && peer.state !== 'failed') || before === undefined || before.steps <= peer.steps) return peer
+    return { ...peer, steps: before.steps, returnMean: before.returnMean, summary: before.summary ?? peer.summary }
   }
 
   /**

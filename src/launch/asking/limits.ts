@@ -2,9 +2,9 @@
 
 /**
  * The timeout for a short answer from a connected host, in milliseconds. The host waits up to 5 s for a hung peer before it answers.
- * Together with the timeout for the ssh login, a query takes less than 20 s.
+ * Together with the timeout for the ssh login, a query takes at most 20 s.
  */
-export const ANSWER_MS = 6_000
+export const ANSWER_MS = 7_000
 
 /** The time that a host has to read and verify a checkpoint, in milliseconds. A checkpoint can be 2 GiB. */
 export const PACK_MS = 120_000

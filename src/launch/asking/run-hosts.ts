@@ -106,7 +106,7 @@ export class RunHosts {
     return this.hosts.filter((host) => {
       const { peers, isFinal } = host.known
       if (isFinal) return false
-      if (peers.length === 0 || peers.some((peer) => hasEnded(peer) || !heard.has(peer.id ?? ''))) return true
+      if (peers.length === 0 || peers.some((peer) => hasEnded(peer) || peer.state === 'frozen' || !heard.has(peer.id ?? ''))) return true
       const now = peers.map((peer) => {
         const { steps, returnMean } = heard.get(peer.id!)!
         return { ...peer, steps: steps ?? peer.steps, returnMean }

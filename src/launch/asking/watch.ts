@@ -34,6 +34,8 @@ export class HostsWatch {
   readonly #emit: (event: PeerEvent) => void
   readonly #hosts = new Map<string, Watched>()
   readonly #told = new Set<string>()
+  /** The data folders of the peers that were frozen at their last poll. */
+  readonly #frozen = new Set<string>()
   /** The data folder's path as the user typed it. */
   #folder = ''
 
@@ -114,6 +116,7 @@ export class HostsWatch {
       await asked.ask(link)
       const { peers } = asked.known
       for (const peer of peers) this.#tellExceptions(peer)
+      for (const peer of peers) this.#tellIfFrozen(peer)
       if (peers.every(hasEnded)) await asked.fetch(link).catch(() => undefined)
       const states = peers.map(({ state, steps, exceptions }) => [state, steps > 0, exceptions.length])
       const news = String([states, asked.known.isFinal, Math.floor(systemClock.unixSeconds() / STORE_SECONDS)])
@@ -127,6 +130,14 @@ export class HostsWatch {
   /** Resolves when the polls in progress have finished. */
   async settled(): Promise<void> {
     await Promise.all([...this.#hosts.values()].map(({ turn }) => turn))
+  }
+
+  #tellIfFrozen({ name, folder, state, cause }: HostPeer): void {
+    if (state !== 'frozen') this.#frozen.delete(folder)
+    else if (!this.#frozen.has(folder)) {
+      this.#frozen.add(folder)
+      this.#emit({ event: 'warning', code: 'host_frozen', message: harmless(`Peer ${name} is frozen: ${cause}.`) })
+    }
   }
 
   #tellExceptions({ name, exceptions }: HostPeer): void {

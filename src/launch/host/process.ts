@@ -24,7 +24,7 @@ import { type Deadline, saveDeadline } from '../../store/deadline.ts'
 import { saveRunSecret } from '../../store/run-secret.ts'
 import { KEPT_OUTPUT_CHARACTERS, PEER_STOP_MS, POLL_MS, SCRIPT_DAEMON_STOP_MS, WATCH_MS } from '../limits.ts'
 import { type ScriptPeer, scriptVariables } from '../script/variables.ts'
-import { keepKnownSteps, type RunSteps, withOwnLimit } from './steps.ts'
+import { keepKnownSteps, type RunSteps, savedFacts, withOwnLimit } from './steps.ts'
 
 /** How Grapevine is started on this host. */
 export interface Command {
@@ -121,11 +121,20 @@ export async function ensurePeer(
   return { adopted: false, ended: exit.then(([code, signalName]) => causeOfEnd(folder, launched, code ?? signalName)) }
 }
 
-/** Resolves with the peer's status once it has joined the run, or with null if it ends first. */
-export async function untilReady(folder: string, { ended }: PeerProcess): Promise<PeerStatus | null> {
+/** The status of the peer in `folder`: `frozen` if it does not answer in time, and null if it is not listening. */
+export function statusIn(folder: string): Promise<PeerStatus | 'frozen' | null> {
+  // Once unanswered connections have filled the socket's backlog, further ones fail with EAGAIN.
+  const failed = ({ code, message }: NodeJS.ErrnoException) => (code === 'timeout' || message.includes('EAGAIN') ? 'frozen' : null)
+  return (askDaemon(folder, 'status') as Promise<PeerStatus>).catch(failed)
+}
+
+/** Resolves once the peer has joined the run, or with null if it ends first. An adopted peer that is frozen has no addresses. */
+export async function untilReady(folder: string, { adopted, ended }: PeerProcess): Promise<Pick<PeerStatus, 'peer' | 'addresses'> | null> {
   for (let isOver = false; !isOver; isOver = await Promise.race([ended.then(() => true), wait(POLL_MS, false)])) {
-    const status = await askDaemon(folder, 'status').catch(() => null)
-    if (status !== null) return status as PeerStatus
+    const status = await statusIn(folder)
+    if (status !== null && status !== 'frozen') return status
+    const saved = adopted && status === 'frozen' ? await savedFacts(folder) : null
+    if (saved !== null) return { peer: saved.peer, addresses: [] }
   }
   return null
 }
@@ -202,7 +211,12 @@ async function causeOfEnd(folder: string, { logFrom, isScript }: Launched, exit:
   const error = isScript ? scriptError(printed) : [...printed.matchAll(/^(?:error|grapevine|grapevine failed): (.*)/gm)].at(-1)?.[1]
   if (error !== undefined && typeof exit !== 'string') return error
   if (exit === null && !existsSync(join(folder, 'lock'))) return null
-  const how = exit === null ? 'ended without warning' : typeof exit === 'string' ? `was killed by ${exit}` : `exited with code ${exit}`
+  const how =
+    exit === null
+      ? 'ended without warning (it was killed, or its host rebooted)'
+      : typeof exit === 'string'
+        ? `was killed by ${exit}`
+        : `exited with code ${exit}`
   return `its process ${how}; its output is in ${log}`
 }
 

@@ -4,7 +4,6 @@
  */
 import { open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { PeerStatus } from '../../observe/events.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { readOutcome } from '../../platform/node/notes.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
@@ -12,12 +11,14 @@ import type { HostPeer } from '../../ports/hosts.ts'
 import { checkpointFile } from '../../store/checkpoint-file.ts'
 import { listCheckpoints, loadBest, loadCheckpoint } from '../../store/checkpoints.ts'
 import { sealTensors } from '../../store/formats/sealed-tensors.ts'
-import { listRecords } from '../../store/records.ts'
 import { CHUNK_BYTES } from '../limits.ts'
-import { LOG_FILE, processIn } from './process.ts'
+import { LOG_FILE, processIn, statusIn } from './process.ts'
+import { lastRecorded, recordIn } from './recorded.ts'
 import { savedFacts } from './steps.ts'
 
 export type Packed = 'newest' | 'best' | 'record'
+
+const FROZEN = 'its process exists but does not answer; check whether it is suspended, or its host is overloaded'
 
 const REPLAY_FIELD = /(^|\/)replay\//
 
@@ -29,13 +30,15 @@ export async function peersIn(parent: string, prefix: string): Promise<HostPeer[
 
 async function peerIn(folder: string): Promise<HostPeer> {
   const { isAlive, failure } = await processIn(folder)
-  const status = isAlive ? ((await askDaemon(folder, 'status').catch(() => null)) as PeerStatus | null) : null
+  const answer = isAlive ? await statusIn(folder) : null
+  const status = answer === 'frozen' || failure !== null ? await lastKnown(folder) : answer
   const { peer: id = null, steps = 0, returnMean = null } = status ?? (await savedFacts(folder)) ?? {}
   const settings = await readFile(join(folder, 'settings.json'), 'utf8')
     .then(JSON.parse)
     .catch(() => ({}))
   const { reason, exceptions, summary = status?.summary } = readOutcome(folder)
-  const state = isAlive ? (id === null ? 'starting' : 'running') : failure === null ? 'stopped' : 'failed'
+  const alive = id === null ? 'starting' : answer === 'frozen' ? 'frozen' : 'running'
+  const state = isAlive ? alive : failure === null ? 'stopped' : 'failed'
   return {
     name: settings['peer-name'] ?? 'peer',
     folder,
@@ -43,10 +46,19 @@ async function peerIn(folder: string): Promise<HostPeer> {
     state,
     steps,
     returnMean,
-    cause: isAlive ? null : (failure ?? reason),
+    cause: state === 'frozen' ? FROZEN : isAlive ? null : (failure ?? reason),
     exceptions,
     ...(summary && { summary }),
   }
+}
+
+/** The latest figures of a peer that can neither answer nor has written a final checkpoint. */
+async function lastKnown(
+  folder: string,
+): Promise<Partial<Pick<HostPeer, 'steps' | 'returnMean' | 'summary'>> & { peer: string | undefined }> {
+  const [saved, { point, status }] = await Promise.all([savedFacts(folder), lastRecorded(folder)])
+  const [latest] = [saved ?? [], point ?? [], status ?? []].flat().sort((a, b) => b.steps - a.steps)
+  return { ...latest, peer: (saved ?? status)?.peer, summary: status?.summary }
 }
 
 /**
@@ -55,10 +67,7 @@ async function peerIn(folder: string): Promise<HostPeer> {
  */
 export async function packed(folder: string, what: Packed): Promise<Uint8Array> {
   const [storage, nothing] = [folderStorage(folder), new Uint8Array()]
-  if (what === 'record') {
-    const [record] = await listRecords(storage)
-    return (record && (await storage.read(record.name))) ?? nothing
-  }
+  if (what === 'record') return recordIn(folder)
   if (what === 'newest') await askDaemon(folder, 'checkpoint').catch(() => undefined)
   if ((await listCheckpoints(storage)).length === 0) return nothing
   const checkpoint = what === 'newest' ? await loadCheckpoint(storage, folder) : await loadBest(storage).catch(() => null)

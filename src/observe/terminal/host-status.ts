@@ -23,6 +23,8 @@ export function troubleLines(hosts: readonly HostStatus[]): string[] {
       state === 'failed' ? `peer ${name} failed: ${cause}` : exceptions.map(({ message }) => `peer ${name}: ${message}`),
     ),
   ])
+  const answering = hosts.flatMap(({ peers, problem }) => (problem === null ? peers : []))
+  for (const { name, state, cause } of answering) if (state === 'frozen') lines.push(`peer ${name} is frozen: ${cause}`)
   const idle = hosts.filter(({ peers }) => peers.length > 0 && peers.every((peer) => peer.state === 'stopped' && peer.steps === 0))
   return [...lines, ...(idle.length === 0 ? [] : [idleText(idle.map(({ host }) => host))])]
     .flatMap((line) => line.split(/\n(?= )/))

@@ -134,7 +134,7 @@ function showState() {
   const state = byId('state')
   const [name, text] = lost ? ['lost', 'connection lost'] : lastStanding?.paused ? ['paused', 'paused'] : ['learning', doing(lastStanding)]
   write(state, text)
-  state.className = `state ${name}`
+  state.className = `state ${text === 'failed' || text === 'frozen' ? 'lost' : name}`
   for (const button of /** @type {NodeListOf<HTMLButtonElement>} */ (document.querySelectorAll('[data-command]'))) {
     const what = button.dataset.command ?? ''
     const paused = lastStanding?.paused === true

@@ -18,11 +18,13 @@ export function returnOfRun({ contributions = [], returnMean }) {
 }
 
 /** What the run is doing if this peer does not train, or null if it does. @param {LinkedStatus} standing */
-export function stateOfOthers({ stopped, observing, contributions }) {
+export function stateOfOthers({ stopped, observing, contributions, summary }) {
   if (!stopped && !(observing && contributions)) return null
   const states = (contributions ?? []).map(({ state }) => state)
   if (states.includes('running')) return observing && !stopped ? 'following, not learning' : 'training on other machines'
-  return states.includes('unknown') ? 'unknown' : 'finished'
+  if (states.includes('unknown')) return 'unknown'
+  if (states.includes('frozen')) return 'frozen'
+  return (summary?.reason ? summary.reason === 'failed' : states.includes('failed')) ? 'failed' : 'finished'
 }
 
 /** @param {LinkedStatus} standing */
