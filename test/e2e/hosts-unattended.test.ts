@@ -8,8 +8,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { run } from '../../src/cli/main.ts'
+import { viewRun } from '../../src/cli/pages/run-view.ts'
 import type { ReturnPoint } from '../../src/observe/dashboard/history.ts'
-import type { PeerStatus } from '../../src/observe/events.ts'
+import type { PeerEvent, PeerStatus } from '../../src/observe/events.ts'
 import { systemClock } from '../../src/platform/node/clock.ts'
 import { askDaemon } from '../../src/platform/node/control.ts'
 import { folderStorage } from '../../src/platform/node/storage.ts'
@@ -100,6 +101,16 @@ test('the data folder speaks for hosts that train on and finish after the launch
     for (const more of [[], ['--hosts', 'a']]) assert.match((await grapevine('start', ...here, ...more)).err, /in use by its peers on a;/)
     assert.equal((await evaluate('--of', 'swarm')).peers.find(({ name }: { name: string }) => name === 'a').source, 'fetched')
     assert.match((await grapevine('logs', 'b', ...here)).err, /no peer "b"; it has a and gone/)
+  })
+
+  await context.test('a frozen peer is called so, and keeps its steps', async (inner) => {
+    const [{ pid }, { swarm }] = [peersIn(home)[0]!, await json('status', ...here)]
+    process.kill(pid, 'SIGSTOP')
+    inner.after(() => void process.kill(pid, 'SIGCONT'))
+    const [text, status, runs] = await Promise.all([grapevine('status', ...here), json('status', ...here), grapevine('runs', dataDir)])
+    assert.match(text.out, /no peer answers.*\na +frozen .*\npeer a is frozen: /s)
+    assert.deepEqual([status.state, status.swarm], ['frozen', swarm])
+    assert.match(runs.out, / frozen /)
   })
 
   await context.test('logs follows a peer to its end, as plain text', async () => {
@@ -193,12 +204,29 @@ test('where schedules count steps, a host that is restarted later still ends at 
   const { run: id } = (await askDaemon(dataDir, 'status')) as PeerStatus
   const storage = folderStorage(join(cwd, 'night'))
   assert.ok((await loadDeadline(storage, id, systemClock))!.leftMs > 50 * 60_000)
+  const grapevine = async (...words: readonly string[]) => {
+    const io = fakeIo({ env })
+    await run([...words, '--data-dir', join(cwd, 'night')], io)
+    return io.written.out + io.written.err
+  }
+
+  await context.test("the dashboard's curves follow the host", { timeout: DEADLINE_MS }, async ({ signal }) => {
+    const view = await viewRun(join(cwd, 'night'), 'night', fakeIo({ env }), signal)
+    const before = view.status().swarm!.steps
+    const event = await new Promise<PeerEvent>((resolve) => view.on(resolve))
+    assert.ok(event.event === 'stats' && event.steps > before && event.returnMean !== null, JSON.stringify(event))
+  })
+
   process.kill(pid, 'SIGKILL')
+  await eventually('the peer is gone', DEADLINE_MS, () => peersIn(home).length === 0)
+  assert.match(await grapevine('status'), /because it failed.*it was killed.*To restart/s)
+  assert.match(await grapevine('runs'), / failed /)
+  assert.match(await grapevine('stop', '--host', 'a,n[1-2]'), /has no host n1;/)
+  await grapevine('stop', '--host', 'a')
+  assert.doesNotMatch(await grapevine('status'), /To restart/)
   // Most of the hour passes.
   await saveDeadline(storage, id, systemClock, { minutes: 60, leftMs: 20_000 })
   await start('--continue')
   await eventually('no peer is left', DEADLINE_MS, () => peersIn(home).length === 0)
-  const io = fakeIo({ env })
-  await run(['status', '--data-dir', join(cwd, 'night')], io)
-  assert.match(io.written.out, /^a +stopped \(reached 60 minutes\)/m)
+  assert.match(await grapevine('status'), /^a +stopped \(reached 60 minutes\)/m)
 })

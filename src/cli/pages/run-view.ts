@@ -4,6 +4,8 @@
  */
 import { pastOf } from '../../daemon/host-records.ts'
 import { LOGIN_PERIOD_MS } from '../../launch/asking/limits.ts'
+import { newestPoint } from '../../launch/asking/points.ts'
+import type { Point } from '../../observe/dashboard/history.ts'
 import type { Observed } from '../../observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../../observe/events.ts'
 import { liveStatus } from '../../observe/terminal/terminal.ts'
@@ -21,13 +23,13 @@ const LOOK_MS = 2_000
 
 /** Follows the run until `signal` aborts. Throws `no_run` if the folder has no record of one. */
 export async function viewRun(folder: string, typed: string, io: Io, signal: AbortSignal): Promise<Observed> {
-  const storage = readOnly(folderStorage(folder))
+  let storage = readOnly(folderStorage(folder))
   const found = await recordedRun(storage)
   if (!found?.record.lastStatus || found.record.run === null)
     throw new GrapevineError('no_run', 'local', `There is no record of a run in ${folder}; name the data folder of one that has trained.`)
   const { run, record: own } = found
   const at = { path: folder, run }
-  const hosts = await hostsOf(at, io, signal, storage)
+  let hosts = await hostsOf(at, io, signal, storage)
   await hosts?.visit(
     hosts.hosts.filter(({ known }) => !known.isFinal),
     (host, link) => host.fetchRecords(link),
@@ -35,14 +37,29 @@ export async function viewRun(folder: string, typed: string, io: Io, signal: Abo
   tellProblems(hosts?.hosts.map((host) => host.hostStatus()) ?? [], io)
   const { record, peer } = await curvesOfRun(storage, run, own)
   let statistics = record.curves.points.at(-1)?.statistics ?? {}
-  let isLive = false
+  let [isLive, shownPeer, ownSeconds] = [false, peer, own.lastStatus!.seconds]
+  /** The newest point of the hosts' curves, unless the folder's own daemon supplies the curves (`isLive`). */
+  let point: Point | undefined
+  const askHosts = async (seconds = ownSeconds): Promise<void> => {
+    // A launcher that has run meanwhile may have added or restarted hosts.
+    if (seconds !== ownSeconds) {
+      storage = readOnly(folderStorage(folder))
+      hosts = await hostsOf(at, io, signal, storage)
+      ownSeconds = seconds
+    }
+    const newest = hosts && (await newestPoint(hosts, shownPeer))
+    point = newest?.point
+    shownPeer = newest?.peer ?? shownPeer
+    statistics = point?.statistics ?? statistics
+  }
   const look = async (asksHosts: boolean): Promise<PeerStatus> => {
+    point = undefined
     const live = await liveStatusOf(at)
     const latest = (await recordedRun(storage))?.record ?? own
-    isLive = live !== null
+    isLive = live !== null && !(live.observing && hosts !== null)
     if (live !== null && !live.observing) statistics = latest.curves.points.at(-1)?.statistics ?? {}
+    if (asksHosts && !isLive) await askHosts(latest.lastStatus?.seconds)
     if (live !== null) return live
-    if (asksHosts) await hosts?.ask()
     const unreached = hosts?.hosts.flatMap(({ problem, known }) => (problem === null ? [] : known.peers.map(({ name }) => name)))
     return { ...((await statusOfRun(storage, run, latest, typed, unreached)) ?? own.lastStatus!.status), stopped: true }
   }
@@ -54,8 +71,8 @@ export async function viewRun(folder: string, typed: string, io: Io, signal: Abo
       // A folder or host that cannot be read just now keeps its last state on the page.
       status = await look(true).catch(() => status)
       const { bytesIn = 0, bytesOut = 0 } = status.counters
-      if (isLive || status.contributions?.some(({ state }) => state === 'running'))
-        for (const listener of listeners) listener({ ...status, ...liveStatus(status), event: 'stats', bytesIn, bytesOut })
+      if (isLive || point !== undefined)
+        for (const listener of listeners) listener({ ...status, ...liveStatus(status), event: 'stats', bytesIn, bytesOut, ...point })
     }
   }
   // The loop ends by rejecting when the signal aborts.

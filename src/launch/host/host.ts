@@ -11,6 +11,7 @@ import { mkdirSync } from 'node:fs'
 import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { delimiter, dirname, join, resolve } from 'node:path'
+import type { Point } from '../../observe/dashboard/history.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { availableCores } from '../../platform/node/cores.ts'
 import { homeFolder } from '../../platform/node/data-folder.ts'
@@ -24,6 +25,7 @@ import { versionsIn } from '../setup/versions.ts'
 import type { TreeFile } from '../tree.ts'
 import { type Carry, Tunnel } from '../tunnel.ts'
 import { type Admission, type Command, ensurePeer, stopPeer, untilReady } from './process.ts'
+import { lastRecorded } from './recorded.ts'
 import { logChunk, type Packed, packed, peersIn } from './results.ts'
 import { Trees } from './trees.ts'
 
@@ -210,6 +212,11 @@ export class HostAgent {
   }
 
   readonly log = logChunk
+
+  /** The newest point of the curves of the peer in `folder`, or null if it has none. */
+  async point(folder: string): Promise<Point | null> {
+    return (await lastRecorded(folder)).point ?? null
+  }
 
   /** Stops all of the owner's peers, and resolves with how many were running. */
   async stop(owner: string): Promise<number> {
