@@ -60,6 +60,7 @@ export class Restarts {
 
   async #restart(down: LaunchedHost): Promise<void> {
     const { emit } = this.#context
+    const place = this.#hosts.indexOf(down)
     let failure: HostEvent | null = null
     for (let attempt = 0; attempt < RESTARTS.attempts; attempt++) {
       await systemClock.sleep(Math.min(RESTARTS.lastMs, RESTARTS.firstMs * 2 ** attempt), this.#signal)
@@ -67,7 +68,7 @@ export class Restarts {
       let isReached = false
       const heldBack = (event: HostEvent) => {
         if (isReached) emit(event)
-        else failure = event
+        failure = event
       }
       const host = new LaunchedHost(down.host, { ...this.#context, emit: heldBack })
       const hangUp = () => void host.close()
@@ -77,11 +78,12 @@ export class Restarts {
       this.#signal.throwIfAborted()
       if (down.isGivenBack) return host.close()
       if (!isReached) continue
-      this.#hosts[this.#hosts.indexOf(down)] = host
+      this.#hosts[place] = host
       await down.close()
       this.#usedBefore.set(host, this.#used(down))
-      await this.#steps.start(host, this.#used(down) >= RESTARTS.most)
-      return
+      const hasStarted = await this.#steps.start(host, this.#used(down) >= RESTARTS.most)
+      // If the connection dropped again during the start, that was only a failed attempt.
+      if (hasStarted || host.isConnected || this.#underWay.has(host)) return
     }
     const { message = '' } = failure ?? {}
     emit({

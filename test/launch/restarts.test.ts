@@ -9,13 +9,14 @@ import { systemClock } from '../../src/platform/node/clock.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 /** Returns a function that plays one fault, and resolves with what the launcher did about it. */
-function setUp(context: TestContext, shared: Partial<HostContext> = {}) {
+function setUp(context: TestContext, shared: Partial<HostContext> = {}, cutStarts = 0) {
   context.mock.method(systemClock, 'sleep', async () => undefined)
   const hosts = [new LaunchedHost({ name: 'a', peers: 1 }, shared as HostContext)]
-  let [isAlive, done] = [true, '']
+  let [isAlive, done, starts] = [true, '', 0]
   const restarts = new Restarts(hosts, shared as HostContext, new AbortController().signal, {
     prepare: async () => true,
     async start(host, adoptsOnly) {
+      if (++starts <= cutStarts) return false
       host.wasAdopted = isAlive
       done = isAlive || adoptsOnly ? 'reconnected' : 'restarted'
       return true
@@ -49,4 +50,9 @@ test('a host that may only adopt peers starts none', async () => {
 test('a host that was given back is not restarted', async (context) => {
   const after = setUp(context, { givenBack: () => ['a'] })
   assert.deepEqual([await after('kill'), await after('reboot')], ['nothing', 'nothing'])
+})
+
+test('a connection that drops again while it is being reopened is tried again', async (context) => {
+  const after = setUp(context, {}, RESTARTS.most)
+  assert.deepEqual([await after('drop'), await after('kill')], ['reconnected', 'restarted'])
 })
