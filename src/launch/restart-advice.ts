@@ -17,6 +17,8 @@ const partsSchema = z.object({
   cwd: z.string(),
   /** Null for a call from Python. */
   flags: z.nullable(z.record(z.string(), z.optional(z.union([z.boolean(), z.string(), z.readonly(z.array(z.string()))])))),
+  /** The file of the swarm key, which a launcher finds by itself only if it has a remote host. */
+  keyFile: z.optional(z.string()),
   hosts: z.readonly(z.array(z.custom<Host>((host) => typeof Object(host).name === 'string'))),
 })
 
@@ -25,13 +27,14 @@ type Parts = z.infer<typeof partsSchema>
 export async function saveRestartAdvice(
   storage: Storage,
   run: string,
-  { typed, dataDir, hosts = [] }: CommandSettings,
+  { typed, dataDir, swarmKey, hosts = [] }: CommandSettings,
   folder: string,
   cwd: string,
 ): Promise<void> {
   const { resume, 'init-from': _, demonstrations: __, ...kept } = typed ?? {}
   const flags = { ...kept, 'data-dir': dataDir ?? folder, ...(resume === undefined ? { continue: true } : { resume }) }
-  const parts: Parts = { folder, cwd, flags: caller() === 'shell' ? flags : null, hosts }
+  const keyFile = swarmKey !== null && 'file' in swarmKey ? swarmKey.file : undefined
+  const parts: Parts = { folder, keyFile, cwd, flags: caller() === 'shell' ? flags : null, hosts }
   await saveAdvice(storage, run, 'restart', adviceOf(parts, []))
   await saveAdvice(storage, run, 'restart-parts', JSON.stringify(parts))
 }
@@ -62,11 +65,12 @@ function without(givenBack: readonly string[]): string {
   return givenBack.length === 0 ? '' : ` and without ${listed(givenBack)} in ${flag('hosts')}`
 }
 
-function adviceOf({ folder, cwd, flags, hosts }: Parts, givenBack: readonly string[]): string {
+function adviceOf({ folder, cwd, flags, keyFile, hosts }: Parts, givenBack: readonly string[]): string {
   const kept = hosts.filter(({ name }) => !givenBack.includes(name))
   const list = kept.length < hosts.length ? hostsList(kept) : null
   if (flags === null)
     return `make the same call with data_dir=${JSON.stringify(folder)}${list === null ? '' : `, hosts=${JSON.stringify(list)}`}`
-  const changed = list === null ? {} : { hosts: list, requirements: hasRemote(kept) && flags.requirements }
+  const changed =
+    list === null ? {} : { hosts: list, ...(!hasRemote(kept) && { requirements: undefined, 'swarm-key': keyFile ?? flags['swarm-key'] }) }
   return `in ${cwd}, run: ${commandLine(['start'], { ...flags, ...changed })}`
 }

@@ -161,6 +161,9 @@ test('advice leaves out the hosts that were given back, however they were named'
     await saveRestartAdvice(storage, run, settings, 'run', '/home')
     assert.match(await loadRestartAdvice(storage, run, ['n2']), /^in .home, run: grapevine start .*--hosts n1:2,n3:2( |$)/)
   }
+  const mixed = { ...settingsOf({ hosts: 'a,localhost', requirements: 'r.txt' }), swarmKey: { file: 'key' } }
+  await saveRestartAdvice(storage, run, mixed, 'run', '/home')
+  assert.match(await loadRestartAdvice(storage, run, ['a']), /start --hosts localhost --data-dir run --continue --swarm-key key$/)
   assert.match(sameAgain(['n2']), /--continue and without n2 in --hosts$/)
   assert.equal(withKeptHosts('start --hosts a,b --seed 1', settingsOf({ hosts: 'a,b' }), ['a']), 'start --hosts b --seed 1')
   const odd = [
