@@ -103,7 +103,7 @@ function resultTable(reports: readonly RunReport[], names: readonly Cell[]): str
     ...figures('Time', ({ record }) => record?.seconds ?? null, duration),
     ...figures('Other peers', ({ record }) => record?.lastStatus?.peersKnown || null, count),
     ...figures('Warnings', warnings, count),
-    ['State', ...all.map(({ running }) => (running ? 'running' : 'stopped'))],
+    ['State', ...all.map(({ running, summary }) => (running ? 'running' : summary?.reason === 'failed' ? 'failed' : 'stopped'))],
     ['Id', ...all.map(({ replica }) => replica.run.slice(0, 12))],
     ['Path', ...all.map(({ path }) => path)],
   ]

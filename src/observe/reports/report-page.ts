@@ -75,14 +75,14 @@ function figure({ stage, trainedSteps, episode, gif }: Film): string {
   return `<figure>${image}<figcaption><b>${stage}</b>, ${when}<br>${outcome}</figcaption></figure>`
 }
 
-function subtitle({ name, running, record, replica }: RunReport): string {
+function subtitle({ name, running, record, replica, summary }: RunReport): string {
   const first = record?.lives[0]
   return [
     ...(name === null || name === '' ? [] : [name]),
     `run ${replica.run.slice(0, 12)}`,
     ...(replica.peer === null ? [] : [`as peer ${peerLabel({ id: replica.peer, name: record?.lastStatus?.status.peerName })} saw it`]),
     ...(first === undefined ? [] : [`since ${date(first.unixSeconds)}`]),
-    ...(record === null ? [] : [running ? 'still running' : ended(record)]),
+    ...(record === null ? [] : [running ? 'still running' : summary?.reason === 'failed' ? 'failed' : ended(record)]),
   ].join(' · ')
 }
 
