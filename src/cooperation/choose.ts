@@ -34,13 +34,14 @@ export function chooseCooperation(run: CooperationRequest | Cooperation, facts: 
   return gradients === undefined ? now : { ...now, rejected: { ...now.rejected, gradients } }
 }
 
-function againstGroup(group: GroupFacts): Reason | null {
-  const { ownMs, othersMs, measuredMs, beforeMs = ownMs } = group
+/** Why this peer should not be in the group, or null if it should. */
+export function againstGroup(group: GroupFacts): Reason | null {
+  const { ownMs, othersMs, measuredMs, beforeMs = ownMs, cost = 1 } = group
   const all = [ownMs, ...othersMs]
   const { mostExchanging, leastGain } = measuredMs === undefined ? GROUP.joining : GROUP.staying
   const togetherMs = groupMs(all, group)
-  if (!(exchangeMs(all, group) / togetherMs <= mostExchanging) || (measuredMs ?? togetherMs) > Math.min(ownMs, TIMING_NOISE * beforeMs))
-    return 'slow_exchange'
+  const aloneMs = Math.min(ownMs, TIMING_NOISE * beforeMs)
+  if (!(exchangeMs(all, group) / togetherMs <= mostExchanging) || cost * (measuredMs ?? togetherMs) > aloneMs) return 'slow_exchange'
   return groupMs(othersMs, group) < leastGain * togetherMs ? 'slows_group' : null
 }
 

@@ -1,5 +1,6 @@
 /** Predicts the iteration time of a group that averages gradients, from its members' speeds and the link between them. */
 import type { GroupDescription, Speedup } from '../ports/group.ts'
+import { MAX_STREAM_WINDOW_BYTES } from '../wire/limits.ts'
 
 /**
  * A gradient with at least this many values is sent as float16 on any link. From this size on, encrypting and copying the bytes takes
@@ -38,7 +39,10 @@ export interface GroupFacts extends GroupDescription {
    * This peer's iteration time before it joined. `ownMs` can be higher, because members may share cores, and stepping fewer environments is
    * less efficient.
    */
-  readonly beforeMs?: number
+  readonly beforeMs?: number | undefined
+  /** The factor by which minibatches are enlarged, and how many times the steps the same return then takes. The default of both is 1. */
+  readonly growth?: number
+  readonly cost?: number
 }
 
 /** How an all-reduce is sent, and its predicted time: `cpuMs` of each member, and `linkMs` in which a member only waits. */
@@ -50,17 +54,25 @@ interface AllReduce {
   readonly linkMs: number
 }
 
+/** The time until `bytes` have reached each of `peers` other peers. After each full window, a stream waits for a round trip. */
+export function transferMs(bytes: number, peers: number, { latencyMs, msPerByte }: Link): number {
+  return latencyMs + Math.max(peers * bytes * msPerByte, 2 * latencyMs * Math.floor(bytes / MAX_STREAM_WINDOW_BYTES))
+}
+
 /** The fastest way to reduce `values` numbers. Members that pass the same link get the same answer. */
-export function allReduceOf(members: number, values: number, { latencyMs, msPerByte }: Link): AllReduce {
+export function allReduceOf(members: number, values: number, link: Link): AllReduce {
+  const { latencyMs, msPerByte } = link
   const inHalves = values >= HALVES_FROM_VALUES || 2 * values * (members - 1) * msPerByte >= HALVES_FROM_MS
-  const timed = (trips: number, copies: number) => ({
-    inHalves,
-    isScattered: trips > 1,
-    cpuMs: trips * members * MEMBER_MS + copies * values * VALUE_MS,
-    linkMs: trips * latencyMs + copies * values * (inHalves ? 2 : 4) * msPerByte,
-  })
+  const width = inHalves ? 2 : 4
+  const timed = (trips: number, copies: number): { trips: number; cpuMs: number; ms: number } => {
+    const cpuMs = trips * members * MEMBER_MS + copies * values * VALUE_MS
+    return { trips, cpuMs, ms: cpuMs + (trips * latencyMs + copies * values * width * msPerByte) }
+  }
+  // The choice ignores the stream's window, because members of version 0.4.0 must make the same one.
   const [direct, scattered] = [timed(1, members - 1), timed(2, (2 * (members - 1)) / members)]
-  return scattered.cpuMs + scattered.linkMs < direct.cpuMs + direct.linkMs ? scattered : direct
+  const isScattered = scattered.ms < direct.ms
+  const { trips, cpuMs } = isScattered ? scattered : direct
+  return { inHalves, isScattered, cpuMs, linkMs: trips * transferMs((values * width) / (isScattered ? members : 1), members - 1, link) }
 }
 
 /**
@@ -75,7 +87,8 @@ export function exchangeMs(aloneMs: readonly number[], { values, updates, exchan
   return all('cpuMs') + Math.max(0, all('linkMs') - overlap * workMs(aloneMs))
 }
 
-function workMs(aloneMs: readonly number[]): number {
+/** The iteration time of such members if communication took no time. */
+export function workMs(aloneMs: readonly number[]): number {
   return 1 / aloneMs.reduce((speed, ms) => speed + 1 / ms, 0)
 }
 
@@ -108,5 +121,7 @@ export function speedupOf(members: readonly { iterationMs: number; aloneMs?: num
     ['slower_together', workMs(aloneMs) / busyMs],
     ['waiting', busyMs / measuredMs],
   ]
-  return { factor: fastestMs / measuredMs, limit: efficiencies.reduce((least, each) => (each[1] < least[1] ? each : least))[0] }
+  // Paced members catch up after a wait, but cannot keep that speed.
+  const factor = fastestMs / Math.max(measuredMs, workMs(aloneMs))
+  return { factor, limit: efficiencies.reduce((least, each) => (each[1] < least[1] ? each : least))[0] }
 }

@@ -29,7 +29,7 @@ export type PacedCore = Pick<
   | 'normalisers'
   | 'dispose'
 > &
-  Partial<Pick<LearnerCore, 'member'>>
+  Partial<Pick<LearnerCore, 'member' | 'population'>>
 
 export type CallName = keyof LearnerCalls
 export type CallArguments<Name extends CallName> = Parameters<LearnerCalls[Name]>

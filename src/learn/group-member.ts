@@ -60,6 +60,12 @@ export class GroupMember {
     return { stateDigest: this.#stateDigest(this.#read()) }
   }
 
+  /** The steps that this peer will make in its next iteration: its share of the group's, or with null, a rollout of its own. */
+  nextSteps(of: Share | null): number {
+    const sizer = this.#sizer
+    return sizer.run.agents * (of === null ? sizer.alone().rollout : of.share * sizer.inGroup(of.share, undefined, of.growth).rollout)
+  }
+
   /** Collects one more piece of the next rollout. Returns false if there is nothing further to collect ahead. */
   collectAhead(): boolean {
     return this.#algorithm.actor?.advance(true) ?? false
@@ -155,7 +161,13 @@ export class GroupMember {
   *#iterateInGroup(share: Share, scheduleAt: number): Reducing<StateDigest> {
     const { episodes } = this.#algorithm
     const [start, stepsBefore] = [this.#read(), episodes.steps]
-    yield* this.#lead({ ...share, sizes: this.#sizer.inGroup(share.share, scheduleAt), scheduleAt, rateFactor: 1, inGroup: true })
+    yield* this.#lead({
+      ...share,
+      sizes: this.#sizer.inGroup(share.share, scheduleAt, share.growth),
+      scheduleAt,
+      rateFactor: 1,
+      inGroup: true,
+    })
     const ownSteps = episodes.steps - stepsBefore
     const end = this.#read()
     let movedSquares = 0

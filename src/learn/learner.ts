@@ -145,7 +145,7 @@ export class LearnerCore {
       ...(moments.length === 0 ? {} : { moments }),
       ...(experience === undefined ? {} : { experience }),
       ...(algorithm.group && {
-        group: throttled({ ...algorithm.group.description, ...(algorithm.actor && { collectsAhead: true }) }, settings),
+        group: timed({ ...algorithm.group.description, ...(algorithm.actor && { collectsAhead: true }) }, settings),
       }),
     }
     this.member = algorithm.group ? new GroupMember(algorithm, algorithm.group, normalisers, this, sizer) : null
@@ -303,7 +303,8 @@ export class LearnerCore {
       statistics,
       actors: copyOf(this.#algorithm.actors ?? (replaced.restarts > 0 ? replaced : null)),
       ...(absurd.count > 0 && { absurd }),
-      ...(iteration && { iteration }),
+      ...(this.member && { position: { steps: this.scheduleSteps, scheduleAt: this.#shortenedPosition } }),
+      ...(iteration && { iteration: { ...iteration, growing: this.#sizer.growing } }),
       cpuMs,
       ...(goalWarning && { goalWarning }),
       ...(lateSteps === undefined ? {} : { lateSteps }),
@@ -532,6 +533,7 @@ export async function createLearner(
     makeEnvironments: make,
     warn,
     overlap: {
+      tempo: watch?.tempo,
       isParallel: settings.machine?.overlaps === true,
       needsMore: (): boolean => (link ? core.member!.portion!.needsMore : core.needsMoreAfter(0)),
     },
@@ -553,8 +555,11 @@ export async function createLearner(
   return core
 }
 
-function throttled(group: GroupDescription, { maxStepsPerSecond }: LearnerSettings): GroupDescription {
-  return maxStepsPerSecond ? { ...group, throttledMs: (1_000 * group.steps) / maxStepsPerSecond } : group
+/** Adds what is known about an iteration's time before any has been timed. */
+function timed(group: GroupDescription, { maxStepsPerSecond, machine }: LearnerSettings): GroupDescription {
+  const throttledMs = maxStepsPerSecond ? (1_000 * group.steps) / maxStepsPerSecond : 0
+  const expectedMs = Math.max((machine?.reason ?? 'pace') === 'pace' ? throttledMs : 0, (machine?.sampleMs ?? 0) * group.steps)
+  return { ...group, ...(throttledMs > 0 && { throttledMs }), ...(expectedMs > 0 && { expectedMs }) }
 }
 
 /** Copies only the counters. The original may hold thread handles, which cannot be sent in a message. */

@@ -18,6 +18,8 @@ export interface TurnTaker {
 export class Turns implements Beside {
   /** The way of cooperating that currently controls the learner, or null if none does. */
   holder: TurnTaker | null = null
+  /** Whether gradient averaging expects to take control soon, so that rounds should not begin. */
+  isReserved = (): boolean => false
   #last: Promise<unknown> = Promise.resolve()
   #ownSquares = 0
 
@@ -47,8 +49,10 @@ export class Turns implements Beside {
     return this.holder?.otherMembers() ?? []
   }
 
-  mix(delta: Float32Array, add: () => Promise<void>): Promise<void> {
-    return this.#inTurn(async () => (this.holder === null ? add() : this.holder.absorb(delta)))
+  /** The learner answers calls in order, so the next turn need not wait until it has ended its iteration and added `delta`. */
+  async mix(delta: Float32Array, add: () => Promise<void>): Promise<void> {
+    const { added } = await this.#inTurn(async () => ({ added: this.holder === null ? add() : this.holder.absorb(delta) }))
+    await added
   }
 
   /** Adds to the squared distance by which this peer's own updates have moved its parameters. */

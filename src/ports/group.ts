@@ -26,18 +26,16 @@ export interface Share {
   readonly share: number
   /** This member's index in the group, in the order of peer ids. */
   readonly rank: number
-  /**
-   * Whether the other members are waiting for this member's rollout. Absent if the learner has no way to find that out while it collects.
-   */
-  readonly isLate?: () => boolean
+  /** The factor by which the group has enlarged its minibatches, to need fewer all-reduces. The default is 1. */
+  readonly growth?: number
 }
 
 /** Combines this member's contribution with those of the others. `own` is valid until the result arrives. */
 export type AllReduce = (own: Part) => Promise<Part>
 
 /**
- * What a peer asks of its learner. `stand` makes it wait between two iterations, `save` and `load` read and replace its `GroupState`, and
- * `begin` runs a whole iteration.
+ * What a peer asks of its learner. `stand` makes it give up the iteration that it is making alone, and wait. `save` and `load` read and
+ * replace its `GroupState`, and `begin` runs a whole iteration.
  */
 export type GroupCall =
   | { readonly kind: 'stand' }
@@ -80,6 +78,15 @@ export type GroupAnswer = { readonly part: Part } | GroupResult
 
 export type GroupResult = { readonly stateDigest: StateDigest } | { readonly state: GroupState }
 
+/** What limits the growth of a group's minibatches, and of its rollout with them. */
+export interface Growing {
+  /** The steps of a rollout that nothing has enlarged, and the expected steps of the whole run. */
+  readonly rollout: number
+  readonly runSteps: number
+  /** How many times that rollout and its minibatches fit into this learner's memory. */
+  readonly room: number
+}
+
 export interface GroupDescription {
   /** The size of one iteration of the whole group: environment steps, gradient `updates`, and all-reduces of any kind (`exchanges`). */
   readonly steps: number
@@ -87,6 +94,10 @@ export interface GroupDescription {
   readonly exchanges: number
   /** The time that an iteration's steps take at this learner's `maxStepsPerSecond`. Absent if it has no such limit. */
   readonly throttledMs?: number
+  /** The time that an iteration takes this learner alone, if its pace or its environment's measured step accounts for most of that. */
+  readonly expectedMs?: number
+  /** Absent if a group must not enlarge the minibatches. */
+  readonly growing?: Growing | undefined
   /**
    * True if the learner may use steps from its previous policy (a policy lag), and so can collect its next rollout while it waits for an
    * all-reduce.

@@ -6,7 +6,7 @@
 
 import type { ExperienceFormat, SharedExperience } from './experience.ts'
 import type { GoalWarning } from './goals.ts'
-import type { AllReduce, GroupCall, GroupDescription, GroupResult } from './group.ts'
+import type { AllReduce, GroupCall, GroupDescription, GroupResult, StateDigest } from './group.ts'
 import type { TrainingInfo } from './info.ts'
 import type { MachineUse } from './machine.ts'
 import type { Slice } from './model.ts'
@@ -59,6 +59,8 @@ export interface Progress extends TrainingInfo {
    * if there were none.
    */
   readonly absurd?: { readonly count: number; readonly last: string }
+  /** How far the replica is, if this learner can be in a group. */
+  readonly position?: Pick<StateDigest, 'steps' | 'scheduleAt'>
   /** The size of the next iteration in a group, if the run's sizes change as it goes on. */
   readonly iteration?: GroupDescription
   /** The CPU time of the learner's shards in milliseconds, or null if it is unknown. */

@@ -64,6 +64,8 @@ export interface MachinePlan {
   readonly rollout: number
   readonly minibatch: number
   readonly fragment: number
+  /** The predicted milliseconds for each sample. Present only if the measured step accounts for most of them. */
+  readonly sampleMs?: number
   /** Set if the workers step while the learner updates. */
   readonly overlaps?: true
   /** Set if faster shards make longer fragments. */

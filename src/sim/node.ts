@@ -169,10 +169,10 @@ export class SimulatedNode {
       sliceUpdates: 1,
       steps: {
         // Each step of a slow machine counts as several.
-        waitMs(nowMs, steps) {
+        waitMs(nowMs, steps, next = 0) {
           counted += (steps - made) * slowness()
           made = steps
-          return stepPace.waitMs(nowMs, counted)
+          return stepPace.waitMs(nowMs, counted, next * slowness())
         },
       },
     }

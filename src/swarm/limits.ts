@@ -117,9 +117,6 @@ export const MAX_GOSSIP_STREAMS = 2
  */
 export const STREAM_WINDOW_BYTES = 262_144
 
-/** Largest receive window of a stream, in bytes: one gossip message. yamux would grow it to 16 MiB. */
-export const MAX_STREAM_WINDOW_BYTES = 1_048_576
-
 /** The most unread bytes on one stream before it is reset: twice the largest window. */
 export const MAX_READ_BUFFER_BYTES = 2_097_152
 

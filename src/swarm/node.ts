@@ -12,6 +12,7 @@ import { createLibp2p } from 'libp2p'
 import type { Clock } from '../ports/clock.ts'
 import { encodeSwarmKey } from '../store/formats/swarm-key.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { MAX_STREAM_WINDOW_BYTES } from '../wire/limits.ts'
 import { gossipingOf, type Leftovers, leftoversOf } from './libp2p-internals.ts'
 import * as limits from './limits.ts'
 import { type Relaying, relayServices, relayTransports } from './links/relaying.ts'
@@ -87,7 +88,7 @@ export async function createNode(parts: NodeParts): Promise<Node> {
         keepAliveInterval: limits.KEEP_ALIVE_MS,
         streamOptions: {
           initialStreamWindowSize: limits.STREAM_WINDOW_BYTES,
-          maxStreamWindowSize: limits.MAX_STREAM_WINDOW_BYTES,
+          maxStreamWindowSize: MAX_STREAM_WINDOW_BYTES,
           maxReadBufferLength: limits.MAX_READ_BUFFER_BYTES,
           maxWriteBufferLength: limits.MAX_WRITE_BUFFER_BYTES,
         },

@@ -143,3 +143,9 @@ export const PEER_NAME_BYTES = 3 * MAX_PEER_NAME_LENGTH
 
 /** The largest credential (a peer's proof that it has the run's secret), in bytes. It needs 233; the rest is room for later fields. */
 export const MAX_CREDENTIAL_BYTES = 512
+
+/**
+ * The largest receive window of a stream, in bytes: one gossip message. yamux would grow it to 16 MiB. A stream carries at most this much
+ * in one round trip.
+ */
+export const MAX_STREAM_WINDOW_BYTES = 1_048_576

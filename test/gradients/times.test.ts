@@ -23,24 +23,29 @@ test('an unsteady or slow peer gets its speed after the time for warming up', ()
   assert.deepEqual(measured([5_000], 5_000), [5_000])
 })
 
-test('a throttled peer has the speed of its throttle, however its bursts of steps are reported', () => {
-  const after = (reports: number[][]) => {
-    const times = new Times({ steps: 256, throttledMs: 32_000 } as never)
-    for (const [nowMs, steps] of reports) times.alone({ steps, holding: false } as never, nowMs!)
-    return times.iterationMs
-  }
-  // biome-ignore format: one row for each case
-  assert.deepEqual([
-    after([[0, 0], [300, 256], [32_300, 512]]),
-    after([[0, 256], [31_900, 257], [32_000, 512]]),
-  ], [32_000, 32_000])
+test('a peer knows its speed before its first step from its pace or its measured step, and otherwise not', () => {
+  const atStart = (known: object) => new Times({ steps: 256, ...known } as never).iterationMs
+  assert.deepEqual([{ expectedMs: 6_400, throttledMs: 6_400 }, { expectedMs: 900 }, { throttledMs: 1 }].map(atStart), [6_400, 900, null])
 })
 
-test('a throttled peer owes the sleep for its last rollout alone', () => {
-  const owed = (throttledMs: number, nowMs: number) => {
-    const times = new Times({ steps: 256, throttledMs } as never)
-    for (const atMs of [1_000, 1_100]) times.alone({ steps: 256, holding: false } as never, atMs)
-    return times.owedMs(nowMs)
+test('the first measurement in a group replaces the expected speed, but never beats the pace', () => {
+  const after = (known: object) => {
+    const times = new Times({ steps: 256, ...known } as never)
+    times.together({ collecting: 400, updating: 100, waiting: 0 }, 64, 256)
+    return times.iterationMs
   }
-  assert.deepEqual([owed(32_000, 3_000), owed(32_000, 40_000), owed(500, 1_100)], [30_000, 0, 0])
+  assert.deepEqual([after({ expectedMs: 100 }), after({ expectedMs: 6_400, throttledMs: 6_400 })], [2_000, 6_400])
+})
+
+test('a rollout that was cut to a quarter does not make the group look faster', () => {
+  const times = new Times({ steps: 256 } as never)
+  times.together({ collecting: 200, updating: 40, waiting: 10 }, 16, 64)
+  assert.equal(times.groupMs, 1_000)
+})
+
+test('a paced peer waits for its group only beyond the time that it would have slept', () => {
+  const times = new Times({ steps: 256, throttledMs: 4_000 } as never)
+  const spent = (waiting: number) => times.paced({ collecting: 600, updating: 100, waiting }, 64)
+  assert.deepEqual(spent(300), { collecting: 900, updating: 100, waiting: 0 })
+  assert.deepEqual(spent(500), { collecting: 900, updating: 100, waiting: 200 })
 })

@@ -30,22 +30,21 @@ test('updates take their time of the clock, and none without run', async () => {
   await learner.stop()
 })
 
-test('held to so many steps a second, an update waits until those before it are paid for, also where somebody asks to be told meanwhile', async () => {
+test('held to so many steps a second, an update waits until its steps are paid for, also where somebody asks to be told meanwhile', async () => {
   const clock = new VirtualClock()
   const core = await createLearner(toySettings('Toy/Choice'))
   const learner = new InlineLearner(core, clock, { updateMs: 1, sliceUpdates: 1, steps: new StepPace(1_000) })
   await learner.run()
-  await clock.run(1)
-  const perUpdate = learner.progress().steps
+  const perUpdate = core.description.group!.steps
   assert.ok(perUpdate > 2)
   const times: number[] = []
-  for (let updates = 2; updates <= 4; updates++) {
+  for (let updates = 1; updates <= 3; updates++) {
     const reached = learner.reach(updates).then(() => times.push(clock.now()))
     await clock.run(perUpdate / 2)
     void learner.reach(updates)
     await clock.during(reached, 1_000)
   }
-  // Paid for at 0, n, 2n and 3n ms, each then takes one.
+  // Paid for at n, 2n and 3n ms, each then takes one.
   assert.deepEqual(times, [perUpdate + 1, 2 * perUpdate + 1, 3 * perUpdate + 1])
   await learner.stop()
 })

@@ -9,6 +9,7 @@ import { samplesOf, weighSamples } from '../../src/learn/algorithms/ppo/samples.
 import { Episodes } from '../../src/learn/collect/episodes.ts'
 import { LaggingActor } from '../../src/learn/collect/lagging-actor.ts'
 import { SizedRollouts } from '../../src/learn/collect/sized-rollouts.ts'
+import type { Tempo } from '../../src/learn/collect/tempo.ts'
 import { defaultLag, requireLagFits } from '../../src/learn/defaults/policy-lag.ts'
 import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
 import { createPolicyHead } from '../../src/learn/networks/policy-head.ts'
@@ -57,11 +58,14 @@ function inWorker(answered: number, name = 'CartPole-v1') {
   return worker
 }
 
-function learnerOf(id: string, environment: string, changes: Partial<LearnerSettings> = {}) {
-  const hyperparameters = { environments: 4, rolloutLength: 16, policyLag: 1, ...(id === 'ppo' && { batchSize: 32, epochs: 2 }) }
+function learnerOf(id: string, environment: string, changes: Partial<LearnerSettings> = {}, tempo?: Tempo, policyLag = 1) {
+  const hyperparameters = { environments: 4, rolloutLength: 16, policyLag, ...(id === 'ppo' && { batchSize: 32, epochs: 2 }) }
   const algorithm = { id, hyperparameters, horizonSteps: 10_000 }
   return createLearner(
     toySettings(environment, {}, { algorithm, network: SPEC, wrappers: WRAPPERS.slice(id === 'ppo' ? 0 : 1), ...changes }),
+    undefined,
+    undefined,
+    tempo && { begin() {}, stepped() {}, end() {}, tempo },
   )
 }
 
@@ -198,20 +202,69 @@ test('the lag is the default where workers step the environments on several mach
   for (const task of refused) assert.throws(() => requireLagFits(task, 1), { code: 'usage', message: /leave --set policyLag=1 out/ })
 })
 
-for (const id of ['ppo', 'a2c']) {
-  test(`a member that is late gives what it has, but at least a quarter: ${id}`, async () => {
-    const worker = inWorker(0)
-    const learner = await learnerOf(id, worker.id)
-    const stepsOf = (isLate: (made: number) => boolean) => {
-      const [before, madeBefore] = [learner.steps, worker.steps]
-      const begin = { kind: 'begin', rank: 0, share: 1, scheduleAt: 0, isLate: () => isLate(worker.steps - madeBefore) } as const
-      let answer = learner.member!.answer(begin)!
-      while ('part' in answer) answer = learner.member!.answer({ kind: 'continue', total: answer.part })!
-      return learner.steps - before
-    }
+const unpaced = () => ({ isDue: () => true, awaitDue() {}, isLate: (): boolean => false })
+
+for (const lag of [0, 1]) {
+  for (const id of ['ppo', 'a2c']) {
+    test(`a member that is late gives what it has, but at least a quarter: ${id} with a lag of ${lag}`, async () => {
+      const [worker, tempo] = [inWorker(0), unpaced()]
+      const learner = await learnerOf(id, worker.id, {}, tempo, lag)
+      const stepsOf = (lateFrom: number) => {
+        const [before, madeBefore, updates] = [learner.steps, worker.steps, learner.updates]
+        tempo.isLate = () => worker.steps - madeBefore >= lateFrom
+        let answer = learner.member!.answer({ kind: 'begin', rank: 0, share: 1, scheduleAt: 0 })!
+        while ('part' in answer) answer = learner.member!.answer({ kind: 'continue', total: answer.part })!
+        assert.equal(learner.updates - updates, id === 'ppo' ? 4 : 1)
+        return learner.steps - before
+      }
+      learner.update()
+      assert.deepEqual([Infinity, 36, 0, Infinity].map(stepsOf), [64, 36, 16, 64])
+      assert.equal(worker.steps, learner.steps)
+    })
+  }
+
+  test(`PPO that a group calls gives up its own iteration at the next step, with a lag of ${lag}`, async () => {
+    const [worker, tempo] = [inWorker(0), unpaced()]
+    const learner = await learnerOf('ppo', worker.id, {}, tempo, lag)
+    tempo.isLate = () => worker.steps >= 8
     learner.update()
-    // The step that is under way when the member becomes late is finished.
-    assert.deepEqual([stepsOf(() => false), stepsOf((made) => made >= 32), stepsOf(() => true), stepsOf(() => false)], [64, 36, 16, 64])
-    assert.equal(worker.steps, learner.steps)
+    assert.deepEqual([learner.steps, learner.updates], [8, 0])
+    tempo.isLate = () => false
+    learner.update()
+    assert.deepEqual([learner.steps, learner.updates], [72, 4])
   })
+
+  test(`a paced learner waits between its steps, and collects nothing ahead of its pace, with a lag of ${lag}`, async () => {
+    const worker = inWorker(1)
+    const waitedAt: number[] = []
+    const tempo = { ...unpaced(), isDue: () => false, awaitDue: () => void waitedAt.push(worker.steps) }
+    const learner = await learnerOf('ppo', worker.id, { machine: { ...MACHINE, overlaps: true } }, tempo, lag)
+    learner.update()
+    assert.deepEqual(
+      [...waitedAt, worker.steps],
+      Array.from({ length: 16 }, (_, i) => 4 * (i + 1)),
+    )
+  })
+
+  for (const [kind, spec] of Object.entries({ 'a dense network': SPEC, 'a GRU': RECURRENT })) {
+    test(`a rollout of ${kind} that is cut equals one that was planned so short, with a lag of ${lag}`, () => {
+      const [cut, planned] = [rolloutsOf(spec, lag === 1, 0), rolloutsOf(spec, false)]
+      const sized = (fragment: number) => sizesAlone({ ...RUN, fragment }, MACHINE, 0)
+      // 96 steps are collected in pieces of 32.
+      for (const [whole, made] of [
+        [96, 5],
+        [96, 45],
+        [96, 96],
+        [50, 1],
+        [50, 23],
+        [50, 50],
+      ] as const) {
+        const rollout = cut.sized.next(sized(whole)).collectUntil(cut.weights[0]!, (steps) => steps >= made)
+        const expected = planned.sized.next(sized(made)).collectUntil(planned.weights[0]!)
+        for (const name of ['observations', 'actions', 'memory'] as const) assert.deepEqual(rollout[name], expected[name])
+        for (const name of ['rewards', 'discounts', 'values', 'nextValues'] as const)
+          assertClose(rollout.trajectory[name], expected.trajectory[name])
+      }
+    })
+  }
 }

@@ -21,10 +21,10 @@ test('members have a consensus distance of 0, although their heartbeats differ i
       statusText(peerStatus(peer, ports, 0)).join('\n'),
       /^averaging +gradients in its group, broadcast with others, consensus distance 0$/m,
     )
-  // 500 ms alone, against 255 ms for the larger share and 20 ms for messages.
+  // 500 ms alone, against 250 ms for half of it and 20 ms for messages.
   assert.match(
     peerStatus(first.peer, first.ports, 0).cooperation!,
-    /make 1\.8 times the steps per second of the fastest alone, limited by their number$/,
+    /make 1\.9 times the steps per second of the fastest alone, limited by their number$/,
   )
   for (const one of [first, second]) await swarm.during(one.leave())
 })
@@ -32,6 +32,7 @@ test('members have a consensus distance of 0, although their heartbeats differ i
 test('the speed-up is over the fastest member alone, and names its largest loss', () => {
   const [fast, slow, crowded] = [{ iterationMs: 100 }, { iterationMs: 400 }, { iterationMs: 160, aloneMs: 100 }]
   assert.deepEqual(speedupOf([fast, { ...fast, aloneMs: 900 }], 50), { factor: 2, limit: 'members' })
+  assert.deepEqual(speedupOf([fast, fast], 45), { factor: 2, limit: 'members' })
   assert.deepEqual(speedupOf([fast, fast], 80), { factor: 1.25, limit: 'waiting' })
   assert.deepEqual(speedupOf([fast, slow], 80), { factor: 1.25, limit: 'slower_members' })
   assert.deepEqual(speedupOf([crowded, crowded], 80), { factor: 1.25, limit: 'slower_together' })

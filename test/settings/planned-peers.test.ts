@@ -11,9 +11,17 @@ import { seededRandom } from '../../src/util/random.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 const folder = scratchFolder()
+const PPO = { env: 'Pendulum-v1', algo: 'ppo' }
 
 function started(flags: Record<string, unknown>, variables: Variables = {}): PeerSettings {
-  return resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 1, variables })
+  return resolveSettings({
+    command: 'start',
+    addresses: [],
+    flags: { ...(!flags.resume && PPO), ...flags },
+    file: null,
+    randomSeed: 1,
+    variables,
+  })
 }
 
 function membersOf(settings: PeerSettings, { run }: PeerSettings = settings): number | undefined {
@@ -27,6 +35,7 @@ test('a launcher and its peers plan for all that train', async () => {
     [{ observe: true }, 3],
     [{ expect: 6 }, 6],
     [{ search: true }, undefined],
+    [{ cooperation: 'gossip' }, undefined],
   ] as const) {
     const launcher = started({ hosts: 'localhost:3', ...more })
     const flags = (await taskOf(launcher, folder)).flags(0, undefined, false)

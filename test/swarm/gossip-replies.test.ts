@@ -14,6 +14,7 @@ import { SETTINGS } from '../../src/swarm/gossip/settings.ts'
 import { gossipingOf } from '../../src/swarm/libp2p-internals.ts'
 import * as limits from '../../src/swarm/limits.ts'
 import { seededRandom } from '../../src/util/random.ts'
+import { MAX_STREAM_WINDOW_BYTES } from '../../src/wire/limits.ts'
 import { until } from './support.ts'
 
 const TOPIC = 'snapshots'
@@ -23,7 +24,7 @@ async function pacedNode(context: TestContext) {
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
     connectionEncrypters: [noise()],
-    streamMuxers: [yamux({ streamOptions: { maxStreamWindowSize: limits.MAX_STREAM_WINDOW_BYTES } })],
+    streamMuxers: [yamux({ streamOptions: { maxStreamWindowSize: MAX_STREAM_WINDOW_BYTES } })],
     connectionMonitor: { enabled: false },
     // Without a mesh, messages travel only on request. The long history keeps them on offer however slow the machine is.
     services: {

@@ -82,6 +82,12 @@ export interface RolloutPolicy {
   bootstrap?(step: ExperienceStep, turn: Turn, from: number, to: number): void
 }
 
+/**
+ * Called between two steps of a lane, with the steps that the lane has made of the rollout. It may sleep. If it returns true, the rollout
+ * ends with the steps that the fastest lane has begun.
+ */
+export type EndsAt = (made: number) => boolean
+
 interface Part extends Turn {
   into: Experience
   parameters: Arena
@@ -171,12 +177,13 @@ export class Collector {
   /**
    * Fills `into` with the next steps under `parameters`, the policy after `version` updates. Fast lanes may meanwhile continue into at most
    * `ahead` further rollouts of the same shape. Later calls return those, with the version under which they were begun. Without `ahead`,
-   * `length` may ask for fewer steps than `into` has room for, but no fewer than `begunLength`.
+   * `length` may ask for fewer steps than `into` has room for, but no fewer than `begunLength`, and `endsAt` may end the rollout sooner still.
+   * Returns the rollout's length.
    */
-  collect(parameters: Arena, version: number, into: Experience, ahead = 0, length = into.shape.steps): void {
+  collect(parameters: Arena, version: number, into: Experience, ahead = 0, length = into.shape.steps, endsAt?: EndsAt): number {
     const { split } = this.#options.environment
     const parts = this.#parts
-    const limit = length * (split === undefined ? 1 : 1 + Math.min(ahead, Math.floor(AHEAD_BYTES / into.bytes.length)))
+    let limit = length * (split === undefined ? 1 : 1 + Math.min(ahead, Math.floor(AHEAD_BYTES / into.bytes.length)))
     this.#take(into, version, parameters)
     this.#early = null
     for (const part of parts) if (!part.stepping && part.at < limit) this.#act(part, version)
@@ -184,6 +191,7 @@ export class Collector {
       const part = parts[split?.next() ?? 0]!
       this.#step(part)
       done = this.#record(done)
+      if (part.at < limit && endsAt?.(part.at)) limit = length = this.begunLength
       if (part.at < limit) this.#act(part, version)
     }
     if (split !== undefined) into.sortFinals()
@@ -194,6 +202,7 @@ export class Collector {
     this.#open.shift()
     const actions = length < into.shape.steps ? into.actions.subarray(0, (into.actions.length / into.shape.steps) * length) : into.actions
     this.#options.episodes?.signs?.noteActions(actions, this.#options.environment.actionSpace)
+    return length
   }
 
   /**

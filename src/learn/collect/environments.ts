@@ -10,6 +10,7 @@ import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { ActorLife } from './actors.ts'
 import { splitOf, type TrainingVector } from './lanes.ts'
+import type { Tempo } from './tempo.ts'
 
 /**
  * Creates `count` environments as one vector. With `faults`, instances that throw are recreated. If several workers step the vector, it is
@@ -70,6 +71,8 @@ export function livingEnvironments(settings: LearnerSettings, count: number, lif
 
 /** Is told when the environments work, so that another thread can follow their progress. */
 export interface StepWatch {
+  /** Absent if nothing may delay or end a rollout. */
+  readonly tempo?: Tempo | undefined
   /** All environments begin a step or a reset. */
   begin(): void
   /** One environment has finished its step. Not called if all environments step as one vector. */

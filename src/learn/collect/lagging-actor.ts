@@ -8,9 +8,10 @@
 import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
 import { arenaField, type StateFields } from '../state.ts'
-import { Collector, type CollectorOptions, experienceShape } from './collector.ts'
+import { Collector, type CollectorOptions, type EndsAt, experienceShape } from './collector.ts'
 import { Experience } from './experience.ts'
 import { samplingPolicy } from './sampling-policy.ts'
+import type { Tempo } from './tempo.ts'
 
 /** When this peer may collect ahead. None of it changes what is learned. */
 export interface Overlap {
@@ -18,6 +19,8 @@ export interface Overlap {
   readonly isParallel: boolean
   /** Whether the run needs more steps than have been counted. */
   needsMore(): boolean
+  /** Absent unless the learner has a thread of its own. */
+  readonly tempo?: Tempo | undefined
 }
 
 export class LaggingActor {
@@ -71,16 +74,19 @@ export class LaggingActor {
     return this.#isOpen ? Math.min(this.#experience.shape.steps, Math.max(wanted, this.#collector.begunLength)) : wanted
   }
 
-  /** Completes a rollout of `length` steps, which is valid until `begin`. Only a run's first rollout uses the learner's `parameters`. */
-  finish(parameters: Arena, length: number): Experience {
+  /**
+   * Completes a rollout of at most `length` steps, which is valid until `begin`, and returns it with its length. Only a run's first rollout
+   * uses the learner's `parameters`.
+   */
+  finish(parameters: Arena, length: number, endsAt?: EndsAt): readonly [Experience, number] {
     if (!this.#hasWeights) this.#copy(parameters)
     if (!this.#isOpen) this.#makeRoom()
     this.#isAhead = this.#isOpen = false
     this.#stage(true)
-    this.#collector.collect(this.#parameters, 0, this.#experience, 0, length)
+    const made = this.#collector.collect(this.#parameters, 0, this.#experience, 0, length, endsAt)
     this.#stage(false)
     for (const moments of this.#moments) moments.commit()
-    return this.#experience
+    return [this.#experience, made]
   }
 
   /** Fixes the weights of the next rollout. Call this before the update. */
@@ -96,19 +102,13 @@ export class LaggingActor {
     if (this.#overlap.isParallel) this.advance(false)
   }
 
-  /** See `Collector.advance`. */
+  /** See `Collector.advance`. It also returns false while the pace allows no step. */
   advance(waits: boolean): boolean {
-    if (!this.#isAhead) return false
+    if (!this.#isAhead || this.#overlap.tempo?.isDue() === false) return false
     this.#stage(true)
     this.#isAhead = this.#collector.advance(waits)
     this.#stage(false)
     return this.#isAhead
-  }
-
-  /** Collects ahead as far as it can. Returns true if it stopped early, because `isLate` held once it had `leastLength` steps. */
-  collectUnless(isLate: () => boolean, leastLength: number): boolean {
-    while (this.advance(true)) if (isLate() && this.#collector.begunLength >= leastLength) return true
-    return false
   }
 
   /** Acts with `parameters` from now on, because they have replaced the learner's own. */

@@ -12,7 +12,7 @@ import type { SeededRandom } from '../../util/random.ts'
 import { discountsOf, generalisedAdvantages, type Trajectory } from '../maths/returns.ts'
 import type { Actions, PolicyHead } from '../networks/heads/head.ts'
 import type { StateFields } from '../state.ts'
-import { Collector, type CollectorOptions, type EpisodeRecord, experienceShape, type RolloutPolicy } from './collector.ts'
+import { Collector, type CollectorOptions, type EndsAt, type EpisodeRecord, experienceShape, type RolloutPolicy } from './collector.ts'
 import { Experience } from './experience.ts'
 import type { LaggingActor } from './lagging-actor.ts'
 import type { TrainingVector } from './lanes.ts'
@@ -163,15 +163,43 @@ export class Rollout implements RolloutSource {
 
   /** Steps the environments T times; afterwards every array of this rollout and its trajectory is complete. */
   collect(parameters: Arena): true {
-    const { network, policy, actor: lagging } = this.#options
+    this.collectUntil(parameters)
+    return true
+  }
+
+  /** Like `collect`. Returns this rollout, or if `endsAt` ended it early, a shorter one with the steps that were made. */
+  collectUntil(parameters: Arena, endsAt?: EndsAt): Rollout {
+    const { actor } = this.#options
+    const { steps } = this.trajectory
+    const [collected, length] = actor?.finish(parameters, steps, endsAt) ?? [this.#experience, this.#step(parameters, endsAt)]
+    const rollout = length === steps ? this : new Rollout({ ...this.#options, gamma: this.gamma, length }, this)
+    if (collected !== rollout.#experience) rollout.#place(collected, 0, length)
+    if (!actor && this.#piece !== collected) rollout.#experience.lastObservations.set(collected.lastObservations)
+    const finals = actor ? collected.finalObservations.slice(0, collected.finalRows.length * collected.shape.observationSize) : null
+    actor?.begin(parameters)
+    rollout.#complete(parameters, finals)
+    return rollout
+  }
+
+  /** Steps the environments with the learner's own network, and returns the number of steps. */
+  #step(parameters: Arena, endsAt?: EndsAt): number {
+    const piece = this.#piece
+    const { steps } = piece.shape
+    let length = 0
+    const endsPiece = endsAt && ((made: number): boolean => endsAt(length + made))
+    for (let made = steps; made === steps && length < this.trajectory.steps; length += made) {
+      made = this.#collector.collect(parameters, 0, piece, 0, steps, endsPiece)
+      if (piece !== this.#experience) this.#place(piece, length, made)
+    }
+    return length
+  }
+
+  /** Computes discounts and values. With a policy lag, `finals` has the final observations of the truncated episodes. */
+  #complete(parameters: Arena, finals: Float32Array | null): void {
+    const { network, policy } = this.#options
     const { environments: count, discounts } = this.trajectory
     const { lastObservations, terminated, truncated, handedOver, values, nextValues } = this.#experience
     const beforeLast = this.rows - count
-    const finals = lagging && this.#takeFrom(lagging, parameters)
-    for (let step = 0; !lagging && step < this.trajectory.steps; step += this.#piece.shape.steps) {
-      this.#collector.collect(parameters, 0, this.#piece)
-      if (this.#piece !== this.#experience) this.#place(this.#piece, step, PIECE_STEPS)
-    }
     discountsOf(terminated, this.gamma, discounts, handedOver)
     if (this.memory !== null) for (let i = 0; i < beforeLast; i++) this.memory.begins[i + count] = terminated[i]! | truncated[i]!
     const begins = this.memory?.begins
@@ -181,7 +209,6 @@ export class Rollout implements RolloutSource {
     for (let i = 0; i < this.rows; i++) {
       if (truncated[i] !== 1) nextValues[i] = i < beforeLast ? values[i + count]! : last[i - beforeLast]!
     }
-    return true
   }
 
   get terminates(): boolean {
@@ -199,16 +226,6 @@ export class Rollout implements RolloutSource {
 
   dispose(): void {
     this.#collector.close()
-  }
-
-  /** Copies the actor's rollout, and lets the actor begin the next. Returns the final observations of the truncated episodes. */
-  #takeFrom(actor: LaggingActor, parameters: Arena): Float32Array {
-    const { steps } = this.trajectory
-    const collected = actor.finish(parameters, steps)
-    const finals = collected.finalObservations.slice(0, collected.finalRows.length * collected.shape.observationSize)
-    this.#place(collected, 0, steps)
-    actor.begin(parameters)
-    return finals
   }
 
   /** Copies the first `steps` steps of `piece` into the whole rollout, starting at step `step`. */

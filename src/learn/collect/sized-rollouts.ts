@@ -3,12 +3,14 @@
  * than very short fragments. Changing their number recreates the environments and restarts their episodes, so the number rises only after a
  * delay.
  */
+import type { Arena } from '../../engines/engine.ts'
 import { MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import { fragmentWith, type IterationSizes, steppedEnvironments } from '../sizes/sizes.ts'
 import type { EpisodeRecord } from './collector.ts'
 import type { Episodes } from './episodes.ts'
 import type { TrainingVector } from './lanes.ts'
 import { Rollout, type RolloutOptions } from './rollout.ts'
+import type { Tempo } from './tempo.ts'
 
 /** A member takes environments back once its fragments have been `times` as long as usual for more than `rollouts` rollouts. */
 const TOO_LONG = { times: 1.6, rollouts: 20 }
@@ -26,7 +28,7 @@ export interface Remaking {
   make(count: number): TrainingVector
 }
 
-type Options = RolloutOptions & { readonly episodes: Episodes }
+type Options = RolloutOptions & { readonly episodes: Episodes; readonly tempo?: Tempo | undefined }
 
 export class SizedRollouts {
   readonly #whole: Options
@@ -45,25 +47,37 @@ export class SizedRollouts {
     this.#rollout = new Rollout(whole)
   }
 
-  /**
-   * This shard's part of a rollout of these sizes. The same object is returned while the sizes stay the same. If a member collects during
-   * its updates and `isLate` says that the others are waiting, its rollout is cut to the steps made so far.
-   */
-  next(sizes: IterationSizes, isLate?: () => boolean): Rollout {
+  /** This shard's part of a rollout of these sizes. The same object is returned while the sizes stay the same. */
+  next(sizes: IterationSizes): Rollout {
     const { actor } = this.#whole
     const all = this.#all
     const wanted = steppedEnvironments(sizes, all, this.#remaking.least)
-    const isLong = sizes.shortFragment === 0 || (sizes.fragment * all) / this.#count > TOO_LONG.times * sizes.usualFragment
+    // A recurrent network's fragments cannot get longer than its sequences.
+    const longest = sizes.sequence > 1 ? sizes.sequence : TOO_LONG.times * sizes.usualFragment
+    const isLong = sizes.shortFragment === 0 || (sizes.fragment * all) / this.#count > longest
     this.#longRollouts = wanted > this.#count && isLong ? this.#longRollouts + 1 : 0
     const remakes = wanted < this.#count || this.#longRollouts > TOO_LONG.rollouts
     if (remakes) this.#remake(wanted)
     const asked = fragmentWith(sizes, all, this.#count)
-    const isCut = !remakes && isLate !== undefined && actor?.collectUnless(isLate, LEAST_GIVEN * asked)
-    const length = remakes || !actor ? asked : actor.possibleLength(isCut ? 1 : asked)
+    const length = remakes || !actor ? asked : actor.possibleLength(asked)
     actor?.expect(asked, Math.ceil((sizes.usualFragment * all) / this.#count))
     if (remakes || length !== this.#rollout.trajectory.steps)
       this.#rollout = new Rollout({ ...this.#options, length }, remakes ? null : this.#rollout)
     return this.#rollout
+  }
+
+  /**
+   * Collects the rollout that `next` has returned, at the learner's pace. If other peers wait for this learner, the result is a shorter
+   * rollout with the steps made so far.
+   */
+  collect(parameters: Arena, inGroup: boolean): Rollout {
+    const { tempo } = this.#whole
+    if (tempo === undefined) return this.#rollout.collectUntil(parameters)
+    const least = inGroup ? LEAST_GIVEN * this.#rollout.trajectory.steps : 0
+    return this.#rollout.collectUntil(parameters, (made) => {
+      tempo.awaitDue()
+      return made >= least && tempo.isLate()
+    })
   }
 
   #remake(count: number): void {

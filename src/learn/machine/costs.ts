@@ -7,7 +7,15 @@ import type { NetworkLayout } from '../../engines/layout/layout.ts'
 import { USUAL_WORKER_BYTES } from '../../envs/step-cost.ts'
 import type { StepCost } from '../../ports/machine.ts'
 import { activationsOf } from '../footprint.ts'
-import { baseSizes, environmentsOf, type IterationSizes, type Layout, type RunSizes, sizesAlone } from '../sizes/sizes.ts'
+import {
+  baseSizes,
+  environmentsOf,
+  type IterationSizes,
+  type Layout,
+  type RunSizes,
+  SERIAL_ITERATIONS,
+  sizesAlone,
+} from '../sizes/sizes.ts'
 
 /** The milliseconds of a forward pass on one sample: for each multiply-add, and for each input and activation. */
 const FORWARD_MS = { multiplyAdd: 5e-8, value: 1e-6 }
@@ -31,8 +39,6 @@ const WAITING = { shards: 0.08, workers: 0.25 }
 const THREADED_SHARE = 0.6
 /** The milliseconds by which further shards or workers delay the start. */
 const START_MS = 800
-/** A larger rollout costs a run about this many of its iterations, because each iteration moves the policy only so far. */
-const SERIAL_ITERATIONS = 30
 
 /** The memory of a shard's threads, and the copies that it holds of each parameter (with the optimiser's and the all-reduce's). */
 const SHARD = { bytes: 60 * 1_048_576, copies: 10 }

@@ -85,7 +85,10 @@ export function planMachine(workload: Workload): MachinePlan {
   const sizes = sizesOf(workload, best, best.steps)
   const overlaps = collectsAhead && (inPython || workersEach > 1) && (cores > shards || mostlyWaits(step))
   const balances = shards > 1 && environments % shards === 0 && !keepsEnvironments && !run.isRecurrent
+  const { collectMs, updateMs } = timesOf(workload, best, sizes)
+  const sampleMs = collectMs + updateMs
   return {
+    ...(step.stepMs / shards / workersEach / run.agents > sampleMs / 2 && { sampleMs }),
     ...{ cores, usedCores: usedCores(workload, best), shards, workers: shards * workersEach },
     ...{ environments, widening: environments / run.environments, threads: given.threads ?? threadsOf(workload, best, sizes) },
     ...{ rollout: sizes.rollout * run.agents, minibatch: sizes.minibatch, fragment: sizes.fragment },

@@ -72,15 +72,15 @@ export class Shard {
     }
   }
 
-  /** A follower's side of an iteration, for which it first waits. `isLate` is as in `Share`. */
-  follow(isLate: () => boolean): void {
+  /** A follower's side of an iteration, for which it first waits. */
+  follow(): void {
     const [link, learner] = [this.#link, this.#learner]
     const idle = (): boolean => this.#inGroup && learner.member.collectAhead()
     const state = link.follow(idle)
     const { portion, fragments } = JSON.parse(new TextDecoder().decode(state[ORDER_FIELD]!.slice())) as Order
     restoreFields(state, (fields) => this.#commonState(fields))
     this.#inGroup = portion.inGroup
-    const work = this.#work({ portion: portion.inGroup ? { ...portion, isLate } : portion, fragments })
+    const work = this.#work({ portion, fragments })
     let next = work.next()
     link.report({ episodes: learner.episodes.takeLog(portion.sizes.shards), faults: learner.faults.take(), stepMs: this.#stepMs })
     while (!next.done) {

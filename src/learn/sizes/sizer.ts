@@ -1,10 +1,12 @@
 /** Keeps what a running learner's sizes depend on, and asks sizes.ts for those of each iteration. */
+import type { Growing } from '../../ports/group.ts'
 import type { Horizon, LearnerSettings } from '../../ports/learner-settings.ts'
 import type { StateFields } from '../state.ts'
 import {
-  baseSizes,
+  batchRoom,
   type Demand,
   expectedSteps,
+  growingOf,
   type IterationSizes,
   type Layout,
   type RunSizes,
@@ -53,10 +55,14 @@ export class Sizer {
     return sizesAlone({ ...this.run, rule: null }, { environments: this.run.environments, shards: 1 }, 0)
   }
 
-  /** The most samples that a minibatch can ever have in this run. */
+  /** The most samples that a shard's part of a minibatch can ever have in this run. */
   get mostBatch(): number {
-    const { fragment, minibatch } = baseSizes(this.run, expectedSteps(this.#horizon, ENDLESS_STEPS, 1))
-    return this.run.isRecurrent ? Math.max(minibatch, fragment) : minibatch
+    return batchRoom(this.run, expectedSteps(this.#horizon, ENDLESS_STEPS, 1))
+  }
+
+  get growing(): Growing | undefined {
+    const [steps, scheduleAt] = this.position()
+    return growingOf(this.run, this.layout, expectedSteps(this.#horizon, steps, scheduleAt), this.leastEach)
   }
 
   alone(): IterationSizes {
@@ -67,9 +73,9 @@ export class Sizer {
   }
 
   /** `scheduleAt` is the schedules' position that the members have agreed on. */
-  inGroup(share: number, scheduleAt = this.position()[1]): IterationSizes {
+  inGroup(share: number, scheduleAt = this.position()[1], growth = 1): IterationSizes {
     const steps = expectedSteps(this.#horizon, this.position()[0], scheduleAt)
-    return sizesInGroup(this.run, this.layout, steps, { share, demand: this.groupDemand, leastEach: this.leastEach })
+    return sizesInGroup(this.run, this.layout, steps, { share, growth, demand: this.groupDemand, leastEach: this.leastEach })
   }
 
   state(fields: StateFields): void {

@@ -1,9 +1,11 @@
 /**
  * The sizes of an iteration, as pure functions: the rollout, its fragments (the consecutive steps of one environment) and its minibatches.
  * The budget decides the minibatch and the least rollout. More hardware gets more environments, first with shorter fragments and then, once
- * the fragments are at their floor, with a larger rollout of more minibatches. The members of a group call these functions with numbers
- * that they agree on, and so get the same rollout and the same number of minibatches.
+ * the fragments are at their floor, with a larger rollout of more minibatches. A group whose all-reduces take too long also enlarges
+ * the minibatches. Its members call these functions with numbers that they agree on, and so get the same rollout and the same number of
+ * minibatches.
  */
+import type { Growing } from '../../ports/group.ts'
 import type { Horizon } from '../../ports/learner-settings.ts'
 import { MAX_ROLLOUT_BYTES } from '../limits.ts'
 
@@ -30,6 +32,18 @@ export const SLOW_FRAGMENT_SHARE = 0.625
  * then keeps about 100 iterations or more. Four times the rollout cost HalfCheetah no return while the number of updates stayed the same.
  */
 const GROWTH = { fromSteps: 40_000, most: 4 }
+
+/**
+ * The factors by which a group may enlarge its minibatches, as long as the run keeps `leastIterations` iterations. A shard reserves memory
+ * for `room` times the usual minibatch.
+ */
+const GROUP_GROWTH = { factors: [1, 1.5, 2, 3, 4, 6, 8, 12, 16, 24], leastIterations: 100, room: 2 }
+
+/**
+ * A larger rollout costs a run about this many of its iterations, because each iteration moves the policy only so far. Fewer and larger
+ * updates are taken to cost as many again.
+ */
+export const SERIAL_ITERATIONS = 30
 
 /** The run's time reaches the learner up to this many seconds late. */
 const CLOCK_DELAY_SECONDS = 1
@@ -156,7 +170,42 @@ export function sizesAlone(run: RunSizes, layout: Layout, steps: number, [times,
   return { shards, fragment, usualFragment, shortFragment: 0, leastFragment: 1, ...dealt }
 }
 
+/** The most samples of a minibatch that a shard must hold in a run of at most `steps` steps. */
+export function batchRoom(run: RunSizes, steps: number): number {
+  const { fragment, minibatch } = baseSizes(run, steps)
+  if (run.isRecurrent) return Math.max(minibatch, fragment)
+  return run.rule?.keepsMinibatch === false ? Math.min(run.rule.most.minibatch, GROUP_GROWTH.room * minibatch) : minibatch
+}
+
+/** Undefined if the run's minibatch is fixed. `leastEach` is as in `Membership`. */
+export function growingOf(run: RunSizes, layout: Layout, steps: number, leastEach: number): Growing | undefined {
+  if (run.rule?.keepsMinibatch !== false) return undefined
+  const base = baseSizes(run, steps)
+  const { shards } = sizesInGroup(run, layout, steps, { share: 1, demand: [0, 0], leastEach })
+  const room = run.isRecurrent ? 1 : Math.min((shards * batchRoom(run, steps)) / base.minibatch, run.rule.most.fragment / base.fragment)
+  return { rollout: run.environments * run.agents * base.fragment, runSteps: steps, room }
+}
+
+/**
+ * The factors up to `most` by which a group may enlarge its minibatches, ascending from 1. `cost` is how many times the steps the run then
+ * needs for the same return.
+ */
+export function growthsOf(growing: Growing | undefined, most: number): { readonly growth: number; readonly cost: number }[] {
+  const iterations = growing ? Math.max(1, growing.runSteps / growing.rollout) : 1
+  return groupGrowths(Math.min(most, iterations / GROUP_GROWTH.leastIterations)).map((growth) => ({
+    growth,
+    cost: 1 + (2 * SERIAL_ITERATIONS * (growth - 1)) / iterations,
+  }))
+}
+
+/** The factors up to `most` that groups use, ascending from 1. */
+export function groupGrowths(most: number): number[] {
+  return GROUP_GROWTH.factors.filter((growth) => growth <= Math.max(1, most))
+}
+
 export interface Membership {
+  /** The factor by which the group enlarges the minibatch and the least rollout. The default is 1. */
+  readonly growth?: number
   /** This member's share of the rollout. */
   readonly share: number
   /** The whole group's demand. */
@@ -166,18 +215,20 @@ export interface Membership {
 }
 
 /** The sizes of a member of a group. `fragment` may be fractional, and holds if the member's shards step all their environments. */
-export function sizesInGroup(run: RunSizes, layout: Layout, steps: number, { share, demand, leastEach }: Membership): IterationSizes {
+export function sizesInGroup(run: RunSizes, layout: Layout, steps: number, membership: Membership): IterationSizes {
+  const { share, demand, leastEach, growth = 1 } = membership
   const base = baseSizes(run, steps)
   const floor = fragmentFloor(run, base)
   const { usualFragment, shards: mostShards } = sizesAlone(run, layout, steps)
   const demanded = run.rule === null ? 0 : Math.max(Math.min(demand[0], mostEnvironments(run, steps)), SLOW_FRAGMENT_SHARE * demand[1])
-  const rollout = Math.max(run.environments * base.fragment, Math.floor(demanded) * floor)
+  const rollout = Math.max(Math.floor(growth * run.environments * base.fragment), Math.floor(demanded) * floor)
   const kept = run.rule !== null ? floor : run.isRecurrent ? usualFragment : Math.min(usualFragment, FLOOR.most)
   const shortFragment = SLOW_FRAGMENT_SHARE * kept
   const shards = within(Math.floor((share * rollout) / shortFragment / leastEach), 1, mostShards)
   const fragment = (share * rollout) / environmentsOf(layout, shards)
   const leastFragment = run.rule === null ? 1 : Math.ceil(shortFragment)
-  return { shards, fragment, usualFragment, shortFragment, leastFragment, ...dealing(run, rollout, base) }
+  const dealt = dealing(run, rollout, { ...base, minibatch: Math.ceil(growth * base.minibatch) })
+  return { shards, fragment, usualFragment, shortFragment, leastFragment, ...dealt }
 }
 
 /** How many of its `all` environments a shard steps: it halves them while fragments would be short, but keeps `least`. */

@@ -3,10 +3,12 @@
  * peer from repeatedly joining and leaving.
  */
 import { chooseCooperation } from '../../cooperation/choose.ts'
+import { withBestGrowth } from '../../cooperation/group-growth.ts'
 import type { GroupFacts, Link } from '../../cooperation/group-time.ts'
 import { BACKOFF_MS } from '../../cooperation/limits.ts'
 import type { Reason } from '../../cooperation/types.ts'
 import type { PeerId } from '../../ports/network.ts'
+import type { MemberStatus } from '../../wire/group/messages.ts'
 import { POOR } from '../group/limits.ts'
 import type { Presence } from '../group/presence.ts'
 import type { WayContext } from '../way.ts'
@@ -17,7 +19,8 @@ export class GroupChoice {
   readonly #presence: Presence
   readonly #times: Times
   #poor: { readonly sinceMs: number; iterations: number } | null = null
-  #stopped: { readonly reason: Reason; readonly untilMs: number } | null = null
+  #stopped: { readonly reason: Reason; readonly untilMs: number; readonly steps: number } | null = null
+  #wantedGrowth = 1
   #backoffMs: number = BACKOFF_MS.first
 
   constructor(options: WayContext, presence: Presence, times: Times) {
@@ -26,9 +29,10 @@ export class GroupChoice {
     this.#times = times
   }
 
-  /** Why this peer has temporarily left its group, or null if it has not. */
+  /** Why this peer has temporarily left its group, or null if it has not. It tries again at once when its rollout has doubled. */
   get stopped(): Reason | null {
-    return this.#stopped !== null && this.#options.clock.now() < this.#stopped.untilMs ? this.#stopped.reason : null
+    const stopped = this.#stopped
+    return stopped && this.#options.clock.now() < stopped.untilMs && this.#times.next.steps < 2 * stopped.steps ? stopped.reason : null
   }
 
   /**
@@ -37,9 +41,17 @@ export class GroupChoice {
   factsWith(others: readonly PeerId[], link: Link | null = this.#presence.link): GroupFacts | null {
     const { parameterCount: values } = this.#options.learner.describe()
     const [ownMs, othersMs] = [this.#times.iterationMs, this.#presence.iterationMs(others)]
-    return ownMs === null || link === null || othersMs.length === 0
-      ? null
-      : { ...this.#times.work, values, link, ownMs, othersMs, overlap: this.#times.overlap }
+    if (ownMs === null || link === null || othersMs.length === 0) return null
+    const { stated, next, overlap } = this.#times
+    return withBestGrowth({ ...stated, values, link, ownMs, othersMs, overlap }, next, this.#wantedGrowth)
+  }
+
+  /** The growth that this peer asks of a group with `others`. In lock step, all-reduces take no time, and minibatches never grow. */
+  growthWith(others: readonly PeerId[]): MemberStatus['growth'] {
+    const { growing } = this.#times.next
+    if (growing === undefined || this.#options.driven) return undefined
+    this.#wantedGrowth = this.factsWith(others)?.growth ?? this.#wantedGrowth
+    return { wanted: this.#wantedGrowth, room: growing.room }
   }
 
   /**
@@ -69,7 +81,7 @@ export class GroupChoice {
     this.#poor = reason === null ? null : (this.#poor ?? { sinceMs: nowMs, iterations: 0 })
     if (this.#poor === null || ++this.#poor.iterations < POOR.iterations || nowMs - this.#poor.sinceMs < POOR.ms) return
     this.#poor = null
-    this.#stopped = { reason: reason!, untilMs: nowMs + this.#backoffMs }
+    this.#stopped = { reason: reason!, untilMs: nowMs + this.#backoffMs, steps: this.#times.next.steps }
     this.#backoffMs = Math.min(BACKOFF_MS.last, 2 * this.#backoffMs)
   }
 }

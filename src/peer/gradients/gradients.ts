@@ -2,16 +2,17 @@
  * Gradient averaging among trusted peers. A group makes the same updates as one learner with all the members' samples. A peer joins only if
  * that is worthwhile (choice.ts). Members whose state differs first copy the group's, and then all run the iteration (iteration.ts).
  */
-import { groupMs, soonerWithOneMore, speedupOf } from '../../cooperation/group-time.ts'
+import { agreedGrowth } from '../../cooperation/group-growth.ts'
+import { groupMs, soonerWithOneMore, speedupOf, transferMs } from '../../cooperation/group-time.ts'
 import { staysOutWarning } from '../../cooperation/texts.ts'
 import type { Facts, Reason } from '../../cooperation/types.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import type { StateDigest } from '../../ports/group.ts'
 import type { PeerId } from '../../ports/network.ts'
-import { MAX_GROUP_PEERS } from '../../wire/group/messages.ts'
+import { MAX_GROUP_PEERS, type MemberStatus } from '../../wire/group/messages.ts'
 import type { Exchange } from '../group/exchange.ts'
 import { Group, type StateSummary } from '../group/group.ts'
-import { DEADLINE, MAX_PARAMETERS, PATIENCE } from '../group/limits.ts'
+import { DEADLINE, DECIDING_MS, GATHERING, MAX_PARAMETERS, PATIENCE, STATE_BYTES_PER_PARAMETER } from '../group/limits.ts'
 import type { Way, WayContext } from '../way.ts'
 import { GroupChoice } from './choice.ts'
 import { agreeOnState, learnInGroup, mixOutsiders } from './iteration.ts'
@@ -40,6 +41,10 @@ export class GradientAveraging extends Group {
   #stateDigest: StateDigest | null = null
   #beganAtMs = 0
   #hasWarned = false
+  /** When another peer last appeared. */
+  #metAtMs = Number.NEGATIVE_INFINITY
+  /** For each join request, when this member first saw it, and after how many of its iterations. */
+  readonly #requested = new WeakMap<MemberStatus, { readonly atMs: number; readonly iterations: number }>()
 
   constructor(options: WayContext) {
     const { engine, group } = options.learner.describe()
@@ -48,23 +53,46 @@ export class GradientAveraging extends Group {
     this.#times = new Times(group!)
     this.#choice = new GroupChoice(options, this.presence, this.#times)
     if (options.driven) this.#times.iterationMs = 1
+    else options.turns.isReserved = () => options.clock.now() - this.#metAtMs < DECIDING_MS && this.#whyAlone() === 'none_ready'
+  }
+
+  onAlive(): void {
+    this.#metAtMs = this.options.clock.now()
   }
 
   override async run(): Promise<void> {
     const { learner, clock } = this.options
+    this.#resize()
     const release = learner.onProgress((progress) => this.#stateDigest === null && this.#times.alone(progress, clock.now()))
     await super.run().finally(release)
   }
 
-  /** Also measures this peer's links, and warns once if it stays out of an existing group. */
-  override once(): Promise<boolean> {
+  /** Also measures this peer's links, makes way for newcomers, and warns once if it stays out of an existing group. */
+  protected override look(): void {
     const others = this.#others()
     if (this.isWilling()) this.#choice.measure(others)
     if (!this.#hasWarned && this.#stateDigest === null && others.length >= 2 && this.#whyAlone() !== 'none_ready') {
       this.#hasWarned = true
       this.options.emit(staysOutWarning(this.#whyAlone()))
     }
-    return super.once()
+    if (this.#isAwaitedByNewcomers()) this.options.learner.hurry?.()
+    super.look()
+  }
+
+  #isAwaitedByNewcomers(): boolean {
+    const otherMembers = this.otherMembers()
+    if (1 + otherMembers.length >= MAX_GROUP_PEERS) return false
+    const now = { atMs: this.options.clock.now(), iterations: this.#counts.groupIterations }
+    return [...this.mailbox.joinRequests.values()].some((request) => {
+      const seen = this.#requested.get(request) ?? now
+      this.#requested.set(request, seen)
+      const isDue = now.atMs - seen.atMs >= GATHERING.groupMs && now.iterations - seen.iterations < GATHERING.rollouts
+      return isDue && !otherMembers.includes(request.id)
+    })
+  }
+
+  #resize(): void {
+    if (this.options.run.manifest.algorithm?.sizing) this.#times.resize(this.options.learner.progress())
   }
 
   override leave(): Promise<void> {
@@ -112,7 +140,7 @@ export class GradientAveraging extends Group {
 
   protected iterationMsOf(members: readonly PeerId[]): number {
     const facts = this.#choice.factsWith(members)
-    return facts === null ? 0 : this.#times.scale * groupMs(facts.othersMs, facts)
+    return facts === null ? 0 : this.#times.scale(facts.growth) * groupMs(facts.othersMs, facts)
   }
 
   protected isWilling(others?: readonly PeerId[]): boolean {
@@ -122,49 +150,74 @@ export class GradientAveraging extends Group {
     return isFew && this.#times.iterationMs !== null && this.#choice.stopped === null && !learner.progress().holding
   }
 
-  protected async prepare(): Promise<StateSummary | null> {
+  protected async prepare(isJoining: boolean): Promise<StateSummary | null> {
     const { learner, clock, driven, signal } = this.options
+    const times = this.#times
+    if (driven) {
+      if (!(await this.#stand())) return null
+    } else if (isJoining && this.#stateDigest !== null) await this.leave()
+    else if (!isJoining && this.#stateDigest === null)
+      await clock.sleep(Math.min(GATHERING.mostMs, GATHERING.iterations * times.scale() * this.iterationMs), signal).catch(() => undefined)
     this.#beganAtMs = clock.now()
-    if (this.#stateDigest === null || driven) {
-      const answer = await learner.inGroup!({ kind: 'stand' })
-      this.#stateDigest = answer !== null && 'stateDigest' in answer ? answer.stateDigest : null
-      // A newcomer that slept in its first iteration would miss the group's deadline.
-      const owedMs = driven || this.#stateDigest === null ? 0 : this.#times.owedMs(clock.now())
-      if (owedMs > 0) await clock.sleep(owedMs, signal).catch(() => undefined)
-    }
-    return this.#stateDigest && { ...this.#stateDigest, aloneMs: Math.min(this.#times.aloneMs, this.iterationMs) }
+    // A learner outside a group trains on until it is admitted. Its random digest equals no other, so that one state is copied to all.
+    const state = this.#stateDigest ?? { ...learner.progress().position!, digest: this.random.uint32() }
+    const aloneMs = Math.min(this.iterationMs, times.aloneMs ?? times.stated.expectedMs ?? this.iterationMs)
+    return { ...state, aloneMs, growth: this.#choice.growthWith(this.#others()) }
+  }
+
+  /** Makes the learner wait for the group. Returns false if it is paused. */
+  async #stand(): Promise<boolean> {
+    const answer = await this.options.learner.inGroup!({ kind: 'stand' })
+    this.#stateDigest = answer !== null && 'stateDigest' in answer ? answer.stateDigest : null
+    return this.#stateDigest !== null
+  }
+
+  /** Sets how long this member waits for the others, and returns the expected time of the iteration. */
+  #setDeadline(exchange: Exchange): number {
+    const { cards, isNew, tag } = exchange.plan
+    this.#resize()
+    const claimedMs = Math.max(this.#times.groupMs ?? 0, ...cards.map(({ share, iterationMs }) => share * iterationMs))
+    const ms = this.#times.scale(agreedGrowth(cards)) * Math.min(claimedMs, DEADLINE.timesAlone * this.iterationMs)
+    const lacking = cards.filter(({ digest }) => digest !== tag.digest).length
+    const copyMs = lacking && transferMs(STATE_BYTES_PER_PARAMETER * this.options.run.parameterCount, lacking, exchange.link)
+    exchange.deadlineMs = DEADLINE.iterations * ms + copyMs + (isNew ? DEADLINE.firstMs : DEADLINE.leastMs)
+    return ms
   }
 
   protected async iterate(exchange: Exchange): Promise<boolean> {
-    const { clock, turns, driven, learner, run } = this.options
-    const { cards, isNew, tag } = exchange.plan
-    const statedMs = Math.max(this.#times.groupMs ?? 0, ...cards.map(({ share, iterationMs }) => share * iterationMs))
-    const setDeadline = (): void => {
-      if (run.manifest.algorithm?.sizing) this.#times.resize(learner.progress())
-      exchange.deadlineMs = DEADLINE.iterations * this.#times.scale * statedMs + (isNew ? DEADLINE.firstMs : DEADLINE.leastMs)
+    const { clock, turns, driven, network } = this.options
+    const { cards, isNew, tag, source } = exchange.plan
+    const cardOf = (peer: PeerId): MemberStatus | undefined => cards.find(({ id }) => id === peer)
+    if (this.#stateDigest === null) {
+      this.#beganAtMs = clock.now()
+      if (!(await this.#stand())) return false
     }
-    setDeadline()
-    if (isNew) this.#times.restart()
-    if (this.#stateDigest!.digest !== tag.digest) this.#counts.groupCopies++
+    let expectedMs = this.#setDeadline(exchange)
+    if (cardOf(network.id)!.digest !== tag.digest) this.#counts.groupCopies++
     if (!(await agreeOnState(this.options, exchange, this.mailbox))) return false
-    // The group's state may have larger rollouts than this peer's had.
-    if (isNew) setDeadline()
+    if (isNew) {
+      // The group's state may have larger rollouts than this peer's had.
+      expectedMs = this.#setDeadline(exchange)
+      this.#times.restart()
+    }
     await mixOutsiders(this.options, exchange, this.takeOutside())
-    const made = await learnInGroup(this.options, exchange, PATIENCE.iterations * this.#times.scale * statedMs + PATIENCE.leastMs)
+    const made = await learnInGroup(this.options, exchange, PATIENCE.iterations * expectedMs + PATIENCE.leastMs)
     if (made === null) return false
 
     const { stateDigest, allReduceMs } = made
+    const { ownSteps, steps } = stateDigest
     const { collecting, updating, ahead } = stateDigest.worked!
     const waiting = Math.max(0, clock.now() - this.#beganAtMs - collecting - updating)
+    const spent = this.#times.paced({ collecting, updating, waiting }, ownSteps)
     this.#stateDigest = stateDigest
     this.#counts.groupIterations++
-    this.#counts.groupWaitMs += waiting
+    this.#counts.groupWaitMs += spent.waiting
     this.#counts.groupAheadMs += ahead
     this.#counts.groupAllReduces += allReduceMs.length
     for (const [i, ms] of allReduceMs.entries()) this.#counts[i === 0 ? 'groupFirstMs' : 'groupLaterMs'] += ms
     turns.moved(stateDigest.movedSquares * this.share)
     if (exchange.isSteady && !driven) {
-      this.#times.together({ collecting, updating, waiting }, stateDigest.ownSteps)
+      this.#times.together(spent, ownSteps, Math.max(ownSteps, steps - (cardOf(source)?.steps ?? steps)))
       this.#choice.judge(exchange.otherMembers)
     }
     this.report(exchange, () => 0)

@@ -2,6 +2,7 @@
  * One member's side of an iteration of gradient averaging. It first synchronises its state with the other members, and then runs the
  * learner's iteration, which calls the all-reduces.
  */
+import { agreedGrowth } from '../../cooperation/group-growth.ts'
 import type { StateDigest } from '../../ports/group.ts'
 import type { Exchange } from '../group/exchange.ts'
 import type { Mailbox } from '../group/mailbox.ts'
@@ -56,11 +57,14 @@ export async function learnInGroup(
   const allReduceMs: number[] = []
   if (signal.aborted) return null
   if (learner.hurry) void exchange.isAwaited(patienceMs).then((isLate) => isLate && learner.hurry!())
-  const answer = await learner.inGroup!({ kind: 'begin', rank, share: cards[rank]!.share, scheduleAt }, async (own) => {
-    const beganAtMs = clock.now()
-    const total = await exchange.total(own)
-    allReduceMs.push(clock.now() - beganAtMs)
-    return total
-  })
+  const answer = await learner.inGroup!(
+    { kind: 'begin', rank, share: cards[rank]!.share, scheduleAt, growth: agreedGrowth(cards) },
+    async (own) => {
+      const beganAtMs = clock.now()
+      const total = await exchange.total(own)
+      allReduceMs.push(clock.now() - beganAtMs)
+      return total
+    },
+  )
   return answer !== null && 'stateDigest' in answer && !signal.aborted ? { ...answer, allReduceMs } : null
 }

@@ -39,7 +39,7 @@ export class Exchange {
   readonly #options: ExchangeOptions
   readonly #members: readonly PeerId[]
   /** The worst latency and bandwidth that any member has measured. */
-  readonly #link: Link
+  readonly link: Link
   #number = 0
 
   constructor(options: ExchangeOptions) {
@@ -48,7 +48,7 @@ export class Exchange {
     this.#members = options.plan.cards.map(({ id }) => id)
     this.otherMembers = this.#members.filter((id) => id !== options.self)
     const worst = (of: keyof Link) => Math.max(...options.plan.cards.map(({ link }) => link?.[of] ?? 0))
-    this.#link = { latencyMs: worst('latencyMs'), msPerByte: worst('msPerByte') }
+    this.link = { latencyMs: worst('latencyMs'), msPerByte: worst('msPerByte') }
     for (const id of this.otherMembers) options.mailbox.of(id)
   }
 
@@ -89,7 +89,7 @@ export class Exchange {
 
   /** The all-reduce: combines `own` with the contributions of all members that arrive in time. */
   async total(own: Part): Promise<Part> {
-    const { inHalves, isScattered } = allReduceOf(this.#members.length, own.values.length, this.#link)
+    const { inHalves, isScattered } = allReduceOf(this.#members.length, own.values.length, this.link)
     if (isScattered) return this.#scattered(own, inHalves)
     return sumOf([...(await this.allGather(own, inHalves)).values()], own)
   }

@@ -2,7 +2,7 @@
  * A group of trusted peers that train in step. This class keeps its members together; a subclass says what they reduce in an iteration:
  * every gradient (peer/gradients), or one parameter change (peer/rounds). Before each iteration:
  *
- * 1. A peer that is in no group, or hears of a larger one (presence.ts), sends a join request to that group's members and waits.
+ * 1. A peer that is in no group, or hears of a larger one (presence.ts), sends a join request to that group's members, and trains on.
  * 2. The members exchange their statuses: state digests, speeds, and the join requests that they have received.
  * 3. From these, each member computes the same plan (plan.ts) and welcomes the newcomers.
  *
@@ -12,18 +12,20 @@
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import { seededRandom } from '../../util/random.ts'
-import { MAX_GROUP_PEERS, type MemberStatus, type Message, type Plan } from '../../wire/group/messages.ts'
+import { MAX_GROUP_PEERS, type MemberStatus, type Plan } from '../../wire/group/messages.ts'
 import type { GroupWay } from '../../wire/protocol.ts'
 import { tellMixed } from '../averaging/mixing.ts'
 import type { TurnTaker } from '../turns.ts'
 import type { Way, WayContext } from '../way.ts'
 import { Exchange } from './exchange.ts'
+import { requestToJoin } from './join-request.ts'
 import { DEADLINE, JOIN_REQUEST_AGAIN_MS, LOOK_PERIOD_MS } from './limits.ts'
 import { Mailbox } from './mailbox.ts'
 import { nextPlan } from './plan.ts'
-import { outranks, Presence } from './presence.ts'
+import { Presence } from './presence.ts'
+import { outranks } from './prospect.ts'
 
-export type StateSummary = Pick<MemberStatus, 'digest' | 'steps' | 'scheduleAt' | 'aloneMs'>
+export type StateSummary = Pick<MemberStatus, 'digest' | 'steps' | 'scheduleAt' | 'aloneMs' | 'growth'>
 
 export abstract class Group implements Way, TurnTaker {
   protected readonly options: WayContext
@@ -33,12 +35,14 @@ export abstract class Group implements Way, TurnTaker {
   protected missed = 0
   readonly #way: GroupWay
   readonly #self: PeerId
-  readonly #random: Random
+  protected readonly random: Random
   /** The all-reduces of the current or last iteration. Null if this peer is in no group. */
   #exchange: Exchange | null = null
   #state: StateSummary | null = null
   /** The sum of the deltas from averaging with peers outside the group, since the last iteration began. */
   #outside: Float32Array | null = null
+  /** While this peer asks to join: the peers with which it expects to be in a group. */
+  readonly #expected = new Set<PeerId>()
   #requestAtMs = Number.NEGATIVE_INFINITY
   #requestAgainMs = JOIN_REQUEST_AGAIN_MS.first
   #reportedAtMs = Number.NEGATIVE_INFINITY
@@ -48,7 +52,7 @@ export abstract class Group implements Way, TurnTaker {
     this.options = options
     this.#way = way
     this.#self = options.network.id
-    this.#random = seededRandom(this.#self, options.incarnation)
+    this.random = seededRandom(this.#self, options.incarnation)
     this.mailbox = new Mailbox(options, way)
     this.presence = new Presence(options, this.mailbox, way, engine)
   }
@@ -59,38 +63,52 @@ export abstract class Group implements Way, TurnTaker {
   protected abstract iterationMsOf(members: readonly PeerId[]): number
   /** Whether this peer currently takes part at all, or with `others`, whether joining them is worthwhile. */
   protected abstract isWilling(others?: readonly PeerId[]): boolean
-  /** Readies the learner for an iteration. Returns null if the learner is paused. */
-  protected abstract prepare(): Promise<StateSummary | null>
+  /** Readies the learner for an iteration. Returns null if the learner is paused. `isJoining` says that a join request follows. */
+  protected abstract prepare(isJoining: boolean): Promise<StateSummary | null>
   /** Runs the planned iteration. Returns false if this peer could not finish it. */
   protected abstract iterate(exchange: Exchange): Promise<boolean>
 
   start(): void {
-    this.mailbox.open((peer) => this.otherMembers().includes(peer))
+    this.mailbox.open((peer) => this.otherMembers().includes(peer) || this.#expected.has(peer))
     this.presence.listen()
   }
 
   /** Resolves as soon as the peer stops, without waiting for the current iteration, which may take minutes. */
   async run(): Promise<void> {
     const { clock, signal, onFailure } = this.options
-    const loop = async () => {
+    let isBusy = false
+    const loop = async (): Promise<void> => {
       while (!signal.aborted) {
+        isBusy = true
         if (await this.once().catch(onFailure)) continue
+        isBusy = false
         await clock.sleep(0)
         await this.mailbox.until(() => this.#isCalled(), LOOK_PERIOD_MS)
       }
     }
-    await Promise.race([loop(), new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))])
+    const keepLooking = async (): Promise<void> => {
+      while (!signal.aborted) {
+        if (isBusy) this.look()
+        await clock.sleep(LOOK_PERIOD_MS, signal).catch(() => undefined)
+      }
+    }
+    await Promise.race([loop(), keepLooking(), new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))])
+  }
+
+  /** Announces this peer. It runs before each iteration and also during it, because a newcomer must hear of the group before its end. */
+  protected look(): void {
+    this.presence.say(this.isWilling() ? this.#members : [], this.iterationMs)
+    if (this.#exchange === null) this.mailbox.wake()
   }
 
   /** Runs one iteration with other peers. Returns false if there is none to take part in. */
   async once(): Promise<boolean> {
     const { turns, clock, driven } = this.options
-    this.presence.say(this.isWilling() ? this.#members : [], this.iterationMs)
+    this.look()
     // When a simulation drives them in lock step, peers announce themselves and then send join requests within one instant of virtual time.
     // Yield twice to let both arrive.
     for (let turn = 0; driven && turn < 2 && !this.#isCalled(); turn++) await clock.sleep(0)
     if (!this.#isCalled() && turns.holder !== this) return false
-    if (this.#exchange === null) await this.presence.connect(this.presence.peers().slice(0, 2 * MAX_GROUP_PEERS))
     return turns.take(
       this,
       () => this.#isCalled(),
@@ -99,11 +117,11 @@ export abstract class Group implements Way, TurnTaker {
   }
 
   async leave(): Promise<void> {
-    const { learner } = this.options
+    const { learner, onFailure } = this.options
     const outside = this.takeOutside()
     this.#part()
-    await learner.release()
-    if (outside !== null) await learner.mix(outside)
+    // Not awaited: the learner handles calls in order, and one that trains alone answers only after its iteration.
+    Promise.all([learner.release(), outside && learner.mix(outside)]).catch(onFailure)
   }
 
   otherMembers(): readonly PeerId[] {
@@ -165,7 +183,7 @@ export abstract class Group implements Way, TurnTaker {
 
   /** Runs one iteration. Returns false if this peer turns out not to be in a group. */
   async #make(): Promise<boolean> {
-    this.#state = await this.prepare()
+    this.#state = await this.prepare(this.#target() !== null)
     if (this.#state === null) return false
     const [target, asked] = [this.#target(), this.otherMembers()]
     const plan = target === null ? await this.#exchangeStatuses() : await this.#requestToJoin(target)
@@ -185,14 +203,15 @@ export abstract class Group implements Way, TurnTaker {
   }
 
   #card(reaches: PeerId[]): MemberStatus {
-    const { digest, steps, scheduleAt, aloneMs } = this.#state!
-    const own = { id: this.#self, serial: this.#random.uint32(), iterationMs: this.iterationMs, share: this.share }
+    const { digest, steps, scheduleAt, aloneMs, growth } = this.#state!
+    const own = { id: this.#self, serial: this.random.uint32(), iterationMs: this.iterationMs, share: this.share }
     const { link: probed } = this.presence
     const link = probed !== null && Number.isFinite(probed.latencyMs + probed.msPerByte) ? probed : undefined
     return {
       ...own,
       link,
       aloneMs,
+      growth,
       digest,
       steps,
       scheduleAt,
@@ -230,33 +249,10 @@ export abstract class Group implements Way, TurnTaker {
    * meanwhile.
    */
   async #requestToJoin(group: readonly PeerId[]): Promise<Plan | null> {
-    const mailbox = this.mailbox
     this.#part()
-    // A newcomer is admitted only if it can reach every member. The group may meanwhile admit a peer whose presence message has not arrived
-    // here, so the request lists as many connected peers as fit into it.
-    const card = this.#card(this.presence.reached([...new Set([...group, ...this.presence.peers(), ...this.options.view()])]))
-    const isWelcome = (message: Message): message is Message<'welcome'> =>
-      message.kind === 'welcome' && message.plan.cards.some(({ id, serial }) => id === card.id && serial === card.serial)
-    const asked = new Set<PeerId>()
-    let plan = null as Plan | null
-    const isOver = () => {
-      for (const id of asked) plan ??= mailbox.take(id, isWelcome)?.plan ?? null
-      const now = plan === null ? this.presence.otherGroup([this.#self]) : null
-      if (!now?.some((id) => group.includes(id))) return true
-      // Every member must get the join request, including any that joined while we were waiting.
-      mailbox.send(
-        now.filter((id) => !asked.has(id)),
-        { kind: 'knock', card },
-      )
-      for (const id of now) asked.add(id)
-      return false
-    }
-    const isInTime = await mailbox.until(isOver, DEADLINE.leastMs + DEADLINE.iterations * this.iterationMsOf(group))
-    const members = plan?.cards.map(({ id }) => id) ?? []
-    mailbox.send(
-      [...asked].filter((id) => !members.includes(id)),
-      { kind: 'knock', card: null },
-    )
+    const ms = DEADLINE.firstMs + DEADLINE.iterations * this.iterationMsOf(group)
+    const context = { ...this.options, mailbox: this.mailbox, presence: this.presence, expected: this.#expected }
+    const { plan, isInTime } = await requestToJoin(context, group, this.#card([]), ms)
     if (!isInTime) this.#failed()
     return plan
   }

@@ -1,6 +1,9 @@
 /** Limits of a group of trusted peers that train in step (group.ts). */
 
-/** The most parameters for gradient averaging. A group's state, with three float32 per parameter, must fit in one message. */
+/** A group's state has three float32 for each parameter: its value and the optimiser's two moments. */
+export const STATE_BYTES_PER_PARAMETER = 12
+
+/** The most parameters for gradient averaging. A group's state must fit in one message. */
 export const MAX_PARAMETERS = 8_000_000
 
 /**
@@ -27,8 +30,18 @@ export const KEPT_MESSAGES = 8
 /**
  * The deadline for a member is the time of `iterations` iterations plus `leastMs`, which covers a busy machine or a lost TCP segment.
  * `firstMs` replaces `leastMs` in a group's first iteration, in which a member also copies the state and may recreate its environments.
+ * Whatever speeds the others claim, an iteration counts as at most `timesAlone` times what it would take this peer alone.
  */
-export const DEADLINE = { iterations: 2, leastMs: 1_000, firstMs: 5_000 }
+export const DEADLINE = { iterations: 2, leastMs: 1_000, firstMs: 5_000, timesAlone: 4 }
+
+/**
+ * How long a join request waits for others, so that newcomers enter together. A peer in no group waits for `iterations` of its iterations,
+ * and at most `mostMs`. A group lets the request wait for `groupMs` before it ends a rollout early, and ends at most `rollouts` for it.
+ */
+export const GATHERING = { iterations: 0.125, mostMs: 3_000, groupMs: 2_000, rollouts: 2 }
+
+/** For this many milliseconds after another peer appears, rounds wait for the decision on a gradient-averaging group. */
+export const DECIDING_MS = 5_000
 
 /**
  * How long most members wait for another member's rollout before that member ends it early: the time of `iterations` iterations plus
@@ -38,10 +51,13 @@ export const DEADLINE = { iterations: 2, leastMs: 1_000, firstMs: 5_000 }
 export const PATIENCE = { iterations: 0.25, leastMs: 20 }
 
 /**
- * The backoff after an unanswered join request, in milliseconds; it doubles from `first` to `last`. It is needed because a peer does not
- * train while it waits for a reply.
+ * The backoff after an unanswered join request, in milliseconds; it doubles from `first` to `last`. It is needed because a request
+ * shortens the group's rollouts.
  */
 export const JOIN_REQUEST_AGAIN_MS = { first: 500, last: 120_000 }
+
+/** Milliseconds after which a newcomer dials again a future member that it has not reached. */
+export const REDIAL_MS = 5_000
 
 /**
  * `least` is a member's smallest share of the rollout, as a fraction of an equal share. Shares change only if one is off by the fraction
@@ -49,8 +65,8 @@ export const JOIN_REQUEST_AGAIN_MS = { first: 500, last: 120_000 }
  */
 export const SHARE = { least: 0.125, tolerance: 0.06 }
 
-/** Weight of the last iteration in the running means of times. */
-export const TIME_WEIGHT = 0.1
+/** The weight of the last iteration in the running means of times: its duration over `perMs`, within bounds. */
+export const TIME_WEIGHT = { least: 0.1, most: 0.5, perMs: 20_000 }
 
 /** The shortest interval, in milliseconds, over which a peer outside a group measures its speed. */
 export const TIMED_MS = 200

@@ -16,7 +16,7 @@ import {
 import { normaliserBytes } from '../../wire/normaliser.ts'
 import { type GroupWay, groupProtocol } from '../../wire/protocol.ts'
 import type { PeerContext } from '../membership/context.ts'
-import { KEPT_MESSAGES, SUMS_BYTES } from './limits.ts'
+import { KEPT_MESSAGES, STATE_BYTES_PER_PARAMETER, SUMS_BYTES } from './limits.ts'
 
 export type MailboxOptions = Pick<PeerContext, 'network' | 'clock' | 'run' | 'trusted' | 'signal' | 'refuse'>
 
@@ -50,7 +50,7 @@ export class Mailbox {
   open(isMember: (peer: PeerId) => boolean): void {
     const { network, run, trusted, signal } = this.#options
     this.#channel = network.channel!(groupProtocol(run.id, this.#way), {
-      maxBytes: MAX_HEADER_BYTES + SUMS_BYTES + normaliserBytes(run.normaliserSizes) + 12 * run.parameterCount,
+      maxBytes: MAX_HEADER_BYTES + SUMS_BYTES + normaliserBytes(run.normaliserSizes) + STATE_BYTES_PER_PARAMETER * run.parameterCount,
       admits: (peer) => trusted.may(peer, 'give', 'group'),
       needs: (peer) => isMember(peer) || this.joinRequests.has(peer),
       onMessage: (peer, bytes) => this.#receive(peer, bytes),

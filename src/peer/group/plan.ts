@@ -21,7 +21,9 @@ export function nextPlan(rolls: readonly StatusReport[], last: Plan | null): Pla
   const heard = rolls.filter(({ card }) => members.includes(card))
   const isKnownToAll = ({ id, serial }: MemberStatus) =>
     heard.every(({ newcomers }) => newcomers.some((card) => card.id === id && card.serial === serial))
-  const all = byId(connected(members, byId(heard[0]!.newcomers.filter(isKnownToAll))))
+  // A newcomer repeats its request when it reaches more peers. Members may hold different copies, so all use the first member's.
+  const { newcomers } = heard.find(({ card }) => card === members[0])!
+  const all = byId(connected(members, byId(newcomers.filter(isKnownToAll))))
   const isNew = all.length > members.length || all.length !== last?.cards.length
   const source = sourceOf(members, all)
   const tag = {

@@ -4,12 +4,13 @@
  */
 import type { Link } from '../../cooperation/group-time.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'
-import { decodeMessage, encodeMessage, MAX_GROUP_PEERS, type Message } from '../../wire/group/messages.ts'
+import { decodeMessage, encodeMessage, type Message } from '../../wire/group/messages.ts'
 import { type GroupWay, groupTopic } from '../../wire/protocol.ts'
 import { reachPeer } from '../membership/reach-peer.ts'
 import type { WayContext } from '../way.ts'
 import { MAX_PRESENCE_BYTES, PRESENCE, PROBE } from './limits.ts'
 import type { Mailbox } from './mailbox.ts'
+import { type Prospect, prospectOf } from './prospect.ts'
 
 export class Presence {
   /** The better result of the last two link probes, which go to different peers if there are several. Null before the first probe. */
@@ -69,15 +70,13 @@ export class Presence {
     return peers.flatMap((id) => this.#heard.get(id)?.iterationMs ?? [])
   }
 
-  /**
-   * The largest other group that has room for all of `own`; ties go to the group with the lowest peer id. A peer that is in no group counts
-   * as a group of one.
-   */
+  /** See `Prospect.group`. `own` are the members of this peer's group. */
   otherGroup(own: readonly PeerId[]): readonly PeerId[] | null {
-    const others = this.peers().filter((id) => !own.includes(id))
-    const groups = others.map((id) => others.filter((member) => member === id || this.#heard.get(id)!.members.includes(member)))
-    const open = groups.filter(({ length }) => length + own.length <= MAX_GROUP_PEERS)
-    return open.reduce<readonly PeerId[] | null>((best, group) => (best === null || outranks(group, best) ? group : best), null)
+    return this.prospect(own).group
+  }
+
+  prospect(own: readonly PeerId[]): Prospect {
+    return prospectOf(own, new Map(this.peers().map((id) => [id, this.#heard.get(id)!.members])))
   }
 
   /** Those of `peers` to which there is a direct connection. */
@@ -146,12 +145,4 @@ export class Presence {
     this.#mailbox.wake()
     return 'accept'
   }
-}
-
-/**
- * Whether the members of `other` should move to `group`: the larger group wins, and then the one with the lowest peer id. Both lists must
- * be sorted.
- */
-export function outranks(group: readonly PeerId[], other: readonly PeerId[]): boolean {
-  return group.length === other.length ? group[0]! < other[0]! : group.length > other.length
 }

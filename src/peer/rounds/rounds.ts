@@ -103,11 +103,11 @@ export class CommonRounds extends Group {
     return Math.max(DEADLINE.leastMs, ...this.presence.iterationMs(members))
   }
 
-  /** Gradient averaging has priority, so this peer takes part in no rounds while gradient averaging controls the learner. */
+  /** Gradient averaging has priority, so this peer takes part in no rounds while that controls the learner, or is about to. */
   protected isWilling(): boolean {
     const { turns, learner, run } = this.options
     return (
-      (turns.holder ?? this) === this &&
+      (turns.holder === this || (turns.holder === null && !turns.isReserved())) &&
       chooseCooperation(run.cooperation, this.#preconditions()).way === 'rounds' &&
       !learner.progress().holding
     )

@@ -3,7 +3,7 @@
  */
 
 import { fromString as decodeText } from 'uint8arrays/from-string'
-import { cooperationOf } from '../../cooperation/manifest.ts'
+import { cooperationOf, hasRounds } from '../../cooperation/manifest.ts'
 import type { Cooperation } from '../../cooperation/types.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
@@ -133,8 +133,8 @@ export function learnerSettings(
     deterministic: settings.deterministic,
     // An observer steps no environment.
     ...(settings.observe ? {} : { cores: settings.cores, chosen: settings.chosen, memoryLimitBytes: settings.memoryLimitBytes }),
-    // The peers of a search train separate candidates.
-    ...(members !== undefined && manifest.search === undefined && { members }),
+    // Peers that only average, or train the candidates of a search, do not divide the environments among them.
+    ...(members !== undefined && (hasRounds(manifest) || manifest.experience !== undefined) && { members }),
     threads: settings.threads,
     // A hyperparameter search trains its candidates in turn. It uses no actor threads, because they would keep the previous candidate's
     // hyperparameters.

@@ -22,7 +22,7 @@ import { PROGRESS_INTERVAL_MS, USUAL_COLLECTING } from '../../learn/limits.ts'
 import type { StepPace } from '../../learn/step-pace.ts'
 import { WorkTime } from '../../learn/work-time.ts'
 import type { Clock } from '../../ports/clock.ts'
-import type { AllReduce, GroupAnswer, GroupCall, GroupOrder, GroupResult } from '../../ports/group.ts'
+import type { AllReduce, GroupAnswer, GroupCall, GroupOrder, GroupResult, Share } from '../../ports/group.ts'
 import type { Learner, LearnerDescription, Progress, RoundWork } from '../../ports/learner.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
@@ -36,6 +36,11 @@ export interface Pace {
   readonly sliceUpdates: number
   /** Limits the rate of environment steps by delaying the next slice. If absent, there is no limit. */
   readonly steps?: Pick<StepPace, 'waitMs'>
+}
+
+/** A member's steps in an iteration of its group, as a multiple of its steps in an iteration alone. */
+function partOf({ share, growth = 1 }: Share): number {
+  return share * growth
 }
 
 export class InlineLearner extends CalledByName implements Learner {
@@ -121,7 +126,7 @@ export class InlineLearner extends CalledByName implements Learner {
     this.#cancel()
     const orderedAtMs = this.#clock.now()
     const overlaps = order.kind === 'begin' && this.#control.isOn && this.#core.description.group?.collectsAhead
-    this.#ahead.ms = overlaps ? Math.min(orderedAtMs - this.#ahead.sinceMs, USUAL_COLLECTING * order.share * this.#pace.updateMs) : 0
+    this.#ahead.ms = overlaps ? Math.min(orderedAtMs - this.#ahead.sinceMs, USUAL_COLLECTING * partOf(order) * this.#pace.updateMs) : 0
     this.#work.collected(this.#ahead.ms, true)
     const answer = new Promise<GroupAnswer | null>((settle) =>
       this.#control.orderStage(order, (answered) => {
@@ -172,7 +177,11 @@ export class InlineLearner extends CalledByName implements Learner {
 
   #next(): void {
     const nowMs = this.#clock.now()
-    this.#schedule(nowMs + (this.#control.collectsNext ? (this.#pace.steps?.waitMs(nowMs, this.#core.steps) ?? 0) : 0))
+    const { collectsNext, stands, stage } = this.#control
+    if (stands) return
+    // A learner that may enter a group waits before its rollout, so that it owes no time when the group calls.
+    const next = this.#core.population ? 0 : (this.#core.member?.nextSteps(stage?.kind === 'begin' ? stage : null) ?? 0)
+    this.#schedule(nowMs + (collectsNext ? (this.#pace.steps?.waitMs(nowMs, this.#core.steps, next) ?? 0) : 0))
   }
 
   /**
@@ -182,7 +191,7 @@ export class InlineLearner extends CalledByName implements Learner {
   #schedule(startMs: number): void {
     if (this.#control.stands) return
     const { isOn, stage } = this.#control
-    const share = stage?.kind === 'begin' ? stage.share : 0
+    const share = stage?.kind === 'begin' ? partOf(stage) : 0
     const updateMs = stage === null ? this.#pace.updateMs / (isOn ? this.#shrink : 1) : share * this.#pace.updateMs - this.#ahead.ms
     let updates = isOn ? 1 : this.#pace.sliceUpdates
     const due = updateMs === 0 ? 0 : Math.floor((this.#clock.now() - startMs) / updateMs)

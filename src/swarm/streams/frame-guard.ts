@@ -7,8 +7,9 @@ import type { StreamMuxerFactory } from '@libp2p/interface'
 import type { Clock } from '../../ports/clock.ts'
 import { messageOf } from '../../util/errors.ts'
 import { Gcra } from '../../util/gcra.ts'
+import { MAX_STREAM_WINDOW_BYTES } from '../../wire/limits.ts'
 import { yamuxOf } from '../libp2p-internals.ts'
-import { MAX_STREAM_WINDOW_BYTES, PING_RATE, STREAM_RATE } from '../limits.ts'
+import { PING_RATE, STREAM_RATE } from '../limits.ts'
 import { sparing } from './window-updates.ts'
 
 const HEADER_BYTES = 12

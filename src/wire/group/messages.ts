@@ -28,12 +28,14 @@ const milliseconds = z.number().check(z.positive(), z.maximum(1e8))
 /**
  * A member's status at the start of an iteration. `reaches` lists the peers that it is willing to form a group with. `mixes` is true if it
  * has a pending parameter difference from averaging with a peer outside the group. `link` is its measured link to the others, and
- * `aloneMs` its iteration time before it joined.
+ * `aloneMs` its iteration time before it joined. `growth` has the factor by which it wants minibatches enlarged, and the multiple of the
+ * usual rollout that it has room for.
  */
 const card = z.object({
   ...{ id: peer, serial: count, digest, steps: amount, scheduleAt: amount, iterationMs: milliseconds },
   ...{ share: amount.check(z.maximum(1)), reaches: z.array(peer).check(z.maxLength(2 * MAX_GROUP_PEERS)), mixes: z.boolean() },
   aloneMs: z.optional(milliseconds),
+  growth: z.optional(z.object({ wanted: amount, room: amount })),
   link: z.optional(z.object({ latencyMs: amount, msPerByte: amount })),
 })
 

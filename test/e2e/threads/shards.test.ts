@@ -146,3 +146,24 @@ test('if one shard hangs, all start again from the last update, and a stop leave
     [-1, -1, -1, -1],
   )
 })
+
+for (const shards of [1, 3]) {
+  test(`a group's call ends the paced rollout of ${shards} shards, which then train on`, async (context) => {
+    // A whole rollout would take 100 s.
+    const settings = settingsOfFlags({
+      env: 'CartPole-v1',
+      algo: 'ppo',
+      set: ['environments=6', 'rolloutLength=1000', 'layers=8', 'epochs=1'],
+    })
+    const learner = await started(context, { ...inShards(settings, shards), maxStepsPerSecond: 60 })
+    const reported = new Promise((resolve) => learner.onProgress(resolve))
+    await learner.run()
+    await reported
+    await learner.inGroup!({ kind: 'stand' })
+    const { steps, updates } = learner.progress()
+    assert.ok(steps > 0 && steps < 6_000 && updates === 0, `${steps} steps, ${updates} updates`)
+    await learner.inGroup!({ kind: 'begin', rank: 0, share: 0.005, scheduleAt: 0 }, async (own) => own)
+    assert.equal(learner.progress().steps, steps + 30)
+    assert.ok(learner.progress().updates > 0)
+  })
+}

@@ -67,8 +67,7 @@ test('with a policy lag, all-reduces that fit into the time of collecting cost n
     const { counts } = await simulated({ nodes: 2, latency: '30ms', rounds: 30, set: [...SET, `policyLag=${lag}`] })
     return counts('groupIterations', 29)[0]! - counts('groupIterations', 9)[0]!
   }
-  // Equal shares would give 40. The peers' timings differ by a message's latency, so one share is a little larger.
-  assert.deepEqual([(await iterations(0)) < 34, await iterations(1)], [true, 39])
+  assert.deepEqual([(await iterations(0)) < 34, await iterations(1)], [true, 40])
 })
 
 test('throttled members keep steady shares', async () => {

@@ -14,6 +14,7 @@ import { ofPresent } from '../../maths/absent.ts'
 import { createPolicyHead } from '../../networks/policy-head.ts'
 import { SharedRollouts } from '../../sharing/shared-rollouts.ts'
 import type { Sizer } from '../../sizes/sizer.ts'
+import type { IterationSizes } from '../../sizes/sizes.ts'
 import type { StateFields } from '../../state.ts'
 import { ActorCriticWorker } from '../actor-critic-worker.ts'
 import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
@@ -62,17 +63,18 @@ export class A2C implements Algorithm {
     const policy = createPolicyHead(this.network, environment.actionSpace, rows)
     this.sharing = SharedRollouts.of(settings, { ...sized, maxRows: rows, maxLag: MAX_PART_LAG })
     this.actor = own.policyLag === 1 ? new LaggingActor(engine, acting, overlap) : null
-    this.#rollouts = this.sharing ? null : new SizedRollouts({ ...sized, policy, actor: this.actor }, own.environments, remaking)
+    this.#rollouts = this.sharing
+      ? null
+      : new SizedRollouts({ ...sized, policy, actor: this.actor, tempo: overlap.tempo }, own.environments, remaking)
     this.#worker = new ActorCriticWorker({ ...acting, settings: own, rollout: this.#rollouts?.next(sizer.alone()) ?? this.sharing })
     const description = { steps: rows, updates: 1, exchanges: own.normaliseAdvantages ? 2 : 1 }
     this.group = this.#rollouts && { description, iterate: (steps, portion) => this.#iterateInGroup(steps, portion) }
   }
 
-  *#iterateInGroup(steps: number, { sizes, isLate, rateFactor }: Portion): Reducing<Iteration> {
-    this.#worker.use(this.#rollouts!.next(sizes, isLate))
+  *#iterateInGroup(steps: number, { sizes, inGroup, rateFactor }: Portion): Reducing<Iteration> {
     const iteration = this.update.begin(steps, rateFactor)
+    this.#collect(this.#rollouts!, sizes, inGroup)
     const { rollout, gradient, loss } = this.#worker
-    rollout.collect(this.parameters, steps)
     if (!(yield* this.#worker.differentiateInGroup(this.parameters))) this.update.skip(loss.badTerms())
     // A loss that is not finite makes all of this peer's shards skip the update. A group leaves such a peer out of the average.
     const { weight, sums } = yield* this.update.averaged(
@@ -86,15 +88,20 @@ export class A2C implements Algorithm {
   }
 
   iterate(steps: number, rateFactor: number): Iteration {
-    if (this.#rollouts !== null) this.#worker.use(this.#rollouts.next(this.#sizer.alone()))
     const iteration = this.update.begin(steps, rateFactor)
+    if (this.#rollouts !== null) this.#collect(this.#rollouts, this.#sizer.alone(), false)
     const { rollout, gradient, loss } = this.#worker
-    const complete = rollout.collect(this.parameters, steps)
+    const complete = this.sharing?.collect(this.parameters, steps) ?? true
     iteration.othersSteps = rollout.othersSteps
     if (!complete) return iteration
     if (this.#worker.differentiate(this.parameters)) this.update.apply(gradient)
     else this.update.skip(loss.badTerms())
     return iteration
+  }
+
+  #collect(rollouts: SizedRollouts, sizes: IterationSizes, inGroup: boolean): void {
+    rollouts.next(sizes)
+    this.#worker.use(rollouts.collect(this.parameters, inGroup))
   }
 
   tune(hyperparameters: object): void {

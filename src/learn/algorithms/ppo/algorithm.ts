@@ -15,6 +15,7 @@ import { Episodes } from '../../collect/episodes.ts'
 import { LaggingActor } from '../../collect/lagging-actor.ts'
 import type { RolloutSource } from '../../collect/rollout.ts'
 import { SizedRollouts } from '../../collect/sized-rollouts.ts'
+import type { Tempo } from '../../collect/tempo.ts'
 import { ofPresent, standardisePresent } from '../../maths/absent.ts'
 import { explainedVariance } from '../../maths/returns.ts'
 import { linearSchedule } from '../../maths/schedules.ts'
@@ -48,6 +49,9 @@ const KL_TOLERANCE = 1.5
  */
 const MAX_PART_LAG = 2
 
+/** Ends the updates of a learner for which a group waits. Its rollout may have been cut after a few steps, too few to learn from. */
+const GIVEN_UP = 'given up'
+
 export class PPO implements Algorithm {
   readonly network: EngineNetwork
   readonly parameters: Arena
@@ -65,6 +69,7 @@ export class PPO implements Algorithm {
   readonly #policy: PolicyHead
   readonly #sizer: Sizer
   readonly #source: SizedRollouts | SharedRollouts
+  readonly #tempo: Tempo | undefined
   readonly #shuffling: SeededRandom
   /** The most samples of a minibatch that the buffers hold. */
   readonly #batchRows: number
@@ -89,6 +94,7 @@ export class PPO implements Algorithm {
     const { count, actionSpace } = environment
     const batchRows = settings.network.memory === undefined ? sizer.mostBatch : Math.max(sizer.mostBatch, count)
     this.#sizer = sizer
+    this.#tempo = overlap.tempo
     this.#batchRows = batchRows
     this.#settings = own
     this.#horizonSteps = settings.algorithm.horizonSteps
@@ -115,9 +121,8 @@ export class PPO implements Algorithm {
     this.#shuffling = seededRandom(settings.actorSeed, 'minibatches')
     // With one environment, log-probabilities are computed later in batches, because the engine rounds differently for a single row than
     // for a batch, and PPO's probability ratios should be exactly 1 before the first update.
-    this.#source =
-      this.sharing ??
-      new SizedRollouts({ ...acting, policy: this.#policy, scores: count > 1, actor: this.actor }, own.environments, remaking)
+    const sized = { ...acting, policy: this.#policy, scores: count > 1, actor: this.actor, tempo: overlap.tempo }
+    this.#source = this.sharing ?? new SizedRollouts(sized, own.environments, remaking)
     this.#resize(null)
     this.#loss = new PpoLoss(this.network, this.#policy, batchRows)
     const trace = own.adaptiveLambda ? new TraceLength(own.lambda, this.network, this.#policy, batchRows) : null
@@ -144,14 +149,15 @@ export class PPO implements Algorithm {
     const { clipRange, finalClipRange, learningRate, entropyCoefficient, targetKl } = this.#settings
     const adaptation = this.#adaptation
     this.#warmth = adaptation.warmth(steps)
-    this.#resize(portion)
-    const { rollout, minibatches } = this.#at
+    const sizes = this.#resize(portion)
     const iteration = this.update.begin(steps, rateFactor)
     this.#coefficients.clipRange = linearSchedule(clipRange, finalClipRange, this.#horizonSteps, this.update.scheduleSteps)
     this.#coefficients.entropyCoefficient = entropyCoefficient + adaptation.entropyBonus
 
-    this.#advantages.prepare(rollout)
-    const complete = rollout.collect(this.parameters, steps)
+    this.#advantages.prepare(this.#at.rollout)
+    if (this.#source instanceof SizedRollouts) this.#deal(this.#source.collect(this.parameters, portion?.inGroup === true), sizes, portion)
+    const complete = this.sharing?.collect(this.parameters, steps) ?? true
+    const { rollout, minibatches } = this.#at
     iteration.othersSteps = rollout.othersSteps
     if (!complete) return iteration
     const rateShare = this.update.learningRate / learningRate
@@ -161,7 +167,7 @@ export class PPO implements Algorithm {
     if (targetKl !== null) this.#mostKl = KL_TOLERANCE * targetKl + (this.sharing === null ? 0 : this.#klOfActors())
     // Peers that learn from the same rollout shuffle it identically, and so make the same updates.
     if (this.sharing !== null) minibatches.begin(seededRandom(this.#commonSeed, 'minibatches', steps))
-    yield* this.#learn(portion !== null)
+    yield* this.#learn(portion)
 
     const { approximateKl, klSamples, firstKl, entropy, updates } = this.#sums
     adaptation.observe({ ...collected, kl: approximateKl / klSamples - (firstKl ?? 0), rateShare, entropy: entropy / updates }, steps)
@@ -231,15 +237,20 @@ export class PPO implements Algorithm {
     return normalises(this.#settings.normaliseAdvantages, Math.max(minibatch, sequence))
   }
 
-  /** Fits the buffers to the next iteration. With a `portion`, each minibatch is spread over all shards and members. */
-  #resize(portion: Portion | null): void {
-    const [source, sizer] = [this.#source, this.#sizer]
-    const sizes = portion?.sizes ?? sizer.alone()
+  /** Fits the buffers to the next iteration, and returns its sizes. */
+  #resize(portion: Portion | null): IterationSizes {
+    const source = this.#source
+    const sizes = portion?.sizes ?? this.#sizer.alone()
+    this.#deal(source instanceof SizedRollouts ? source.next(sizes) : source, sizes, portion)
+    return sizes
+  }
+
+  /** Divides `rollout` into minibatches. With a `portion`, each minibatch is spread over all shards and members. */
+  #deal(rollout: RolloutSource, sizes: IterationSizes, portion: Portion | null): void {
+    const sizer = this.#sizer
     const dealing = String([sizes.minibatch, portion ? [sizes.minibatches, portion.rank] : sizer.shrink])
-    const isSame = dealing === this.#dealing
-    if (!isSame) this.sharing?.shrink(sizes.usualFragment / sizes.fragment)
-    const rollout = source instanceof SizedRollouts ? source.next(sizes, portion?.isLate) : source
-    if (isSame && rollout === this.#at.rollout) return
+    if (dealing !== this.#dealing) this.sharing?.shrink(sizes.usualFragment / sizes.fragment)
+    else if (rollout === this.#at.rollout) return
     this.#dealing = dealing
     const spread = portion ? { count: sizes.minibatches, rank: portion.rank, normalise: this.#normalises(sizes) } : undefined
     const size = spread ? this.#batchRows : Math.min(sizes.minibatch, rollout.rows)
@@ -279,21 +290,21 @@ export class PPO implements Algorithm {
     return sum / Math.max(1, count)
   }
 
-  *#learn(inGroup: boolean): Reducing<void> {
+  *#learn(portion: Portion | null): Reducing<void> {
     const { minibatches, normalise } = this.#at
     this.#sums.clear()
     for (let epoch = 0; epoch < this.#settings.epochs; epoch++) {
       this.#sums.beginEpoch()
       this.actor?.keepUp()
       minibatches.shuffle()
-      if (normalise && inGroup) {
+      if (normalise && portion) {
         const sums = yield* summed(minibatches.all.flatMap(({ advantages, absent }) => powerSums(advantages, absent)))
         for (const [i, { advantages }] of minibatches.all.entries()) standardiseBy(advantages, sums.slice(3 * i, 3 * i + 3))
       } else if (normalise) for (const { advantages, absent = null } of minibatches.all) standardisePresent(advantages, absent)
       for (let i = 0; i < minibatches.count; i++) {
         const batch = minibatches.take(i)
-        const terms = inGroup ? yield* this.#differentiateInGroup(batch) : this.#differentiate(batch)
-        if (terms !== null && !this.#descend(terms)) return
+        const terms = portion ? yield* this.#differentiateInGroup(batch, portion) : (this.#givenUp() ?? this.#differentiate(batch))
+        if (terms === GIVEN_UP || (terms !== null && !this.#descend(terms))) return
       }
     }
   }
@@ -319,12 +330,19 @@ export class PPO implements Algorithm {
     return terms
   }
 
+  #givenUp(): typeof GIVEN_UP | null {
+    return this.#tempo?.isLate() ? GIVEN_UP : null
+  }
+
   /** Like `#differentiate`, but averaged over the minibatches of all group members. */
-  *#differentiateInGroup(batch: Samples): Reducing<PpoTerms | null> {
+  *#differentiateInGroup(batch: Samples, { inGroup }: Portion): Reducing<PpoTerms | typeof GIVEN_UP | null> {
     const own = this.#differentiate(batch)
     const samples = ofPresent(batch.advantages, batch.absent ?? null).length
     if (own !== null && !Number.isFinite(own.loss)) this.update.skip(badTerms(own))
-    const { weight, sums } = yield* this.update.averaged(this.#gradient, samples, weighted(own, samples))
+    // A peer's shards must give up at the same update, so they vote.
+    const vote = inGroup ? [] : [Number(this.#givenUp() !== null)]
+    const { weight, sums } = yield* this.update.averaged(this.#gradient, samples, Float64Array.of(...weighted(own, samples), ...vote))
+    if (!inGroup && sums.at(-1)! > 0) return GIVEN_UP
     return weight === 0 ? null : meansOf(sums, weight)
   }
 

@@ -21,7 +21,6 @@ import { IterationControl } from '../../../learn/iteration-control.ts'
 import { createLearner, type LearnerCore } from '../../../learn/learner.ts'
 import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
 import { sharesRollouts } from '../../../learn/sharing/sharing.ts'
-import { StepPace } from '../../../learn/step-pace.ts'
 import { WorkTime } from '../../../learn/work-time.ts'
 import type { GroupAnswer, GroupOrder } from '../../../ports/group.ts'
 import type { Progress, RoundWork } from '../../../ports/learner.ts'
@@ -29,7 +28,6 @@ import type { LearnerState } from '../../../ports/replica.ts'
 import { type LearningSide, learningSide } from '../agents/learning-side.ts'
 import { actorThreads } from '../learner/actor-threads.ts'
 import {
-  LATE,
   type LearnerMessage,
   type LearnerReply,
   type LearnerThreadData,
@@ -42,6 +40,7 @@ import {
 import { RolloutWatch } from '../learner/rollout-watch.ts'
 import { readPart, writePart } from '../learner/shared-part.ts'
 import { SharedStateWriter } from '../learner/shared-state.ts'
+import { ThreadTempo } from '../learner/thread-tempo.ts'
 import { LEARNER_NICENESS, LEAVE_EVERY_MS, LEFT_BYTES_PER_MS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
 import { lowerPriority } from '../priority.ts'
@@ -69,7 +68,7 @@ class LearnerThread {
   readonly #core: LearnerCore
   readonly #answers: Answers
   readonly #control: IterationControl
-  readonly #pace: StepPace
+  readonly #tempo: ThreadTempo
   readonly #watch: RolloutWatch
   readonly #agents: LearningSide | null
   readonly #link: SharedLink | undefined
@@ -93,11 +92,11 @@ class LearnerThread {
   #nextReach = Number.POSITIVE_INFINITY
 
   /** `agents` is null unless a user's program runs the environment loop itself and sends its steps to this learner. */
-  constructor(core: LearnerCore, pace: StepPace, watch: RolloutWatch, agents: LearningSide | null, link: SharedLink | undefined) {
+  constructor(core: LearnerCore, tempo: ThreadTempo, watch: RolloutWatch, agents: LearningSide | null, link: SharedLink | undefined) {
     this.#link = link
     this.#core = core
     this.#agents = agents
-    this.#pace = pace
+    this.#tempo = tempo
     this.#watch = watch
     watch.onProgress = (steps) => this.#report(steps + (link?.followersSteps ?? 0))
     const { experience } = core.description
@@ -145,19 +144,19 @@ class LearnerThread {
   #awaitGroup(): void {
     const beganAtMs = performance.now()
     if (this.#core.member?.collectAhead()) this.#work.collected(performance.now() - beganAtMs, true)
-    else this.#rest()
+    else this.#rest(this.#tempo.waitMs() || undefined)
   }
 
-  #rest(): void {
+  #rest(mostMs?: number): void {
     this.#agents?.rest(this.#holding)
-    Atomics.wait(mailbox, MESSAGES, this.#handled)
+    Atomics.wait(mailbox, MESSAGES, this.#handled, mostMs)
     this.#agents?.rest(false)
   }
 
   /** Enforces the step rate limit. If the next update is not due yet, sleeps until it is or until a message arrives, and returns true. */
   #early(): boolean {
     const nowMs = performance.now()
-    const waitMs = this.#pace.waitMs(nowMs, this.#core.steps)
+    const waitMs = this.#tempo.waitMs(this.#core.steps)
     if (waitMs === 0) return false
     Atomics.wait(mailbox, MESSAGES, this.#handled, waitMs)
     // Time spent waiting for the rate limit counts as collecting, as if the steps were slow.
@@ -201,7 +200,7 @@ class LearnerThread {
       return
     }
     if (name === 'inGroup') {
-      this.#orderStage(id, args[0].kind === 'begin' ? { ...args[0], isLate } : args[0])
+      this.#orderStage(id, args[0])
       return
     }
     if (name === 'iterate') {
@@ -314,10 +313,6 @@ class LearnerThread {
   }
 }
 
-function isLate(): boolean {
-  return Atomics.load(mailbox, LATE) === 1
-}
-
 function post(reply: LearnerReply, handedOver: readonly ArrayBuffer[] = []): void {
   port.postMessage(reply, handedOver)
 }
@@ -337,14 +332,22 @@ try {
   await registerOwn(settings)
   // Only custom environments are watched for hangs here.
   const watch = new RolloutWatch(settings.modules.length === 0 ? null : mailbox)
+  const tempo = new ThreadTempo(mailbox, settings.maxStepsPerSecond ?? null)
+  watch.tempo = tempo
   watchCalls(() => watch.called())
   const link = shard && new SharedLink(shard)
   const core = await createLearner(settings, undefined, actorThreads(settings.actors), watch, before, link)
   const agents = await learningSide(settings, core)
+  const { member } = core
+  // Other learners have short iterations, or do not choose when their environments step, and are paced between updates.
+  if (member !== null && core.population === null && agents === null) {
+    watch.onSteps = (steps) => tempo.count(steps * (member.portion?.sizes.shards ?? 1))
+    tempo.count(0)
+  }
   post({ kind: 'ready', description: core.description, kernels: shareKernelRanking(), progress: core.progress(true, threadCpuMs()) })
   lowerPriority(LEARNER_NICENESS)
-  if (link && link.rank > 0) await follow(core, link, watch, { port, mailbox })
-  await new LearnerThread(core, new StepPace(settings.maxStepsPerSecond ?? null), watch, agents, link).live()
+  if (link && link.rank > 0) await follow(core, link, watch, port)
+  await new LearnerThread(core, tempo, watch, agents, link).live()
 } catch (error) {
   post({ kind: 'failed', error: plainError(error) })
 } finally {

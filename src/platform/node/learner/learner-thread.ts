@@ -123,14 +123,20 @@ class ThreadLearner extends CalledByName implements Learner {
 
   readonly iterate: Learner['iterate'] = (iterations) => this.#calls.make('iterate', [iterations])
 
-  inGroup(call: GroupCall, allReduce?: AllReduce): Promise<GroupResult | null> {
+  async inGroup(call: GroupCall, allReduce?: AllReduce): Promise<GroupResult | null> {
     this.#allReduce = allReduce
-    this.#thread.setLate(false)
-    return this.#calls.make('inGroup', [call])
+    const answer = this.#calls.make('inGroup', [call])
+    if (call.kind === 'stand') this.#thread.setLate(true)
+    try {
+      return await answer
+    } finally {
+      this.#allReduce = undefined
+      this.#thread.setLate(false)
+    }
   }
 
   hurry(): void {
-    this.#thread.setLate(true)
+    if (this.#allReduce !== undefined) this.#thread.setLate(true)
   }
 
   async #reduce(id: number, buffer: SharedArrayBuffer): Promise<void> {

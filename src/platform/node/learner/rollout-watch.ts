@@ -9,6 +9,9 @@ import { STEPPING } from './learner-protocol.ts'
 export class RolloutWatch implements StepWatch {
   /** Called at most every ROLLOUT_PROGRESS_MS, with the number of steps since `begun`. */
   onProgress: (steps: number) => void = () => undefined
+  /** Called with the steps of each vector step. */
+  onSteps: (steps: number) => void = () => undefined
+  tempo: StepWatch['tempo']
   /** The total time spent in environment steps, in milliseconds. */
   steppingMs = 0
   readonly #mailbox: Int32Array | null
@@ -55,6 +58,7 @@ export class RolloutWatch implements StepWatch {
 
   end(steps: number): void {
     this.#move(1)
+    this.onSteps(steps)
     this.#before += steps
     this.#steps = this.#before
     const nowMs = this.#now()

@@ -6,17 +6,12 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { receiveMessageOnPort } from 'node:worker_threads'
 import type { LearnerCore } from '../../../learn/learner.ts'
 import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
-import { LATE, type LearnerMessage, type LearnerReply, type LearnerThreadData } from '../learner/learner-protocol.ts'
+import type { LearnerMessage, LearnerReply, LearnerThreadData } from '../learner/learner-protocol.ts'
 import type { RolloutWatch } from '../learner/rollout-watch.ts'
 import { SharedStateWriter } from '../learner/shared-state.ts'
 import type { SharedLink } from './shared-link.ts'
 
-export async function follow(
-  core: LearnerCore,
-  link: SharedLink,
-  watch: RolloutWatch,
-  { port, mailbox }: LearnerThreadData,
-): Promise<never> {
+export async function follow(core: LearnerCore, link: SharedLink, watch: RolloutWatch, port: LearnerThreadData['port']): Promise<never> {
   const published = new SharedStateWriter((shared) => port.postMessage({ kind: 'shared', shared } satisfies LearnerReply))
   watch.onProgress = (steps) => link.showSteps(steps)
   link.onOrder = () => {
@@ -34,7 +29,7 @@ export async function follow(
     }
   }
   for (let turnedAtMs = 0; ; ) {
-    core.member!.shard!.follow(() => Atomics.load(mailbox, LATE) === 1)
+    core.member!.shard!.follow()
     if (performance.now() - turnedAtMs < PROGRESS_INTERVAL_MS) continue
     link.showCpuTime()
     // Yield to the event loop, so that native finalisers and the inspector can run.

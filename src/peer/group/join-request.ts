@@ -1,0 +1,60 @@
+/** A newcomer's side of entering a group (group.ts): it sends its status to every member, and waits for a welcome. */
+import type { PeerId } from '../../ports/network.ts'
+import { MAX_GROUP_PEERS, type MemberStatus, type Message, type Plan } from '../../wire/group/messages.ts'
+import type { WayContext } from '../way.ts'
+import { REDIAL_MS } from './limits.ts'
+import type { Mailbox } from './mailbox.ts'
+import type { Presence } from './presence.ts'
+
+interface Context extends Pick<WayContext, 'view' | 'clock'> {
+  readonly mailbox: Mailbox
+  readonly presence: Presence
+  /** Holds the peers whose connections must stay open during the request. */
+  readonly expected: Set<PeerId>
+}
+
+/** `plan` is that of the welcome. It is null if none arrived within `ms`, or if the group filled up or gave way to another meanwhile. */
+export async function requestToJoin(
+  { mailbox, presence, view, clock, expected }: Context,
+  group: readonly PeerId[],
+  status: MemberStatus,
+  ms: number,
+): Promise<{ readonly plan: Plan | null; readonly isInTime: boolean }> {
+  const isWelcome = (message: Message): message is Message<'welcome'> =>
+    message.kind === 'welcome' && message.plan.cards.some(({ id, serial }) => id === status.id && serial === status.serial)
+  const asked = new Set<PeerId>()
+  const dialledAtMs = new Map<PeerId, number>()
+  let card = status
+  let plan = null as Plan | null
+
+  // A newcomer is admitted only if it reaches every member and the other newcomers. So the request lists as many connected peers as fit
+  // into it, and is repeated when there are more. It also goes to the members that have joined meanwhile.
+  const ask = (members: readonly PeerId[], peers: readonly PeerId[]): void => {
+    const reaches = presence.reached([...new Set([...peers, ...view()])]).slice(0, 2 * MAX_GROUP_PEERS)
+    const dialled = peers.filter((id) => !reaches.includes(id) && clock.now() - (dialledAtMs.get(id) ?? -REDIAL_MS) >= REDIAL_MS)
+    for (const id of peers) expected.add(id)
+    for (const id of dialled) dialledAtMs.set(id, clock.now())
+    if (dialled.length > 0) void presence.connect(dialled).then(() => mailbox.wake())
+    const reachesMore = peers.some((id) => reaches.includes(id) && !card.reaches.includes(id))
+    if (reachesMore) card = { ...status, reaches }
+    const due = members.filter((id) => reaches.includes(id) && (reachesMore || !asked.has(id)))
+    if (due.length > 0) mailbox.send(due, { kind: 'knock', card })
+    for (const id of due) asked.add(id)
+  }
+  const isOver = (): boolean => {
+    for (const id of asked) plan ??= mailbox.take(id, isWelcome)?.plan ?? null
+    const now = plan === null ? presence.prospect([status.id]) : null
+    if (!now?.group?.some((id) => group.includes(id))) return true
+    ask(now.group, now.peers)
+    return false
+  }
+
+  const isInTime = await mailbox.until(isOver, ms)
+  expected.clear()
+  const members = plan?.cards.map(({ id }) => id) ?? []
+  mailbox.send(
+    [...asked].filter((id) => !members.includes(id)),
+    { kind: 'knock', card: null },
+  )
+  return { plan, isInTime }
+}
