@@ -1,55 +1,54 @@
 /**
- * The simulated gain in steps per second of a group, in a run of 100M steps at 3,000 steps a second for each peer. Iterations take that run's time and
- * have its all-reduces, but hold few samples, so there is no return. Each member is charged the CPU time of its all-reduces, as cooperation/group-time.ts
- * has it from real processes. `gain` is that of the largest group, which has `members` peers.
+ * The simulated gain in steps per second of hosts with 16 cores, over one such host. Peers, protocol, plan and sizes are the real ones.
+ * Learners only take the time that was measured for HalfCheetah (simulator/costed-core.ts), so there is no return. `members` is the size of
+ * the first host's group, and `rollout` that of its last iteration.
  */
-import { allReduceOf, type Link } from '../../src/cooperation/group-time.ts'
-import { peerStatus } from '../../src/peer/status.ts'
-import type { SimulatedNode } from '../../src/sim/node.ts'
+import type { Link } from '../../src/cooperation/group-time.ts'
+import { GradientAveraging } from '../../src/peer/gradients/gradients.ts'
+import { createRun } from '../../src/peer/joining/create.ts'
+import type { NewRun } from '../../src/settings/new-run.ts'
+import { VirtualClock } from '../../src/sim/clock.ts'
+import { freeSwarm } from '../../src/sim/free.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
-import { runSimulation } from '../../src/sim/simulate.ts'
 import type { Run, Study } from './runner/study.ts'
+import { CostedCore, STEPS_PER_MS, UPDATE_MS } from './simulator/costed-core.ts'
 
-/** The rollout of a run of 100M steps, at 3 steps a millisecond. */
-const ITERATION_MS = 16_384 / 3
-const SET = ['policyLag=1', 'environments=16', 'rolloutLength=16', 'batchSize=128', 'epochs=4', 'layers=64,64']
-/** The model's parameters, and an iteration's messages with and without a gradient. */
-const SIZE = { values: 9_500, gradients: 8, others: 2 }
-/** The simulated time, in iterations of one peer. */
-const ITERATIONS = 10
+/** The network has 40,603 parameters, about as many as HalfCheetah's in a long run. */
+const RUN = { env: 'Pendulum-v1', algo: 'ppo', preset: 'modern', outer: 'rounds', 'update-time': `${UPDATE_MS}ms` }
 
-export const study: Study<Run<'peers'> & Link> = {
-  setup: {},
-  sides: { lan: { latencyMs: 0.5, msPerByte: 8e-6 }, internet: { latencyMs: 40, msPerByte: 4e-4 } },
-  peers: [2, 4, 8, 16],
+export const study: Study<Run<'peers' | 'limit'> & Link & { readonly budget: readonly string[]; readonly lag: number }> = {
+  setup: { lag: 1 },
+  tasks: {
+    night: { budget: ['horizonSeconds=28800'], limit: 60 },
+    '10M': { budget: ['horizonSteps=10000000', 'horizonCounts=total'], limit: 15 },
+  },
+  sides: {
+    lan: { latencyMs: 0.5, msPerByte: 8e-6 },
+    internet: { latencyMs: 40, msPerByte: 8e-5 },
+    'internet-no-lag': { latencyMs: 40, msPerByte: 8e-5, lag: 0 },
+  },
+  peers: [8],
   seeds: { first: 1, count: 1 },
   figure: { name: 'gain', better: 'higher' },
-  async measure({ peers, seed, ...link }) {
-    const cpuMs = SIZE.gradients * allReduceOf(peers, SIZE.values, link).cpuMs + SIZE.others * allReduceOf(peers, 0, link).cpuMs
+  async measure({ peers, seed, budget, lag, limit, ...link }) {
     const settings = resolveSimulation({
-      ...{
-        env: 'Pendulum-v1',
-        algo: 'ppo',
-        preset: 'modern',
-        outer: 'rounds',
-        period: 1,
-        set: SET,
-        nodes: peers,
-        seed,
-        rounds: ITERATIONS,
-      },
+      ...{ ...RUN, set: ['layers=140,140', `policyLag=${lag}`, ...budget], nodes: peers, seed },
       ...{ latency: `${link.latencyMs}ms`, bandwidth: `${Math.round(0.008 / link.msPerByte)}Mbit/s` },
-      'update-time': `${Math.round(ITERATION_MS + peers * cpuMs)}ms`,
     })
-    const nodes: SimulatedNode[] = []
-    let figures = {}
-    const onRound = () => {
-      const groups = nodes.flatMap(({ peer, network, clock }) => peerStatus(peer!, { network: network!, clock }, 0).group ?? [])
-      const [largest] = groups.sort((a, b) => b.peers - a.peers)
-      const gain = ((largest?.speedup?.factor ?? Number.NaN) * ITERATION_MS) / settings.updateMs
-      figures = { gain, members: largest?.peers ?? 1 }
-    }
-    await runSimulation(settings, { onSwarm: (all) => nodes.push(...all), onRound })
-    return { figures }
+    const clock = new VirtualClock()
+    const cores: CostedCore[] = []
+    const { nodes } = await freeSwarm({
+      ...{ clock, settings, seed, between: null, emit() {}, onFault() {} },
+      makeCore: async (ofLearner) => cores[cores.push(new CostedCore(ofLearner, clock, peers, link)) - 1]!,
+      createRun: (ports) => createRun(settings.peer, (settings.peer.run as { newRun: NewRun }).newRun, ports),
+      prepare: async (node, { learner }) => cores[node]!.serve(learner),
+    })
+    // The first `limit` seconds do not count.
+    await clock.run(1_000 * limit)
+    const first = cores[0]!.ended
+    await clock.run(1_000 * limit)
+    const last = cores[0]!.ended
+    const members = 1 + nodes[0]!.peer!.way(GradientAveraging)!.otherMembers().length
+    return { figures: { gain: (last.steps - first.steps) / (last.atMs - first.atMs) / STEPS_PER_MS, members, rollout: last.rollout } }
   },
 }

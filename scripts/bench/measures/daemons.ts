@@ -28,30 +28,50 @@ export interface DaemonRun extends Run<'env' | 'peers' | 'flags'> {
   readonly suffixes?: readonly (readonly string[])[]
   /** A script that the creator runs in the place of `grapevine`. */
   readonly launcher?: string
+  /** A script that the others run, in the place of the one in the printed command. */
+  readonly joiner?: string
+  /** With false, each peer trains from its own start, and does not wait for the others. */
+  readonly waits?: false
 }
 
-/** Calls `use` once all run, the creator first, and stops them afterwards. They begin to train together. */
-export async function withDaemons<T>(run: DaemonRun, use: (all: readonly [Daemon, ...Daemon[]]) => Promise<T>): Promise<T> {
-  const { env, peers, seed, flags, prefixes = [], suffixes = [], launcher = LAUNCHER } = run
+/** A prefix that makes a daemon's clocks `times` slower, so that the machine seems as many times faster. */
+export function slowed(times: number): string[] {
+  return times === 1 ? [] : ['env', `SLOW_CLOCK=${times}`, `NODE_OPTIONS=--require "${join(import.meta.dirname, 'slow-clock.cjs')}"`]
+}
+
+/**
+ * Calls `use` once all run, the creator first, and stops them afterwards. By default they begin to train together. `add` starts one more
+ * peer, and appends it to `all`.
+ */
+export async function withDaemons<T>(
+  run: DaemonRun,
+  use: (all: readonly [Daemon, ...Daemon[]], add: () => Daemon) => Promise<T>,
+): Promise<T> {
+  const { env, peers, seed, flags, prefixes = [], suffixes = [], launcher = LAUNCHER, waits = true } = run
   let started = 0
   const start = (...command: string[]) =>
-    new Daemon([...(prefixes[started] ?? []), ...command, ...(suffixes[started++] ?? []), `--wait-for-peers=${peers - 1}`])
+    new Daemon([...(prefixes[started] ?? []), ...command, ...(suffixes[started++] ?? []), `--wait-for-peers=${waits ? peers - 1 : 0}`])
   const words = wordsOf({ env, seed: String(seed), ...flags })
   const all: [Daemon, ...Daemon[]] = [start(process.execPath, launcher, 'start', ...words)]
   try {
-    const command = await all[0].joinCommand()
+    const printed = await all[0].joinCommand()
+    const command = run.joiner ? printed.replace(/^.*? join /, `"${process.execPath}" "${run.joiner}" join `) : printed
+    const add = (): Daemon => {
+      all.push(start('sh', '-c', `exec ${command} "$@"`, 'sh', ...words.filter((word) => LOCAL.test(word))))
+      return all.at(-1)!
+    }
     while (all.length < peers) {
       await all.at(-JOINING_AT_ONCE)?.joinCommand()
-      all.push(start('sh', '-c', `exec ${command} "$@"`, 'sh', ...words.filter((word) => LOCAL.test(word))))
+      add()
     }
     await Promise.all(all.map((daemon) => daemon.joinCommand()))
-    return await use(all)
+    return await use(all, add)
   } finally {
     await Promise.all(all.map((daemon) => daemon.stop()))
   }
 }
 
-class Daemon {
+export class Daemon {
   readonly dataDir = mkdtempSync(join(tmpdir(), 'grapevine-bench-'))
   readonly #child: ChildProcess
   readonly #ended: Promise<unknown>
@@ -63,6 +83,7 @@ class Daemon {
     const child = spawn(program!, [...words, ...own], { stdio: ['ignore', 'pipe', 'inherit'] })
     this.#child = child
     this.#ended = once(child, 'close').finally(() => this.#command.reject(new Error(`${words.join(' ')} ended before it trained.`)))
+    this.#command.promise.catch(() => undefined)
     let before = ''
     createInterface(child.stdout).on('line', (line) => {
       if (before === 'Paste this to join:') this.#command.resolve(line.trim())

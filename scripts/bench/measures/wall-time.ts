@@ -10,7 +10,7 @@ import { Sustained } from '../../../src/sim/compare/sustained.ts'
 import { mean } from '../runner/statistics.ts'
 import type { Result, Run } from '../runner/study.ts'
 import { type DaemonRun, withDaemons } from './daemons.ts'
-import { recordedReplica } from './recorder.ts'
+import { type RecordedReplica, recordedReplica } from './recorder.ts'
 import { cellOf } from './simulated.ts'
 
 /** Milliseconds between two looks at the creator: until its first step, and afterwards, when looking would take its time. */
@@ -23,8 +23,6 @@ const idleMs = () => mean(cpus().map(({ times }) => times.idle))
 export type WallTimeRun = DaemonRun & Run<'algo' | 'steps' | 'evalEvery' | 'episodes' | 'threshold'>
 
 export async function wallTime(run: WallTimeRun): Promise<Result> {
-  const { listen: _, ...ofRun } = run.flags
-  const plan = await planHere(cellOf({ ...run, flags: ofRun }))
   const flags = { algo: run.algo, 'eval-every': String(Math.ceil(run.evalEvery)), ...run.flags }
   const launcher = join(import.meta.dirname, 'recorder.ts')
   const { replicas, beganMs, ...figures } = await withDaemons({ ...run, flags, launcher }, async (all) => {
@@ -55,13 +53,24 @@ export async function wallTime(run: WallTimeRun): Promise<Result> {
       laterAllReduceMs: groupLaterMs / (groupAllReduces - groupIterations),
       mainThread: (1_000 * (creator.mainThreadSeconds() - mainSeconds)) / tookMs,
     }
-    // The newest may be half written.
-    const length = readdirSync(creator.dataDir).filter((name) => name.startsWith('replica-')).length - 1
-    return { replicas: await Promise.all(Array.from({ length }, (_, i) => recordedReplica(creator.dataDir, i))), beganMs, ...figures }
+    return { replicas: await recordedReplicas(creator.dataDir), beganMs, ...figures }
   })
+  return { figures: { ...(await judged(run, replicas, beganMs)), ...figures } }
+}
+
+export function recordedReplicas(dataDir: string): Promise<RecordedReplica[]> {
+  // The newest may be half written.
+  const length = readdirSync(dataDir).filter((name) => name.startsWith('replica-')).length - 1
+  return Promise.all(Array.from({ length }, (_, i) => recordedReplica(dataDir, i)))
+}
+
+/** The seconds from `beganMs` until the replicas sustain the threshold, and the return of the last replica. */
+export async function judged(run: WallTimeRun, replicas: readonly RecordedReplica[], beganMs: number): Promise<Result['figures']> {
+  const { listen: _, ...ofRun } = run.flags
+  const plan = await planHere(cellOf({ ...run, flags: ofRun }))
   const evaluate = await evaluatorFor(plan, cellOf(run))
   const returns = new Sustained(plan.threshold)
   const reachedMs = replicas.find((replica, index) => returns.add(index, evaluate(replica, index)))?.atMs ?? Infinity
   const finalReturn = replicas.length === 0 ? Number.NaN : evaluate(replicas.at(-1)!, replicas.length - 1)
-  return { figures: { seconds: (reachedMs - beganMs) / 1_000, finalReturn, ...figures } }
+  return { seconds: (reachedMs - beganMs) / 1_000, finalReturn }
 }
