@@ -17,7 +17,7 @@ export function grownSteps(next: GroupDescription, growth: number): number {
 }
 
 /** `facts` with the all-reduces that its steps take in iterations like `next`, enlarged by `growth`. */
-export function withGrowth(facts: GroupFacts, next: GroupDescription, growth: number): GroupFacts {
+function withGrowth(facts: GroupFacts, next: GroupDescription, growth: number): GroupFacts {
   const updates = (next.updates * facts.steps) / next.steps / growth
   // Each iteration also has one exchange of the members' statuses, which `exchanges` does not count.
   const others = ((1 + next.exchanges - next.updates) * facts.steps) / grownSteps(next, growth)
