@@ -11,7 +11,7 @@ import { filesOf, filesUnder, ROOT, TIERS } from '../test/support/tiers.ts'
 import { installTools } from '../test/support/tools.ts'
 
 /** For one file on two cores with much else to do; it only ends what hangs. */
-const FILE_TIMEOUT_MS = 600_000
+const FILE_TIMEOUT_MS = 900_000
 
 const STRIP_CACHE = join(ROOT, 'src/platform/node/strip-cache.cjs')
 
