@@ -248,7 +248,8 @@ test('in the middle of a rollout that takes minutes a peer lets others join, and
   const file = join(folder, 'slowing.mjs')
   writeFileSync(file, SLOWING)
   const { id, module } = await loadOwnModule(file)
-  const flags = { env: id, algo: 'a2c', set: ['environments=4', 'rolloutLength=30'] }
+  // A peer that enters a group cuts its rollout short, at a step that depends on timing.
+  const flags = { env: id, algo: 'a2c', cooperation: 'gossip', set: ['environments=4', 'rolloutLength=30'] }
   const founder = subject(flags, [], [module])
   context.after(() => founder.daemon.stop())
   await founder.daemon.start()

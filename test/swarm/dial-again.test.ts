@@ -89,3 +89,14 @@ test('another program is asked once and looked at once', async () => {
   await assert.rejects(dialler.dial(`127.0.0.1:${port}`, forever), { code: 'other_network' })
   assert.equal(connections, 2)
 })
+
+test('a peer that dies during the handshake is not called another program', async () => {
+  const server = createServer((socket) => {
+    socket.on('error', () => undefined)
+    server.close()
+    socket.once('data', () => socket.end('\u0013/multistream/1.0.0\n'))
+  })
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  const { port } = server.address() as { port: number }
+  await assert.rejects(dialler.dial(`127.0.0.1:${port}`, forever), { code: 'refused', message: /nobody listens there/ })
+})

@@ -17,7 +17,10 @@ export async function dialAgain(dialer: Dialer, text: string, signal: AbortSigna
     } catch (error) {
       if (!(error instanceof GrapevineError) || signal.aborted) throw error
       if (waitedInVain(error) && left > 0) continue
-      if (!brokeInHandshake(error) || !(await speaksLibp2p(dialer, text, signal))) throw error
+      const language = brokeInHandshake(error) ? await languageOf(dialer, text, signal) : null
+      // A peer that died during the handshake is silent now, and the next dial finds its port closed.
+      if (language === 'silent' && left === DIAL_ATTEMPTS - 1) continue
+      if (language !== 'libp2p') throw error
       if (left === 0) throw unfinished(text, error.data)
     }
   }
@@ -33,9 +36,9 @@ function brokeInHandshake({ code, data }: GrapevineError): boolean {
   return code === 'other_network' && data.inHandshake === true
 }
 
-async function speaksLibp2p({ clock, stopping }: Dialer, text: string, signal: AbortSignal): Promise<boolean> {
+async function languageOf({ clock, stopping }: Dialer, text: string, signal: AbortSignal): ReturnType<typeof languageAt> {
   const address = readAddress(text, 'dial')
-  return 'target' in address && (await languageAt(address.target, clock, signal, stopping)) === 'libp2p'
+  return 'target' in address ? languageAt(address.target, clock, signal, stopping) : 'other'
 }
 
 function unfinished(text: string, data: Readonly<Record<string, unknown>>): GrapevineError<NetworkErrorCode> {
