@@ -314,10 +314,10 @@ class Daemon implements PeerDaemon {
     this.#life.closers.push(await keepSnapshots(peer, keeper, ports))
     const deadline = await loadDeadline(storage, run.id, systemClock)
     signal.throwIfAborted()
+    peer.evaluations?.keepBestIn(keeper)
     await peer.start()
     keeper.start()
     watchSwarm(running, knownAddresses.length)
-    this.#life.closers.push(peer.onEvaluated((evaluated) => keeper.evaluated(evaluated)))
     const ends = { stop: (reason: string) => this.#end(reason, true), fail: (error: unknown) => this.#fail(error, 'failed') }
     this.#life.closers.push(watchUntil(settings.until, systemClock, peer, keeper, { ...ends, warn: this.#warn }, deadline))
   }

@@ -35,5 +35,6 @@ export function evaluationOf(run: Run, settings: PeerSettings, self: PeerId): Ev
   }
   const playsBaselines = (!mayBeReal || endsAtPlateau) && manifest.search === undefined
   const allowance = endsAtPlateau ? ALLOWANCES.plateau : ALLOWANCES.usual
-  return { everySteps, settings: learner, allowance, playsBaselines }
+  const { machine } = run.learner.describe()
+  return { everySteps, settings: { ...learner, ...(machine && !mayBeReal && { machine }) }, allowance, playsBaselines }
 }

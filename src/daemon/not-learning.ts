@@ -10,7 +10,6 @@ import type { Peer } from '../peer/peer.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Progress } from '../ports/learner.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
-import { isUnsure } from '../ports/summary.ts'
 import { startOverWith } from '../settings/machines/commands.ts'
 import type { Until } from '../settings/settings.ts'
 import { ENDLESS_STEPS, NOT_LEARNING } from './limits.ts'
@@ -109,11 +108,10 @@ export function watchLearning(
     hyperparameters: resolveHyperparameters(manifest.algorithm.id, manifest.algorithm.hyperparameters),
   }
   const unlearned = () => {
-    if (evaluations?.learned !== false) return null
-    const { random, constant } = evaluations.comparison!
-    const own = evaluations.history.at(-1)!
-    if (isUnsure(own.mean, [random.mean, constant.mean], Math.min(own.count, random.count))) return null
-    return `it returns ${mean(own.mean)}, and they return ${mean(random.mean)} and ${mean(constant.mean)}`
+    if (evaluations?.latest?.learned !== false || evaluations.earlierBest?.learned) return null
+    const { greedy, baselines } = evaluations.latest
+    const own = greedy.count === 0 ? 'its episodes do not end' : `it returns ${mean(greedy.mean)}`
+    return `${own}, and they return ${mean(baselines!.random.mean)} and ${mean(baselines!.constant.mean)}`
   }
   const look = (progress: Progress) => {
     const found = diagnose(progress, { ...situation, unlearned: unlearned(), elapsedMs: clock.now() - startMs })

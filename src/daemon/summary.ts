@@ -1,15 +1,17 @@
 /** Builds a daemon's summary of its run, from its evaluations or else from its training returns. */
 import { Curves } from '../observe/dashboard/history.ts'
 import type { PeerStatus } from '../observe/events.ts'
-import { endOf, type SummaryFigures, summaryLines } from '../observe/summary-text.ts'
+import { endOf, type ResultNotes, resultLine, type SummaryFigures, withLines } from '../observe/summary-text.ts'
 import { summaryOfHosts } from '../observe/whole-run.ts'
-import { isImproving, type Measured } from '../peer/evaluating/verdict.ts'
+import { RISING } from '../peer/evaluating/limits.ts'
+import { isImproving, type Measured } from '../peer/evaluating/trend.ts'
+import type { Judged } from '../peer/evaluations.ts'
 import type { Peer } from '../peer/peer.ts'
 import { hasEnded } from '../ports/hosts.ts'
 import type { Progress } from '../ports/learner.ts'
 import type { RunSummary } from '../ports/summary.ts'
 
-/** The most training returns that are kept for the trend. More would overlap, since each is a mean over 100 episodes. */
+/** The most training returns that are kept for the trend. */
 const TRAINING_POINTS = 32
 
 /**
@@ -18,11 +20,16 @@ const TRAINING_POINTS = 32
  */
 const RECENT = 0.5
 
+/** The mean of the last `count` training episodes, when `episodes` had ended. */
+interface TrainingPoint extends Measured {
+  readonly episodes: number
+}
+
 export class Summariser {
   readonly #peer: Peer
   readonly #unevaluated: string | null
   readonly #taking: string
-  readonly #training = new Curves<Measured>(TRAINING_POINTS)
+  readonly #training = new Curves<TrainingPoint>(TRAINING_POINTS)
 
   /** `unevaluated` says why the peer has no evaluations, and is null if it has them. `taking` tells the user how to get the best policy. */
   constructor(peer: Peer, unevaluated: string | null, taking: string) {
@@ -42,26 +49,58 @@ export class Summariser {
     const steps = swarm?.steps ?? progress.steps
     if (observing) return summaryOfHosts(launched, steps, launched.every(hasEnded), this.#taking)
     if (progress.steps === 0 || run.manifest.program) return undefined
-    const { history = [], comparison = null, learned = null } = evaluations ?? {}
-    const evaluated = history.findLast((point) => point.steps >= RECENT * progress.steps)
-    const result = evaluated ?? trainingPoint(progress)
-    const floor = comparison ? Math.max(comparison.random.mean, comparison.constant.mean) : undefined
-    const figures: SummaryFigures = {
-      source: evaluated ? 'evaluation' : 'training',
-      ...{ mean: result?.mean ?? null, std: result?.std ?? null, episodes: result?.count ?? 0 },
-      ...{ randomMean: comparison?.random.mean ?? null, constantMean: comparison?.constant.mean ?? null },
-      learned: evaluated ? learned : null,
-      improving: (evaluated ? isImproving(history, floor) : null) ?? isImproving(this.#training.points),
-      ...{ steps, reason: reason && endOf(reason) },
+    const { history = [], latest = null, earlierBest = null } = evaluations ?? {}
+    const judged = latest !== null && latest.steps >= RECENT * progress.steps ? latest : null
+    const ofRun = { improving: this.#isImproving(judged, history), steps, reason: reason && endOf(reason) }
+    const summary = (figures: SummaryFigures, notes: ResultNotes): RunSummary =>
+      withLines(figures, resultLine(figures, notes), this.#taking)
+    if (judged === null) {
+      const { mean = null, std = null, count: episodes = 0 } = trainingPoint(progress) ?? {}
+      const why =
+        history.length > 0
+          ? 'evaluations get only a small share of the time, and the last was of a much earlier policy'
+          : 'the run has been too short for that, or its evaluations failed'
+      const unknown = { randomMean: null, constantMean: null, learned: null }
+      return summary({ source: 'training', mean, std, episodes, ...unknown, ...ofRun }, { unevaluated: this.#unevaluated ?? why })
     }
-    const why =
-      history.length > 0
-        ? 'evaluations get only a small share of the time, and the last was of a much earlier policy'
-        : 'the run has been too short for that, or its evaluations failed'
-    return { ...figures, lines: summaryLines(figures, this.#unevaluated ?? why, this.#taking) }
+    const best = earlierBest && figuresOf(earlierBest)
+    const last = summary({ ...figuresOf(judged), ...ofRun }, { ...notesOf(judged, progress.steps), bestMean: best?.mean ?? undefined })
+    return best === null ? last : summary({ ...best, ...ofRun, last }, notesOf(earlierBest!, progress.steps))
+  }
+
+  /** The training returns decide where there are few evaluations. Asking both would give chance two tries. */
+  #isImproving(judged: Judged | null, history: readonly Measured[]): boolean | null {
+    const { baselines } = judged ?? {}
+    const floor = baselines ? Math.max(baselines.random.mean, baselines.constant.mean) : undefined
+    const evaluated = judged === null || judged.needsSampling ? [] : history
+    return isImproving(evaluated, floor) ?? (evaluated.length < RISING.spans ? isImproving(apart(this.#training.points)) : null)
   }
 }
 
-function trainingPoint({ steps, returnMean, signs }: Progress): Measured | null {
-  return returnMean === null || signs === undefined ? null : { steps, mean: returnMean, ...signs.window }
+function figuresOf(judged: Judged): Omit<SummaryFigures, 'improving' | 'steps' | 'reason'> {
+  const { baselines, learned, needsSampling, version } = judged
+  const { mean, std, count, cut } = needsSampling ? judged.sampled! : judged.greedy
+  return {
+    source: 'evaluation',
+    ...{ mean: count === 0 ? null : mean, std: count === 0 ? null : std, episodes: count, cutEpisodes: cut, sampled: needsSampling },
+    ...{ version, randomMean: baselines?.random.mean ?? null, constantMean: baselines?.constant.mean ?? null, learned },
+  }
+}
+
+function notesOf({ baselines, greedy, sampled, steps }: Judged, presentSteps: number): ResultNotes {
+  return {
+    constants: baselines?.hasAllConstants ? undefined : baselines?.constants,
+    sampling: sampled?.count ? { greedy: greedy.count === 0 ? null : greedy.mean, sampled: sampled.mean } : undefined,
+    earlierSteps: steps < presentSteps ? steps : undefined,
+  }
+}
+
+function trainingPoint({ steps, returnMean, signs, episodes }: Progress): TrainingPoint | null {
+  return returnMean === null || signs === undefined ? null : { steps, episodes, mean: returnMean, ...signs.window }
+}
+
+/** The windows of training episodes overlap, so each point counts only the episodes that have ended since the point before it. */
+function apart(points: readonly TrainingPoint[]): Measured[] {
+  const fresh = points.map((point, i) => ({ ...point, count: Math.min(point.count, point.episodes - (points[i - 1]?.episodes ?? 0)) }))
+  return fresh.filter(({ count }) => count > 0)
 }

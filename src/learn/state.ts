@@ -8,7 +8,7 @@ import type { Arena, EngineNetwork, OptimiserState } from '../engines/engine.ts'
 import { RunningMoments } from '../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { LearnerDescription } from '../ports/learner.ts'
-import type { LearnerState, Replica, Snapshot, StateArray } from '../ports/replica.ts'
+import type { LearnerState, Normaliser, Replica, Snapshot, StateArray } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { SeededRandom } from '../util/random.ts'
 import { MAX_ENVIRONMENT_SEED } from './limits.ts'
@@ -242,6 +242,17 @@ export function replicaState({ parameters, target, normalisers }: Replica): Lear
     for (const [part, array] of parts.entries()) state[`normaliser/${i}/${part}`] = array
   }
   return state
+}
+
+/** The total normaliser statistics of a saved replica: its own samples plus those of other peers. */
+export function normalisersOf(state: LearnerState): Normaliser[] {
+  const normalisers: Normaliser[] = []
+  for (let i = 0; state[`normaliser/${i}/0`] !== undefined; i++) {
+    const moments = new RunningMoments(state[`normaliser/${i}/1`]!.length)
+    for (const [part, array] of moments.memory.entries()) array.set(state[`normaliser/${i}/${part}`]!)
+    normalisers.push(moments.all())
+  }
+  return normalisers
 }
 
 /** Saves or restores a parameter-shaped vector, in canonical order. */

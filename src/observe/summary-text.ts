@@ -1,8 +1,23 @@
 /** A run's summary in sentences. */
-import { isUnsure, type RunSummary } from '../ports/summary.ts'
+import type { RunSummary } from '../ports/summary.ts'
+import { byCaller } from '../util/advice.ts'
 import { mean, plural } from './format.ts'
 
 export type SummaryFigures = Omit<RunSummary, 'lines'>
+
+/** What the first line of a summary says beyond the figures. */
+export interface ResultNotes {
+  /** Continues "The policy was not evaluated, because ...". */
+  readonly unevaluated?: string
+  /** The number of constant actions that were tried, unless those were all. */
+  readonly constants?: number | undefined
+  /** The mean returns with both kinds of actions, if sampled ones are better. `greedy` is null if no such episode ended. */
+  readonly sampling?: { readonly greedy: number | null; readonly sampled: number } | undefined
+  /** The peer's steps when the policy was taken, unless it is the last policy. */
+  readonly earlierSteps?: number | undefined
+  /** For the last policy: the mean return of the earlier one that has beaten it. */
+  readonly bestMean?: number | undefined
+}
 
 const ENDS: Readonly<Record<string, string>> = {
   steps: 'it reached its limit of steps',
@@ -19,41 +34,57 @@ export function endOf(reason: string): string {
   return Object.hasOwn(ENDS, reason) ? reason : 'stopped'
 }
 
-/** `unevaluated` continues "It was not evaluated, because ...". `taking` says how to get the best policy. */
-export function summaryLines(figures: SummaryFigures, unevaluated: string, taking: string): string[] {
+/** `result` is the first line. `taking` says how to get the best policy. */
+export function withLines(figures: SummaryFigures, result: string, taking: string): RunSummary {
   const { steps, reason, improving } = figures
   const trend = improving === null ? '' : `; the return was ${improving ? 'still' : 'no longer'} rising`
   const ending = reason && [
     `The run ended after ${plural(steps, 'step')}, because ${ENDS[reason] ?? 'it was stopped'}${trend}.`,
     `Next: ${nextStep(figures, taking)}`,
   ]
-  return [resultLine(figures, unevaluated), ...(ending || [])]
+  return { ...figures, lines: [result, ...(ending || [])] }
 }
 
-function resultLine(figures: SummaryFigures, unevaluated: string): string {
-  const { source, std, episodes, randomMean, constantMean, learned } = figures
-  if (figures.mean === null) return 'No episode has ended, so the return is unknown.'
+export function resultLine(figures: SummaryFigures, notes: ResultNotes): string {
+  const { cutEpisodes = 0, episodes, last } = figures
+  const { sampling, earlierSteps, bestMean } = notes
+  const beaten = last === undefined ? '' : `, which has beaten the last one${last.mean === null ? '' : ` (${mean(last.mean)})`}`
+  const sentences = [
+    verdictText(figures, notes),
+    cutEpisodes > 0 && `The evaluation cut ${cutEpisodes} of ${plural(cutEpisodes + episodes, 'episode')} short, and did not score them.`,
+    sampling !== undefined && samplingText(sampling),
+    earlierSteps !== undefined && `This is the policy from step ${earlierSteps.toLocaleString('en-US')}${beaten}.`,
+    bestMean !== undefined && `An earlier policy is better: it returns ${mean(bestMean)}.`,
+  ]
+  return sentences.filter(Boolean).join(' ')
+}
+
+function verdictText(figures: SummaryFigures, { unevaluated, constants }: ResultNotes): string {
+  const { source, std, episodes, randomMean, constantMean, learned, sampled } = figures
+  if (figures.mean === null && randomMean === null) return 'No episode has ended, so the return is unknown.'
   const error = episodes > 1 && std !== null ? ` ± ${mean(std / Math.sqrt(episodes))} (standard error)` : ''
   const result = `${mean(figures.mean)}${error} over ${plural(episodes, 'episode')}`
   if (source === 'training') return `The training return is ${result}. The policy was not evaluated, because ${unevaluated}.`
-  if (learned === null) return `With greedy actions the policy returns ${result}. No baseline was measured.`
-  const baselines = `random actions return ${mean(randomMean)}, and the best constant action ${mean(constantMean)}`
-  const unproven = leadsUnproven(figures)
-    ? 'leads the baselines, but over too few episodes to be sure'
-    : 'does not beat the baselines beyond noise'
-  return `The policy ${learned ? 'has learned' : unproven}: it returns ${result}, ${baselines}.`
+  if (randomMean === null) return `With greedy actions the policy returns ${result}. No baseline was measured.`
+  const own = figures.mean === null ? 'its return is not known' : `${sampled ? 'with sampled actions ' : ''}it returns ${result}`
+  const constant = constants === undefined ? 'the best constant action' : `the best of ${plural(constants, 'constant action')}`
+  const verdict = learned ? 'The policy has learned' : 'The policy does not beat the baselines beyond noise'
+  const open = 'Too few episodes have ended to know whether the policy has learned'
+  return `${learned === null ? open : verdict}: ${own}, random actions return ${mean(randomMean)}, and ${constant} ${mean(constantMean)}.`
 }
 
-function leadsUnproven({ mean: own, randomMean, constantMean, episodes, learned }: SummaryFigures): boolean {
-  return learned === false && isUnsure(own!, [randomMean!, constantMean!], episodes)
+function samplingText({ greedy, sampled }: NonNullable<ResultNotes['sampling']>): string {
+  const how = byCaller({ shell: 'without --deterministic', python: 'with deterministic=False' })
+  const ofGreedy = greedy === null ? 'do not end their episodes' : `only ${mean(greedy)}`
+  return `Sampled actions return ${mean(sampled)} and greedy ones ${ofGreedy}, so run the policy ${how}.`
 }
 
 function nextStep(figures: SummaryFigures, taking: string): string {
-  const { mean: known, learned, improving, reason } = figures
+  const { mean: known, learned, improving, reason, randomMean } = figures
   if (reason === 'failed') return 'fix the cause of the error, and resume the run.'
   if (known === null) return 'train for longer, or give the episodes a time limit.'
   if (improving && reason !== 'solved' && reason !== 'success') return 'train for longer.'
-  if (leadsUnproven(figures)) return 'train for longer, which also leaves time for more episodes.'
+  if (learned === null && randomMean !== null) return 'train for longer, which also leaves time for more episodes.'
   if (learned === false) return 'check that the reward depends on the actions, and that the observation shows what the policy needs.'
   return taking
 }

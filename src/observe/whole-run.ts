@@ -2,7 +2,7 @@
 import { type HostRow, hasEnded } from '../ports/hosts.ts'
 import type { Contribution, RunSummary } from '../ports/summary.ts'
 import type { PeerStatus } from './events.ts'
-import { summaryLines } from './summary-text.ts'
+import { withLines } from './summary-text.ts'
 
 const STATES: Readonly<Partial<Record<HostRow['state'], Contribution['state']>>> = {
   stopped: 'finished',
@@ -82,9 +82,9 @@ export function summaryOfHosts(
   const ranked = peers.filter(({ summary }) => summary).sort((a, b) => b.steps! - a.steps!)
   const [furthest] = ranked
   if (furthest === undefined) return undefined
-  const { lines: own, ...theirs } = furthest.summary!
   const ended = ranked.find(({ state, givenBack }) => state !== 'failed' && !givenBack) ?? furthest
   const reason = hasRunFailed(peers) ? 'failed' : (ended.summary!.reason ?? 'stopped')
-  const figures = { ...theirs, steps, reason: isOver ? reason : null }
-  return { ...figures, lines: [...own.slice(0, 1), ...summaryLines(figures, '', taking).slice(1)] }
+  const widened = ({ lines, last, ...theirs }: RunSummary): RunSummary =>
+    withLines({ ...theirs, ...(last && { last: widened(last) }), steps, reason: isOver ? reason : null }, lines[0] ?? '', taking)
+  return widened(furthest.summary!)
 }

@@ -1,36 +1,44 @@
 /**
  * Evaluates the policy in parallel with training: at intervals of this peer's environment steps, or by default as often as a share of the
  * run's time allows. Evaluations run one at a time on a copy of the replica, each with new episodes, so they cost the learner only a
- * snapshot. If they take longer than the interval, some are skipped. The policy is also compared with two baselines: random actions, and
- * the best constant action.
+ * snapshot. If they take longer than the interval, some are skipped. Each evaluated policy challenges the best one so far
+ * (evaluating/best.ts), and some are compared with random and constant actions (evaluating/baselines.ts).
  */
 import { infoMetrics } from '../envs/infos/metrics.ts'
-import type { Baseline, EvaluationPlan, EvaluationReturns, ReplicaEvaluator } from '../ports/evaluator.ts'
+import { EVALUATION_EPISODE_STEPS, EVALUATION_EPISODES } from '../learn/limits.ts'
+import type { EvaluationPlan, EvaluationReturns, ReplicaEvaluator } from '../ports/evaluator.ts'
 import type { Progress } from '../ports/learner.ts'
 import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
 import { seededRandom } from '../util/random.ts'
-import { type Comparison, compareWithBaselines, constantsOf } from './evaluating/baselines.ts'
+import { carriedOver, judge, scoreOf, tryConstants, unjudged, type Verdict } from './evaluating/baselines.ts'
+import { BestPolicy, type BestStore } from './evaluating/best.ts'
 import type { EvaluationBudget } from './evaluating/budget.ts'
-import { FINAL_PATIENCE, LEAST_JUDGED_STEPS, MOST_FAILURES, UNSURE_MS } from './evaluating/limits.ts'
-import { beats, type Measured, sampleOf } from './evaluating/verdict.ts'
+import type { Patience } from './evaluating/contest.ts'
+import { CHALLENGE_ROUNDS, CUT, EPISODES, FINAL_PATIENCE, LEAST_JUDGED_STEPS, MOST_FAILURES } from './evaluating/limits.ts'
+import { contestIn, type Policy, type PolicyContest } from './evaluating/players.ts'
+import type { Measured } from './evaluating/trend.ts'
+import { sampleOf } from './evaluating/verdict.ts'
 import type { PeerContext } from './membership/context.ts'
-import type { TakenSnapshot } from './run/snapshots.ts'
 
-/** The result of one evaluation, with the replica that was evaluated. */
-export interface EvaluatedReplica extends EvaluationReturns {
-  readonly replica: TakenSnapshot
-  /** Environment steps of this peer when the replica was taken. */
+/** Called after each evaluation. The next evaluation waits for it to finish. */
+export type EvaluationListener = (evaluated: EvaluationReturns & Policy) => void | Promise<void>
+
+/** The verdict on the policy that this peer had after `steps` of its steps, and `version` updates. */
+export interface Judged extends Verdict {
   readonly steps: number
-  /**
-   * If this replica is at least as good as all earlier ones, its returns in a second evaluation on fresh episodes; otherwise null. The
-   * second evaluation is needed because the best of many first evaluations is often just the luckiest.
-   */
-  readonly best: EvaluationReturns | null
+  readonly version: number
 }
 
-/** Called after each evaluation, for example to save the best replica. The next evaluation waits for it to finish. */
-export type EvaluationListener = (evaluated: EvaluatedReplica) => void | Promise<void>
+/** An evaluation, with what lets a rival play the same episodes. */
+interface Played extends EvaluationReturns {
+  readonly seed: number
+  readonly plan: EvaluationPlan
+  readonly ms: number
+}
+
+/** The greedy part of an evaluation that the user asked for. */
+const ASKED: EvaluationPlan = { episodes: EVALUATION_EPISODES, mostLength: EVALUATION_EPISODE_STEPS }
 
 interface EvaluationsOptions extends PeerContext {
   readonly evaluator: ReplicaEvaluator
@@ -46,8 +54,10 @@ interface EvaluationsOptions extends PeerContext {
 export class Evaluations {
   /** The greedy returns of all evaluations since this peer started. */
   readonly history: Measured[] = []
-  /** The latest comparison with the baselines, or null before the first. */
-  comparison: Comparison | null = null
+  /** What is known of the latest policy that was evaluated. */
+  latest: Judged | null = null
+  /** Set once an earlier policy has beaten the last one, at the end of the run. */
+  earlierBest: Judged | null = null
   /** The latest evaluation under the names of Stable-Baselines3's `EvalCallback`. */
   statistics: Readonly<Record<string, number>> = {}
   readonly #options: EvaluationsOptions
@@ -55,11 +65,12 @@ export class Evaluations {
   /** The codes of warnings already emitted, which every evaluation would otherwise repeat. */
   readonly #warned = new Set<string>()
   #nextSteps: number
-  #choices: number | undefined
   #made = 0
   #failures = 0
   #comparedAtMs = 0
-  #best = Number.NEGATIVE_INFINITY
+  /** The latest comparison with the baselines. */
+  #compared: Verdict | null = null
+  #best: BestPolicy | null = null
   #running: Promise<void> | null = null
   #concluding = false
   #stopped = false
@@ -69,12 +80,9 @@ export class Evaluations {
     this.#nextSteps = options.everySteps ?? 1
   }
 
-  /** Whether the latest evaluation beats both baselines beyond noise. Null if they were not measured. */
-  get learned(): boolean | null {
-    const [{ comparison }, last] = [this, this.history.at(-1)]
-    if (comparison === null || last === undefined) return null
-    // The comparison may have used earlier weights. If those won, that result stands unless a baseline clearly beats the latest evaluation.
-    return [comparison.random, comparison.constant].every((other) => (comparison.isWon ? !beats(other, last) : beats(last, other)))
+  /** From now on, evaluations choose the best policy, and keep it in `store`. */
+  keepBestIn(store: BestStore): void {
+    this.#best = new BestPolicy(store)
   }
 
   /** The returned function unsubscribes. */
@@ -98,24 +106,20 @@ export class Evaluations {
     while (this.#running !== null) await this.#running
   }
 
-  /** Evaluates the final policy and compares it with the baselines, as far as the time allows. The learner must be paused. */
+  /** Evaluates the final policy and compares it with the baselines and the best one, as far as the time allows. The learner must be paused. */
   async conclude(reachedGoal = false): Promise<void> {
     const { budget, everySteps, learner, clock } = this.#options
     // Evaluations that the user asked for are part of the run, however long they take.
     if (everySteps !== null) await this.settled()
     this.#concluding = true
     if (budget === undefined || (!reachedGoal && learner.progress().steps < LEAST_JUDGED_STEPS)) return
-    const { finalMs } = budget
-    const mostMs = FINAL_PATIENCE.times * finalMs
-    const final = async () => {
-      await this.settled()
-      const plan = everySteps === null && this.#failures < MOST_FAILURES ? budget.plan(finalMs / 4, mostMs / 2) : null
-      if (plan !== null) this.#start(() => this.#evaluate(plan))
-      await this.settled()
-      if (this.#failures === 0 && this.history.length > 0) this.#start(() => this.#compare(finalMs / 2, mostMs))
-      await this.settled()
+    const patienceMs = (plannedMs: number): number => FINAL_PATIENCE.times * plannedMs + FINAL_PATIENCE.moreMs
+    await within(clock, patienceMs(budget.finalMs), this.settled())
+    const final = this.#running === null && this.#failures < MOST_FAILURES ? budget.final() : null
+    if (final !== null) {
+      this.#start(() => this.#judgeLast(final.plan, final.mostMs))
+      await within(clock, patienceMs(final.mostMs), this.settled())
     }
-    await within(clock, mostMs + FINAL_PATIENCE.moreMs, final())
     if (this.#running !== null)
       this.#failed(new Error('The final evaluation took too long and was given up; grapevine eval has no time limit.'))
   }
@@ -124,7 +128,7 @@ export class Evaluations {
     const { budget, everySteps } = this.#options
     if (this.#stopped || this.#concluding || this.#running !== null || steps < this.#nextSteps) return
     if (everySteps === null && (holding || this.#failures >= MOST_FAILURES)) return
-    if (this.#isComparisonDue()) this.#start(() => this.#compare(budget!.leftMs / 2, Number.POSITIVE_INFINITY))
+    if (this.#isComparisonDue()) this.#start(() => this.#compare(budget!.leftMs))
     else {
       const plan = everySteps === null ? budget!.due() : undefined
       if (plan !== null) this.#start(() => this.#evaluate(plan))
@@ -138,7 +142,8 @@ export class Evaluations {
    */
   #isComparisonDue(): boolean {
     const { budget, playsBaselines } = this.#options
-    if (!budget || !playsBaselines || this.history.length < 2 || this.learned === true || this.#failures > 0) return false
+    const isProven = this.latest?.learned === true && !this.latest.needsSampling
+    if (!budget || !playsBaselines || this.history.length < 2 || isProven || this.#failures > 0) return false
     return budget.elapsedMs > 2 * this.#comparedAtMs && budget.leftMs > 0
   }
 
@@ -156,60 +161,115 @@ export class Evaluations {
   }
 
   async #evaluate(plan?: EvaluationPlan): Promise<void> {
-    const { learner, snapshots, evaluator, everySteps, seed, emit, budget } = this.#options
-    const replica = await snapshots.take()
-    const { steps } = learner.progress()
-    this.#nextSteps = everySteps === null ? steps + 1 : (Math.floor(steps / everySteps) + 1) * everySteps
-    const turn = this.#made++
-    // The very first timing includes the evaluator's start-up. That does no harm: a first result is the best so far, so it is confirmed by
-    // a second evaluation, whose timing replaces it.
-    const play = async (stream: string, planned = plan) => {
-      const beganAtMs = budget?.elapsedMs ?? 0
-      const played = await evaluator.evaluate(replica, seededRandom(seed, stream, turn).uint32(), planned)
-      budget?.timed(planned?.episodes ?? 2 * played.episodes, budget.elapsedMs - beganAtMs, planned?.mostLength)
-      return played
+    const { everySteps, budget } = this.#options
+    const policy = await this.#present()
+    this.#nextSteps = everySteps === null ? policy.steps + 1 : (Math.floor(policy.steps / everySteps) + 1) * everySteps
+    const played = await this.#play(policy, plan)
+    await this.#report(policy, played)
+    const hasTime = plan === undefined ? () => true : budget!.patience(budget!.leftMs)
+    const mayGoOn: Patience = (standing) => standing.state === 'leads' && standing.rounds < CHALLENGE_ROUNDS && hasTime(standing)
+    await this.#best?.challenge(policy, this.#contestAfter(policy, played), mayGoOn)
+  }
+
+  async #compare(wantedMs: number): Promise<void> {
+    const budget = this.#options.budget!
+    this.#comparedAtMs = budget.elapsedMs
+    const plan = budget.plan(0, Number.POSITIVE_INFINITY)
+    if (plan === null) return
+    const policy = await this.#present()
+    const verdictOn = await this.#judgeIn(this.#freshContest(policy, plan), wantedMs, wantedMs)
+    this.#compared = this.latest = await verdictOn(policy)
+  }
+
+  async #judgeLast(plan: EvaluationPlan, mostMs: number): Promise<void> {
+    const budget = this.#options.budget!
+    const last = await this.#present()
+    const played = await this.#playWhole(last, plan, mostMs)
+    if (this.#options.everySteps === null) await this.#report(last, played)
+    // The first round is small, because the episodes of a baseline may be far longer than those of the policy.
+    const episodes = budget.filled(EPISODES.first)
+    const contest = plan.episodes > episodes ? this.#freshContest(last, { ...played.plan, episodes }) : this.#contestAfter(last, played)
+    const verdictOn = await this.#judgeIn(contest, budget.finalMs, mostMs)
+    this.latest = await verdictOn(last)
+    const atItsBest: Policy = this.latest.needsSampling ? { ...last, samples: true } : last
+    await contest.played(atItsBest)
+    const winner = await this.#best?.settle(atItsBest, contest, budget.patience(budget.finalMs, mostMs))
+    if (winner !== undefined && winner !== atItsBest) this.earlierBest = await verdictOn(winner)
+  }
+
+  /** Returns a function that judges a policy against the baselines, if those may be played. */
+  async #judgeIn(contest: PolicyContest, wantedMs: number, mostMs: number): Promise<(policy: Policy) => Promise<Judged>> {
+    const { evaluator, playsBaselines, budget } = this.#options
+    const facts = await evaluator.describe()
+    const constants = playsBaselines ? await tryConstants<Policy>(contest, facts, wantedMs) : null
+    return async (greedy) => {
+      await contest.played(greedy)
+      const sampled: Policy | null = facts.samples ? { ...greedy, samples: true } : null
+      const verdict = constants && (await judge(contest, { greedy, sampled }, constants, budget!.patience(wantedMs / 2, mostMs)))
+      return { ...(verdict ?? unjudged(scoreOf(contest.outcomesOf(greedy)))), steps: greedy.steps, version: greedy.replica.version }
     }
-    const returns = await play('evaluation')
-    this.#choices = returns.choices
-    emit({ event: 'evaluation', steps, ...finite(returns), ...infoMetrics(returns), ...(plan && { automatic: true }) })
-    for (const warning of returns.warnings ?? []) {
+  }
+
+  async #present(): Promise<Policy> {
+    const { snapshots, learner } = this.#options
+    return { replica: await snapshots.take(), steps: learner.progress().steps }
+  }
+
+  #nextSeed(stream: string): number {
+    return seededRandom(this.#options.seed, stream, this.#made).uint32()
+  }
+
+  async #play({ replica }: Policy, plan?: EvaluationPlan): Promise<Played> {
+    const { evaluator, clock, budget } = this.#options
+    const seed = this.#nextSeed('evaluation')
+    this.#made++
+    // This starts the evaluator, which must not count as the time of the episodes.
+    await evaluator.describe()
+    const beganAtMs = clock.now()
+    const returns = await evaluator.evaluate(replica, seed, plan)
+    const ms = (clock.now() - beganAtMs) / (returns.stochastic === null ? 1 : 2)
+    budget?.timed((plan ?? ASKED).episodes, ms, plan?.mostLength)
+    return { ...returns, seed, plan: plan ?? ASKED, ms }
+  }
+
+  /** Greedy episodes may last far longer than those of training. If some are cut, longer ones are tried within `mostMs` each. */
+  async #playWhole(policy: Policy, plan: EvaluationPlan, mostMs: number): Promise<Played> {
+    const first = await this.#play(policy, plan)
+    let played = first
+    while (scoreOf(played.outcomes).cut > 0) {
+      const mostLength = CUT.times * played.plan.mostLength
+      if (played.ms > mostMs / (played === first ? 1 : CUT.times) || mostLength > EVALUATION_EPISODE_STEPS) return first
+      played = await this.#play(policy, { episodes: this.#options.budget!.filled(2 * EPISODES.least), mostLength })
+    }
+    return played
+  }
+
+  #freshContest({ replica }: Policy, plan: EvaluationPlan): PolicyContest {
+    return contestIn(this.#options.evaluator, replica, this.#nextSeed('contest'), plan, this.#options.clock)
+  }
+
+  /** A contest whose first round is the evaluation that `policy` has `played`. */
+  #contestAfter(policy: Policy, played: Played): PolicyContest {
+    const contest = contestIn(this.#options.evaluator, policy.replica, played.seed, played.plan, this.#options.clock)
+    contest.enter(policy, played)
+    return contest
+  }
+
+  async #report(policy: Policy, played: Played): Promise<void> {
+    const [{ emit }, { steps, replica }, { successRate, outcomes }] = [this.#options, policy, played]
+    emit({ event: 'evaluation', steps, ...finite(played), ...infoMetrics(played), ...(played.plan !== ASKED && { automatic: true }) })
+    for (const warning of played.warnings ?? []) {
       if (!this.#warned.has(warning.code)) emit({ event: 'warning', ...warning })
       this.#warned.add(warning.code)
     }
-    let again = returns.deterministic >= this.#best ? await play('once more') : null
-    // A short run has only its final evaluation, which was planned before any episode was timed. Its few episodes would score the policy
-    // by luck, so the confirmation is repeated on more of them if they fit.
-    const larger = turn === 0 && this.#concluding && plan ? budget!.plan(budget!.finalMs / 4, budget!.finalMs / 4) : null
-    if (again !== null && larger !== null && larger.episodes >= 2 * plan!.episodes) again = await play('more episodes', larger)
-    const best = again !== null && again.deterministic >= this.#best ? again : null
-    if (best !== null) this.#best = best.deterministic
-    const sample = sampleOf([returns, again].flatMap((each) => each?.returns ?? []))
+    const sample = sampleOf(outcomes.flatMap((outcome) => outcome?.value ?? []))
     if (Number.isFinite(sample.mean)) {
-      const { successRate } = returns
       this.history.push({ ...sample, steps })
       this.statistics = { 'eval/mean_reward': sample.mean, ...(successRate !== undefined && { 'eval/success_rate': successRate }) }
+      // Greedy returns say nothing new about a policy that needs sampled actions.
+      if (!this.#compared?.needsSampling) this.latest = { ...carriedOver(this.#compared, outcomes), steps, version: replica.version }
     }
-    for (const listener of [...this.#listeners]) await listener({ ...returns, replica, steps, best })
-  }
-
-  async #compare(wantedMs: number, mostMs: number): Promise<void> {
-    const { budget, playsBaselines, snapshots, evaluator, seed, clock } = this.#options
-    if (!budget || !playsBaselines) return
-    const constants = constantsOf(this.#choices)
-    this.#comparedAtMs = budget.elapsedMs
-    const players = 2 + constants.length
-    const eachMs = wantedMs / players / 2
-    const ofPolicy = budget.plan(eachMs, mostMs / players)
-    if (ofPolicy === null) return
-    const [replica, beganAtMs] = [await snapshots.take(), clock.now()]
-    const plan = await budget.forBaselines(ofPolicy, eachMs, (trial) => evaluator.evaluate(replica, seed, trial))
-    const play = async (round: number, baseline?: Baseline) => {
-      const ofRound = seededRandom(seed, 'baselines', round).uint32()
-      return (await evaluator.evaluate(replica, ofRound, baseline === undefined ? plan : { ...plan, baseline })).returns ?? []
-    }
-    const hasTime = (isUnsure: boolean) => clock.now() - beganAtMs < Math.max(2 * wantedMs, isUnsure && this.#concluding ? UNSURE_MS : 0)
-    const comparison = await compareWithBaselines(play, constants, hasTime)
-    if (Number.isFinite(comparison.random.mean + comparison.constant.mean)) this.comparison = comparison
+    for (const listener of [...this.#listeners]) await listener({ ...played, ...policy })
   }
 
   #failed(error: unknown): void {

@@ -7,19 +7,20 @@ import { hasTrials } from '../envs/trials/option.ts'
 import { savedReturnMean, savedReturns } from '../learn/collect/episodes.ts'
 import { EQUAL_WITHIN_ERRORS } from '../learn/games/limits.ts'
 import { meanAndError } from '../learn/search/rule.ts'
-import { RUN_TIME_FIELD, replicaState, savedCounters } from '../learn/state.ts'
+import { normalisersOf, RUN_TIME_FIELD, replicaState, savedCounters } from '../learn/state.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import type { LearnerState, Replica } from '../ports/replica.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { saveAddresses } from '../store/addresses.ts'
 import { type Checkpoint, type CheckpointFacts, checkpointFile, type Evaluated } from '../store/checkpoint-file.ts'
-import { CheckpointWriter } from '../store/checkpoints.ts'
+import { CheckpointWriter, loadBest } from '../store/checkpoints.ts'
 import { MAX_CHECKPOINT_BYTES } from '../store/limits.ts'
 import { type StepsByPeer, saveSteps } from '../store/steps.ts'
 import { resuming } from '../util/advice.ts'
 import { messageOf } from '../util/errors.ts'
 import type { RunManifest } from '../wire/manifest.ts'
-import type { EvaluatedReplica } from './evaluations.ts'
+import type { BestStore } from './evaluating/best.ts'
+import type { Policy } from './evaluating/players.ts'
 import { ADDRESSES_PERIOD_MS } from './limits.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 
@@ -42,7 +43,7 @@ export interface KeeperOptions {
   readonly emit: (event: PeerEvent) => void
 }
 
-export class Keeper {
+export class Keeper implements BestStore {
   readonly #options: KeeperOptions
   readonly #writer: CheckpointWriter
   readonly #ending = new AbortController()
@@ -86,11 +87,19 @@ export class Keeper {
     return this.#turn
   }
 
-  /** Saves an evaluated replica as the best policy, if it is at least as good as all earlier ones. Never rejects. */
-  async evaluated({ replica, steps, best }: EvaluatedReplica): Promise<void> {
-    if (best === null || !Number.isFinite(best.deterministic)) return
+  /** The stored best policy, or null if there is none that can be read. */
+  async loadBest(): Promise<Policy | null> {
+    const { ports, run } = this.#options
+    const stored = await loadBest(ports.storage, run.id).catch(() => null)
+    if (stored === null) return null
+    const [{ state }, { version, steps }] = [stored, stored.facts]
+    const [parameters, target] = [state.parameters as Float32Array, (state.target ?? null) as Float32Array | null]
+    return { replica: { parameters, target, version, steps, normalisers: normalisersOf(state) }, steps }
+  }
+
+  async saveBest({ replica, steps }: Policy, evaluation: Evaluated): Promise<void> {
     try {
-      const checkpoint = this.ofReplica(replica, steps, { mean: best.deterministic, episodes: best.episodes })
+      const checkpoint = this.ofReplica(replica, steps, evaluation)
       await this.#writer.keepBest(await this.#options.ports.workers.compute.sealTensors(checkpointFile(checkpoint)), checkpoint.facts)
     } catch (error) {
       this.#warn('checkpoint_failed', `The best replica could not be kept: ${messageOf(error)}`)

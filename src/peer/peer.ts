@@ -7,6 +7,7 @@
 
 import { chooseCooperation } from '../cooperation/choose.ts'
 import type { Cooperation } from '../cooperation/types.ts'
+import { evaluationWorkers } from '../learn/evaluate/workers.ts'
 import type { PeerEvent, SwarmTotals } from '../observe/events.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { PeerId } from '../ports/network.ts'
@@ -219,7 +220,9 @@ export class Peer {
             everySteps: evaluation.everySteps,
             seed: evaluation.settings.actorSeed,
             playsBaselines: evaluation.playsBaselines,
-            ...(evaluation.allowance && { budget: new EvaluationBudget(ports.clock, learner, evaluation.allowance) }),
+            ...(evaluation.allowance && {
+              budget: new EvaluationBudget(ports.clock, learner, evaluation.allowance, evaluationWorkers(evaluation.settings)),
+            }),
           })
     this.#stats = new Stats({ ...context, peers: () => this.alive, consensusDistance: () => this.consensusDistance() })
   }

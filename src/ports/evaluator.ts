@@ -11,6 +11,12 @@ export interface EvaluationWarning {
   readonly message: string
 }
 
+/** The return of one episode. If the evaluation cut the episode before its end, that is only the return so far. */
+export interface Outcome {
+  readonly value: number
+  readonly isCut: boolean
+}
+
 /** The mean unnormalised returns of one evaluation. The metrics from `info` come from the greedy episodes. */
 export interface EvaluationReturns extends InfoMetrics {
   /** The mean return with greedy actions. */
@@ -19,30 +25,42 @@ export interface EvaluationReturns extends InfoMetrics {
   readonly stochastic: number | null
   /** The number of episodes in each of the two means. */
   readonly episodes: number
-  /** The return of each greedy episode. Equal seeds and numbers of episodes give the same episodes in the same order. */
-  readonly returns?: readonly number[]
-  /** The number of actions, if the action space is discrete. */
-  readonly choices?: number
+  /** The episodes of `deterministic`; null for one that was not played. Equal seeds and numbers of episodes give the same ones in order. */
+  readonly outcomes: readonly (Outcome | null)[]
   /** Absent if there are no warnings. */
   readonly warnings?: readonly EvaluationWarning[]
 }
 
 /**
  * Actions that ignore the observation: random ones, or a constant one. A number in [0, 1) selects the constant action: it is the action's
- * relative position in the list of allowed discrete actions, or between the lower and upper bounds of continuous ones.
+ * relative position in the list of allowed discrete actions, or between the lower and upper bounds of continuous ones. A list has
+ * a position for each continuous component, and then one for each discrete component.
  */
-export type Baseline = 'random' | number
+export type Baseline = 'random' | number | readonly number[]
 
-/** An evaluation with greedy actions only. */
+/** An evaluation with one kind of actions, which are greedy by default. */
 export interface EvaluationPlan {
   readonly episodes: number
   /** The steps after which an episode without a time limit is cut. */
   readonly mostLength: number
+  /** If set, the policy's actions are sampled. */
+  readonly samples?: true | undefined
   /** If set, these actions are played in place of the policy's. */
   readonly baseline?: Baseline
 }
 
+export interface EvaluatorFacts {
+  /** Whether the policy can sample its actions. */
+  readonly samples: boolean
+  /** The number of options of each discrete component of an action, and the number of continuous components. */
+  readonly choices: readonly number[]
+  readonly continuous: number
+  readonly isMasked: boolean
+}
+
 export interface ReplicaEvaluator {
+  /** Starts the environments unless they are running. Rejects as `evaluate` does. */
+  describe(): Promise<EvaluatorFacts>
   /**
    * Runs one evaluation, with environments seeded from `seed`. Calls must not overlap. Rejects if the environment or the thread fails; the
    * next call then starts afresh. Without `plan`, it plays EVALUATION_EPISODES greedy episodes and as many sampled ones.

@@ -1,20 +1,29 @@
 /** What a run has achieved, as the terminal, `status`, the dashboard, the report and Python's `policy.summary` show it. Plain JSON. */
 
+/** Once the run has reached its end, it describes the best policy. Until then it describes the latest one that was evaluated. */
 export interface RunSummary {
-  /** Where `mean` comes from: the last evaluation with greedy actions, or the last training episodes, which include exploration. */
+  /** Where `mean` comes from: an evaluation, or the last training episodes, which include exploration. */
   readonly source: 'evaluation' | 'training'
-  /** The mean return of `episodes` episodes, and their standard deviation. Null if no episode has ended. */
+  /** The mean return of `episodes` whole episodes, and their standard deviation. Null if no episode has ended. */
   readonly mean: number | null
   readonly std: number | null
   readonly episodes: number
-  /** The mean returns of random actions and of the best of a few constant actions. Null if they were not measured. */
+  /** The evaluation's episodes that were cut before their end, which `mean` leaves out. */
+  readonly cutEpisodes?: number | undefined
+  /** True if the policy has learned only with sampled actions, and `mean` is theirs. An evaluation's actions are greedy otherwise. */
+  readonly sampled?: boolean | undefined
+  /** The number of updates of the policy that was evaluated. */
+  readonly version?: number | undefined
+  /** The summary of the last policy, if an earlier one has beaten it. */
+  readonly last?: RunSummary | undefined
+  /** The mean returns of random actions and of the best constant action that was tried. Null if they were not measured. */
   readonly randomMean: number | null
   readonly constantMean: number | null
   /**
-   * Whether the policy beats both random and constant actions by more than the noise of the measurement. Null if those were not measured.
+   * Whether the policy beats both random and constant actions by more than the noise of the measurement. Null if that is not known.
    */
   readonly learned: boolean | null
-  /** Whether the return was still rising. Null if there are too few measurements. */
+  /** Whether the return was still rising. Null if that is not known. */
   readonly improving: boolean | null
   /** The steps of all trusted peers. */
   readonly steps: number
@@ -32,12 +41,4 @@ export interface Contribution {
   readonly state: 'running' | 'frozen' | 'finished' | 'failed' | 'unknown'
   readonly steps: number
   readonly returnMean: number | null
-}
-
-/** The fewest episodes on which a policy that leads the baselines is called no better than them. */
-export const SURE_EPISODES = 32
-
-/** Whether a `mean` return that is not beyond noise still leads all `baselines`, over too few `episodes` to call the lead luck. */
-export function isUnsure(mean: number, baselines: readonly number[], episodes: number): boolean {
-  return episodes < SURE_EPISODES && baselines.every((other) => mean >= other) && baselines.some((other) => mean > other)
 }

@@ -20,6 +20,8 @@ const FORMAT = `${KIND} 1`
 export interface Evaluated {
   readonly mean: number
   readonly episodes: number
+  /** Set if the run's last policy, which had this version, has had its turn: this checkpoint is that policy, or has beaten it. */
+  readonly lastVersion?: number | undefined
 }
 
 /** The run and the peer that a saved state belongs to, and its training progress. */
@@ -64,7 +66,7 @@ const schema = z.object({
   updates: count,
   episodes: count,
   returnMean: z.nullable(z.number()),
-  evaluation: z.nullable(z.object({ mean: z.number(), episodes: count })),
+  evaluation: z.nullable(z.object({ mean: z.number(), episodes: count, lastVersion: z.optional(count) })),
   joined: z.optional(z.literal(true)),
   manifest: z.base64(),
 })

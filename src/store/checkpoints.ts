@@ -115,18 +115,18 @@ export class CheckpointWriter {
   }
 
   /**
-   * Stores an encoded checkpoint as the run's best, if its score is at most `slack` below the best so far. `slack` lets a later checkpoint
-   * win if the difference is only noise. The checkpoint needs to contain only the replica, without the training state.
+   * Stores an encoded checkpoint as the run's best. An evaluated one has won a comparison, and is always stored. Any other is only a
+   * candidate for a later comparison, and is stored if its training return is at most `slack` below the highest so far. The checkpoint needs
+   * to contain only the replica, without the training state.
    */
   async keepBest(bytes: Uint8Array, facts: CheckpointFacts, slack = 0): Promise<void> {
     const score = scoreOf(facts)
     if (score === null) return
     const [best, isEvaluated] = [this.#best ?? (await this.#storedBest()), facts.evaluation !== null]
     this.#best = best
-    const isOtherKind = this.#evaluates && isEvaluated !== best.isEvaluated
     // On a tie the later checkpoint wins, because it has trained for longer.
-    if (isOtherKind ? !isEvaluated : score + slack < best.score) return
-    this.#best = { score: isOtherKind ? score : Math.max(best.score, score), isEvaluated }
+    if (!isEvaluated && ((this.#evaluates && best.isEvaluated) || score + slack < best.score)) return
+    this.#best = { score: isEvaluated ? score : Math.max(best.score, score), isEvaluated }
     await this.#storage.write(bestName(this.#run), bytes)
   }
 

@@ -26,10 +26,13 @@ const [text, number] = [z.nullable(z.string()), z.nullable(z.number())]
 
 const flag = z.nullable(z.boolean())
 
-const summarySchema = z.object({
+const summaryFields = {
   ...{ source: z.enum(['evaluation', 'training']), mean: number, std: number, episodes: z.number(), steps: z.number(), reason: text },
   ...{ randomMean: number, constantMean: number, learned: flag, improving: flag, lines: z.array(z.string()) },
-})
+  ...{ cutEpisodes: z.optional(z.number()), sampled: z.optional(z.boolean()), version: z.optional(z.number()) },
+}
+
+const summarySchema = z.object({ ...summaryFields, last: z.optional(z.object(summaryFields)) })
 
 export const hostPeersSchema = z.array(
   z.object({

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type EvaluatedReplica, Evaluations } from '../../src/peer/evaluations.ts'
-import type { Progress } from '../../src/ports/learner.ts'
+import type { EvaluationListener } from '../../src/peer/evaluations.ts'
 import { parameterDigest } from '../../src/util/sha256.ts'
 import { PROBLEMS } from '../learn/problems.ts'
 import { VirtualSwarm } from '../support/virtual-swarm.ts'
@@ -9,7 +8,7 @@ import { VirtualSwarm } from '../support/virtual-swarm.ts'
 const STEPS = 6_000
 
 /** A peer alone to its 6,000th step. */
-async function alone(flags: Readonly<Record<string, unknown>>, hear?: (evaluated: EvaluatedReplica) => Promise<void>) {
+async function alone(flags: Readonly<Record<string, unknown>>, hear?: EvaluationListener) {
   const swarm = new VirtualSwarm()
   // Slow enough for progress to be reported several times in an interval.
   const peer = await swarm.add({ flags: { deterministic: true, seed: 3, until: `steps=${STEPS}`, ...flags } })
@@ -24,7 +23,7 @@ async function alone(flags: Readonly<Record<string, unknown>>, hear?: (evaluated
 }
 
 test('evaluations come at their intervals, the last one at the end, and training does not notice', async () => {
-  const heard: EvaluatedReplica[] = []
+  const heard: Parameters<EvaluationListener>[0][] = []
   const evaluated = await alone({ 'eval-every': '2_000' }, async (one) => {
     heard.push({ ...one })
   })
@@ -41,18 +40,7 @@ test('evaluations come at their intervals, the last one at the end, and training
     heard.map(({ steps }) => steps),
     evaluations.map(({ steps }) => steps),
   )
-  // One that is as good as all before counts by what it returns on fresh episodes.
-  let best = Number.NEGATIVE_INFINITY
-  for (const one of heard) {
-    if (one.deterministic < best) assert.equal(one.best, null)
-    if (one.best !== null) {
-      assert.ok(one.best.deterministic >= best)
-      assert.notEqual(one.best.stochastic, one.stochastic)
-      best = one.best.deterministic
-    }
-    assert.ok(one.replica.version > 0 && one.replica.parameters.length > 0)
-  }
-  assert.ok(Number.isFinite(best))
+  assert.ok(heard.every(({ replica }) => replica.version > 0 && replica.parameters.length > 0))
   const plain = await alone({})
   assert.deepEqual(plain.evaluations, [])
   assert.deepEqual([evaluated.digest, evaluated.returnMean], [plain.digest, plain.returnMean])
@@ -71,36 +59,6 @@ test('a greedy replica has one return, and a listener that fails costs nothing b
     warnings.map(({ code, message }) => [code, message]),
     Array(2).fill(['evaluation_failed', 'the disk is full']),
   )
-})
-
-/** An evaluator that returns these means, one after the other; each turn is one interval of the learner. */
-async function judged(means: readonly number[]): Promise<(number | null)[]> {
-  const left = [...means]
-  const progress = { steps: 0 } as Progress
-  let report = (_: Progress): void => undefined
-  const learner = {
-    progress: () => progress,
-    onProgress: (listener: typeof report) => {
-      report = listener
-      return () => undefined
-    },
-  }
-  const evaluator = { evaluate: async () => ({ deterministic: left.shift()!, stochastic: null, episodes: 20 }) }
-  const context = { learner, evaluator, snapshots: { take: async () => ({}) }, everySteps: 1, seed: 1, emit: () => undefined }
-  const evaluations = new Evaluations(context as unknown as ConstructorParameters<typeof Evaluations>[0])
-  const best: (number | null)[] = []
-  evaluations.onEvaluated((one) => void best.push(one.best?.deterministic ?? null))
-  evaluations.watch()
-  while (left.length > 0) {
-    report(Object.assign(progress, { steps: progress.steps + 1 }))
-    await evaluations.settled()
-  }
-  return best
-}
-
-test('luck and an absurd reward do not outlive the second look', async () => {
-  // Lucky 500, in truth 60; 80 is better; 1e9 was one absurd reward; 475 has solved it, and the next that has is as good.
-  assert.deepEqual(await judged([500, 60, 80, 78, 1e9, 20, 475, 470, 480, 470, 100]), [60, 78, null, 470, 470, null])
 })
 
 test('what is wrong with every evaluation is warned of once', async () => {

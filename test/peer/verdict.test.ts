@@ -1,54 +1,14 @@
-/** Conclusions from evaluations: baselines, trends, the time that they may take, and the summary's sentences. */
+/** Conclusions from evaluations: trends, the time that they may take, and the summary's sentences. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { endOf, summaryLines } from '../../src/observe/summary-text.ts'
+import { endOf, resultLine, withLines } from '../../src/observe/summary-text.ts'
 import { contributionsOf, ofWholeRun } from '../../src/observe/whole-run.ts'
-import { compareWithBaselines, constantsOf } from '../../src/peer/evaluating/baselines.ts'
 import { EvaluationBudget } from '../../src/peer/evaluating/budget.ts'
 import { ALLOWANCES } from '../../src/peer/evaluating/limits.ts'
-import { beats, beatsInPairs, hasPlateauLasted, isImproving, isPlateau, sampleOf } from '../../src/peer/evaluating/verdict.ts'
+import { hasPlateauLasted, isImproving, isPlateau } from '../../src/peer/evaluating/trend.ts'
 import { Evaluations } from '../../src/peer/evaluations.ts'
 import { readUntil } from '../../src/settings/readers.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
-import { seededRandom } from '../../src/util/random.ts'
-
-test('the luck of an episode cancels in pairs', () => {
-  const luck = [500, -300, 100, -700, 250, 0]
-  const own = luck.map((value, i) => value + 50 + (i % 2))
-  assert.deepEqual(sampleOf([1, 2, 6]), { count: 3, mean: 3, std: Math.sqrt(7) })
-  assert.deepEqual([beats(sampleOf(own), sampleOf(luck)), beatsInPairs(own, luck), beatsInPairs(luck, luck)], [false, true, false])
-})
-
-test('a policy that is no better than chance is called learned in under 2 of 100 runs, and a better one nearly always', async () => {
-  const random = seededRandom(1)
-  const wins = async (gain: number) => {
-    const play = async (_: number, baseline?: unknown) =>
-      Array.from({ length: 10 }, () => random.uniform() + (baseline === undefined ? gain : 0))
-    let won = 0
-    for (let run = 0; run < 500; run++) won += Number((await compareWithBaselines(play, constantsOf(3), () => true)).isWon)
-    return won / 500
-  }
-  const [byChance, byMerit] = [await wins(0), await wins(0.2)]
-  assert.ok(byChance < 0.02 && byMerit > 0.97, `${byChance} ${byMerit}`)
-})
-
-test('a policy must beat the best constant action, not only random ones', async () => {
-  const play = async (_: number, baseline?: unknown) => Array(4).fill(baseline === 'random' ? 1 : baseline === 0.75 ? 9 : baseline ? 2 : 8)
-  const { random, constant, isWon } = await compareWithBaselines(play, constantsOf(2), () => true)
-  assert.deepEqual([random.mean, constant.mean, isWon], [1, 9, false])
-})
-
-test('a policy that leads on few episodes gets further time, also after a tie by luck; one that trails does not', async () => {
-  // A door is at the left or the right, at first always at the right. A constant action finds one of them.
-  const judged = async (own: number) => {
-    const play = async (round: number, baseline?: unknown) =>
-      [0, 1, 0, 1].map((isLeft) => (baseline === undefined ? own : baseline === 0.75 && !(round > 0 && isLeft) ? 1 : -1))
-    const { isWon, random } = await compareWithBaselines(play, constantsOf(2), (isUnsure) => isUnsure)
-    return [isWon, random.count]
-  }
-  assert.deepEqual(await judged(1), [true, 16])
-  assert.deepEqual(await judged(-1), [false, 4])
-})
 
 test('a plateau needs evidence, and a rise needs more than noise', () => {
   const curve = (at: (steps: number) => number, std: number, points = 20) =>
@@ -84,6 +44,7 @@ async function scheduled(
   seconds: number,
   evaluate = async (baseline: unknown): Promise<number> => (baseline === undefined ? 10 : 0),
   allowance = ALLOWANCES.usual,
+  episodeMs = 10,
 ) {
   const clock = new VirtualClock()
   const { signal } = new AbortController()
@@ -98,16 +59,25 @@ async function scheduled(
     },
   }
   const evaluator = {
+    describe: async () => ({ samples: false, choices: [2], continuous: 0, isMasked: false }),
     async evaluate(_: unknown, __: number, { episodes, baseline }: { episodes: number; baseline?: unknown }) {
-      spentMs += 10 * episodes
-      await clock.sleep(10 * episodes, signal)
+      spentMs += episodeMs * episodes
+      await clock.sleep(episodeMs * episodes, signal)
       const mean = await evaluate(baseline)
-      return { deterministic: mean, stochastic: null, episodes, returns: Array(episodes).fill(mean), choices: 2 }
+      return { deterministic: mean, stochastic: null, episodes, outcomes: Array(episodes).fill({ value: mean, isCut: false }) }
     },
   }
   const budget = new EvaluationBudget(clock, learner as never, allowance)
-  const context = { clock, learner, evaluator, budget, snapshots: { take: async () => ({}) }, emit: (event: never) => events.push(event) }
+  const context = {
+    clock,
+    learner,
+    evaluator,
+    budget,
+    snapshots: { take: async () => ({ parameters: Float32Array.of(clock.now()) }) },
+    emit: (event: never) => events.push(event),
+  }
   const evaluations = new Evaluations({ ...context, everySteps: null, playsBaselines: true, seed: 1 } as never)
+  evaluations.keepBestIn({ loadBest: async () => null, saveBest: async () => undefined })
   evaluations.watch()
   const run = async () => {
     while (clock.now() < 1_000 * seconds) await clock.sleep(100, signal).then(() => report(learner.progress()))
@@ -122,11 +92,11 @@ test('default evaluations take at most 5 % of a run, and a short run still gets 
   assert.ok(share > 0.02 && share <= 0.05 && evaluations.history.length > 40, `${share} ${evaluations.history.length}`)
   assert.equal(evaluations.history.at(-1)!.steps, 600_000)
   const short = await scheduled(3)
-  assert.deepEqual([evaluations.learned, short.evaluations.learned, short.evaluations.history.length], [true, true, 1])
+  assert.deepEqual([evaluations.latest!.learned, short.evaluations.latest!.learned, short.evaluations.history.length], [true, true, 1])
 })
 
-test('the only evaluation of a short run is confirmed on as many episodes as fit into a quarter of the final time', async () => {
-  assert.equal((await scheduled(3)).evaluations.history[0]!.count, 20 + 50)
+test('the win of a short run is followed up while a round takes at most a tenth of the final time', async () => {
+  assert.equal((await scheduled(3, undefined, undefined, 2)).evaluations.latest!.greedy.count, 80)
 })
 
 test('with the allowance of a plateau, a short run has enough evaluations to see one', async () => {
@@ -141,19 +111,18 @@ test('the long episodes of a stuck policy do not rule out evaluations once episo
   assert.deepEqual(budget.plan(0, 1_000), { episodes: 4, mostLength: 1_000 })
 })
 
-test('baselines with long episodes play fewer of them', async () => {
-  const clock = new VirtualClock()
-  const budget = new EvaluationBudget(clock, {} as never, ALLOWANCES.usual)
-  const episodesAt = async (episodeMs: number) => {
-    const planned = budget.forBaselines({ episodes: 100, mostLength: 1_000 }, 1_000, ({ episodes }) => clock.sleep(episodeMs * episodes))
-    return (await clock.during(planned, 60_000)).episodes
+test('a slow environment gets up to a minute for its verdict, with an episode for each worker', () => {
+  const finalOf = (stepMs: number, workers: number) => {
+    const learner = { describe: () => ({ machine: { step: { stepMs } } }), progress: () => ({ lengthMean: 50 }) }
+    const final = new EvaluationBudget(new VirtualClock(), learner as never, ALLOWANCES.usual, workers).final()
+    return final && [final.plan.episodes, final.mostMs]
   }
-  assert.deepEqual([await episodesAt(1), await episodesAt(50), await episodesAt(900)], [100, 20, 8])
+  assert.deepEqual([finalOf(20, 1), finalOf(100, 1), finalOf(100, 16)], [[4, 60_000], null, [16, 60_000]])
 })
 
 test('evaluations that fail or hang cost only themselves', async () => {
   const failing = await scheduled(600, () => Promise.reject(new Error('No port is free.')))
-  assert.deepEqual([failing.events.map(({ code }) => code), failing.evaluations.learned], [Array(3).fill('evaluation_failed'), null])
+  assert.deepEqual([failing.events.map(({ code }) => code), failing.evaluations.latest], [Array(3).fill('evaluation_failed'), null])
   const hanging = await scheduled(60, () => new Promise(() => {}))
   assert.match(hanging.events.map(({ message }) => message).join(), /^The final evaluation took too long/)
 })
@@ -177,12 +146,15 @@ test('the summary gives the result, the end and one next step', () => {
     constantMean: 3_100,
     steps: 400_000,
   } as const
-  const lines = (more: object) =>
-    summaryLines({ ...figures, learned: false, improving: false, reason: endOf('reached 400000 steps'), ...more }, 'it is off', 'take it.')
+  const lines = (more: object, notes = {}) => {
+    const all = { ...figures, learned: false, improving: false, reason: endOf('reached 400000 steps'), ...more }
+    return withLines(all, resultLine(all, { unevaluated: 'it is off', ...notes }), 'take it.').lines
+  }
   assert.match(lines({})[0]!, /^The policy does not beat the baselines beyond noise: it returns 900\S* ± 10\S* \(standard error\) over 16/)
   assert.equal(lines({})[1], 'The run ended after 400,000 steps, because it reached its limit of steps; the return was no longer rising.')
-  assert.match(lines({ mean: 3_200 }).join(), /^The policy leads the baselines, but over too few episodes.*Next: train for longer/)
-  assert.match(lines({ mean: 3_200, episodes: 32 })[0]!, /^The policy does not beat/)
+  assert.match(lines({ learned: null }).join(), /^Too few episodes have ended to know.*Next: train for longer/)
+  assert.match(lines({}, { constants: 3 })[0]!, /the best of 3 constant actions/)
+  assert.match(lines({ mean: null, episodes: 0, cutEpisodes: 8, learned: null })[0]!, /its return is not known.*cut 8 of 8 episodes/)
   assert.match(lines({})[2]!, /^Next: check that the reward/)
   assert.deepEqual(
     [lines({ learned: true })[2], lines({ learned: true, improving: true })[2]],

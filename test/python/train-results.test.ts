@@ -10,3 +10,5 @@ test('steps over several calls and peers', { skip }, () => runPython('test_steps
 test('a callback sets attributes', { skip }, () => runPython('test_curriculum'))
 
 test('the summary, the best policy and the plateau', { skip }, () => runPython('test_summary'))
+
+test('the summary is that of the policy that is returned', { skip }, () => runPython('test_verdict'))

@@ -132,7 +132,7 @@ test('the best stays, until one is as good or better: by evaluation, and without
   await save(4, { returnMean: 40, ...evaluated(60) })
   assert.equal(await best(), 4)
   await save(5, { returnMean: 90, ...evaluated(59) })
-  assert.equal(await best(), 4)
+  assert.equal(await best(), 5, 'it has won its comparison, on harder episodes')
   // It has solved the task since the last evaluation, which may be long ago.
   await save(6, { returnMean: 90 })
   assert.equal(await best(), 6)

@@ -26,14 +26,13 @@ if (import.meta.main) {
   const words = process.argv.slice(2)
   const dataDir = words[words.indexOf('--data-dir') + 1]!
   let made = 0
-  const kept = new WeakSet<object>()
-  ThreadEvaluator.prototype.evaluate = async (replica) => {
+  ThreadEvaluator.prototype.describe = async () => ({ samples: false, choices: [], continuous: 0, isMasked: false })
+  ThreadEvaluator.prototype.evaluate = async (replica, _, plan) => {
     const { parameters, normalisers } = replica
-    // The best replica so far is evaluated once more, without an event.
-    if (!kept.has(replica))
+    // Comparisons come with a plan, and have no event.
+    if (plan === undefined)
       await writeFile(fileOf(dataDir, made++), serialize({ parameters, normalisers, atMs: Date.now() } satisfies RecordedReplica))
-    kept.add(replica)
-    return { deterministic: 0, stochastic: 0, episodes: 0 }
+    return { deterministic: 0, stochastic: 0, episodes: 0, outcomes: [] }
   }
   process.exitCode = await main(words, () => {})
 }

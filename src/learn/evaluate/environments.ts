@@ -1,14 +1,26 @@
 /** The environments in which a learner's policy is evaluated. */
 import { makeVectorEnv } from '../../envs/registry.ts'
+import { sourceOf } from '../../envs/source.ts'
 import type { FaultTeller } from '../../envs/types.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { instancesWithin, trainedInstances } from '../collect/instances.ts'
 import { EVALUATION_ROWS } from '../limits.ts'
 import { type PlayedVector, playedVector } from './match.ts'
+import { evaluationWorkers } from './workers.ts'
 
 /** `faults` and `workers` are passed to `makeVectorEnv`. */
 export function evaluationEnvironments(settings: LearnerSettings, faults?: FaultTeller, workers?: number): PlayedVector {
   const { environment, algorithm } = settings
   const rows = instancesWithin(EVALUATION_ROWS, trainedInstances(environment.id, algorithm))
   return playedVector(settings, makeVectorEnv(environment.id, rows, environment.options, faults, workers))
+}
+
+/** The environments of an evaluator beside training, spread evenly over `evaluationWorkers`. */
+export function environmentsInWorkers(settings: LearnerSettings): PlayedVector {
+  const workers = evaluationWorkers(settings)
+  if (workers === 1) return evaluationEnvironments(settings)
+  const { id, options } = settings.environment
+  const rows = workers * Math.max(1, Math.floor(Math.min(EVALUATION_ROWS, settings.machine!.environments) / workers))
+  const placed = sourceOf(id).inPython ? { ...options, processes: workers } : options
+  return playedVector(settings, makeVectorEnv(id, rows, placed, undefined, workers))
 }

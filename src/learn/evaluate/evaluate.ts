@@ -13,10 +13,10 @@ import type { Engine } from '../../engines/engine.ts'
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
 import { InfoTable } from '../../envs/infos/table.ts'
 import { Repeats } from '../../envs/module/repeats.ts'
-import type { Space } from '../../envs/types.ts'
-import type { EvaluationPlan, EvaluationWarning } from '../../ports/evaluator.ts'
+import type { Baseline, EvaluationPlan, EvaluationWarning, EvaluatorFacts, Outcome } from '../../ports/evaluator.ts'
 import type { InfoMetrics } from '../../ports/info.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
+import type { Random } from '../../ports/random.ts'
 import { seededRandom } from '../../util/random.ts'
 import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
 import { type ActingReplica, EpisodeRunner } from './episode-runner.ts'
@@ -53,6 +53,8 @@ export interface EvaluationOptions extends Partial<Pick<EvaluationPlan, 'mostLen
 export interface Evaluation extends InfoMetrics {
   /** The raw returns [episodes], ordered by environment and then by time. */
   readonly returns: Float64Array
+  /** An entry for each episode that was asked for, or null if it was not played. */
+  readonly outcomes: readonly (Outcome | null)[]
   /** Lengths in steps [episodes]. */
   readonly lengths: Int32Array
   readonly mean: number
@@ -81,8 +83,10 @@ export class Evaluator {
     if (environment.match !== undefined) environment.match.idle = this.#played
   }
 
-  get actionSpace(): Space {
-    return this.#runner.environment.actionSpace
+  describe(): EvaluatorFacts {
+    const { actionSpace: space, actionMasks } = this.#runner.environment
+    const choices = space.kind === 'discrete' ? [space.n] : space.kind === 'box' ? [] : space.choices
+    return { samples: this.samples, choices, continuous: space.kind === 'discrete' ? 0 : space.low.length, isMasked: actionMasks != null }
   }
 
   /** Whether deterministic and stochastic evaluation differ. */
@@ -129,10 +133,10 @@ export class Evaluator {
     const end = Int32Array.from({ length: count }, (_, i) => Math.ceil(((i + 1) * episodes) / count))
     const next = Int32Array.of(0, ...end.subarray(0, count - 1))
     const random = deterministic ? null : seededRandom(seed, 'evaluation')
-    const blind = baseline === 'random' ? seededRandom(seed, 'baseline') : baseline === undefined ? null : { uniform: () => baseline }
+    const blind = baseline === undefined ? null : drawsOf(baseline, seed)
     const idle = this.#played
     let infos = null as InfoTable | null
-    let cut = 0
+    const cut = new Set<number>()
     const now = { played: 0, episodes, steps: 0 }
     const distinct = new Set<number>()
     // Environments that repeat each other's episodes are detected in two ways: by first observations alone, because sampled actions make
@@ -183,8 +187,8 @@ export class Evaluator {
         if (running.lengths[row] !== mostLength || idle[row] === 1 || environment.hasTimeLimit?.()) continue
         leave(i)
         if (next[i] === end[i]) continue
+        cut.add(next[i]!)
         record(row, running.returnOf(row, agents), mostLength)
-        cut++
       }
       progress?.(now)
       yield
@@ -193,12 +197,13 @@ export class Evaluator {
     const repeating = match === undefined ? Math.max(starts.copies, outcomes.copies) : 0
     return {
       returns: played,
+      outcomes: Array.from(returns, (value, episode) => (lengths[episode]! > 0 ? { value, isCut: cut.has(episode) } : null)),
       lengths: lengths.filter((length) => length > 0),
       ...summary(played),
       ...infos?.means(),
       ...(match && { games: gameResults(match.opponent.name, returns, lengths, distinct) }),
       warnings: [
-        ...(cut > 0 ? [cutWarning(cut, played.length, episodes, mostLength)] : []),
+        ...(cut.size > 0 ? [cutWarning(cut.size, played.length, episodes, mostLength)] : []),
         ...(repeating > 0 ? [repeatsWarning(repeating, count)] : []),
       ],
     }
@@ -207,6 +212,14 @@ export class Evaluator {
   dispose(): void {
     this.#runner.dispose()
   }
+}
+
+/** The draws from which `sampleAction` makes the actions of a baseline. */
+function drawsOf(baseline: Baseline, seed: number): Pick<Random, 'uniform'> {
+  if (baseline === 'random') return seededRandom(seed, 'baseline')
+  const positions = [baseline].flat()
+  let drawn = 0
+  return { uniform: () => positions[drawn++ % positions.length]! }
 }
 
 function summary(returns: Float64Array): { readonly mean: number; readonly deviation: number } {

@@ -6,21 +6,21 @@
 import { createEngine } from '../../engines/create.ts'
 import { infoMetrics } from '../../envs/infos/metrics.ts'
 import type { Clock } from '../../ports/clock.ts'
-import type { EvaluationPlan, EvaluationReturns, ReplicaEvaluator } from '../../ports/evaluator.ts'
+import type { EvaluationPlan, EvaluationReturns, EvaluatorFacts, ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { seededRandom } from '../../util/random.ts'
 import { EVALUATION_EPISODES, EVALUATION_SLICE_STEPS, MAX_ENVIRONMENT_SEED } from '../limits.ts'
-import { evaluationEnvironments } from './environments.ts'
+import { environmentsInWorkers } from './environments.ts'
 import type { ActingReplica } from './episode-runner.ts'
 import { Evaluator } from './evaluate.ts'
 
 /** Creates an evaluator for the replicas of a learner with these settings. Passes on the errors of its environments and engine. */
 export async function evaluatorFor(settings: LearnerSettings): Promise<Evaluator> {
   const { network, engine, backend, deterministic } = settings
-  return new Evaluator(evaluationEnvironments(settings), network, await createEngine(engine, { backend, deterministic, threads: 1 }))
+  return new Evaluator(environmentsInWorkers(settings), network, await createEngine(engine, { backend, deterministic, threads: 1 }))
 }
 
-/** Runs the greedy and the sampled evaluation, or only a greedy one as `plan` describes it, yielding after each vector step. */
+/** Runs the greedy and the sampled evaluation, or only the one that `plan` describes, yielding after each vector step. */
 export function* playBoth(
   evaluator: Evaluator,
   replica: ActingReplica,
@@ -30,7 +30,7 @@ export function* playBoth(
   const options = (deterministic: boolean) => ({
     episodes: EVALUATION_EPISODES,
     ...plan,
-    deterministic,
+    deterministic: deterministic && !plan?.samples,
     seed: seededRandom(seed, deterministic ? 'deterministic' : 'stochastic').below(MAX_ENVIRONMENT_SEED),
   })
   const deterministic = yield* evaluator.play(replica, options(true))
@@ -40,8 +40,7 @@ export function* playBoth(
     deterministic: deterministic.mean,
     stochastic: stochastic?.mean ?? null,
     episodes: deterministic.returns.length,
-    returns: [...deterministic.returns],
-    ...(evaluator.actionSpace.kind === 'discrete' && { choices: evaluator.actionSpace.n }),
+    outcomes: deterministic.outcomes,
     ...infoMetrics(deterministic),
     ...(warnings.length === 0 ? {} : { warnings }),
   }
@@ -60,6 +59,14 @@ export class InlineEvaluator implements ReplicaEvaluator {
   constructor(settings: LearnerSettings, clock: Clock) {
     this.#settings = settings
     this.#clock = clock
+  }
+
+  async describe(): Promise<EvaluatorFacts> {
+    const evaluator = this.#evaluator ?? (await evaluatorFor(this.#settings))
+    const facts = evaluator.describe()
+    this.#evaluator = evaluator
+    if (this.#stopping.signal.aborted) this.#dispose(evaluator)
+    return facts
   }
 
   async evaluate(replica: ActingReplica, seed: number, plan?: EvaluationPlan): Promise<EvaluationReturns> {

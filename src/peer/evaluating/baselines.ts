@@ -1,49 +1,124 @@
-/** Compares a policy with random actions and with a few constant actions, on the same episodes. */
-import type { Baseline } from '../../ports/evaluator.ts'
-import { isUnsure, SURE_EPISODES } from '../../ports/summary.ts'
-import { ALL_CONSTANTS_UP_TO, EPISODES } from './limits.ts'
-import { beatsInPairs, type Sample, sampleOf } from './verdict.ts'
-
-export interface Comparison {
-  readonly random: Sample
-  /** The best of the constant actions. */
-  readonly constant: Sample
-  /** Whether the policy beat both beyond noise. */
-  readonly isWon: boolean
-}
-
-/** Plays the episodes of `round`, which are the same for the policy (no baseline) and for every baseline. */
-type Play = (round: number, baseline?: Baseline) => Promise<readonly number[]>
-
-/** The constant actions to try. `choices` is the number of discrete actions, or undefined for any other action space. */
-export function constantsOf(choices: number | undefined): readonly number[] {
-  if (choices === undefined || choices > ALL_CONSTANTS_UP_TO) return [0, 0.5, 1 - Number.EPSILON]
-  return Array.from({ length: choices }, (_, i) => (i + 0.5) / choices)
-}
-
 /**
- * While `hasTime` and the policy is neither clearly better nor clearly worse, further rounds are played. They leave out the constant
- * actions that were not the best in the first. `hasTime` is told whether the policy leads, but on too few episodes.
+ * Judges whether a policy has learned: it must beat random actions and every constant action that is tried, on the same episodes. If its
+ * greedy actions do not, its sampled ones may.
  */
-export async function compareWithBaselines(
-  play: Play,
-  constants: readonly number[],
-  hasTime: (isUnsure: boolean) => boolean,
-): Promise<Comparison> {
-  const [own, random] = [[...(await play(0))], [...(await play(0, 'random'))]]
-  const tried = []
-  for (const action of constants) tried.push({ action, returns: [...(await play(0, action))] })
-  const best = tried.reduce((a, b) => (sampleOf(b.returns).mean > sampleOf(a.returns).mean ? b : a))
-  const baselines = [random, best.returns]
-  const isWon = () => baselines.every((returns) => beatsInPairs(own, returns))
-  const isSame = (returns: readonly number[]) => own.length >= SURE_EPISODES && returns.every((value, i) => value === own[i])
-  const isLost = () => baselines.some((returns) => beatsInPairs(returns, own) || isSame(returns))
-  const meanOf = (returns: readonly number[]) => sampleOf(returns).mean
-  const mayGoOn = () => own.length < 2 * EPISODES.most && hasTime(isUnsure(meanOf(own), baselines.map(meanOf), own.length))
-  for (let round = 1; !isWon() && !isLost() && mayGoOn(); round++) {
-    own.push(...(await play(round)))
-    random.push(...(await play(round, 'random')))
-    best.returns.push(...(await play(round, best.action)))
+import type { Baseline, EvaluatorFacts, Outcome } from '../../ports/evaluator.ts'
+import type { Contest, Patience } from './contest.ts'
+import { CONSTANTS, SURE_EPISODES } from './limits.ts'
+import { beats, type Sample, sampleOf } from './verdict.ts'
+
+export interface Baselines {
+  readonly random: Sample
+  /** The best of `constants` constant actions. */
+  readonly constant: Sample
+  readonly constants: number
+  readonly hasAllConstants: boolean
+}
+
+/** The returns of a policy's whole episodes, and the number of those that were cut. */
+export interface Score extends Sample {
+  readonly cut: number
+}
+
+export interface Verdict {
+  readonly greedy: Score
+  /** Set if sampled actions do better than greedy ones. */
+  readonly sampled: Score | null
+  /** True if only the sampled actions beat the baselines. */
+  readonly needsSampling: boolean
+  readonly baselines: Baselines | null
+  /** Null if that is not known: no baselines were played, the policy leads on too few episodes, or its episodes were cut. */
+  readonly learned: boolean | null
+}
+
+export interface Constants {
+  readonly tried: readonly Baseline[]
+  readonly areAll: boolean
+}
+
+export function scoreOf(outcomes: readonly (Outcome | null)[]): Score {
+  const whole = outcomes.flatMap((outcome) => (outcome === null || outcome.isCut ? [] : outcome.value))
+  return { ...sampleOf(whole), cut: outcomes.filter((outcome) => outcome?.isCut).length }
+}
+
+/** The verdict on a policy that was compared with nothing. */
+export function unjudged(greedy: Score): Verdict {
+  return { greedy, sampled: null, needsSampling: false, baselines: null, learned: null }
+}
+
+/** The verdict on a later policy, from its `outcomes` on other episodes. An `earlier` win stands unless a baseline is clearly ahead now. */
+export function carriedOver(earlier: Verdict | null, outcomes: readonly (Outcome | null)[]): Verdict {
+  const [greedy, baselines] = [scoreOf(outcomes), earlier?.baselines ?? null]
+  if (baselines === null) return unjudged(greedy)
+  const isWon = [baselines.random, baselines.constant].every((other) => (earlier!.learned ? !beats(other, greedy) : beats(greedy, other)))
+  return { ...unjudged(greedy), baselines, learned: isWon || (greedy.cut > 0 || isUnsure(greedy, baselines) ? null : false) }
+}
+
+/** Whether a policy that is not beyond noise still leads the baselines, over too few episodes to call its lead luck. */
+function isUnsure(own: Sample, { random, constant }: Baselines): boolean {
+  const isFew = Math.min(own.count, (random.mean > constant.mean ? random : constant).count) < SURE_EPISODES
+  return isFew && own.mean >= Math.max(random.mean, constant.mean) && own.mean > Math.min(random.mean, constant.mean)
+}
+
+/** Plays the lowest, middle and highest constant action, and then the others if their first round fits into `cheapMs`. */
+export async function tryConstants<Policy>(
+  contest: Contest<Policy | Baseline>,
+  facts: EvaluatorFacts,
+  cheapMs: number,
+): Promise<Constants> {
+  const grid = gridOf(facts)
+  const few = grid === null ? levelsOf(3) : [...new Set([grid[0]!, grid[grid.length >> 1]!, grid.at(-1)!])]
+  let eachMs = 0
+  for (const action of few) eachMs += (await contest.played(action)).ms / few.length
+  if (grid === null || (grid.length > CONSTANTS.always && eachMs * (grid.length - few.length) > cheapMs))
+    return { tried: few, areAll: false }
+  for (const action of grid) await contest.played(action)
+  return { tried: grid, areAll: facts.continuous === 0 && !facts.isMasked }
+}
+
+/** `sampled` is the same policy as `greedy` with sampled actions, or null if it has none. */
+export async function judge<Policy>(
+  contest: Contest<Policy | Baseline>,
+  { greedy, sampled }: { readonly greedy: Policy; readonly sampled: Policy | null },
+  { tried, areAll }: Constants,
+  mayGoOn: Patience,
+): Promise<Verdict> {
+  const score = (player: Policy | Baseline): Score => scoreOf(contest.outcomesOf(player))
+  const ranked = (players: readonly Baseline[]): Baseline[] => players.toSorted((a, b) => contest.meanOf(b) - contest.meanOf(a))
+  const untilWon: Patience = (standing) => standing.state !== 'won' && mayGoOn(standing)
+  const beatsAll = async (own: Policy): Promise<boolean> => {
+    // Only the win over the strongest baseline is followed up, since a rare loss of the policy would overturn that one first.
+    for (const [rank, baseline] of ranked(['random', ...tried]).entries())
+      if (!(await contest.wins(own, baseline, rank === 0 ? mayGoOn : untilWon))) return false
+    return true
   }
-  return { random: sampleOf(random), constant: sampleOf(best.returns), isWon: isWon() }
+  await contest.played('random')
+  const isWon = await beatsAll(greedy)
+  const whileLeading: Patience = (standing) => standing.state === 'leads' && mayGoOn(standing)
+  const samplesBetter = sampled !== null && (await contest.wins(sampled, greedy, whileLeading))
+  const needsSampling = !isWon && sampled !== null && (samplesBetter || score(greedy).cut > 0) && (await beatsAll(sampled))
+  const baselines = { random: score('random'), constant: score(ranked(tried)[0]!), constants: tried.length, hasAllConstants: areAll }
+  if (baselines.random.count === 0 || baselines.constant.count === 0) return unjudged(score(greedy))
+  const isOpen = isUnsure(score(greedy), baselines) || contest.outcomesOf(greedy).some(({ isCut, value }) => isCut && value >= 0)
+  return {
+    ...{ greedy: score(greedy), sampled: samplesBetter || needsSampling ? score(sampled!) : null, needsSampling, baselines },
+    learned: isWon || needsSampling || (isOpen ? null : false),
+  }
+}
+
+/** Every combination of the discrete actions and of a few levels of the continuous ones, or null if there are too many. */
+function gridOf({ choices, continuous }: EvaluatorFacts): readonly Baseline[] | null {
+  const levels = levelsOf(continuous === 1 && choices.length === 0 ? CONSTANTS.levels : 3)
+  let grid: number[][] = [[]]
+  for (const count of [...Array<null>(continuous).fill(null), ...choices]) {
+    if (grid.length * (count ?? levels.length) > CONSTANTS.most) return null
+    const positions = count === null ? levels : Array.from({ length: count }, (_, i) => (i + 0.5) / count)
+    grid = grid.flatMap((action) => positions.map((position) => [...action, position]))
+  }
+  return grid
+}
+
+/** `count` positions from the lowest to the highest. */
+function levelsOf(count: number): readonly number[] {
+  return Array.from({ length: count }, (_, i) => Math.min(i / (count - 1), 1 - Number.EPSILON))
 }

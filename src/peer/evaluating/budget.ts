@@ -2,12 +2,25 @@
 import type { Clock } from '../../ports/clock.ts'
 import type { EvaluationPlan } from '../../ports/evaluator.ts'
 import type { Learner } from '../../ports/learner.ts'
-import { ACTING_MS, type Allowance, CUT, EPISODES, FINAL_TIME, SPACING, START_MS } from './limits.ts'
+import type { Patience } from './contest.ts'
+import {
+  ACTING_MS,
+  type Allowance,
+  CUT,
+  EPISODES,
+  FINAL_TIME,
+  FOLLOW_UP_SHARE,
+  SLOW_FINAL_TIME,
+  SPACING,
+  START_MS,
+  SURE_EPISODES,
+} from './limits.ts'
 
 export class EvaluationBudget {
   readonly #clock: Clock
   readonly #learner: Learner
   readonly #allowance: Allowance
+  readonly #workers: number
   readonly #beganAtMs: number
   #spentMs = 0
   /** The run's time at which the last evaluation began. */
@@ -17,7 +30,9 @@ export class EvaluationBudget {
   /** The length at which those episodes were cut. */
   #timedLength = Number.POSITIVE_INFINITY
 
-  constructor(clock: Clock, learner: Learner, allowance: Allowance) {
+  /** The evaluator plays in `workers` processes or threads at once. */
+  constructor(clock: Clock, learner: Learner, allowance: Allowance, workers = 1) {
+    this.#workers = workers
     this.#clock = clock
     this.#learner = learner
     this.#allowance = allowance
@@ -41,7 +56,27 @@ export class EvaluationBudget {
     return Math.max(FINAL_TIME.leastMs, FINAL_TIME.share * this.elapsedMs)
   }
 
-  /** The plan for an evaluation that is due now, or null. It leaves room for a second one, which confirms a new best. */
+  /** The plan of the final evaluation, and the most time for it and its comparisons. Null if not even a slow environment is given that long. */
+  final(): { readonly plan: EvaluationPlan; readonly mostMs: number } | null {
+    const { share, leastMs, players } = SLOW_FINAL_TIME
+    const limitMs = Math.max(leastMs, share * this.elapsedMs)
+    const plan = this.plan(this.finalMs / 4, limitMs / players)
+    if (plan === null) return null
+    const sureMs = players * SURE_EPISODES * this.#expectedMs(plan.mostLength)
+    return { plan, mostMs: Math.min(limitMs, Math.max(this.finalMs, sureMs)) }
+  }
+
+  /** Lets comparisons go on for `wantedMs` from now, or for `mostMs` while the first player leads on too few episodes to be sure. */
+  patience(wantedMs: number, mostMs = wantedMs): Patience {
+    const beganAtMs = this.#clock.now()
+    return ({ state, episodes, nextMs }) => {
+      if (state === 'won') return nextMs <= FOLLOW_UP_SHARE * wantedMs
+      const isUnsure = state !== 'trails' && episodes < SURE_EPISODES
+      return this.#clock.now() - beganAtMs + nextMs <= (isUnsure ? Math.max(wantedMs, mostMs) : wantedMs)
+    }
+  }
+
+  /** The plan for an evaluation that is due now, or null. It leaves room for the best policy to play the same episodes. */
   due(): EvaluationPlan | null {
     const { elapsedMs } = this
     if (elapsedMs - this.#lastAtMs < SPACING * elapsedMs) return null
@@ -55,24 +90,22 @@ export class EvaluationBudget {
     const { lengthMean } = this.#learner.progress()
     if (lengthMean === null) return null
     const mostLength = Math.max(CUT.least, Math.ceil(CUT.times * lengthMean))
-    // One evaluation of a stuck policy must not rule out all later ones, whose episodes are cut sooner.
-    const measuredMs = this.#episodeMs && this.#episodeMs * Math.min(1, mostLength / this.#timedLength)
-    const episodeMs = measuredMs ?? lengthMean * (ACTING_MS + (this.#learner.describe().machine?.step?.stepMs ?? 0))
+    const episodeMs = this.#expectedMs(mostLength)
     const most = this.#episodeMs === null ? EPISODES.first : EPISODES.most
-    const episodes = Math.min(most, Math.max(EPISODES.least, Math.floor(wantedMs / episodeMs)))
+    const episodes = this.filled(Math.min(most, Math.max(EPISODES.least, Math.floor(wantedMs / episodeMs))))
     return episodes * episodeMs > mostMs ? null : { episodes, mostLength }
   }
 
-  /**
-   * `plan`, with no more episodes than random actions play in `wantedMs`. Their episodes may be far longer than those of a policy that goes
-   * straight to its goal, so a few are played and timed first.
-   */
-  async forBaselines(plan: EvaluationPlan, wantedMs: number, play: (plan: EvaluationPlan) => Promise<unknown>): Promise<EvaluationPlan> {
-    if (plan.episodes <= 2 * EPISODES.least) return plan
-    const beganAtMs = this.#clock.now()
-    await play({ ...plan, episodes: EPISODES.least, baseline: 'random' })
-    const fitting = Math.floor((EPISODES.least * wantedMs) / Math.max(ACTING_MS, this.#clock.now() - beganAtMs))
-    return { ...plan, episodes: Math.min(plan.episodes, Math.max(2 * EPISODES.least, fitting)) }
+  /** `episodes`, and as many more as take no more time because a worker would be idle. */
+  filled(episodes: number): number {
+    return this.#workers * Math.ceil(episodes / this.#workers)
+  }
+
+  /** The time that an episode adds to an evaluation. */
+  #expectedMs(mostLength: number): number {
+    // One evaluation of a stuck policy must not rule out all later ones, whose episodes are cut sooner.
+    if (this.#episodeMs !== null) return this.#episodeMs * Math.min(1, mostLength / this.#timedLength)
+    return this.#learner.progress().lengthMean! * (ACTING_MS + (this.#learner.describe().machine?.step?.stepMs ?? 0) / this.#workers)
   }
 
   /** Reports that `episodes` took `ms`, without the start of the evaluator. They were cut after `mostLength` steps. */

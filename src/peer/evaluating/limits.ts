@@ -18,6 +18,9 @@ export const ALLOWANCES = { usual: { share: 0.04, advanceMs: 0 }, plateau: { sha
 /** The time for the final evaluation and the baselines: `share` of the run's time, but at least `leastMs`, so that a short run has them. */
 export const FINAL_TIME = { share: 0.01, leastMs: 2_000 }
 
+/** The same for a slow environment, whose fewest episodes take longer than that. Each of about `players` must play them. */
+export const SLOW_FINAL_TIME = { share: 0.1, leastMs: 60_000, players: 6 }
+
 /** A run waits for its final evaluation at most `times` as long as planned, plus `moreMs` for starting environments on a busy machine. */
 export const FINAL_PATIENCE = { times: 3, moreMs: 20_000 }
 
@@ -33,13 +36,25 @@ export const ACTING_MS = 0.02
 /** The episodes of one evaluation. Fewer give no estimate of the noise, and more gain little. `first` is the most until one was timed. */
 export const EPISODES = { least: 4, first: 20, most: 100 }
 
-/**
- * The milliseconds that the final comparison with the baselines may take while the policy leads them, but on too few episodes to be sure.
- * The usual time holds only a handful of episodes where steps take milliseconds.
- */
-export const UNSURE_MS = 10_000
+/** The fewest episodes on which a policy that leads the baselines is called no better than them. */
+export const SURE_EPISODES = 32
 
-/** An episode without a time limit is cut after `times` the mean length of the training episodes, or after `least` steps if that is more. */
+/**
+ * The episodes after which a comparison ends in each state. A win is followed up while that is cheap, because a loss that happens in one
+ * episode of 100 is still missing from 5 % of all samples of 300.
+ */
+export const CONTEST = { won: 600, leads: 2_000, level: SURE_EPISODES, trails: 100 }
+
+/** The share of a comparison's time that a round may take to follow up a win. */
+export const FOLLOW_UP_SHARE = 0.2
+
+/** The most rounds for a challenger that leads during training. The next evaluation brings a new challenger anyway. */
+export const CHALLENGE_ROUNDS = 3
+
+/**
+ * An episode without a time limit is cut after `times` the mean length of the training episodes, or after `least` steps if that is more.
+ * While time allows, the final evaluation tries again with `times` as many steps.
+ */
 export const CUT = { times: 4, least: 1_000 }
 
 /** The failed evaluations in a row after which no more are tried. */
@@ -48,11 +63,20 @@ export const MOST_FAILURES = 3
 /** A run with fewer steps is only a smoke test, and is not judged unless it has reached its goal. */
 export const LEAST_JUDGED_STEPS = 2_000
 
-/** Discrete action spaces up to this size have every action tried as a constant. Others have their lowest, middle and highest tried. */
-export const ALL_CONSTANTS_UP_TO = 4
+/** Up to `always` constant actions are all tried, and up to `most` if that is cheap. A single continuous action has `levels` of them. */
+export const CONSTANTS = { always: 4, most: 128, levels: 9 }
 
-/** The standard errors by which a policy must beat a baseline: `errors`, plus `few` over the number of episodes, near Student's t. */
-export const BEYOND_NOISE = { errors: 2, few: 6 }
+/**
+ * The standard errors by which a player must win: `errors`, plus `few` over the degrees of freedom. That is near Student's t for 0.5 %, so
+ * that all looks of a comparison together stay below 5 %.
+ */
+export const BEYOND_NOISE = { errors: 2.6, few: 7 }
+
+/**
+ * A return is still rising if its rise exceeds `errors` standard errors, and `falls` times the deepest fall between `spans` equal parts of
+ * the run. At least `leastSpans` of those parts must have a measurement.
+ */
+export const RISING = { errors: 2, falls: 2.5, spans: 8, leastSpans: 6 }
 
 /**
  * A trend compares the returns from `late` of the steps on with those from `early` to there. A rise counts if it is above `gain` of what

@@ -9,7 +9,7 @@ import type { Evaluations } from '../evaluations.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { REQUEST_TIMEOUT_MS } from '../membership/limits.ts'
 import { ANNEALING_SHARE } from './limits.ts'
-import { hasPlateauLasted } from './verdict.ts'
+import { hasPlateauLasted } from './trend.ts'
 
 /** Milliseconds between two steps of the annealing, and between two attempts to tell a neighbour. */
 const STEP_MS = 250
@@ -28,8 +28,9 @@ export async function untilPlateau(context: PeerContext, evaluations: Evaluation
     return new Uint8Array()
   })
   evaluations?.onEvaluated(() => {
-    const { learned, comparison, history } = evaluations
-    if (learned === true && hasPlateauLasted(history, Math.max(comparison!.random.mean, comparison!.constant.mean)))
+    const { learned, needsSampling, baselines } = evaluations.latest ?? {}
+    // The history is of greedy actions, and shows nothing of a policy that needs sampled ones.
+    if (learned && !needsSampling && hasPlateauLasted(evaluations.history, Math.max(baselines!.random.mean, baselines!.constant.mean)))
       found.resolve(ANNEALING_SHARE * (clock.now() - startedAtMs))
   })
 

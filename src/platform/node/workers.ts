@@ -94,6 +94,7 @@ function inlineEvaluator(settings: LearnerSettings): ReplicaEvaluator {
     ({ InlineEvaluator }) => new InlineEvaluator(settings, systemClock),
   )
   return {
+    describe: async () => (await loaded).describe(),
     evaluate: async (...call) => (await loaded).evaluate(...call),
     stop: async () => (await loaded).stop(),
   }

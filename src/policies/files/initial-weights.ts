@@ -8,6 +8,7 @@ import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { layout } from '../../engines/layout/layout.ts'
 import { emptyNormalisers } from '../../envs/wrappers/wrap.ts'
+import { normalisersOf } from '../../learn/state.ts'
 import { readTensorFile } from '../../platform/node/bounded-file.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { PolicyFacts } from '../../ports/policy.ts'
@@ -19,7 +20,7 @@ import { CRITICS_PREFIX, decodePolicy, isPolicy } from '../../store/policy-file.
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, requireOwn } from '../../wire/manifest.ts'
-import { checkpointAt, chosenCheckpoint, normalisersOf, requireWhole } from './saved-policy.ts'
+import { checkpointAt, chosenCheckpoint, requireWhole } from './saved-policy.ts'
 
 /** Fails with `init_from`. */
 export async function readInitialWeights(path: string): Promise<InitialWeights> {

@@ -6,16 +6,15 @@
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { layout } from '../../engines/layout/layout.ts'
-import { RunningMoments } from '../../envs/wrappers/moments.ts'
 import { trainedInstances } from '../../learn/collect/instances.ts'
 import { savedCriticStatistics } from '../../learn/networks/critic-statistics.ts'
 import { savedCandidates } from '../../learn/search/saved.ts'
 import { withinSpace } from '../../learn/search/space.ts'
-import { replicaState } from '../../learn/state.ts'
+import { normalisersOf, replicaState } from '../../learn/state.ts'
 import { readTensorFile } from '../../platform/node/bounded-file.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
-import type { LearnerState, Normaliser } from '../../ports/replica.ts'
+import type { LearnerState } from '../../ports/replica.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { type CandidatePolicy, candidatesIn } from '../../store/candidate-policies.ts'
 import { type Checkpoint, decodeCheckpoint } from '../../store/checkpoint-file.ts'
@@ -244,17 +243,6 @@ export function fromCheckpoint(
     checkpoint: facts,
     damaged,
   }
-}
-
-/** The total normaliser statistics of a saved replica: its own samples plus those of other peers. */
-export function normalisersOf(state: LearnerState): Normaliser[] {
-  const normalisers: Normaliser[] = []
-  for (let i = 0; state[`normaliser/${i}/0`] !== undefined; i++) {
-    const moments = new RunningMoments(state[`normaliser/${i}/1`]!.length)
-    for (const [part, array] of moments.memory.entries()) array.set(state[`normaliser/${i}/${part}`]!)
-    normalisers.push(moments.all())
-  }
-  return normalisers
 }
 
 /** Whether these are the bytes of an exported policy. */

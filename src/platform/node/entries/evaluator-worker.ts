@@ -5,7 +5,7 @@
 import { workerData } from 'node:worker_threads'
 import { beforeCall, watchCalls } from '../../../envs/python/life/instances.ts'
 import { evaluatorFor, playBoth } from '../../../learn/evaluate/replica-evaluation.ts'
-import type { EvaluationPlan, EvaluationReturns } from '../../../ports/evaluator.ts'
+import type { EvaluationPlan, EvaluationReturns, EvaluatorFacts } from '../../../ports/evaluator.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { Replica } from '../../../ports/replica.ts'
 import { LEARNER_NICENESS } from '../limits.ts'
@@ -29,6 +29,7 @@ async function prepare({ settings, beats }: EvaluatorData) {
   await registerOwn(settings)
   const evaluator = await evaluatorFor(settings)
   return {
+    describe: (): EvaluatorFacts => evaluator.describe(),
     evaluate(replica: Pick<Replica, 'parameters' | 'normalisers'>, seed: number, plan?: EvaluationPlan): EvaluationReturns {
       const playing = playBoth(evaluator, replica, seed, plan)
       for (;;) {

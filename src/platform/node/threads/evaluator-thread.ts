@@ -3,7 +3,7 @@
  * progress for ACTOR_HANG_MS, that evaluation rejects and the next one starts a new thread.
  */
 import { stepPatienceMs } from '../../../envs/source.ts'
-import type { EvaluationPlan, EvaluationReturns, ReplicaEvaluator } from '../../../ports/evaluator.ts'
+import type { EvaluationPlan, EvaluationReturns, EvaluatorFacts, ReplicaEvaluator } from '../../../ports/evaluator.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { Replica } from '../../../ports/replica.ts'
 import { GrapevineError } from '../../../util/errors.ts'
@@ -11,10 +11,12 @@ import type { EvaluatorCalls, EvaluatorData } from '../entries/evaluator-worker.
 import { ACTOR_HANG_MS, ACTOR_WATCH_MS, LEARNER_STOP_MS } from '../limits.ts'
 import { CalledThread, type ThreadFailure } from './called-thread.ts'
 
+type Thread = CalledThread<EvaluatorCalls>
+
 export class ThreadEvaluator implements ReplicaEvaluator {
   readonly #data: EvaluatorData
   readonly #hangMs: number
-  #thread: CalledThread<EvaluatorCalls> | null = null
+  #thread: Thread | null = null
   #stopped = false
 
   /** Tests pass a shorter `hangMs`. */
@@ -23,11 +25,19 @@ export class ThreadEvaluator implements ReplicaEvaluator {
     this.#hangMs = stepPatienceMs(settings.environment.id, hangMs)
   }
 
-  async evaluate(
+  describe(): Promise<EvaluatorFacts> {
+    return this.#inThread((thread, options) => thread.call('describe', [], options))
+  }
+
+  evaluate(
     { parameters, normalisers }: Pick<Replica, 'parameters' | 'normalisers'>,
     seed: number,
     plan?: EvaluationPlan,
   ): Promise<EvaluationReturns> {
+    return this.#inThread((thread, options) => thread.call('evaluate', [{ parameters, normalisers }, seed, plan], options))
+  }
+
+  async #inThread<T>(call: (thread: Thread, options: Parameters<Thread['call']>[2]) => Promise<T>): Promise<T> {
     if (this.#stopped) throw this.#error({ kind: 'ended' })
     if (this.#thread === null || this.#thread.isOver)
       this.#thread = new CalledThread('evaluator-worker', { workerData: this.#data, name: 'evaluator' }, (failure) => this.#error(failure))
@@ -35,7 +45,7 @@ export class ThreadEvaluator implements ReplicaEvaluator {
     const progress = () => Atomics.load(this.#data.beats, 0)
     const deadline = { progress, limitMs: this.#hangMs, pollMs: Math.min(ACTOR_WATCH_MS, this.#hangMs) }
     try {
-      return await thread.call('evaluate', [{ parameters, normalisers }, seed, plan], { deadline })
+      return await call(thread, { deadline })
     } catch (error) {
       await thread.end(LEARNER_STOP_MS)
       throw error

@@ -69,27 +69,31 @@ def _curriculum(method: str) -> Curriculum:
 
 @dataclass(frozen=True)
 class Summary:
-    """What a run has achieved, as `policy.summary` has it. It describes the last policy, also with `keep="best"`."""
+    """What a run has achieved, as `policy.summary` has it. It describes the policy that was returned."""
 
     #: The mean return, and the standard deviation over `episodes` episodes. None if no episode has ended.
     mean: float | None
     std: float | None
-    #: The mean returns of random actions and of the best of a few constant actions. None if they were not measured.
+    #: The mean returns of random actions and of the best constant action that was tried. None if they were not measured.
     random_mean: float | None
     constant_mean: float | None
-    #: Whether the policy beats both beyond noise. None if they were not measured.
+    #: Whether the policy beats both beyond noise. None if that is not known.
     learned: bool | None
-    #: Whether the return was still rising. None if there were too few measurements.
+    #: Whether the return was still rising. None if that is not known.
     improving: bool | None
     #: Of all trusted peers.
     steps: int
     #: "steps", "minutes", "plateau", "solved", "success" or "stopped".
     reason: str
     episodes: int
-    #: "evaluation" for greedy actions, or "training" for the last training episodes.
+    #: "evaluation", or "training" for the last training episodes.
     source: str
     #: The same in sentences, with a next step.
     text: str = field(repr=False)
+    #: True if the policy has learned only with `deterministic=False`, which `mean` then describes.
+    sampled: bool = False
+    #: The evaluation's episodes that were cut before their end, which `mean` leaves out.
+    cut_episodes: int = 0
 
     def __str__(self) -> str:
         return self.text
@@ -99,7 +103,7 @@ def summary_of(said: Mapping[str, Any]) -> Summary:
     """From the daemon's event `summary`."""
     mean, std, random, constant = (None if said[name] is None else float(said[name]) for name in ("mean", "std", "randomMean", "constantMean"))
     same = {name: said[name] for name in ("learned", "improving", "steps", "reason", "episodes", "source")}
-    return Summary(mean, std, random, constant, text="\n".join(said["lines"]), **same)
+    return Summary(mean, std, random, constant, text="\n".join(said["lines"]), sampled=said.get("sampled", False), cut_episodes=said.get("cutEpisodes", 0), **same)
 
 
 @dataclass(frozen=True)

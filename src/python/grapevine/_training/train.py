@@ -26,7 +26,7 @@ from .display import Display
 from .environment import VECTOR_CALL, Environment, EnvLike, environment_of
 from .errors import Raised, TrainingError, with_class_names
 from .signals import before_termination
-from .statistics import Statistics, Summary, info_metrics, summary_of
+from .statistics import Statistics, info_metrics, summary_of
 from .zoo_entry import id_for_entry
 
 # Exit codes: done, and a limit came before the goal of `until`.
@@ -177,7 +177,7 @@ class _Call:
         self._told_steps = 0
         self._raised: list[Raised] = []
         self._evaluated: dict[str, Any] = {}
-        self._summary: Summary | None = None
+        self._summary: Message | None = None
         #: The last figures that had episodes.
         self._with_episodes: Message | None = None
 
@@ -208,9 +208,10 @@ class _Call:
             policy = policy_of(saved.exported(folder, self._environment, "best"))
         else:
             policy = policy_of(saved.kept_export(folder) or saved.exported(folder, self._environment))
-        policy.data_dir, policy._env, policy.summary = str(folder), self._environment, self._summary
+        policy.data_dir, policy._env = str(folder), self._environment
         if self._summary is not None:
-            self._display.line(with_class_names(self._summary.text))
+            policy.summary = summary_of(self._summary if keep == "best" else self._summary.get("last", self._summary))
+            self._display.line(with_class_names(policy.summary.text))
         if spaces := self._command.spaces():
             policy.play_in(spaces)
         return policy
@@ -266,7 +267,7 @@ class _Call:
         elif event == "evaluation" and message["deterministic"] is not None:
             self._evaluated = {"eval_mean": float(message["deterministic"]), "eval_steps": message["steps"]}
         elif event == "summary":
-            self._summary = summary_of(message)
+            self._summary = message
         elif event == "line":
             self._display.line(message["text"])
         elif event == "host":

@@ -1,0 +1,110 @@
+/**
+ * Compares players on the same episodes. Episodes come in rounds, each of which doubles their number, and a comparison ends with the first
+ * round that decides it. No player plays a round twice, however many comparisons it is in.
+ *
+ *     const contest = new Contest(play, 10, clock)
+ *     if (await contest.wins(holder, last, ({ nextMs }) => nextMs < 1_000)) keep(holder)
+ */
+import type { Clock } from '../../ports/clock.ts'
+import type { Outcome } from '../../ports/evaluator.ts'
+import { CONTEST } from './limits.ts'
+import { isGain, sampleOf } from './verdict.ts'
+
+/** Plays the episodes of `round`, which must be the same for every player. Null stands for an episode that was not played. */
+export type PlayRound<Player> = (player: Player, round: number, episodes: number) => Promise<readonly (Outcome | null)[]>
+
+/** A comparison between two rounds. Further rounds can still overturn `won`, by showing a rare, large loss. */
+export interface Standing {
+  readonly state: 'won' | 'leads' | 'level' | 'trails'
+  readonly rounds: number
+  readonly episodes: number
+  /** The expected time of the next round. */
+  readonly nextMs: number
+}
+
+/** Whether a comparison may play another round. */
+export type Patience = (standing: Standing) => boolean
+
+export interface Round {
+  readonly outcomes: readonly (Outcome | null)[]
+  readonly ms: number
+}
+
+export class Contest<Player> {
+  readonly #play: PlayRound<Player>
+  readonly #firstEpisodes: number
+  readonly #clock: Pick<Clock, 'now'>
+  readonly #rounds = new Map<Player, Round[]>()
+
+  /** Players are told apart as the keys of a Map are. */
+  constructor(play: PlayRound<Player>, firstEpisodes: number, clock: Pick<Clock, 'now'>) {
+    this.#play = play
+    this.#firstEpisodes = firstEpisodes
+    this.#clock = clock
+  }
+
+  /** Enters a player that has already played the first round. */
+  enter(player: Player, first: Round): void {
+    this.#rounds.set(player, [first])
+  }
+
+  /** All episodes that `player` has played. */
+  outcomesOf(player: Player): readonly Outcome[] {
+    return (this.#rounds.get(player) ?? []).flatMap(({ outcomes }) => outcomes).filter(isScored)
+  }
+
+  /** The mean return of those episodes, in which a cut one counts with its return so far. */
+  meanOf(player: Player): number {
+    return sampleOf(this.outcomesOf(player).map(({ value }) => value)).mean
+  }
+
+  /** The first `count` rounds of `player` as one. It plays those that it has not played yet. */
+  async played(player: Player, count = 1): Promise<Round> {
+    const all = this.#rounds.get(player) ?? []
+    this.#rounds.set(player, all)
+    while (all.length < count) {
+      const beganAtMs = this.#clock.now()
+      const outcomes = await this.#play(player, all.length, this.#firstEpisodes << Math.max(0, all.length - 1))
+      all.push({ outcomes, ms: this.#clock.now() - beganAtMs })
+    }
+    const rounds = all.slice(0, count)
+    return { outcomes: rounds.flatMap(({ outcomes }) => outcomes), ms: rounds.reduce((sum, { ms }) => sum + ms, 0) }
+  }
+
+  /** Whether `own` returns more than `rival`, beyond noise. */
+  async wins(own: Player, rival: Player, mayGoOn: Patience): Promise<boolean> {
+    if (own === rival) return false
+    for (let rounds = 1; ; rounds++) {
+      const [ofOwn, ofRival] = [await this.played(own, rounds), await this.played(rival, rounds)]
+      const gains = gainsOf(ofOwn, ofRival)
+      const [state, episodes] = [stateOf(gains), ofOwn.outcomes.length]
+      if (gains.length === 0 || isGain(gainsOf(ofRival, ofOwn))) return false
+      const msOf = (player: Player, { ms }: Round): number => (this.#rounds.get(player)!.length > rounds ? 0 : ms)
+      const nextMs = msOf(own, ofOwn) + msOf(rival, ofRival)
+      if (episodes >= CONTEST[state] || !mayGoOn({ state, rounds, episodes, nextMs })) return state === 'won'
+    }
+  }
+}
+
+function isScored(outcome: Outcome | null | undefined): outcome is Outcome {
+  return outcome != null && Number.isFinite(outcome.value)
+}
+
+function stateOf(gains: readonly number[]): Standing['state'] {
+  if (isGain(gains)) return 'won'
+  if (gains.every((gain) => gain === 0)) return 'level'
+  return sampleOf(gains).mean > 0 ? 'leads' : 'trails'
+}
+
+/**
+ * What `own` gained over `rival` in each episode. The rest of a cut episode is taken to have the sign of its return so far, and a gain
+ * counts only if that rest could not undo it. So a policy loses nothing by a long episode that pays at its end.
+ */
+function gainsOf(own: Round, rival: Round): number[] {
+  return own.outcomes.flatMap((ours, episode) => {
+    const theirs = rival.outcomes[episode]
+    if (!isScored(ours) || !isScored(theirs)) return []
+    const mayBeUndone = (ours.isCut && ours.value <= 0) || (theirs.isCut && theirs.value >= 0)
+    return Math.min(ours.value - theirs.value, mayBeUndone ? 0 : Number.POSITIVE_INFINITY)
+  })
+}
