@@ -28,6 +28,8 @@ export interface EnvironmentChoice {
   readonly id?: string | undefined
   /** The values of `--set env.NAME`, not yet parsed as Python literals. If the id is that of training, they override its options. */
   readonly options?: Options
+  /** If set, the options of training are not inherited. */
+  readonly hasAllOptions?: true
 }
 
 type Trained = Pick<PolicyFacts, 'environment' | 'wrappers' | 'network'>
@@ -41,7 +43,8 @@ export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, s
   const { environment, wrappers, network } = trained
   const { id = environment.id, options: given = {} } = choice
   const typed = sourceOf(id).inPython ? readArguments(given) : given
-  const untyped = Object.fromEntries(Object.entries(environment.options).filter(([name]) => !Object.hasOwn(typed, name)))
+  const isInherited = (name: string) => !Object.hasOwn(typed, name) && (!choice.hasAllOptions || name === TRIAL_EPISODES)
+  const untyped = Object.fromEntries(Object.entries(environment.options).filter(([name]) => isInherited(name)))
   const kept = { ...environment, options: untyped }
   const named = choice.id === undefined || stored ? null : optionsForNamed(kept)
   if (id === environment.id && named === null) requireNamed(kept, {}, stored)

@@ -1,0 +1,36 @@
+/**
+ * Finds the environment in which a data folder's policies are compared. As for the training environment, the folder's options are trusted,
+ * but the folder never names code to run: the user must have named a custom environment, so call this after `--env` has been loaded.
+ */
+import { findEnvironment } from '../../envs/registry.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
+import { type EvalEnvRecord, loadEvalEnvRecord } from '../../store/eval-env.ts'
+import { flag } from '../../util/advice.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import type { EnvironmentChoice } from './played-environment.ts'
+
+/**
+ * Null if the run has no evaluation environment. A choice without `id` is the training environment with other options. Throws `usage` if
+ * the evaluation environment is custom code that has not been named here.
+ */
+export async function storedEvalEnv(folder: string, runId: string): Promise<EnvironmentChoice | null> {
+  const record = await loadEvalEnvRecord(folderStorage(folder), runId)
+  if (record === null) return null
+  const { id, module, options } = record
+  if (id === null) return { options }
+  if (isRegistered(record)) return { id, options, hasAllOptions: true }
+  const message = `The run is evaluated in the custom environment ${module?.file ?? id}, and a data folder never names code to run; name it, unchanged, with ${flag('env')}.`
+  throw new GrapevineError('usage', 'local', message, { id })
+}
+
+/** Whether the recorded environment can be created in this thread without loading further code. */
+export function isRegistered({ id, module }: EvalEnvRecord): boolean {
+  if (id === null) return true
+  try {
+    const { version } = findEnvironment(id)
+    return module === undefined || module.version === version
+  } catch (error) {
+    if (error instanceof GrapevineError) return false
+    throw error
+  }
+}
