@@ -19,6 +19,7 @@ type Fields = Readonly<Record<string, { safeParse(value: unknown): { readonly su
 const SHAPES: Readonly<Record<string, string>> = {
   // Nobody wants this list to change with each task.
   env: 'string',
+  'eval-env': 'string',
   set: 'Readonly<Record<string, unknown>> | readonly string[]',
   search: 'boolean | string | readonly string[] | Readonly<Record<string, string | true | readonly [low: number, high: number]>>',
   scenario: 'readonly Readonly<Record<string, unknown>>[]',
@@ -39,6 +40,7 @@ const HELP: Readonly<Record<string, string>> = {
   relay: 'let peers behind NAT meet through this one, which relays control messages but no parameters',
   'strict-quotas': 'limit the peers from one IP address on private networks too, as is done for public addresses',
   'eval-every': "environment steps between evaluations, or 0 for none (as often as 5 % of the run's time allows)",
+  'eval-env': "the id or file of the environment in which policies are evaluated; its options are `set: { 'evalEnv.NAME': ... }`",
   mode: "'lockstep' runs all peers round by round; in 'free' each runs at its own pace (free if a setting involves time)",
   init: 'the initial parameters: shared by all peers, or independent draws from N(0, 1) (shared)',
   delay: 'with push-sum averaging in lock step, the rounds that a message is delayed: 2, or a range such as 1-4',

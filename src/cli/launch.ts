@@ -4,6 +4,7 @@
  */
 
 import { setPriority } from 'node:os'
+import { checkEvalEnv } from '../daemon/eval-env/fit.ts'
 import { withInitialPolicy } from '../daemon/initial-policy.ts'
 import { withSurvey } from '../daemon/surveyed.ts'
 import { rankKernels } from '../engines/wasm/builds.ts'
@@ -20,6 +21,7 @@ import { systemClock } from '../platform/node/clock.ts'
 import { availableCores } from '../platform/node/cores.ts'
 import { defaultFolders } from '../platform/node/data-folder.ts'
 import { allowKernels, raiseAhead } from '../platform/node/learner/watched-thread.ts'
+import { ownEnvironment } from '../platform/node/modules/own-environment.ts'
 import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import { systemRandom } from '../platform/node/random.ts'
 import { tryNetwork } from '../platform/node/threads/preflight.ts'
@@ -33,7 +35,6 @@ import type { Context } from './command.ts'
 import type { ConfigFile } from './config-file.ts'
 import { DONE } from './exit.ts'
 import { type Io, sshOptions } from './io.ts'
-import { ownEnvironment } from './own-environment.ts'
 import { type GraphNote, graphNote, withPartnerGraph } from './partner-graph.ts'
 import type { PeerFlags } from './peer-options.ts'
 import { programOf } from './program-words.ts'
@@ -105,6 +106,7 @@ async function resolveAndRun(
   // daemon meanwhile. The loading cannot distort the step time, which was measured when the environment was loaded.
   const loadsMeanwhile = !flags.dryRun && own !== null && sourceOf(own.id).inPython
   const [surveyed] = await Promise.all([withSurvey(resolved), loadsMeanwhile && prepare(creates && resolved.modules.length > 0)])
+  if (flags.dryRun || hasHosts) await checkEvalEnv(surveyed)
   const planned = await withOwnNetwork(await withInitialPolicy(surveyed), tryNetwork)
   // With --rendezvous, all machines run the same command, and one of them later becomes the run's creator. Only the creator times the
   // environment, so the timing waits until then.

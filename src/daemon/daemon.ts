@@ -50,6 +50,7 @@ import { CurriculumWatch } from './curriculum.ts'
 import type { Dashboard } from './dashboard.ts'
 import { Demonstrations } from './demonstrations.ts'
 import { watchFolder } from './emptied-folder.ts'
+import { EvalEnv } from './eval-env/eval-env.ts'
 import { evaluationOf } from './evaluation-choice.ts'
 import { withInitialPolicy } from './initial-policy.ts'
 import { openControl, serveDashboard, writeMetrics } from './interfaces.ts'
@@ -187,6 +188,7 @@ class Daemon implements PeerDaemon {
     const given = this.#settings
     if (ENGINES[given.engine].backends) configureNative(given)
     const planned = 'newRun' in given.run ? await withOwnNetwork(await withInitialPolicy(await withSurvey(given)), tryNetwork) : given
+    const evalEnv = await EvalEnv.load(planned)
     const settings = await meetAtRendezvous(planned, { clock: systemClock, closers: this.#life.closers, warn: this.#warn, signal })
     this.#settings = settings
     const opener: Opener = {
@@ -210,7 +212,7 @@ class Daemon implements PeerDaemon {
     const demonstrations = new Demonstrations({ settings, ports, signal, warn: this.#warn })
     const { run, joined, secret, trust } = await obtainRun({
       settings,
-      ports: { ...ports, withDemonstrations: demonstrations.forLearner },
+      ports: { ...ports, workers: evalEnv.checking(ports.workers), withDemonstrations: demonstrations.forLearner },
       folder,
       readWeights: readInitialWeights,
       timeTask,
@@ -227,10 +229,10 @@ class Daemon implements PeerDaemon {
     // These rows are never updated, and a peer that was frozen may recover, so only its heartbeats speak for it.
     this.#launched = (await launchedRows(storage, run.id)).filter(({ state }) => state !== 'frozen')
     const knownSteps = await loadSteps(storage, run.id)
+    const chosen = await evaluationOf(run, settings, network.id, await evalEnv.of(run, ports, this.#warn))
     signal.throwIfAborted()
     const knownAddresses = [...new Set([...('join' in settings.run ? settings.run.join : []), ...stored])]
     const name = settings.peerName ?? hostname()
-    const chosen = evaluationOf(run, settings, network.id)
     const [evaluation, unevaluated] = typeof chosen === 'string' ? [null, chosen] : [chosen, null]
     const awake = new Awake((message) => this.#emit({ event: 'awake', message }))
     this.#life.closers.push(() => awake.close())

@@ -1,6 +1,7 @@
 /**
  * Decides whether a daemon evaluates its policy, and whether it may also play the baselines (random and constant actions) for comparison.
  */
+
 import { hasIndex } from '../envs/indexed.ts'
 import { sourceOf } from '../envs/source.ts'
 import { trainedInstances } from '../learn/collect/instances.ts'
@@ -11,14 +12,21 @@ import type { PeerId } from '../ports/network.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { evaluatorSettings } from './eval-env/evaluator-settings.ts'
+import type { LoadedEnvironment } from './eval-env/load.ts'
 
 const REAL_SYSTEM = 'an environment with a single instance or with {index} may be a real system'
 
 /**
  * The evaluations of this peer, or why it has none. Throws `usage` if `--until plateau` needs evaluations of an environment that may be a
- * real system, and the user has not allowed them with `--eval-every`.
+ * real system, and the user has not allowed them with `--eval-every` or by giving `evalEnv`.
  */
-export function evaluationOf(run: Run, settings: PeerSettings, self: PeerId): EvaluationChoice | string {
+export async function evaluationOf(
+  run: Run,
+  settings: PeerSettings,
+  self: PeerId,
+  evalEnv: LoadedEnvironment | null,
+): Promise<EvaluationChoice | string> {
   const { manifest, environment, joined } = run
   const { evalEvery: everySteps, observe, until } = settings
   if (observe) return 'this peer only follows the run'
@@ -28,13 +36,15 @@ export function evaluationOf(run: Run, settings: PeerSettings, self: PeerId): Ev
   const learner = learnerSettings(manifest, settings, self, joined)
   const mayBeReal = trainedInstances(learner.environment.id, learner.algorithm).instances === 1 || hasIndex(learner.environment.options)
   const endsAtPlateau = 'plateau' in until
+  const allowance = endsAtPlateau ? ALLOWANCES.plateau : ALLOWANCES.usual
+  const { machine } = run.learner.describe()
+  if (evalEnv !== null)
+    return { everySteps, settings: await evaluatorSettings(learner, machine, evalEnv), allowance, playsBaselines: true, inEvalEnv: true }
   if (mayBeReal && everySteps === null) {
     if (!endsAtPlateau) return `${REAL_SYSTEM}; ${flag('eval-every')} allows a further instance`
     const message = `${flag('until', 'plateau')} plays random and constant actions in a further instance, and ${REAL_SYSTEM}; add ${flag('eval-every')} to allow that.`
     throw new GrapevineError('usage', 'local', message)
   }
   const playsBaselines = (!mayBeReal || endsAtPlateau) && manifest.search === undefined
-  const allowance = endsAtPlateau ? ALLOWANCES.plateau : ALLOWANCES.usual
-  const { machine } = run.learner.describe()
   return { everySteps, settings: { ...learner, ...(machine && !mayBeReal && { machine }) }, allowance, playsBaselines }
 }

@@ -111,7 +111,7 @@ export function watchLearning(
     if (evaluations?.latest?.learned !== false || evaluations.earlierBest?.learned) return null
     const { greedy, baselines } = evaluations.latest
     const own = greedy.count === 0 ? 'its episodes do not end' : `it returns ${mean(greedy.mean)}`
-    return `${own}, and they return ${mean(baselines!.random.mean)} and ${mean(baselines!.constant.mean)}`
+    return `${evaluations.inEvalEnv ? 'in the evaluation environment ' : ''}${own}, and they return ${mean(baselines!.random.mean)} and ${mean(baselines!.constant.mean)}`
   }
   const look = (progress: Progress) => {
     const found = diagnose(progress, { ...situation, unlearned: unlearned(), elapsedMs: clock.now() - startMs })

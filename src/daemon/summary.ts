@@ -51,7 +51,12 @@ export class Summariser {
     if (progress.steps === 0 || run.manifest.program) return undefined
     const { history = [], latest = null, earlierBest = null } = evaluations ?? {}
     const judged = latest !== null && latest.steps >= RECENT * progress.steps ? latest : null
-    const ofRun = { improving: this.#isImproving(judged, history), steps, reason: reason && endOf(reason) }
+    const ofRun = {
+      improving: this.#isImproving(judged, history),
+      steps,
+      reason: reason && endOf(reason),
+      ...(evaluations?.inEvalEnv && { inEvalEnv: true }),
+    }
     const summary = (figures: SummaryFigures, notes: ResultNotes): RunSummary =>
       withLines(figures, resultLine(figures, notes), this.#taking)
     if (judged === null) {
@@ -61,11 +66,22 @@ export class Summariser {
           ? 'evaluations get only a small share of the time, and the last was of a much earlier policy'
           : 'the run has been too short for that, or its evaluations failed'
       const unknown = { randomMean: null, constantMean: null, learned: null }
-      return summary({ source: 'training', mean, std, episodes, ...unknown, ...ofRun }, { unevaluated: this.#unevaluated ?? why })
+      return summary(
+        { source: 'training', mean, trainingMean: mean, std, episodes, ...unknown, ...ofRun },
+        { unevaluated: this.#unevaluated ?? why },
+      )
     }
-    const best = earlierBest && figuresOf(earlierBest)
-    const last = summary({ ...figuresOf(judged), ...ofRun }, { ...notesOf(judged, progress.steps), bestMean: best?.mean ?? undefined })
+    const best = earlierBest && figuresOf(earlierBest, this.#trainingMeanAt(earlierBest.steps, progress))
+    const last = summary(
+      { ...figuresOf(judged, this.#trainingMeanAt(judged.steps, progress)), ...ofRun },
+      { ...notesOf(judged, progress.steps), bestMean: best?.mean ?? undefined },
+    )
     return best === null ? last : summary({ ...best, ...ofRun, last }, notesOf(earlierBest!, progress.steps))
+  }
+
+  /** Null for a policy from before this peer's start, unless the peer has made no step since. */
+  #trainingMeanAt(steps: number, progress: Progress): number | null {
+    return steps >= progress.steps ? progress.returnMean : (this.#peer.evaluations?.trainingMeans.get(steps) ?? null)
   }
 
   /** The training returns decide where there are few evaluations. Asking both would give chance two tries. */
@@ -73,15 +89,17 @@ export class Summariser {
     const { baselines } = judged ?? {}
     const floor = baselines ? Math.max(baselines.random.mean, baselines.constant.mean) : undefined
     const evaluated = judged === null || judged.needsSampling ? [] : history
+    if (this.#peer.evaluations?.inEvalEnv) return isImproving(evaluated, floor)
     return isImproving(evaluated, floor) ?? (evaluated.length < RISING.spans ? isImproving(apart(this.#training.points)) : null)
   }
 }
 
-function figuresOf(judged: Judged): Omit<SummaryFigures, 'improving' | 'steps' | 'reason'> {
+function figuresOf(judged: Judged, trainingMean: number | null): Omit<SummaryFigures, 'improving' | 'steps' | 'reason'> {
   const { baselines, learned, needsSampling, version } = judged
   const { mean, std, count, cut } = needsSampling ? judged.sampled! : judged.greedy
   return {
     source: 'evaluation',
+    trainingMean,
     ...{ mean: count === 0 ? null : mean, std: count === 0 ? null : std, episodes: count, cutEpisodes: cut, sampled: needsSampling },
     ...{ version, randomMean: baselines?.random.mean ?? null, constantMean: baselines?.constant.mean ?? null, learned },
   }

@@ -31,6 +31,9 @@ const PROGRAM: EnvSource = { kind: 'program', inPython: false, bundled: false, j
 const PYTHON_PREFIX = 'gym:'
 const PROGRAM_PREFIX = 'program:'
 
+/** Ends the id of a loaded evaluation environment, which would otherwise replace a training environment whose file has the same name. */
+export const EVAL_ID_SUFFIX = ':eval'
+
 /** Ids that stand for a user's code in this thread. */
 const custom = new Set<string>()
 

@@ -4,17 +4,18 @@
  */
 
 import { realpathSync } from 'node:fs'
-import { dirname, isAbsolute, relative, resolve, sep } from 'node:path'
-import { listFiles } from '../envs/files/listing.ts'
+import { dirname, isAbsolute, relative, resolve } from 'node:path'
+import { type Environment, evalEnvBeside, loadEvalEnv } from '../daemon/eval-env/load.ts'
+import { withRememberedEvalEnv } from '../daemon/eval-env/remembered.ts'
 import { withOffset } from '../envs/indexed.ts'
 import { defaultPython } from '../envs/python/command.ts'
-import { optionsHere, withFileArguments } from '../envs/python/tasks/arguments.ts'
+import { optionsHere } from '../envs/python/tasks/arguments.ts'
 import { isOwnTask } from '../envs/python/tasks/names.ts'
-import { findEnvironment } from '../envs/registry.ts'
-import { namedSource, sourceOf } from '../envs/source.ts'
+import { sourceOf } from '../envs/source.ts'
 import { changedByMoreEnvironments } from '../learn/machine/run-sizes.ts'
 import { modulesOf } from '../platform/node/modules/sources.ts'
 import { folderStorage } from '../platform/node/storage.ts'
+import { EVAL_ENV_PREFIX, hasEvalEnv } from '../settings/eval-env.ts'
 import { FLAGS } from '../settings/flag-table.ts'
 import { hasRemote } from '../settings/machines/hosts.ts'
 import { environmentSet, localOf } from '../settings/printed.ts'
@@ -29,6 +30,7 @@ import { INDEX_STRIDE } from './limits.ts'
 import { ownPython } from './setup/own-python.ts'
 import { type Requirements, readRequirements } from './setup/requirements.ts'
 import { type Versions, versionsIn } from './setup/versions.ts'
+import { fromCwd, type Shipped, shipped } from './shipped.ts'
 import { commonFolder, type SourceFile, slashed } from './tree.ts'
 
 type Options = Readonly<Record<string, unknown>>
@@ -56,59 +58,51 @@ export interface Task {
 }
 
 /** `folder` is the data folder, which may hold a run to resume. */
-export async function taskOf(settings: PeerSettings, folder: string): Promise<Task> {
-  const { id, options, excluded, isOwn } = await environmentOf(settings, folder)
+export async function taskOf(asked: PeerSettings, folder: string): Promise<Task> {
+  const { id, options, excluded, isOwn, run } = await environmentOf(asked, folder)
+  const settings = run === undefined ? asked : await withRememberedEvalEnv(asked, folderStorage(folder), run)
   const [module] = settings.modules
   const { inPython, joinFlag } = sourceOf(id)
   if (module === undefined && (isOwn || joinFlag === '--env')) {
     const message = `${flag('hosts')} copies the environment's files, and no file is named for ${id}; name its module with ${flag('env')}.`
     throw new GrapevineError('usage', 'local', message)
   }
-  const listing = listFiles(findEnvironment(id, options), options, settings, excluded)
+  const trained = shipped({ id, options, module }, settings, excluded)
+  const { listing, options: passed } = trained
+  const evaluated = await shippedEvalEnv(settings, { id, options }, [...excluded, ...(listing?.files.excluded ?? [])])
+  const both = evaluated === null ? [trained] : [trained, evaluated]
   const cwd = process.cwd()
-  const fromCwd = (path: string) => slashed(isAbsolute(relative(cwd, path)) ? path : `.${sep}${relative(cwd, path)}`)
-  /**
-   * Maps each file's position in the copy to its real path. The two differ for a Python module that is imported from outside the
-   * environment's folder.
-   */
-  const places = new Map([...(listing?.paths ?? [])].map(([name, path]) => [resolve(listing!.folder, name), path]))
-  const passed = inPython
-    ? withFileArguments(options, (path) => {
-        places.set(resolve(path), resolve(path))
-        return isAbsolute(path) ? fromCwd(path) : slashed(path)
-      })
-    : options
+  const places = new Map(both.flatMap((one) => [...one.places]))
   const network = settings.networkModule === null ? null : realpathSync(settings.networkModule.file)
   for (const path of network === null ? [] : modulesOf(network)) places.set(path, path)
 
-  const byId = module === undefined || namedSource(module.file)?.kind === 'python-id'
-  const root = commonFolder([cwd, listing?.folder ?? cwd, ...[...places.keys()].map((place) => dirname(place))])
+  const root = commonFolder([cwd, ...both.map((one) => one.listing?.folder ?? cwd), ...[...places.keys()].map((place) => dirname(place))])
   const apart = [...places.keys()].find((place) => isAbsolute(relative(root, place)))
   if (apart !== undefined && hasRemote(settings.hosts)) {
     const message = `${flag('hosts')} copies files with their places relative to ${cwd}, and ${apart} is on another drive; start from a folder on its drive, and keep all files of the environment there.`
     throw new GrapevineError('usage', 'local', message)
   }
   const nameOf = (path: string) => slashed(relative(root, path))
-  const local = localOf({ ...settings, environmentOptions: {} }, false)
+  const local = localOf({ ...settings, environmentOptions: {}, evalEnvOptions: {} }, false)
   // A peer may run more environments than the run's manifest says, unless the user fixed their number. Peers infer that from a number that
   // differs from the preset's, which fails if the user chose the same number, so they are told explicitly.
   const sizes = 'newRun' in settings.run ? changedByMoreEnvironments(settings.run.newRun.algorithm) : (['environments'] as const)
   const kept = sizes.some((name) => settings.chosen.includes(name)) ? { addEnvironments: false } : {}
   const shared = {
     ...inheritedFlags(settings, local),
-    ...(byId ? (inPython ? { env: module?.file ?? id } : {}) : { env: fromCwd(resolve(listing!.folder, listing!.named!)) }),
     // Each host resolves `auto` for itself.
     actors: settings.chosen.includes('actors') ? settings.actors : settings.actors > 0 ? 'auto' : undefined,
     threads: settings.chosen.includes('threads') ? settings.threads : undefined,
     ...(network === null ? {} : { network: fromCwd(network) }),
     ...(settings.include.length === 0 ? {} : { include: listing!.included.map((name) => fromCwd(resolve(listing!.folder, name))) }),
   }
-  const given = inPython && typeof options.python === 'string' ? options.python : null
-  const modules = hasRemote(settings.hosts) ? findEnvironment(id, options).files?.packages?.(options) : undefined
+  const given = both.map((one) => one.inPython && one.options.python).find((python) => typeof python === 'string') ?? null
+  const imported = hasRemote(settings.hosts) ? both.map((one) => one.packages()).filter((names) => names !== undefined) : []
+  const modules = imported.length === 0 ? undefined : [...new Set(imported.flat())]
   return {
     paths: new Map([...places].map(([place, path]) => [nameOf(place), path])),
-    layout: { cwd: nameOf(cwd), importRoots: byId && listing?.named != null ? [nameOf(listing.folder)] : [], caller: caller() },
-    needsCheck: 'env' in shared || network !== null,
+    layout: { cwd: nameOf(cwd), importRoots: both.flatMap((one) => one.importRoots.map(nameOf)), caller: caller() },
+    needsCheck: both.some((one) => one.name(true) !== undefined) || network !== null,
     python: given ?? ownPython(),
     isPythonGuessed: given === null,
     packages: modules === undefined ? null : { modules, versions: versionsIn(given ?? defaultPython(), modules) },
@@ -118,12 +112,34 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
       // For an environment that is not in Python, only the options that differ for this peer are passed. The peer takes the others from the
       // run's manifest when it joins.
       const own = inPython ? { ...moved, ...(python === undefined ? {} : { python }) } : differing(moved, passed)
-      // Peers on this machine get no copy of the files, so they need the file's original path. The file of a pickled environment lies
-      // elsewhere, and is placed in the environment's folder only when it is copied.
-      const original = byId || isCopy ? {} : { env: fromCwd(listing!.paths.get(listing!.named!)!) }
-      return { ...shared, ...original, set: { ...local.set, ...kept, ...environmentSet(own, inPython) } }
+      const env = trained.name(isCopy)
+      const { set, ...evalEnv } = evaluated === null ? { set: {} } : evalEnvFlags(settings, evaluated, number, python, isCopy)
+      return { ...shared, ...(env && { env }), ...evalEnv, set: { ...local.set, ...kept, ...environmentSet(own, inPython), ...set } }
     },
   }
+}
+
+async function shippedEvalEnv(settings: PeerSettings, trained: Environment, excluded: readonly string[]): Promise<Shipped | null> {
+  if (!hasEvalEnv(settings)) return null
+  const evalEnv = evalEnvBeside(trained, await loadEvalEnv(settings), settings)
+  if (evalEnv.module === undefined && !sourceOf(evalEnv.id).bundled) {
+    const message = `${flag('hosts')} copies the evaluation environment's files, and no file is named for ${evalEnv.id}; name its module with ${flag('eval-env')}.`
+    throw new GrapevineError('usage', 'local', message)
+  }
+  return shipped(evalEnv, { include: [], exclude: [] }, excluded)
+}
+
+/** The last three arguments are those of `Task.flags`. */
+function evalEnvFlags(
+  { evalEnv, evalEnvOptions = {} }: PeerSettings,
+  { options, inPython, name }: Shipped,
+  number: number,
+  python: string | undefined,
+  isCopy: boolean,
+): Options & { readonly set: Options } {
+  const given = Object.entries(withOffset(options, number * INDEX_STRIDE)).filter(([option]) => option in evalEnvOptions)
+  const own = { ...Object.fromEntries(given), ...(inPython && python !== undefined && { python }) }
+  return { ...(evalEnv && { 'eval-env': name(isCopy) ?? evalEnv }), set: environmentSet(own, inPython, EVAL_ENV_PREFIX) }
 }
 
 /** The flags that every launched peer gets. `local` holds the launcher's local flags. */
@@ -146,7 +162,13 @@ async function environmentOf({ run, continues, environmentOptions }: PeerSetting
   if (stored === null) return { id: 'newRun' in run ? run.newRun.environment : '', options: environmentOptions, excluded: [], isOwn: false }
   const { environment } = requireOwn(decodeManifest(stored.manifestBytes))
   const { id, version, files } = environment
-  return { id, options: optionsHere(environment, environmentOptions), excluded: files?.excluded ?? [], isOwn: isOwnTask(id, version) }
+  return {
+    id,
+    options: optionsHere(environment, environmentOptions),
+    excluded: files?.excluded ?? [],
+    isOwn: isOwnTask(id, version),
+    run: stored.facts.run,
+  }
 }
 
 function differing(options: Options, from: Options): Options {

@@ -121,6 +121,8 @@ export interface PeerFlags {
   readonly threshold?: number
   /** Environment steps between evaluations, or 0 for none (as often as 5 % of the run's time allows). */
   readonly evalEvery?: number
+  /** The id or file of the environment in which policies are evaluated; its options are `set: { 'evalEnv.NAME': ... }`. */
+  readonly evalEnv?: string
 }
 
 // biome-ignore format: generated

@@ -51,6 +51,7 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
   const beaten = last === undefined ? '' : `, which has beaten the last one${last.mean === null ? '' : ` (${mean(last.mean)})`}`
   const sentences = [
     verdictText(figures, notes),
+    figures.inEvalEnv && figures.source === 'evaluation' && sideBySide(figures),
     cutEpisodes > 0 && `The evaluation cut ${cutEpisodes} of ${plural(cutEpisodes + episodes, 'episode')} short, and did not score them.`,
     sampling !== undefined && samplingText(sampling),
     earlierSteps !== undefined && `This is the policy from step ${earlierSteps.toLocaleString('en-US')}${beaten}.`,
@@ -73,6 +74,12 @@ function verdictText(figures: SummaryFigures, { unevaluated, constants }: Result
   return `${learned === null ? open : verdict}: ${own}, random actions return ${mean(randomMean)}, and ${constant} ${mean(constantMean)}.`
 }
 
+function sideBySide({ mean: evaluated, trainingMean = null }: SummaryFigures): string {
+  if (trainingMean === null) return 'That is in the evaluation environment.'
+  if (evaluated === null) return `That is in the evaluation environment; in training the return is ${mean(trainingMean)}.`
+  return `The return is ${mean(evaluated)} in the evaluation environment, and ${mean(trainingMean)} in training.`
+}
+
 function samplingText({ greedy, sampled }: NonNullable<ResultNotes['sampling']>): string {
   const how = byCaller({ shell: 'without --deterministic', python: 'with deterministic=False' })
   const ofGreedy = greedy === null ? 'do not end their episodes' : `only ${mean(greedy)}`
@@ -85,6 +92,8 @@ function nextStep(figures: SummaryFigures, taking: string): string {
   if (known === null) return 'train for longer, or give the episodes a time limit.'
   if (improving && reason !== 'solved' && reason !== 'success') return 'train for longer.'
   if (learned === null && randomMean !== null) return 'train for longer, which also leaves time for more episodes.'
+  if (learned === false && figures.inEvalEnv)
+    return 'if the training return is good, the policy does not generalise, so train on more varied data; otherwise check the reward.'
   if (learned === false) return 'check that the reward depends on the actions, and that the observation shows what the policy needs.'
   return taking
 }

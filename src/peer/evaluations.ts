@@ -4,10 +4,12 @@
  * snapshot. If they take longer than the interval, some are skipped. Each evaluated policy challenges the best one so far
  * (evaluating/best.ts), and some are compared with random and constant actions (evaluating/baselines.ts).
  */
+
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import { EVALUATION_EPISODE_STEPS, EVALUATION_EPISODES } from '../learn/limits.ts'
 import type { EvaluationPlan, EvaluationReturns, ReplicaEvaluator } from '../ports/evaluator.ts'
 import type { Progress } from '../ports/learner.ts'
+import { withEvalEnvAdvice } from '../util/advice.ts'
 import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
 import { seededRandom } from '../util/random.ts'
@@ -49,17 +51,22 @@ interface EvaluationsOptions extends PeerContext {
   readonly budget?: EvaluationBudget
   /** Whether the baselines (random and constant actions) may be played in the environment. */
   readonly playsBaselines?: boolean | undefined
+  /** Whether the evaluator plays another environment than training, whose episodes may be far longer or slower. */
+  readonly inEvalEnv?: boolean | undefined
 }
 
 export class Evaluations {
   /** The greedy returns of all evaluations since this peer started. */
   readonly history: Measured[] = []
+  /** The mean training return when each evaluated policy was taken, by its steps. */
+  readonly trainingMeans = new Map<number, number | null>()
   /** What is known of the latest policy that was evaluated. */
   latest: Judged | null = null
   /** Set once an earlier policy has beaten the last one, at the end of the run. */
   earlierBest: Judged | null = null
   /** The latest evaluation under the names of Stable-Baselines3's `EvalCallback`. */
   statistics: Readonly<Record<string, number>> = {}
+  readonly inEvalEnv: boolean
   readonly #options: EvaluationsOptions
   readonly #listeners = new Set<EvaluationListener>()
   /** The codes of warnings already emitted, which every evaluation would otherwise repeat. */
@@ -72,11 +79,14 @@ export class Evaluations {
   #compared: Verdict | null = null
   #best: BestPolicy | null = null
   #running: Promise<void> | null = null
+  /** Whether `#playWhole` has found a length at which the evaluation environment's episodes end. */
+  #knowsLength = false
   #concluding = false
   #stopped = false
 
   constructor(options: EvaluationsOptions) {
     this.#options = options
+    this.inEvalEnv = options.inEvalEnv ?? false
     this.#nextSteps = options.everySteps ?? 1
   }
 
@@ -112,10 +122,15 @@ export class Evaluations {
     // Evaluations that the user asked for are part of the run, however long they take.
     if (everySteps !== null) await this.settled()
     this.#concluding = true
-    if (budget === undefined || (!reachedGoal && learner.progress().steps < LEAST_JUDGED_STEPS)) return
+    if (budget === undefined || (!reachedGoal && !this.inEvalEnv && learner.progress().steps < LEAST_JUDGED_STEPS)) return
     const patienceMs = (plannedMs: number): number => FINAL_PATIENCE.times * plannedMs + FINAL_PATIENCE.moreMs
-    await within(clock, patienceMs(budget.finalMs), this.settled())
-    const final = this.#running === null && this.#failures < MOST_FAILURES ? budget.final() : null
+    await within(clock, this.inEvalEnv ? budget.slowFinalMs : patienceMs(budget.finalMs), this.settled())
+    const mayPlay = (): boolean => this.#running === null && this.#failures < MOST_FAILURES
+    if (this.inEvalEnv && mayPlay() && (!this.#knowsLength || budget.final() === null)) {
+      this.#start(() => this.#measureLast())
+      await within(clock, patienceMs(budget.slowFinalMs), this.settled())
+    }
+    const final = mayPlay() ? budget.final() : null
     if (final !== null) {
       this.#start(() => this.#judgeLast(final.plan, final.mostMs))
       await within(clock, patienceMs(final.mostMs), this.settled())
@@ -164,7 +179,7 @@ export class Evaluations {
     const { everySteps, budget } = this.#options
     const policy = await this.#present()
     this.#nextSteps = everySteps === null ? policy.steps + 1 : (Math.floor(policy.steps / everySteps) + 1) * everySteps
-    const played = await this.#play(policy, plan)
+    const played = await (plan && this.inEvalEnv ? this.#playWhole(policy, plan, budget!.finalMs) : this.#play(policy, plan))
     await this.#report(policy, played)
     const hasTime = plan === undefined ? () => true : budget!.patience(budget!.leftMs)
     const mayGoOn: Patience = (standing) => standing.state === 'leads' && standing.rounds < CHALLENGE_ROUNDS && hasTime(standing)
@@ -179,6 +194,19 @@ export class Evaluations {
     const policy = await this.#present()
     const verdictOn = await this.#judgeIn(this.#freshContest(policy, plan), wantedMs, wantedMs)
     this.#compared = this.latest = await verdictOn(policy)
+  }
+
+  /** Finds out how long the evaluation environment's episodes are. If they are too slow for the baselines, these few are the result. */
+  async #measureLast(): Promise<void> {
+    const budget = this.#options.budget!
+    const last = await this.#present()
+    const played = await this.#playWhole(last, budget.plan(0, Number.POSITIVE_INFINITY)!, budget.slowFinalMs / CUT.times)
+    if (budget.final() !== null) return
+    await this.#report(last, played)
+    const contest = this.#contestAfter(last, played)
+    const winner = await this.#best?.settle(last, contest, budget.patience(0))
+    if (winner !== undefined && winner !== last)
+      this.earlierBest = { ...unjudged(scoreOf(contest.outcomesOf(winner))), steps: winner.steps, version: winner.replica.version }
   }
 
   async #judgeLast(plan: EvaluationPlan, mostMs: number): Promise<void> {
@@ -212,7 +240,10 @@ export class Evaluations {
 
   async #present(): Promise<Policy> {
     const { snapshots, learner } = this.#options
-    return { replica: await snapshots.take(), steps: learner.progress().steps }
+    const replica = await snapshots.take()
+    const { steps, returnMean } = learner.progress()
+    this.trainingMeans.set(steps, returnMean)
+    return { replica, steps }
   }
 
   #nextSeed(stream: string): number {
@@ -241,6 +272,8 @@ export class Evaluations {
       if (played.ms > mostMs / (played === first ? 1 : CUT.times) || mostLength > EVALUATION_EPISODE_STEPS) return first
       played = await this.#play(policy, { episodes: this.#options.budget!.filled(2 * EPISODES.least), mostLength })
     }
+    if (this.inEvalEnv) this.#options.budget!.needed(played.plan.mostLength)
+    this.#knowsLength = true
     return played
   }
 
@@ -259,7 +292,7 @@ export class Evaluations {
     const [{ emit }, { steps, replica }, { successRate, outcomes }] = [this.#options, policy, played]
     emit({ event: 'evaluation', steps, ...finite(played), ...infoMetrics(played), ...(played.plan !== ASKED && { automatic: true }) })
     for (const warning of played.warnings ?? []) {
-      if (!this.#warned.has(warning.code)) emit({ event: 'warning', ...warning })
+      if (!this.#warned.has(warning.code)) emit({ event: 'warning', ...warning, message: this.#worded(warning.message) })
       this.#warned.add(warning.code)
     }
     const sample = sampleOf(outcomes.flatMap((outcome) => outcome?.value ?? []))
@@ -276,7 +309,11 @@ export class Evaluations {
     if (this.#stopped) return
     const isLast = ++this.#failures === MOST_FAILURES && this.#options.everySteps === null
     const message = `${messageOf(error)}${isLast ? ` After ${MOST_FAILURES} failures in a row, this peer trains on without evaluations.` : ''}`
-    this.#options.emit({ event: 'warning', code: 'evaluation_failed', message })
+    this.#options.emit({ event: 'warning', code: 'evaluation_failed', message: this.#worded(message) })
+  }
+
+  #worded(message: string): string {
+    return this.inEvalEnv ? withEvalEnvAdvice(message) : message
   }
 }
 

@@ -21,6 +21,8 @@ export interface OwnModule {
   /** Set for a turn-based two-player game. It is determined together with `masked`. */
   readonly players?: 2
   readonly goals?: Goals
+  /** Appended to the environment's id when it is registered. */
+  readonly idSuffix?: string
 }
 
 /** engines/capabilities.ts lists what each engine supports. */

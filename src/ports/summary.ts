@@ -8,6 +8,10 @@ export interface RunSummary {
   readonly mean: number | null
   readonly std: number | null
   readonly episodes: number
+  /** The mean return of the last training episodes when the policy was taken. Null if it is not known; absent in earlier releases. */
+  readonly trainingMean?: number | null | undefined
+  /** True if evaluations play the environment of `--eval-env`. */
+  readonly inEvalEnv?: boolean | undefined
   /** The evaluation's episodes that were cut before their end, which `mean` leaves out. */
   readonly cutEpisodes?: number | undefined
   /** True if the policy has learned only with sampled actions, and `mean` is theirs. An evaluation's actions are greedy otherwise. */

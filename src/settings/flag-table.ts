@@ -200,6 +200,13 @@ export const LOCAL_FLAGS = {
     otherwise: 'by time',
     inherited: true,
   },
+  'eval-env': {
+    value: '<id>',
+    type: 'evalEnvironment',
+    help: 'evaluation environment; its options: evalEnv.OPTION',
+    inherited: 'adapted',
+    combined: true,
+  },
   'wait-for-peers': { value: '<n>', type: { min: 0, max: MAX_WAIT_FOR_PEERS }, help: 'peers to wait for', default: 0, hidden: true },
   'planned-peers': {
     value: '<n>',

@@ -6,7 +6,7 @@ import * as z from 'zod'
 import { ROBUST_RULES } from '../average/combine.ts'
 import { PARTNER_RULES } from '../average/partners.ts'
 import { environmentMeant, listEnvironments } from '../envs/registry.ts'
-import { gymnasiumId, sourceOf } from '../envs/source.ts'
+import { gymnasiumId, namedSource, sourceOf } from '../envs/source.ts'
 import { ALGORITHMS, algorithmsWith } from '../learn/algorithms/registry.ts'
 import { searchable } from '../learn/search/ranges.ts'
 import { METRIC_FILES } from '../observe/metrics/metric-files.ts'
@@ -52,6 +52,13 @@ function readEnvironment(value: unknown): Read<string> {
   return { fault: `names no environment known here: ${shown(value)}; ${meant}`, code: 'unknown_environment' }
 }
 
+/** A file or a Python id is checked when it is loaded. */
+function readEvalEnvironment(value: unknown): Read<string> {
+  if (typeof value !== 'string') return { fault: `must be an environment's id or file, not ${shown(value)}` }
+  const source = namedSource(value)
+  return source === null || source.kind === 'program' ? readEnvironment(value) : { value }
+}
+
 function readAlgorithm(value: unknown): Read<string> {
   const algorithm = chosen(value, ALGORITHMS) ?? algorithmsWith(({ aliases = [] }) => chosen(value, aliases))[0]
   return algorithm === undefined ? { fault: unknown('algorithm', value, ALGORITHMS), code: 'unknown_algorithm' } : { value: algorithm }
@@ -74,6 +81,7 @@ const READERS = {
   module: text('the file of a module'),
   paths: readPaths,
   environment: readEnvironment,
+  evalEnvironment: readEvalEnvironment,
   algorithm: readAlgorithm,
   // Checked later, when the algorithm and the environment are known.
   preset: text('a name', () => true),
@@ -118,7 +126,7 @@ export function wordsOf({ type }: Flag): readonly string[] {
     metrics: METRIC_FILES,
     until: ['solved', 'plateau', 'success=', 'steps=', 'total=', 'minutes='],
   }
-  return words[type] ?? []
+  return words[type === 'evalEnvironment' ? 'environment' : type] ?? []
 }
 
 const ROWS = { ...RUN_FLAGS, ...LOCAL_FLAGS }

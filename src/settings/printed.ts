@@ -14,7 +14,8 @@ import { ALGORITHMS } from '../learn/algorithms/registry.ts'
 import { hyperparameterRules, resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { CLASSIC_PRESET, DEFAULT_PRESET, forHindsight, MODERN_PRESET, preset, presetNames } from '../learn/presets.ts'
 import { isLoopback } from '../util/addresses/address.ts'
-import { type Assigned, earlyOptions } from './assignments.ts'
+import { type Assigned, ENVIRONMENT_PREFIX, earlyOptions } from './assignments.ts'
+import { prefixed } from './eval-env.ts'
 import { type Flag, LOCAL_FLAGS, settingOf } from './flag-table.ts'
 import { underOurNames } from './hyperparameters.ts'
 import { type Host, hasRemote } from './machines/hosts.ts'
@@ -219,6 +220,7 @@ export function localOf(settings: Map, inPython: boolean) {
     set: {
       ...without(null, { averageGradients, minPeriodMs, maxStepsPerSecond, checkpointSeconds }),
       ...environmentSet(environmentOptions, inPython),
+      ...prefixed(mapOf(settings.evalEnvOptions)),
     },
   }
 }
@@ -231,14 +233,14 @@ function isInPython({ environment }: Map): boolean {
  * Environment options in the form that `--set env.NAME=VALUE` accepts. With `inPython`, a value that would not read back unchanged is
  * written as a literal.
  */
-export function environmentSet(options: unknown, inPython: boolean): Map {
+export function environmentSet(options: unknown, inPython: boolean, prefix = ENVIRONMENT_PREFIX): Map {
   const typed = (value: unknown): unknown => {
     if (isRange(value))
       return [value.drawnFrom, value.drawnTo].map((end) => (value.whole || !/^-?\d+$/.test(String(end)) ? end : `${end}.0`)).join('..')
     const isReadBack = () => earlyOptions([{ 'env.option': value }]).option === value
     return inPython && !isReadBack() ? literalOf(value) : value
   }
-  return Object.fromEntries(Object.entries(mapOf(options)).map(([name, value]) => [`env.${name}`, typed(value)]))
+  return Object.fromEntries(Object.entries(mapOf(options)).map(([name, value]) => [prefix + name, typed(value)]))
 }
 
 /** The literal that `readLiteral` parses to `value`. */

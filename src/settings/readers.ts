@@ -247,7 +247,7 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
     const [key, written] = pair
     const isNested = TASK_ASSIGNMENTS.includes(key) || NESTED.test(key)
     // Python's True, False and None are translated here, except in environment options, which have their own rules.
-    const word = key.startsWith('env.') ? undefined : PYTHON_WORDS.get(written)
+    const word = /^(env|evalEnv)\./.test(key) ? undefined : PYTHON_WORDS.get(written)
     const given = typeof written === 'string' ? plainValue(word ?? written) : isNested ? flatValue(written) : written
     if (
       (given !== null && !['string', 'number', 'boolean'].includes(typeof given)) ||

@@ -17,6 +17,7 @@ import { coresOfRank } from '../util/ranks.ts'
 import { type Flags, typedFlags } from '../util/shell/command.ts'
 import type { Origin } from './asked.ts'
 import { type Assigned, environmentOptions, isOn, keptSizes, wholeAssignment } from './assignments.ts'
+import { type EvalEnvSettings, readEvalEnv, withoutEvalEnv } from './eval-env.ts'
 import { type Fault, Faults } from './faults.ts'
 import { copiedSettings, MAX_THREADS } from './flag-table.ts'
 import type { CopiedSettings, GivenSettings } from './flags.ts'
@@ -41,7 +42,7 @@ import { withSearchText } from './search/read.ts'
 export type Until = UntilGiven | { readonly kind: 'forever' }
 
 /** Most local flags are copied unchanged into a field of `CopiedSettings` (flag-table.ts). The fields below are computed. */
-export interface PeerSettings extends CopiedSettings {
+export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
   /** The run to create, resume or join. With `--continue`, it applies only if the data folder holds no run. */
   readonly run: RunChoice
   /** Custom environments, for the learner's thread. */
@@ -163,7 +164,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const onLine = readGiven(sources.flags, sources.command, null, faults)
   // An address on the command line also wins over a file that turns the dashboard off.
   const given = { ...inFile, ...(onLine.http === undefined ? {} : { 'no-http': false }), ...onLine }
-  const sets = [inFile.set ?? {}, onLine.set ?? {}]
+  const sets = [withoutEvalEnv(inFile.set), withoutEvalEnv(onLine.set)]
   const assigned = { ...inFile.set, ...onLine.set }
   const origin = file === null ? undefined : { path: file.path, entry: file.entry, lines: file.lines }
   const target = readJoinWords(sources.addresses)
@@ -175,6 +176,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const sizes = keptSizes(assigned, ('newRun' in run && run.newRun.given) || [], faults)
   const maxStepsPerSecond = wholeAssignment('maxStepsPerSecond', assigned, 1, MAX_STEPS_PER_SECOND, faults) ?? null
   const isAgents = (sources.modules ?? []).some(({ file: module }) => namedSource(module)?.kind === 'program')
+  const evalEnv = readEvalEnv(given, assigned, isAgents || sources.program != null, faults)
   const hosts = given.hosts?.map((host) => (given.cores === undefined ? host : { cores: given.cores, ...host }))
   if (hosts !== undefined) refuseWithHosts(sources.command, given, isAgents || (sources.program != null && !sources.program.script), faults)
   if (given.requirements !== undefined && !hasRemote(hosts)) faults.add('usage', REQUIREMENTS_NEED_HOSTS)
@@ -245,6 +247,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       modules: sources.modules ?? [],
       // The default options of a new run are left out, because a run that is resumed with these settings may not have those options.
       environmentOptions: environmentOptions(assigned, !('newRun' in run) || sourceOf(run.newRun.environment).inPython),
+      ...evalEnv,
       networkModule: sources.networkModule ?? null,
       program: sources.program ?? null,
       dataDir: given['data-dir'] ?? (typeof given.resume === 'string' && !isRunDigits(given.resume) ? given.resume : null),

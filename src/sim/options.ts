@@ -15,6 +15,7 @@ import { chooseCooperation } from '../cooperation/choose.ts'
 import type { TaskTimes } from '../cooperation/types.ts'
 import { earlyAssignments } from '../settings/assignments.ts'
 import { settingMeant } from '../settings/elsewhere.ts'
+import { hasEvalEnv } from '../settings/eval-env.ts'
 import type { Fault } from '../settings/faults.ts'
 import { NEW_RUN_NAMES } from '../settings/flags.ts'
 import { flagsOf } from '../settings/given.ts'
@@ -143,6 +144,8 @@ export function resolveSimulation(flags: SimulateFlags, newRun: readonly Fault[]
     faults,
     randomSeed: DEFAULT_SEED,
   })
+  if (hasEvalEnv(asked))
+    throw new GrapevineError('usage', 'local', 'A simulation has no separate evaluation environment; leave --set evalEnv.OPTION out.')
   const learning = given.learning !== 'off'
   if (ofStart['share-experience'] === 'adaptive') {
     const message =

@@ -109,14 +109,15 @@ function takesAssignments(): boolean {
 
 /** Formats assignments as Python keywords. The environment's options are merged, because a call can have only one `env_kwargs`. */
 function assignmentKeywords(assigned: readonly (readonly [name: string, value: unknown])[]): string[] {
-  const { options = [], own = [] } = Object.groupBy(assigned, ([name]) =>
-    name.startsWith('env.') && !KEYWORDS.has(name) ? 'options' : 'own',
+  const { own = [], ...options } = Object.groupBy(
+    assigned,
+    ([name]) => (!KEYWORDS.has(name) && /^(env|evalEnv)\./.exec(name)?.[1]) || 'own',
   )
-  const kwargs = Object.fromEntries(options.map(([name, value = '...']) => [name.slice('env.'.length), value]))
-  return [
-    ...own.map(([name, value]) => `${spelled(name)}=${literal(value)}`),
-    ...(options.length > 0 ? [`env_kwargs=${literal(kwargs)}`] : []),
-  ]
+  const kwargs = Object.entries(options).map(([prefix, pairs = []]) => {
+    const values = Object.fromEntries(pairs.map(([name, value = '...']) => [name.slice(prefix.length + 1), value]))
+    return `${snakeCase(prefix)}_kwargs=${literal(values)}`
+  })
+  return [...own.map(([name, value]) => `${spelled(name)}=${literal(value)}`), ...kwargs]
 }
 
 /** Splits NAME=VALUE. The value is parsed as JSON if possible, and is otherwise kept as text. */
@@ -138,4 +139,9 @@ function literal(value: unknown): string {
   if (typeof value !== 'object') return typeof value === 'string' && PLACEHOLDER.test(value) ? value : JSON.stringify(value)
   const entries = Object.entries(value).map(([name, one]) => `${JSON.stringify(name)}: ${literal(one)}`)
   return `{${entries.join(', ')}}`
+}
+
+/** Rewrites a message's advice on the options of the training environment for the evaluation environment. */
+export function withEvalEnvAdvice(message: string): string {
+  return message.replace(/(--set ["']?)env\./g, '$1evalEnv.').replace(/\benv_kwargs\b/g, 'eval_env_kwargs')
 }

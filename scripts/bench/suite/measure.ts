@@ -1,6 +1,5 @@
 /** One run of the suite: planned as `grapevine start` plans it, and trained by one learner on one thread, or by simulated peers. */
 
-import { ownEnvironment } from '../../../src/cli/own-environment.ts'
 import { withSurvey } from '../../../src/daemon/surveyed.ts'
 import { createEngine } from '../../../src/engines/create.ts'
 import { sampleVector } from '../../../src/envs/module/sample.ts'
@@ -11,6 +10,7 @@ import { Evaluator } from '../../../src/learn/evaluate/evaluate.ts'
 import { createLearner } from '../../../src/learn/learner.ts'
 import { planRun } from '../../../src/peer/joining/create.ts'
 import { learnerSettings } from '../../../src/peer/run/run.ts'
+import { ownEnvironment } from '../../../src/platform/node/modules/own-environment.ts'
 import type { LearnerSettings } from '../../../src/ports/learner-settings.ts'
 import type { NewRun } from '../../../src/settings/new-run.ts'
 import { resolveSettings } from '../../../src/settings/settings.ts'

@@ -73,7 +73,7 @@ async function checkTask(
   const [{ tryModule }, { earlyAssignments, earlyOptions }, { beforeTraining }, { checkedFiles }] = await Promise.all([
     import('../../platform/node/threads/preflight.ts'),
     import('../../settings/assignments.ts'),
-    import('../own-environment.ts'),
+    import('../../platform/node/modules/own-environment.ts'),
     import('../checked-files.ts'),
   ])
   const { DEFAULT_ALGORITHM } = await import('../../learn/algorithms/registry.ts')

@@ -65,6 +65,8 @@ const PARAMETERS = [
   'total_steps',
   'minutes',
   'env_kwargs',
+  'eval_env_kwargs',
+  'eval_vector',
   'data_dir',
   'callback',
   'config',

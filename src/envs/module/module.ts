@@ -20,6 +20,7 @@ export function registerModule(
   version: string,
   masked?: boolean,
   known: Pick<EnvironmentEntry, 'files' | 'inThreads' | 'players' | 'goals'> = {},
+  idSuffix = '',
 ): string {
   const { makeVector, players, id = idOf(file), description = `from ${file}`, threshold = null, maxEpisodeSteps = null } = factsOf(exported)
   const amiss = (what: string): GrapevineError =>
@@ -35,7 +36,7 @@ export function registerModule(
   const { opponents } = factsOf(exported)
   if (opponents !== undefined && !areOpponents(opponents))
     throw amiss('its export "opponents" must be an object of functions, such as { first: (observation, mask) => mask.indexOf(1) }.')
-  registerEnv(id, {
+  registerEnv(id + idSuffix, {
     version,
     description,
     threshold: threshold as number | null,
@@ -48,7 +49,7 @@ export function registerModule(
     ...(masked === undefined ? {} : { masked }),
     ...(makeVector === undefined ? {} : { makeVector: makeVector as NonNullable<EnvironmentEntry['makeVector']> }),
   })
-  return id
+  return id + idSuffix
 }
 
 function areOpponents(value: unknown): value is EnvironmentEntry['opponents'] {

@@ -21,6 +21,9 @@ export class EvaluationBudget {
   readonly #learner: Learner
   readonly #allowance: Allowance
   readonly #workers: number
+  readonly #inEvalEnv: boolean
+  /** No episode is cut before this many steps. */
+  #leastCut: number = CUT.least
   readonly #beganAtMs: number
   #spentMs = 0
   /** The run's time at which the last evaluation began. */
@@ -30,8 +33,9 @@ export class EvaluationBudget {
   /** The length at which those episodes were cut. */
   #timedLength = Number.POSITIVE_INFINITY
 
-  /** The evaluator plays in `workers` processes or threads at once. */
-  constructor(clock: Clock, learner: Learner, allowance: Allowance, workers = 1) {
+  /** The evaluator plays in `workers` processes or threads at once. With `inEvalEnv`, training says little about its episodes. */
+  constructor(clock: Clock, learner: Learner, allowance: Allowance, workers = 1, inEvalEnv = false) {
+    this.#inEvalEnv = inEvalEnv
     this.#workers = workers
     this.#clock = clock
     this.#learner = learner
@@ -56,10 +60,20 @@ export class EvaluationBudget {
     return Math.max(FINAL_TIME.leastMs, FINAL_TIME.share * this.elapsedMs)
   }
 
+  /** The most time for the end of a run whose environment is slow. */
+  get slowFinalMs(): number {
+    return Math.max(SLOW_FINAL_TIME.leastMs, SLOW_FINAL_TIME.share * this.elapsedMs)
+  }
+
+  /** Reports that episodes needed a cut as late as `mostLength` to end. */
+  needed(mostLength: number): void {
+    this.#leastCut = Math.max(this.#leastCut, mostLength)
+  }
+
   /** The plan of the final evaluation, and the most time for it and its comparisons. Null if not even a slow environment is given that long. */
   final(): { readonly plan: EvaluationPlan; readonly mostMs: number } | null {
-    const { share, leastMs, players } = SLOW_FINAL_TIME
-    const limitMs = Math.max(leastMs, share * this.elapsedMs)
+    const { players } = SLOW_FINAL_TIME
+    const limitMs = this.slowFinalMs
     const plan = this.plan(this.finalMs / 4, limitMs / players)
     if (plan === null) return null
     const sureMs = players * SURE_EPISODES * this.#expectedMs(plan.mostLength)
@@ -88,10 +102,10 @@ export class EvaluationBudget {
   /** A plan that takes about `wantedMs`. Null if even the smallest takes over `mostMs`, or no training episode has ended to judge by. */
   plan(wantedMs: number, mostMs: number): EvaluationPlan | null {
     const { lengthMean } = this.#learner.progress()
-    if (lengthMean === null) return null
-    const mostLength = Math.max(CUT.least, Math.ceil(CUT.times * lengthMean))
+    if (lengthMean === null && !this.#inEvalEnv) return null
+    const mostLength = Math.max(this.#leastCut, Math.ceil(CUT.times * (lengthMean ?? 0)))
     const episodeMs = this.#expectedMs(mostLength)
-    const most = this.#episodeMs === null ? EPISODES.first : EPISODES.most
+    const most = this.#episodeMs !== null ? EPISODES.most : this.#inEvalEnv ? EPISODES.least : EPISODES.first
     const episodes = this.filled(Math.min(most, Math.max(EPISODES.least, Math.floor(wantedMs / episodeMs))))
     return episodes * episodeMs > mostMs ? null : { episodes, mostLength }
   }
@@ -105,6 +119,8 @@ export class EvaluationBudget {
   #expectedMs(mostLength: number): number {
     // One evaluation of a stuck policy must not rule out all later ones, whose episodes are cut sooner.
     if (this.#episodeMs !== null) return this.#episodeMs * Math.min(1, mostLength / this.#timedLength)
+    // The first evaluation is as small as can be, and measures the time.
+    if (this.#inEvalEnv) return ACTING_MS
     return this.#learner.progress().lengthMean! * (ACTING_MS + (this.#learner.describe().machine?.step?.stepMs ?? 0) / this.#workers)
   }
 

@@ -10,6 +10,7 @@ import type { PeerSettings } from '../../settings/settings.ts'
 import { storedRun } from '../../store/addresses.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
 import { loadCheckpoint } from '../../store/checkpoints.ts'
+import { loadEvalEnvRecord } from '../../store/eval-env.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import { isLoopback, readAddress } from '../../util/addresses/address.ts'
 import { flag } from '../../util/advice.ts'
@@ -67,10 +68,10 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
     return { run, joined: caughtUp }
   }
   const choice = settings.run
-  const created = (run: Run): Obtained => {
+  const created = async (run: Run): Promise<Obtained> => {
     const tooLarge = memoryWarning(run.manifest, settings.memoryLimitBytes)
     if (tooLarge !== null) warn('needs_memory', tooLarge)
-    if (stored !== null) warn('run_left', leftBehind(stored, folder, settings))
+    if (stored !== null) warn('run_left', await leftBehind(stored, folder, settings, ports.storage))
     return { run, joined: null, isNew: true }
   }
   if ('program' in choice) {
@@ -91,7 +92,7 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
   const { run, joined } = await (choice.proposed === undefined
     ? joinOrGoOn(choice, context)
     : joinProposed(choice.join, choice.proposed, stored, context))
-  if (stored !== null && stored.facts.run !== run.id) warn('run_left', leftBehind(stored, folder, settings))
+  if (stored !== null && stored.facts.run !== run.id) warn('run_left', await leftBehind(stored, folder, settings, ports.storage))
   return { run, joined }
 }
 
@@ -202,11 +203,14 @@ async function storedCheckpoint(storage: Storage, folder: string, settings: Peer
   }
 }
 
-function leftBehind({ facts, manifestBytes }: Checkpoint, folder: string, settings: PeerSettings): string {
+async function leftBehind({ facts, manifestBytes }: Checkpoint, folder: string, settings: PeerSettings, storage: Storage): Promise<string> {
   const manifest = decodeManifest(manifestBytes)
   const task = taskOf(manifest)
   const steps = facts.steps.toLocaleString('en-US')
-  const command = resumeCommand(settings, folder, manifest, digitsOf(facts.run))
+  // Resuming reports a damaged record.
+  const record = await loadEvalEnvRecord(storage, facts.run).catch(() => null)
+  const evaluated = { evalEnv: record?.module?.file ?? record?.id ?? undefined, evalEnvOptions: record?.options }
+  const command = resumeCommand({ ...settings, ...evaluated }, folder, manifest, digitsOf(facts.run))
   return `The data folder also holds run ${digitsOf(facts.run)}, which trained ${task} for ${steps} steps here and is left as it is; to resume that one instead: ${command}`
 }
 

@@ -2,8 +2,12 @@
  * Finds the environment in which a data folder's policies are compared. As for the training environment, the folder's options are trusted,
  * but the folder never names code to run: the user must have named a custom environment, so call this after `--env` has been loaded.
  */
+
+import { newRunOptions } from '../../envs/python/tasks/atari.ts'
 import { findEnvironment } from '../../envs/registry.ts'
+import { EVAL_ID_SUFFIX } from '../../envs/source.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
+import { parsedOptions } from '../../settings/eval-env.ts'
 import { type EvalEnvRecord, loadEvalEnvRecord } from '../../store/eval-env.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -16,9 +20,12 @@ import type { EnvironmentChoice } from './played-environment.ts'
 export async function storedEvalEnv(folder: string, runId: string): Promise<EnvironmentChoice | null> {
   const record = await loadEvalEnvRecord(folderStorage(folder), runId)
   if (record === null) return null
-  const { id, module, options } = record
+  const { id, module } = record
+  const options = newRunOptions(id ?? '', parsedOptions(record.options, false))
   if (id === null) return { options }
-  if (isRegistered(record)) return { id, options, hasAllOptions: true }
+  // The process that trains has loaded it as `--eval-env`.
+  const here = [id + EVAL_ID_SUFFIX, id].find((one) => isRegistered({ ...record, id: one }))
+  if (here !== undefined) return { id: here, options, hasAllOptions: true }
   const message = `The run is evaluated in the custom environment ${module?.file ?? id}, and a data folder never names code to run; name it, unchanged, with ${flag('env')}.`
   throw new GrapevineError('usage', 'local', message, { id })
 }

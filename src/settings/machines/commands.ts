@@ -5,13 +5,14 @@
  */
 
 import { setsOfOptions } from '../../envs/python/tasks/arguments.ts'
-import { sourceOf } from '../../envs/source.ts'
+import { gymnasiumId, namedSource, sourceOf } from '../../envs/source.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { hyperparameterMeant } from '../../learn/other-names.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
 import { caller, flag, flagsText } from '../../util/advice.ts'
 import { commandLine, type Flags, flagWords } from '../../util/shell/command.ts'
 import type { Manifest, RunManifest } from '../../wire/manifest.ts'
+import { type EvalEnvSettings, withEvalEnvFlags } from '../eval-env.ts'
 import type { PeerSettings } from '../settings.ts'
 
 /** The number of digits of the run id in a file name: the fewest that `--resume` accepts. */
@@ -20,7 +21,8 @@ const NAMING_DIGITS = 8
 type Task = Pick<Manifest, 'environment' | 'algorithm'>
 
 export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmentOptions' | 'include' | 'exclude' | 'networkModule'> &
-  Pick<PeerSettings, 'dataDir' | 'listen' | 'mdns' | 'swarmKey' | 'allow' | 'trust' | 'trustGiven' | 'typed' | 'hosts'>
+  Pick<PeerSettings, 'dataDir' | 'listen' | 'mdns' | 'swarmKey' | 'allow' | 'trust' | 'trustGiven' | 'typed' | 'hosts'> &
+  EvalEnvSettings
 
 /** The quoted flags that follow the address or invite token in a join command. They work on any machine that has the same files. */
 export function joinFlags(settings: CommandSettings, environment: string): string[] {
@@ -51,7 +53,8 @@ export function resumeCommand(settings: CommandSettings, folder: string, manifes
   const isGiven = settings.modules.some(({ version }) => version === environment?.version)
   const isCustom = environment !== null && sourceOf(environment.id).joinFlag === '--env'
   const files = isGiven || isCustom ? { env: 'FILE', ...environmentFlags(settings, environment!.id) } : {}
-  return commandLine(['start'], { resume: digits ?? true, 'data-dir': folder, ...files, ...ownAccessFlags(settings) })
+  const named = withEvalEnvFlags(files, settings)
+  return commandLine(['start'], { resume: digits ?? true, 'data-dir': folder, ...named, ...ownAccessFlags(settings) })
 }
 
 /** The command that exports the best policy of the hyperparameter search in `folder`, to a file name that is unique to the run. */
@@ -66,14 +69,14 @@ export function exportCommand(
 
 /** The quoted flags with which `grapevine export` finds the run's environment and network. Empty if those are built in. */
 export function exportFlags(settings: CommandSettings, environment: string): string {
-  const { env, set, network } = environmentFlags(settings, environment)
+  const { env, set, network } = choosingFlags(settings, environment)
   return flagWords({ env, set, network }).join(' ')
 }
 
 /** Advice on how to get the best policy of the run in `folder`. */
 export function takingAdvice(settings: CommandSettings, folder: string, environment: string): string {
   if (caller() === 'train') return 'save the policy. It is the last one; keep="best" returns the best one instead.'
-  const { env, set, network } = environmentFlags(settings, environment)
+  const { env, set, network } = choosingFlags(settings, environment)
   return `export the best policy: ${commandLine(['export', folder], { env, set, network, out: 'policy.safetensors' })}`
 }
 
@@ -141,6 +144,14 @@ export function environmentFlags(
   if (modules.length === 0) return { network, include, exclude }
   const set = sourceOf(id).inPython ? setsOfOptions(environmentOptions, false) : []
   return { env: typed?.env ?? modules.map(({ file }) => file), set, network, include, exclude }
+}
+
+/** Like `environmentFlags`, for a command that compares policies. If the evaluation environment has code of its own, they name that. */
+function choosingFlags(settings: CommandSettings, id: string): Flags {
+  const { evalEnv, evalEnvOptions = {} } = settings
+  const flags = environmentFlags(settings, id)
+  if (evalEnv === undefined || evalEnv === flags.env || namedSource(evalEnv) === null || gymnasiumId(evalEnv) !== null) return flags
+  return { ...flags, env: evalEnv, set: setsOfOptions(evalEnvOptions, false) }
 }
 
 /** The flags that decide who can reach a peer, and whom it admits and trusts. Without them, a private run would be open. */

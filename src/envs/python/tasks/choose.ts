@@ -23,7 +23,11 @@ export function isKnownTask({ file, version }: OwnModule): boolean {
  * Returns the task's id, and the name and version (`module`) that other threads pass to `nameTask` to register it too. Throws the errors of
  * `describe`, and `unknown_environment` if `env` is malformed.
  */
-export function chooseTask(env: string, options: Readonly<Record<string, unknown>>): { readonly id: string; readonly module: OwnModule } {
+export function chooseTask(
+  env: string,
+  options: Readonly<Record<string, unknown>>,
+  idSuffix?: string,
+): { readonly id: string; readonly module: OwnModule } {
   const words = namedSource(env)?.kind === 'python-file' ? resolve(env) : env
   const task = readTask(words)
   if (task === null)
@@ -40,7 +44,7 @@ export function chooseTask(env: string, options: Readonly<Record<string, unknown
   const foundWords = wordsOf(found)
   const isKnown = !('file' in found || 'module' in found) && gymnasiumId(foundWords) !== null
   const version = isKnown ? GYMNASIUM_VERSION : versionOf(found, digest ?? release ?? 'unknown')
-  const module = { file: 'file' in found ? found.file : foundWords, version }
+  const module = { file: 'file' in found ? found.file : foundWords, version, ...(idSuffix && { idSuffix }) }
   return { id: nameTask(module), module }
 }
 

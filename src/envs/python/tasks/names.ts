@@ -31,9 +31,9 @@ export function wordsOf(task: PythonTask): string {
 }
 
 /** Registers a task in this thread, and returns its manifest id. `file` holds the value of `--env`. */
-export function nameTask({ file, version }: OwnModule): string {
+export function nameTask({ file, version, idSuffix = '' }: OwnModule): string {
   const task = readTask(file)!
-  const id = manifestId(task)
+  const id = manifestId(task) + idSuffix
   named.set(id, { task, version })
   markCustom(id, 'file' in task)
   return id

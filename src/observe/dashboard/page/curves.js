@@ -4,7 +4,7 @@
  */
 import { byId, element, mean, percent } from './format.js'
 import { peerLabel, peerLook } from './names.js'
-import { infoPanels, SUCCESS_RATE, SWARM, TRAINING } from './panels.js'
+import { EVALUATION, infoPanels, SUCCESS_RATE, SWARM, TRAINING } from './panels.js'
 import { Plot } from './plot.js'
 import { Returns } from './returns.js'
 
@@ -20,7 +20,7 @@ import { Returns } from './returns.js'
 /** @typedef {import('./plot.js').Table} Table */
 /** `place`: the id of the element that it goes into. `panel`: its caption, where that place has none. @typedef {{ place: string, question: Question, table: (axis: Axis, smoothed: typeof smooth) => Table, panel?: Caption }} Chart */
 
-const PLACES = ['returns', 'success', 'training', 'info', 'speed']
+const PLACES = ['returns', 'evaluation', 'success', 'training', 'info', 'speed']
 /** Of a small chart, which is about this peer: no other peer's colour. */
 const FIRST_LINE = { colour: '--peer-0' }
 const SECOND_LINE = /** @type {const} */ ({ colour: '--muted', dash: 'dotted' })
@@ -37,6 +37,7 @@ export class Curves {
   #points = []
   #returns = new Returns()
   #self = ''
+  #inEvalEnv = false
   /** @type {readonly Chart[]} */
   #search = []
   /** @type {Range | null} */
@@ -75,6 +76,10 @@ export class Curves {
 
   /** @param {LinkedStatus} standing */
   show(standing) {
+    if (standing.summary?.inEvalEnv && !this.#inEvalEnv) {
+      this.#inEvalEnv = true
+      this.#later(PLACES)
+    }
     const last = this.#points.at(-1)
     if (last === undefined) return
     // In tenths of a second, like the daemon's.
@@ -149,11 +154,22 @@ export class Curves {
       question: { title: 'Success rate of this peer', scale: 'share', lines: own, show: percent },
       table: () => this.#table([(point) => point.statistics[SUCCESS_RATE]], false),
     }
+    const both = [
+      { name: 'evaluation', ...FIRST_LINE },
+      { name: 'training', ...SECOND_LINE },
+    ]
+    /** @type {Chart} */
+    const evaluation = {
+      place: 'evaluation',
+      question: { title: 'Evaluation and training return', scale: 'linear', lines: both, show: mean },
+      table: () => this.#table([(point) => point.statistics[EVALUATION], (point) => point.returnMean], false),
+    }
     return [
       ...this.#search,
       ...(peers.length > 0 ? [returns] : []),
       ...(SUCCESS_RATE in statistics ? [success] : []),
-      ...this.#small('training', TRAINING),
+      ...(this.#inEvalEnv && EVALUATION in statistics ? [evaluation] : []),
+      ...this.#small('training', this.#inEvalEnv ? TRAINING.filter(({ key }) => key !== EVALUATION) : TRAINING),
       ...this.#small('info', infoPanels(statistics)),
       ...this.#small('speed', SWARM, (value) => value > 0),
     ]

@@ -6,7 +6,7 @@ import { sure } from './dialogs.js'
 import { Events } from './events.js'
 import { byId, compact, count, mean, percent, short, write } from './format.js'
 import { learnPeers, peerLabel } from './names.js'
-import { SUCCESS_RATE } from './panels.js'
+import { EVALUATION, SUCCESS_RATE } from './panels.js'
 import { PeerTable, showFailed } from './peers.js'
 import { Policy } from './policy.js'
 import { Swarm } from './swarm.js'
@@ -112,6 +112,7 @@ function showFigures(standing) {
   const isShared = trains && totals.steps !== steps
   const figures = {
     return: mean(returnOfRun(standing)),
+    evaluation: mean(standing.summary?.source === 'evaluation' ? standing.summary.mean : curves.latest(EVALUATION)),
     success: percent(standing.successRate ?? curves.latest(SUCCESS_RATE)),
     steps: compact(totals.steps),
     episodes: steps === 0 && !trains ? '' : `${count(standing.episodes)} episodes here`,

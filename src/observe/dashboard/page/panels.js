@@ -10,6 +10,7 @@
  */
 
 export const SUCCESS_RATE = 'rollout/success_rate'
+export const EVALUATION = 'eval/mean_reward'
 const INFO = 'info/'
 
 /** @param {string} key @param {string} title @param {string} about @param {Panel['scale']} [scale] @returns {Panel} */
@@ -23,7 +24,7 @@ function statistic(key, title, about, scale = 'linear') {
 
 /** Of this peer. No algorithm reports all of them. */
 export const TRAINING = [
-  statistic('eval/mean_reward', 'Evaluation', 'Mean return with greedy actions, in the environment as it was given.'),
+  statistic(EVALUATION, 'Evaluation', 'Mean return with greedy actions, in the environment as it was given.'),
   statistic('game/exploitability', 'Exploitability', 'What a best response wins against the policy; 0 at an equilibrium.'),
   statistic('game/elo', 'Elo rating', "Against this peer's earlier snapshots; the untrained network has 0."),
   statistic('rollout/ep_len_mean', 'Episode length', 'Steps per episode, mean of the last 100 training episodes.'),

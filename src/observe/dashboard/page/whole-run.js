@@ -32,6 +32,8 @@ export function showWholeRun({ summary, contributions, peer, stopped }) {
   byId('tile-rate').parentElement?.toggleAttribute('hidden', stopped === true)
   byId('summary').hidden = summary === undefined
   replace('summary-lines', summary?.lines ?? [], (line) => element('p', '', line))
+  byId('evaluation-card').hidden = !summary?.inEvalEnv
+  if (summary?.inEvalEnv) write(byId('returns-title'), 'Training return')
   byId('contributions').hidden = contributions === undefined
   if (contributions === undefined) return
   const total = Math.max(

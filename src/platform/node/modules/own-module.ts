@@ -32,8 +32,9 @@ export async function loadOwnModule(
   path: string,
   options: Readonly<Record<string, unknown>> = {},
   tried: Pick<OwnModule, 'masked' | 'players' | 'goals'> = {},
+  idSuffix?: string,
 ): Promise<{ readonly id: string; readonly module: OwnModule }> {
-  if (namedSource(path)?.inPython) return chooseTask(path, options)
+  if (namedSource(path)?.inPython) return chooseTask(path, options, idSuffix)
   if (namedSource(path)?.kind === 'program') return readAgentFile(path)
   const file = resolve(path)
   const own = digestOf(path, file)
@@ -45,16 +46,16 @@ export async function loadOwnModule(
     others.map((other) => `${nameOf(other)} ${digestOf(path, other)}`),
   )
   const sources = { used: usedFilesOf(file), earlierVersions: () => earlierVersions(file, others) }
-  const module = { file, version, ...tried }
-  return { id: registerModule(file, exported, version, tried.masked, { files: sources, ...knownOf(module) }), module }
+  const module = { file, version, ...tried, ...(idSuffix && { idSuffix }) }
+  return { id: registerModule(file, exported, version, tried.masked, { files: sources, ...knownOf(module) }, idSuffix), module }
 }
 
 /** Imports and registers, in this thread, a module that `loadOwnModule` has already read. */
 export async function registerOwnModule(module: OwnModule): Promise<string> {
   const { file, version, masked } = module
-  if (namedSource(file)?.inPython) return nameTask({ file, version })
+  if (namedSource(file)?.inPython) return nameTask(module)
   if (namedSource(file)?.kind === 'program') return registerAgent({ file, version, ...(masked === undefined ? {} : { masked }) })
-  return registerModule(file, (await imported(file)).exported, version, masked, knownOf(module))
+  return registerModule(file, (await imported(file)).exported, version, masked, knownOf(module), module.idSuffix)
 }
 
 function knownOf(module: OwnModule): Pick<EnvironmentSpec, 'inThreads' | 'players' | 'goals'> {

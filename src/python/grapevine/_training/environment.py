@@ -80,14 +80,14 @@ class Environment:
         """A pickle is written below `folder`."""
         return self.source if isinstance(self.source, str) else str(self.source.write(folder, self.name))
 
-    def sets(self) -> list[str]:
+    def sets(self, prefix: str = "env") -> list[str]:
         in_python = not isinstance(self.source, str) or self.source.startswith("gym:") or self.source.endswith(".py")
         options = {**self.options, "python": sys.executable} if in_python else self.options
         if self.processes is not None:
             options = {**options, "processes": self.processes}
         # Quoted, a text stays one even where it looks like a number.
         written = {name: value if isinstance(value, str) and not in_python else json.dumps(value, ensure_ascii=False) for name, value in options.items()}
-        return [f"env.{name}={value}" for name, value in written.items()]
+        return [f"{prefix}.{name}={value}" for name, value in written.items()]
 
 
 def environment_of(env: EnvLike, env_kwargs: Mapping[str, Any] | None, vector: bool = False) -> Environment:

@@ -39,7 +39,7 @@ class Statistics:
     dashboard: str | None
     #: What others give as `join`. It makes them trusted peers, so keep it out of logs.
     invitation: str | None = field(repr=False)
-    #: The mean return of the latest evaluation with greedy actions, on the environment as it was given. None before the first.
+    #: The mean return of the latest evaluation with greedy actions, in `eval_env` or else the environment as it was given. None before the first.
     eval_mean: float | None = None
     #: This peer's steps at that evaluation.
     eval_steps: int | None = None
@@ -94,6 +94,8 @@ class Summary:
     sampled: bool = False
     #: The evaluation's episodes that were cut before their end, which `mean` leaves out.
     cut_episodes: int = 0
+    #: The mean return of the last training episodes when the policy was taken, to compare with `mean`. None if it is not known.
+    training_mean: float | None = None
 
     def __str__(self) -> str:
         return self.text
@@ -103,6 +105,7 @@ def summary_of(said: Mapping[str, Any]) -> Summary:
     """From the daemon's event `summary`."""
     mean, std, random, constant = (None if said[name] is None else float(said[name]) for name in ("mean", "std", "randomMean", "constantMean"))
     same = {name: said[name] for name in ("learned", "improving", "steps", "reason", "episodes", "source")}
+    same["training_mean"] = None if said.get("trainingMean") is None else float(said["trainingMean"])
     return Summary(mean, std, random, constant, text="\n".join(said["lines"]), sampled=said.get("sampled", False), cut_episodes=said.get("cutEpisodes", 0), **same)
 
 

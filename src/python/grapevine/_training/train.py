@@ -25,6 +25,7 @@ from .demonstrations import demonstrations_flag
 from .display import Display
 from .environment import VECTOR_CALL, Environment, EnvLike, environment_of
 from .errors import Raised, TrainingError, with_class_names
+from .eval_env import eval_environment_of
 from .signals import before_termination
 from .statistics import Statistics, info_metrics, summary_of
 from .zoo_entry import id_for_entry
@@ -50,6 +51,9 @@ def train(
     config: str | os.PathLike[str] | Mapping[str, Any] | None = None,
     env_kwargs: Mapping[str, Any] | None = None,
     vector: bool = False,
+    eval_env: EnvLike | None = None,
+    eval_env_kwargs: Mapping[str, Any] | None = None,
+    eval_vector: bool | None = None,
     data_dir: str | os.PathLike[str] | None = None,
     callback: Callable[[Statistics], object] | None = None,
     demonstrations: Any = None,
@@ -83,6 +87,9 @@ def train(
     env_kwargs: keyword arguments of the environment
     vector: `env` is a function of n that returns n environments as a Gymnasium VectorEnv, a Stable-Baselines3 VecEnv or an EnvPool. An instance of
         these is recognised without it, and sets `n_envs`
+    eval_env: where evaluations, baselines, the best policy and the summary are measured, in any form that `env` takes. Nothing is learned from it
+    eval_env_kwargs: its keyword arguments; without `eval_env`, they override `env_kwargs` in evaluations
+    eval_vector: `vector` for `eval_env`; by default the same, if `eval_env` is a function that takes n
     data_dir: where checkpoints are kept; a run that is there is continued. By default a new folder in ~/.grapevine
     callback: called with `Statistics` up to four times a second, and at the end. Training ends when it returns False, and
         `now.set_attr(name, value)` or `now.env_method(name, ...)` changes the environment
@@ -141,13 +148,18 @@ def train(
             request["keywords"] = _with_size(request["keywords"], environment.vector_size, processes)
         folder = _new_folder(environment) if data_dir is None else Path(data_dir).expanduser().absolute()
         environment = environment.stored_in(folder)
+        evaluated = eval_environment_of(environment, eval_env, eval_env_kwargs, eval_vector)
         call = _Call(command, environment, display, callback, request["keywords"])
         try:
             env_flag = environment.env_flag(folder)
+            sets = environment.sets()
+            if evaluated is not None:
+                request["keywords"] = {**request["keywords"], "eval_env": evaluated.env_flag(folder)}
+                sets += evaluated.sets("evalEnv")
             request["config"] = None if config is None else _config_file(config, command.folder)
             request["registeredId"] = id_for_entry(environment, request["config"])
             call.check.begin()
-            command.say({**request, "env": env_flag, "set": environment.sets(), "threshold": environment.threshold, "dataDir": str(folder)})
+            command.say({**request, "env": env_flag, "set": sets, "threshold": environment.threshold, "dataDir": str(folder)})
             return call.result(keep)
         finally:
             call.end()

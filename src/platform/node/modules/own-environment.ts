@@ -1,12 +1,12 @@
-/** Loads the custom environment that `--env` names, if it names a module and not an id. */
+/** Loads the custom environment that `--env` or `--eval-env` names, if it names a module and not an id. */
 
-import { ONE_AGENT } from '../envs/module/turns.ts'
-import { namedSource } from '../envs/source.ts'
-import { loadOwnModule } from '../platform/node/modules/own-module.ts'
-import { tryModule } from '../platform/node/threads/preflight.ts'
-import type { OwnModule } from '../ports/learner-settings.ts'
-import { GrapevineError } from '../util/errors.ts'
-import { commandLine } from '../util/shell/command.ts'
+import { ONE_AGENT } from '../../../envs/module/turns.ts'
+import { namedSource } from '../../../envs/source.ts'
+import type { OwnModule } from '../../../ports/learner-settings.ts'
+import { GrapevineError } from '../../../util/errors.ts'
+import { commandLine } from '../../../util/shell/command.ts'
+import { tryModule } from '../threads/preflight.ts'
+import { loadOwnModule } from './own-module.ts'
 
 /**
  * Loads and registers the module, or returns null if `env` does not name one. The environment is first created and reset once, in a thread
@@ -20,15 +20,16 @@ export async function ownEnvironment(
   env: unknown,
   options: Readonly<Record<string, unknown>> = {},
   isNew = true,
+  idSuffix?: string,
 ): Promise<{ readonly id: string; readonly module: OwnModule } | null> {
   if (typeof env !== 'string') return null
   const source = namedSource(env)
   if (source === null) return null
   if (source.kind === 'program') return loadOwnModule(env)
-  if (source.inPython) return loadOwnModule(env, options).catch(beforeTraining)
+  if (source.inPython) return loadOwnModule(env, options, {}, idSuffix).catch(beforeTraining)
   const { problems, masked, players, goals } = await tryModule(env, false, undefined, options)
   const [problem] = problems
-  if (problem === undefined) return loadOwnModule(env, options, { masked, ...(players && { players }), ...(goals && { goals }) })
+  if (problem === undefined) return loadOwnModule(env, options, { masked, ...(players && { players }), ...(goals && { goals }) }, idSuffix)
   const asOneAgent = isNew ? null : await tryModule(env, false, undefined, { ...options, [ONE_AGENT]: true })
   if (asOneAgent?.problems.length === 0) return loadOwnModule(env, options, { masked: asOneAgent.masked, players: 2 })
   const message = `The module ${env} cannot serve as an environment: ${problem.replace(/\.$/, '')}; \`${commandLine(['envs'], { check: env })}\` lists all problems.`

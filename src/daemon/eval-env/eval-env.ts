@@ -1,0 +1,52 @@
+/** A daemon's evaluation environment from start to use: it is loaded first, checked once the run's environment is known, and then recorded. */
+import { learnerSettings, type PeerPorts, type Run } from '../../peer/run/run.ts'
+import type { Workers } from '../../ports/workers.ts'
+import { hasEvalEnv } from '../../settings/eval-env.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import { flag } from '../../util/advice.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { requireSameSpaces } from './fit.ts'
+import { evalEnvBeside, type LoadedEnvironment, loadEvalEnv } from './load.ts'
+import { rememberEvalEnv, withRememberedEvalEnv } from './remembered.ts'
+
+const CHANGED =
+  'This run was evaluated in another environment, or with other options. Its best policy is now chosen in the new one, and earlier evaluations are not comparable.'
+
+export class EvalEnv {
+  readonly #settings: PeerSettings
+  readonly #named: LoadedEnvironment | null
+
+  private constructor(settings: PeerSettings, named: LoadedEnvironment | null) {
+    this.#settings = settings
+    this.#named = named
+  }
+
+  static async load(settings: PeerSettings): Promise<EvalEnv> {
+    return new EvalEnv(settings, await loadEvalEnv(settings))
+  }
+
+  /** Workers that compare the spaces before they build a learner. Afterwards, a real system would have no instance to spare for that. */
+  checking(workers: Workers): Workers {
+    if (!hasEvalEnv(this.#settings)) return workers
+    return {
+      ...workers,
+      learner: async (learner) => {
+        if (learner.search !== undefined) {
+          const message = `This run is a search, which scores its candidates in the training environment; leave ${flag('eval-env')} and its options out.`
+          throw new GrapevineError('usage', 'local', message)
+        }
+        await requireSameSpaces(learner.environment, evalEnvBeside(learner.environment, this.#named, this.#settings))
+        return workers.learner(learner)
+      },
+    }
+  }
+
+  /** The environment that was given, or else the one that the data folder records for `run`. Null if there is neither. */
+  async of(run: Run, { storage, network }: PeerPorts, warn: (code: string, message: string) => void): Promise<LoadedEnvironment | null> {
+    const settings = await withRememberedEvalEnv(this.#settings, storage, run.id)
+    if (!hasEvalEnv(settings)) return null
+    const named = this.#named ?? (await loadEvalEnv(settings))
+    if (await rememberEvalEnv(settings, named, storage, run.id)) warn('eval_env_changed', CHANGED)
+    return evalEnvBeside(learnerSettings(run.manifest, settings, network.id, run.joined).environment, named, settings)
+  }
+}

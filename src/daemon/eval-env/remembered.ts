@@ -1,0 +1,50 @@
+/** Keeps a run's evaluation environment across restarts, so that its best policy is never chosen elsewhere by accident. */
+import { isDeepStrictEqual } from 'node:util'
+import { LOCAL_OPTIONS } from '../../envs/python/tasks/arguments.ts'
+import { isRegistered } from '../../policies/files/stored-eval-env.ts'
+import type { Storage } from '../../ports/storage.ts'
+import { hasEvalEnv, withEvalEnvFlags } from '../../settings/eval-env.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import { type EvalEnvRecord, loadEvalEnvRecord, saveEvalEnvRecord } from '../../store/eval-env.ts'
+import { byCaller, flag, flagsText } from '../../util/advice.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { type LoadedEnvironment, plainId } from './load.ts'
+
+/** The settings with the run's recorded evaluation environment, unless they have one. Throws `usage` if that is code which was not named. */
+export async function withRememberedEvalEnv(settings: PeerSettings, storage: Storage, run: string): Promise<PeerSettings> {
+  const { evalEvery, observe, hosts, modules } = settings
+  if (hasEvalEnv(settings) || evalEvery === 0 || (observe && hosts === undefined)) return settings
+  const record = await loadEvalEnvRecord(storage, run)
+  if (record === null) return settings
+  const { id, module, options: evalEnvOptions } = record
+  if (!isRegistered(record)) {
+    const flags = flagsText(withEvalEnvFlags({}, { evalEnv: module?.file ?? id!, evalEnvOptions }))
+    const remedy = byCaller({ shell: `add \`${flags}\``, python: `give ${flag('eval-env')} again` })
+    throw new GrapevineError(
+      'usage',
+      'local',
+      `This run is evaluated in a custom environment, and a run does not store its code; ${remedy}.`,
+    )
+  }
+  const named = modules.find(({ version }) => version === module?.version && module.file !== id)
+  return { ...settings, evalEnv: named?.file ?? id ?? undefined, evalEnvOptions }
+}
+
+/** `named` is the result of `loadEvalEnv`. Returns true if the run was evaluated in another environment before. */
+export async function rememberEvalEnv(
+  settings: PeerSettings,
+  named: LoadedEnvironment | null,
+  storage: Storage,
+  run: string,
+): Promise<boolean> {
+  const record: EvalEnvRecord = {
+    id: named && plainId(named.id),
+    ...(named?.module && { module: { file: named.module.file, version: named.module.version } }),
+    options: Object.fromEntries(Object.entries(settings.evalEnvOptions ?? {}).filter(([name]) => !LOCAL_OPTIONS.includes(name))),
+  }
+  // Naming the environment again is the remedy for a damaged record.
+  const before = await loadEvalEnvRecord(storage, run).catch(() => null)
+  await saveEvalEnvRecord(storage, run, record)
+  const identity = ({ id, module, options }: EvalEnvRecord): unknown[] => [id, module?.version, options]
+  return before !== null && !isDeepStrictEqual(identity(before), identity(record))
+}

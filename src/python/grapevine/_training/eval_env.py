@@ -1,0 +1,29 @@
+"""Reads the `eval_env` of `grapevine.train`, which takes every form that `env` takes."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from .environment import Environment, EnvLike, environment_of
+from .fingerprint import is_environment
+from .values import bridge
+
+
+def eval_environment_of(trained: Environment, env: EnvLike | None, kwargs: Mapping[str, Any] | None, vector: bool | None) -> Environment | None:
+    """None if evaluations play the training environment. Raises as `environment_of` does, under the names of the evaluation's keywords."""
+    if kwargs is not None and not isinstance(kwargs, Mapping):
+        raise TypeError(f"eval_env_kwargs must be a dictionary of the environment's keyword arguments, not {kwargs!r}.")
+    if env is None and vector is not None:
+        raise TypeError("eval_vector describes eval_env, which is not given; give eval_env=, or leave eval_vector out.")
+    if env is None and not kwargs:
+        return None
+    if vector is None:
+        vector = trained.vector and callable(env) and not is_environment(env) and bool(bridge("vectors.task").takes_count(env))
+    try:
+        return trained.with_arguments(kwargs) if env is None else environment_of(env, kwargs, vector)
+    except (TypeError, ValueError, FileNotFoundError) as error:
+        reason = re.sub(r"\b(env_kwargs|vector(?==| must))", r"eval_\1", str(error)).replace("grapevine.train(", "grapevine.train(..., eval_env=")
+        error.args = (f"The evaluation environment cannot be used. {reason}",)
+        raise

@@ -1,0 +1,56 @@
+/** The settings of the evaluation environment: `--eval-env` and `--set evalEnv.NAME`. They are local to a peer, and never enter a manifest. */
+import { assignment, flag } from '../util/advice.ts'
+import type { Flags } from '../util/shell/command.ts'
+import { type Assigned, ENVIRONMENT_PREFIX, environmentOptions } from './assignments.ts'
+import type { Faults } from './faults.ts'
+import type { GivenSettings } from './flags.ts'
+
+export const EVAL_ENV_PREFIX = 'evalEnv.'
+
+export interface EvalEnvSettings {
+  /** The value of `--eval-env`. Without it, `evalEnvOptions` override the options of the training environment. */
+  readonly evalEnv?: string | undefined
+  /** The values of `--set evalEnv.NAME` as they were typed, by NAME. */
+  readonly evalEnvOptions?: Assigned | undefined
+}
+
+export function hasEvalEnv({ evalEnv, evalEnvOptions }: EvalEnvSettings): boolean {
+  return evalEnv !== undefined || evalEnvOptions !== undefined
+}
+
+export function withoutEvalEnv(assigned: Assigned = {}): Assigned {
+  return Object.fromEntries(Object.entries(assigned).filter(([name]) => !name.startsWith(EVAL_ENV_PREFIX)))
+}
+
+/** Adds a fault for each setting under which nothing would be evaluated. `isOwnLoop` is true if the user's program steps the environment. */
+export function readEvalEnv(given: GivenSettings, assigned: Assigned, isOwnLoop: boolean, faults: Faults): EvalEnvSettings {
+  const evalEnv = given['eval-env']
+  const names = Object.keys(assigned).filter((name) => name.startsWith(EVAL_ENV_PREFIX))
+  if (evalEnv === undefined && names.length === 0) return {}
+  const obstacles = [
+    [given['eval-every'] === 0, `${flag('eval-every', 0)} turns them off; leave one of the two out`],
+    [given.observe && given.hosts === undefined, `a peer with ${flag('observe', true)} makes none; leave one of the two out`],
+    [given.search, `${flag('search')} scores its candidates in the training environment; leave one of the two out`],
+    [isOwnLoop, 'there are none where your own loop steps the environment; evaluate there'],
+  ] as const
+  const subject = evalEnv === undefined ? assignment(names[0]!) : flag('eval-env')
+  for (const [holds, why] of obstacles) if (holds) faults.add('usage', `${subject} is for evaluations, and ${why}.`)
+  const evalEnvOptions = Object.fromEntries(names.map((name) => [name.slice(EVAL_ENV_PREFIX.length), assigned[name]!]))
+  return { ...(evalEnv !== undefined && { evalEnv }), ...(names.length > 0 && { evalEnvOptions }) }
+}
+
+/** The options with their ranges parsed, and with `inPython` also their Python literals. */
+export function parsedOptions(typed: Assigned, inPython: boolean): Readonly<Record<string, unknown>> {
+  return environmentOptions(prefixed(typed, ENVIRONMENT_PREFIX), inPython)
+}
+
+/** The options under their names in `--set`. */
+export function prefixed<Value>(options: Readonly<Record<string, Value>>, prefix = EVAL_ENV_PREFIX): Readonly<Record<string, Value>> {
+  return Object.fromEntries(Object.entries(options).map(([name, value]) => [prefix + name, value]))
+}
+
+/** `flags` with those that give the same evaluation environment. */
+export function withEvalEnvFlags(flags: Flags, { evalEnv, evalEnvOptions = {} }: EvalEnvSettings): Flags {
+  const own = Object.entries(prefixed(evalEnvOptions)).map(([name, value]) => `${name}=${value}`)
+  return { ...flags, 'eval-env': evalEnv, set: [...[flags.set ?? []].flat().map(String), ...own] }
+}
