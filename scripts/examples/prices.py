@@ -48,7 +48,7 @@ def command(*words: str) -> str:
 
 def train_detached(hosts: list[str]) -> None:
     years = ["--set", "env.year=2019", "--set", "evalEnv.year=2020"]
-    print(command("start", "--env", __file__, *years, "--until", "steps=30000", "--hosts", ",".join(hosts), "--detach"))
+    print(command("start", "--env", __file__, *years, "--until", "steps=10000", "--hosts", ",".join(hosts), "--detach"))
     while not (summary := json.loads(command("status", "--json")).get("summary", {})).get("reason"):
         time.sleep(5)
     print(summary["lines"][0])
@@ -61,7 +61,7 @@ if __name__ == "__main__":
     if sys.argv[1:]:
         train_detached(sys.argv[1:])
     else:
-        grapevine.train(__file__, 30_000, env_kwargs={"year": 2019}, eval_env_kwargs={"year": 2020}, keep="best", data_dir=FOLDER)
+        grapevine.train(__file__, 10_000, env_kwargs={"year": 2019}, eval_env_kwargs={"year": 2020}, keep="best", data_dir=FOLDER)
     policy = grapevine.load_policy(FOLDER)
     test = policy.evaluate(env=__file__, env_kwargs={"year": 2021}, episodes=200, deterministic=True)
     print(f"Return on the generated prices of 2021: {test.mean:.1f}")

@@ -38,8 +38,7 @@ export async function evaluationOf(
   const endsAtPlateau = 'plateau' in until
   const allowance = endsAtPlateau ? ALLOWANCES.plateau : ALLOWANCES.usual
   const { machine } = run.learner.describe()
-  if (evalEnv !== null)
-    return { everySteps, settings: await evaluatorSettings(learner, machine, evalEnv), allowance, playsBaselines: true, inEvalEnv: true }
+  if (evalEnv !== null) return { everySteps, settings: await evaluatorSettings(learner, machine, evalEnv), allowance, playsBaselines: true }
   if (mayBeReal && everySteps === null) {
     if (!endsAtPlateau) return `${REAL_SYSTEM}; ${flag('eval-every')} allows a further instance`
     const message = `${flag('until', 'plateau')} plays random and constant actions in a further instance, and ${REAL_SYSTEM}; add ${flag('eval-every')} to allow that.`

@@ -60,8 +60,6 @@ export interface EvaluationChoice {
   readonly allowance?: Allowance
   /** Whether the baselines may be evaluated: policies that take random or constant actions, to compare the trained policy with. */
   readonly playsBaselines?: boolean
-  /** Set if `settings` have another environment than training has. */
-  readonly inEvalEnv?: true
 }
 
 export interface PeerOptions {
@@ -222,14 +220,14 @@ export class Peer {
             everySteps: evaluation.everySteps,
             seed: evaluation.settings.actorSeed,
             playsBaselines: evaluation.playsBaselines,
-            inEvalEnv: evaluation.inEvalEnv,
+            inEvalEnv: evaluation.settings.inEvalEnv,
             ...(evaluation.allowance && {
               budget: new EvaluationBudget(
                 ports.clock,
                 learner,
                 evaluation.allowance,
                 evaluationWorkers(evaluation.settings),
-                evaluation.inEvalEnv,
+                evaluation.settings.inEvalEnv,
               ),
             }),
           })

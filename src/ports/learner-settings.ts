@@ -32,6 +32,8 @@ export type EngineName = 'wasm' | 'tfjs'
 export type BackendName = 'tensorflow' | 'wasm' | 'cpu'
 
 export interface LearnerSettings {
+  /** Set for an evaluator whose `environment` is that of `--eval-env`. */
+  readonly inEvalEnv?: true
   /** Modules that the learner's thread registers before it builds anything. */
   readonly modules: readonly OwnModule[]
   /** `opponent` has the same meaning as in `StatedEnvironment`. */

@@ -12,3 +12,5 @@ test('a callback sets attributes', { skip }, () => runPython('test_curriculum'))
 test('the summary, the best policy and the plateau', { skip }, () => runPython('test_summary'))
 
 test('the summary is that of the policy that is returned', { skip }, () => runPython('test_verdict'))
+
+test('evaluations play eval_env', { skip }, () => runPython('test_eval_env'))

@@ -30,6 +30,7 @@ export async function evaluatorSettings(
   return {
     ...learner,
     environment,
+    inEvalEnv: true,
     modules: module === undefined ? [] : [module],
     algorithm: { ...algorithm, hyperparameters: { ...algorithm.hyperparameters, environments: instances } },
     ...(isSpread && { machine: { ...machine, workers, environments: instances, step: { stepMs, cpuMs: stepMs, workerBytes: 0 } } }),

@@ -1,5 +1,5 @@
 /** Checks that a policy sees and does the same in the evaluation environment as in training. */
-import { makeVectorEnv } from '../../envs/registry.ts'
+import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
 import type { BoxSpace, Space, VectorEnvironment } from '../../envs/types.ts'
 import { requireOpponent } from '../../learn/evaluate/opponents.ts'
 import { beforeTraining } from '../../platform/node/modules/own-environment.ts'
@@ -19,7 +19,7 @@ export async function requireSameSpaces(trained: Environment, evaluated: Environ
   const here = await probe(evaluated).catch(beforeTraining).catch(ofEvalEnv)
   const there = await probe(trained)
   if (spacesText(here, Number.POSITIVE_INFINITY) === spacesText(there, Number.POSITIVE_INFINITY)) return
-  const [own, theirs] = [spacesText(here, SHOWN_BOUNDS), spacesText(there, SHOWN_BOUNDS)]
+  const [own, theirs] = [spacesText(here, SHOWN_BOUNDS, discreteText(evaluated)), spacesText(there, SHOWN_BOUNDS, discreteText(trained))]
   const message = `The evaluation environment has ${own}, and the training environment has ${theirs}${own === theirs ? ', with other bounds further on' : ''}. One policy must act in both, so give them the same spaces.`
   throw new GrapevineError('usage', 'local', message)
 }
@@ -39,9 +39,15 @@ async function probe(environment: Environment): Promise<VectorEnvironment> {
   return vector
 }
 
-function spacesText({ observationSpace, actionSpace, movers }: VectorEnvironment, mostBounds: number): string {
+/** A Python environment's discrete observation space as its author wrote it. The policy sees it one-hot, as a box. */
+function discreteText({ id, options }: Environment): string | undefined {
+  const { kind, n } = Object(findEnvironment(id, options).storedSpaces?.[0]?.observation)
+  return kind === 'Discrete' || kind === 'MultiDiscrete' ? `${kind}(${JSON.stringify(n)})` : undefined
+}
+
+function spacesText({ observationSpace, actionSpace, movers }: VectorEnvironment, mostBounds: number, observations?: string): string {
   const game = movers === undefined ? '' : ' for two players in turns'
-  return `observations ${spaceText(observationSpace, mostBounds)} and actions ${spaceText(actionSpace, mostBounds)}${game}`
+  return `observations ${observations ?? spaceText(observationSpace, mostBounds)} and actions ${spaceText(actionSpace, mostBounds)}${game}`
 }
 
 function spaceText(space: Space, mostBounds: number): string {

@@ -1,12 +1,22 @@
 /** The environments in which a learner's policy is evaluated. */
+
 import { makeVectorEnv } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
 import type { FaultTeller } from '../../envs/types.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
+import { GrapevineError } from '../../util/errors.ts'
 import { instancesWithin, trainedInstances } from '../collect/instances.ts'
 import { EVALUATION_ROWS } from '../limits.ts'
 import { type PlayedVector, playedVector } from './match.ts'
 import { evaluationWorkers } from './workers.ts'
+
+/** Python recreates an instance that raised, and its broken episode would be scored. This fails the evaluation, as a module's exception does. */
+const FAILING: FaultTeller = {
+  first: 0,
+  tell(message) {
+    throw new GrapevineError('environment_failed', 'local', message.replace(/; it was recreated.*/s, ''))
+  },
+}
 
 /** `faults` and `workers` are passed to `makeVectorEnv`. */
 export function evaluationEnvironments(settings: LearnerSettings, faults?: FaultTeller, workers?: number): PlayedVector {
@@ -18,9 +28,10 @@ export function evaluationEnvironments(settings: LearnerSettings, faults?: Fault
 /** The environments of an evaluator beside training, spread evenly over `evaluationWorkers`. */
 export function environmentsInWorkers(settings: LearnerSettings): PlayedVector {
   const workers = evaluationWorkers(settings)
-  if (workers === 1) return evaluationEnvironments(settings)
+  const faults = settings.inEvalEnv && sourceOf(settings.environment.id).inPython ? FAILING : undefined
+  if (workers === 1) return evaluationEnvironments(settings, faults)
   const { id, options } = settings.environment
   const rows = workers * Math.max(1, Math.floor(Math.min(EVALUATION_ROWS, settings.machine!.environments) / workers))
   const placed = sourceOf(id).inPython ? { ...options, processes: workers } : options
-  return playedVector(settings, makeVectorEnv(id, rows, placed, undefined, workers))
+  return playedVector(settings, makeVectorEnv(id, rows, placed, faults, workers))
 }

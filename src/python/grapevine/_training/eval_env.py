@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import dataclasses
+import hashlib
 import re
 from collections.abc import Mapping
 from typing import Any
@@ -22,8 +24,26 @@ def eval_environment_of(trained: Environment, env: EnvLike | None, kwargs: Mappi
     if vector is None:
         vector = trained.vector and callable(env) and not is_environment(env) and bool(bridge("vectors.task").takes_count(env))
     try:
-        return trained.with_arguments(kwargs) if env is None else environment_of(env, kwargs, vector)
+        read = trained.with_arguments(kwargs) if env is None else environment_of(env, kwargs, vector)
     except (TypeError, ValueError, FileNotFoundError) as error:
         reason = re.sub(r"\b(env_kwargs|vector(?==| must))", r"eval_\1", str(error)).replace("grapevine.train(", "grapevine.train(..., eval_env=")
         error.args = (f"The evaluation environment cannot be used. {reason}",)
         raise
+    return _apart_from(trained, read)
+
+
+def _apart_from(trained: Environment, read: Environment) -> Environment:
+    """Different environments can have one digest, as two lambdas on one line do. The second pickle must not then replace the first."""
+    source = read.source
+    if isinstance(source, str) or isinstance(trained.source, str) or source.digest != trained.source.digest:
+        return read
+    if _pickled_objects(read) == _pickled_objects(trained):
+        return dataclasses.replace(read, source=trained.source)
+    digest = hashlib.sha256(source.digest.encode()).hexdigest()[: len(source.digest)]
+    return dataclasses.replace(read, source=dataclasses.replace(source, digest=digest, text=source.text.replace(source.digest, digest)))
+
+
+def _pickled_objects(environment: Environment) -> object:
+    assert environment.given is not None
+    env, arguments = environment.given
+    return id(env), environment.vector, {name: id(value) for name, value in arguments.items() if name not in environment.options}

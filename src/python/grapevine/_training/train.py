@@ -155,6 +155,7 @@ def train(
             sets = environment.sets()
             if evaluated is not None:
                 request["keywords"] = {**request["keywords"], "eval_env": evaluated.env_flag(folder)}
+                call.chosen_in = evaluated
                 sets += evaluated.sets("evalEnv")
             request["config"] = None if config is None else _config_file(config, command.folder)
             request["registeredId"] = id_for_entry(environment, request["config"])
@@ -183,6 +184,8 @@ class _Call:
     ) -> None:
         self._command, self._environment, self._display, self._callback, self._keywords = command, environment, display, callback, keywords
         self.check = CopyCheck(environment, command.folder)
+        #: Named to a command that compares policies, because a data folder names no code.
+        self.chosen_in = environment
         self._ready: Message | None = None
         self._began = 0.0
         self._latest: Message | None = None
@@ -217,7 +220,7 @@ class _Call:
         folder = Path(self._ready["dataDir"])
         # The export that a search leaves is already its best candidate.
         if keep == "best" and "search" not in self._keywords:
-            policy = policy_of(saved.exported(folder, self._environment, "best"))
+            policy = policy_of(saved.exported(folder, self.chosen_in, "best"))
         else:
             policy = policy_of(saved.kept_export(folder) or saved.exported(folder, self._environment))
         policy.data_dir, policy._env = str(folder), self._environment
