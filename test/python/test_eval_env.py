@@ -46,7 +46,7 @@ class EvalEnv(unittest.TestCase):
             self.assertEqual((summary.mean, summary.training_mean), (12, 4))
 
     def test_two_lambdas_on_one_line_stay_apart(self) -> None:
-        summary = self.summary(lambda: Wage(pay=1), eval_env=lambda: Wage(pay=2), keep="best")
+        summary = self.summary(lambda pay: Wage(pay), env_kwargs={"pay": 1}, eval_env=lambda: Wage(pay=2), keep="best")
         self.assertEqual((summary.mean, summary.training_mean), (10, 5))
 
     def test_a_vector_of_another_size(self) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import hashlib
+import os
 import re
 from collections.abc import Mapping
 from typing import Any
@@ -29,7 +30,15 @@ def eval_environment_of(trained: Environment, env: EnvLike | None, kwargs: Mappi
         reason = re.sub(r"\b(env_kwargs|vector(?==| must))", r"eval_\1", str(error)).replace("grapevine.train(", "grapevine.train(..., eval_env=")
         error.args = (f"The evaluation environment cannot be used. {reason}",)
         raise
-    return _apart_from(trained, read)
+    read = _apart_from(trained, read)
+    # Under the training environment's name, a command would pass it the arguments of training.
+    return dataclasses.replace(read, name=f"eval-{read.name}") if trained.options and read.source != trained.source else read
+
+
+def with_code_of_evaluations(trained: Environment, evaluated: Environment) -> Environment:
+    """The environment to name to a command that compares the run's policies."""
+    is_id = isinstance(evaluated.source, str) and not os.path.isabs(evaluated.source)
+    return trained if is_id or evaluated.source == trained.source else evaluated
 
 
 def _apart_from(trained: Environment, read: Environment) -> Environment:

@@ -25,7 +25,7 @@ from .demonstrations import demonstrations_flag
 from .display import Display
 from .environment import VECTOR_CALL, Environment, EnvLike, environment_of
 from .errors import Raised, TrainingError, with_class_names
-from .eval_env import eval_environment_of
+from .eval_env import eval_environment_of, with_code_of_evaluations
 from .signals import before_termination
 from .statistics import Statistics, info_metrics, summary_of
 from .zoo_entry import id_for_entry
@@ -155,7 +155,7 @@ def train(
             sets = environment.sets()
             if evaluated is not None:
                 request["keywords"] = {**request["keywords"], "eval_env": evaluated.env_flag(folder)}
-                call.chosen_in = evaluated
+                call.chosen_in = with_code_of_evaluations(environment, evaluated)
                 sets += evaluated.sets("evalEnv")
             request["config"] = None if config is None else _config_file(config, command.folder)
             request["registeredId"] = id_for_entry(environment, request["config"])
