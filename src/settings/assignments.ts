@@ -75,7 +75,12 @@ function rangeIn(value: HyperValue | undefined): Range | null {
  */
 export function environmentOptions(assigned: Assigned, inPython: boolean): Readonly<Record<string, unknown>> {
   const ours = Object.entries(assigned).filter(([name]) => name.startsWith(ENVIRONMENT_PREFIX))
-  const options = Object.fromEntries(ours.map(([name, value]) => [name.slice(ENVIRONMENT_PREFIX.length), rangeIn(value) ?? value]))
+  return parsedOptions(Object.fromEntries(ours.map(([name, value]) => [name.slice(ENVIRONMENT_PREFIX.length), value])), inPython)
+}
+
+/** An environment's options with their ranges parsed, and with `inPython` also their Python literals. */
+export function parsedOptions(typed: Assigned, inPython: boolean): Readonly<Record<string, unknown>> {
+  const options = Object.fromEntries(Object.entries(typed).map(([name, value]) => [name, rangeIn(value) ?? value]))
   return inPython ? readArguments(options) : options
 }
 

@@ -1,7 +1,7 @@
 /** The settings of the evaluation environment: `--eval-env` and `--set evalEnv.NAME`. They are local to a peer, and never enter a manifest. */
 import { assignment, flag } from '../util/advice.ts'
 import type { Flags } from '../util/shell/command.ts'
-import { type Assigned, ENVIRONMENT_PREFIX, environmentOptions } from './assignments.ts'
+import type { Assigned } from './assignments.ts'
 import type { Faults } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
 
@@ -39,14 +39,9 @@ export function readEvalEnv(given: GivenSettings, assigned: Assigned, isOwnLoop:
   return { ...(evalEnv !== undefined && { evalEnv }), ...(names.length > 0 && { evalEnvOptions }) }
 }
 
-/** The options with their ranges parsed, and with `inPython` also their Python literals. */
-export function parsedOptions(typed: Assigned, inPython: boolean): Readonly<Record<string, unknown>> {
-  return environmentOptions(prefixed(typed, ENVIRONMENT_PREFIX), inPython)
-}
-
 /** The options under their names in `--set`. */
-export function prefixed<Value>(options: Readonly<Record<string, Value>>, prefix = EVAL_ENV_PREFIX): Readonly<Record<string, Value>> {
-  return Object.fromEntries(Object.entries(options).map(([name, value]) => [prefix + name, value]))
+export function prefixed<Value>(options: Readonly<Record<string, Value>>): Readonly<Record<string, Value>> {
+  return Object.fromEntries(Object.entries(options).map(([name, value]) => [EVAL_ENV_PREFIX + name, value]))
 }
 
 /** `flags` with those that give the same evaluation environment. */

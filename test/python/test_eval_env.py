@@ -46,11 +46,12 @@ class EvalEnv(unittest.TestCase):
             self.assertEqual((summary.mean, summary.training_mean), (12, 4))
 
     def test_two_lambdas_on_one_line_stay_apart(self) -> None:
-        summary = self.summary(lambda pay: Wage(pay), env_kwargs={"pay": 1}, eval_env=lambda: Wage(pay=2), keep="best")
+        summary = self.summary(lambda: Wage(pay=1), eval_env=lambda: Wage(pay=2))
         self.assertEqual((summary.mean, summary.training_mean), (10, 5))
 
     def test_a_vector_of_another_size(self) -> None:
-        self.assertEqual(self.summary(Wage, eval_env=gym.vector.SyncVectorEnv([lambda: Wage(pay=2)] * 3)).mean, 10)
+        vector = gym.vector.SyncVectorEnv([lambda: Wage(pay=2)] * 3)
+        self.assertEqual(self.summary(Wage, env_kwargs={"days": 4}, eval_env=vector, keep="best").mean, 10)
 
     def test_other_spaces_are_refused(self) -> None:
         with self.assertRaisesRegex(ValueError, r"observations Discrete\(3\).* training environment has observations Discrete\(2\)"):
