@@ -2,7 +2,7 @@
 import type { PeerStatus } from '../../observe/events.ts'
 import { harmless, plural } from '../../observe/format.ts'
 import type { HostRow } from '../../ports/hosts.ts'
-import { environmentFlags } from '../../settings/machines/commands.ts'
+import { choosingFlags } from '../../settings/machines/commands.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { listed } from '../../util/listed.ts'
 import { commandLine } from '../../util/shell/command.ts'
@@ -16,7 +16,7 @@ export function detachedText(
   program: string,
 ): string {
   const named = { 'data-dir': folder }
-  const { env, set, network } = environmentFlags(settings, environment)
+  const { env, set, network } = choosingFlags(settings, environment)
   const commands = {
     progress: commandLine(['status'], named),
     output: commandLine(['logs'], { follow: true, ...named }),

@@ -147,7 +147,7 @@ export function environmentFlags(
 }
 
 /** Like `environmentFlags`, for a command that compares policies. If the evaluation environment has code of its own, they name that. */
-function choosingFlags(settings: CommandSettings, id: string): Flags {
+export function choosingFlags(settings: CommandSettings, id: string): Flags {
   const { evalEnv, evalEnvOptions = {} } = settings
   const flags = environmentFlags(settings, id)
   if (evalEnv === undefined || evalEnv === flags.env || namedSource(evalEnv) === null || gymnasiumId(evalEnv) !== null) return flags
