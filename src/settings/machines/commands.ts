@@ -136,10 +136,7 @@ function withSets({ typed }: CommandSettings, more: Flags[string]): string[] {
 }
 
 /** The flags that name the user's own code, which a run never sends to other peers. */
-export function environmentFlags(
-  { modules, networkModule, environmentOptions, include, exclude, typed }: CommandSettings,
-  id: string,
-): Flags {
+function environmentFlags({ modules, networkModule, environmentOptions, include, exclude, typed }: CommandSettings, id: string): Flags {
   const network = networkModule === null ? undefined : (typed?.network ?? networkModule.file)
   if (modules.length === 0) return { network, include, exclude }
   const set = sourceOf(id).inPython ? setsOfOptions(environmentOptions, false) : []

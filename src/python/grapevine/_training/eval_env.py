@@ -23,7 +23,8 @@ def eval_environment_of(trained: Environment, env: EnvLike | None, kwargs: Mappi
     if env is None and not kwargs:
         return None
     if vector is None:
-        vector = trained.vector and callable(env) and not is_environment(env) and bool(bridge("vectors.task").takes_count(env))
+        is_single = isinstance(env, type) and is_environment(env)
+        vector = trained.vector and callable(env) and not is_single and bool(bridge("vectors.task").takes_count(env))
     try:
         read = trained.with_arguments(kwargs) if env is None else environment_of(env, kwargs, vector)
     except (TypeError, ValueError, FileNotFoundError) as error:
