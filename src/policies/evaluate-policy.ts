@@ -1,16 +1,15 @@
 /** Evaluates a trained policy over whole episodes in its environment, outside of training. */
 
 import type { Engine } from '../engines/engine.ts'
-import { makeVectorEnv } from '../envs/registry.ts'
 import { emptyNormalisers } from '../envs/wrappers/wrap.ts'
 import { instancesWithin } from '../learn/collect/instances.ts'
 import type { ActingReplica } from '../learn/evaluate/episode-runner.ts'
-import { type Evaluation, type EvaluationOptions, Evaluator } from '../learn/evaluate/evaluate.ts'
+import type { Evaluation, EvaluationOptions } from '../learn/evaluate/evaluate.ts'
 import { Exploitability } from '../learn/evaluate/exploitability.ts'
-import { playedVector } from '../learn/evaluate/match.ts'
 import type { OpponentChoice } from '../learn/evaluate/opponents.ts'
 import { keptLimitWarnings } from '../learn/evaluate/warnings.ts'
 import { MAX_EVALUATION_ROWS } from '../learn/limits.ts'
+import { SavedEvaluator } from '../platform/node/saved-evaluator.ts'
 import type { Importance } from '../ports/play.ts'
 import type { PolicyFile } from '../ports/policy.ts'
 import type { Normaliser } from '../ports/replica.ts'
@@ -43,13 +42,8 @@ function copiesFor({ facts }: PolicyFile, { episodes, nEnvs }: PolicyPlay): numb
 
 /** Throws the environment registry's errors, and `network_mismatch` if the environment's spaces do not fit the policy. */
 export function evaluatePolicy(policy: PlayedPolicy, engine: Engine, options: PolicyPlay): PolicyEvaluation {
-  const { environment, network } = policy.facts
   const rows = copiesFor(policy, options)
-  const evaluator = new Evaluator(
-    playedVector(policy.facts, makeVectorEnv(environment.id, rows, environment.options), options.opponent),
-    network,
-    engine,
-  )
+  const evaluator = new SavedEvaluator(policy.facts, engine, rows, options.opponent)
   const exact = Exploitability.of(policy.facts, engine)
   try {
     const replica = replicaOf(policy)

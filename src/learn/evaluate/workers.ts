@@ -1,12 +1,23 @@
-/** Decides in how many processes or threads a peer's evaluations play. */
+/** Decides in how many processes or threads evaluations play. */
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
+import type { StepCost } from '../../ports/machine.ts'
 import { MAX_EVALUATION_ROWS } from '../limits.ts'
 
 /** With faster steps, a short run's evaluations would be over before further workers have started. */
-const LEAST_STEP_MS = 0.2
+export const LEAST_STEP_MS = 0.2
+
+/** The share of the memory limit that the workers of a saved policy may take. A run may be training beside them. */
+const MEMORY_SHARE = 0.25
 
 /** As many workers as train, if steps are slow and the machine has room for them. A deterministic run does not depend on the cores. */
 export function evaluationWorkers({ machine, deterministic }: LearnerSettings): number {
   if (machine === undefined || deterministic || machine.wholeVectors || (machine.step?.stepMs ?? 0) < LEAST_STEP_MS) return 1
   return machine.reason === 'memory' || machine.reason === 'open_files' ? 1 : Math.min(machine.workers, MAX_EVALUATION_ROWS)
+}
+
+/** The workers for `copies` environments of a saved policy: enough to keep the cores busy, and so more of them if steps wait. */
+export function workersFor(step: StepCost, copies: number, machine: { readonly cores: number; readonly memoryBytes: number }): number {
+  if (step.stepMs < LEAST_STEP_MS) return 1
+  const [useful, fitting] = [(machine.cores * step.stepMs) / step.cpuMs, (MEMORY_SHARE * machine.memoryBytes) / step.workerBytes]
+  return Math.max(1, Math.floor(Math.min(copies, MAX_EVALUATION_ROWS, useful, fitting)))
 }

@@ -115,10 +115,12 @@ let timed = false
 
 /**
  * Call this in a thread that is about to train. From then on, describing a task also times a few steps, and a cached description without
- * times is renewed.
+ * times is renewed. Returns the previous setting.
  */
-export function timeDescribedTasks(): void {
-  timed = true
+export function timeDescribedTasks(isOn = true): boolean {
+  const before = timed
+  timed = isOn
+  return before
 }
 
 /** Whether the task's description is already cached. */

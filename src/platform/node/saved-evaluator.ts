@@ -1,0 +1,132 @@
+/**
+ * Evaluates the replicas of a saved policy's network outside training. The environments begin in one worker. If their steps turn out to be
+ * slow, the evaluation begins again in several, with the same copies and seeds, and so with the same results.
+ */
+import type { Engine } from '../../engines/engine.ts'
+import { hasIndex } from '../../envs/indexed.ts'
+import { timeDescribedTasks } from '../../envs/python/tasks/description.ts'
+import { SEPARATE_RANDOM } from '../../envs/python/tasks/options.ts'
+import { findEnvironment, makeVectorEnv, stepsInThreads } from '../../envs/registry.ts'
+import { sourceOf } from '../../envs/source.ts'
+import { USUAL_WORKER_BYTES } from '../../envs/step-cost.ts'
+import type { ActingReplica } from '../../learn/evaluate/episode-runner.ts'
+import { type Evaluation, type EvaluationOptions, type EvaluationProgress, Evaluator } from '../../learn/evaluate/evaluate.ts'
+import { playedVector } from '../../learn/evaluate/match.ts'
+import type { OpponentChoice } from '../../learn/evaluate/opponents.ts'
+import { LEAST_STEP_MS, workersFor } from '../../learn/evaluate/workers.ts'
+import type { StepCost } from '../../ports/machine.ts'
+import type { PolicyFacts } from '../../ports/policy.ts'
+import { availableCores } from './cores.ts'
+import { defaultMemoryLimit } from './memory-watchdog.ts'
+
+/** Steps are timed for at least this long, in milliseconds. A shorter evaluation would be over before further workers have started. */
+const TIMED_MS = 500
+
+/** The time that a step of all copies may take beyond their own steps, for the forward pass and the way to Python, in milliseconds. */
+const ROUND_TRIP_MS = 2
+
+/** The workers that were chosen for an environment and a number of copies, so that a process times each only once. */
+const chosenWorkers = new Map<string, number>()
+
+export class SavedEvaluator {
+  readonly #facts: PolicyFacts
+  readonly #engine: Engine
+  readonly #copies: number
+  readonly #opponent: OpponentChoice | undefined
+  readonly #key: string
+  #evaluator: Evaluator | null = null
+
+  constructor(facts: PolicyFacts, engine: Engine, copies: number, opponent?: OpponentChoice) {
+    this.#facts = facts
+    this.#engine = engine
+    this.#copies = copies
+    this.#opponent = opponent
+    this.#key = JSON.stringify([facts.environment, copies])
+  }
+
+  /** Whether greedy and sampled actions differ. */
+  get samples(): boolean {
+    return this.#opened().samples
+  }
+
+  /** Throws the environment's errors, and `network_mismatch` if its spaces do not fit. */
+  evaluate(replica: ActingReplica, options: EvaluationOptions): Evaluation {
+    const isOpen = this.#canSpread() && this.#facts.environment.options.processes === undefined && !chosenWorkers.has(this.#key)
+    if (!isOpen) return this.#opened().evaluate(replica, options)
+    const found = unlessSlow(this.#opened().play(replica, options), this.#copies)
+    if ('returns' in found) return found
+    this.dispose()
+    const machine = { cores: availableCores(), memoryBytes: defaultMemoryLimit() }
+    chosenWorkers.set(this.#key, workersFor(this.#costInPython() ?? found, this.#copies, machine))
+    let hasStepped = false
+    const progress: EvaluationProgress = (now) => {
+      hasStepped = true
+      options.progress?.(now)
+    }
+    try {
+      return this.#opened().evaluate(replica, { ...options, progress })
+    } catch (error) {
+      if (hasStepped) throw error
+      // The environment cannot start in several workers, for example because it locks a file.
+      this.dispose()
+      chosenWorkers.set(this.#key, 1)
+      return this.#opened().evaluate(replica, options)
+    }
+  }
+
+  dispose(): void {
+    this.#evaluator?.dispose()
+    this.#evaluator = null
+  }
+
+  /** The user's own vector cannot be divided, and an external simulator with `{index}` is not restarted. */
+  #canSpread(): boolean {
+    const { id, options } = this.#facts.environment
+    if (this.#copies === 1 || hasIndex(options)) return false
+    return sourceOf(id).inPython ? findEnvironment(id, options).vector === undefined : stepsInThreads(id, options)
+  }
+
+  /** Only Python knows whether its steps compute or wait, and how much memory a worker takes. */
+  #costInPython(): StepCost | null {
+    const { id, options } = this.#facts.environment
+    const before = timeDescribedTasks()
+    try {
+      return findEnvironment(id, options).stepCost ?? null
+    } finally {
+      timeDescribedTasks(before)
+    }
+  }
+
+  #opened(): Evaluator {
+    if (this.#evaluator !== null) return this.#evaluator
+    const { id, options } = this.#facts.environment
+    const [{ inPython, kind }, workers] = [sourceOf(id), chosenWorkers.get(this.#key) ?? 1]
+    const placed = {
+      ...options,
+      ...(inPython && workers > 1 && { processes: workers }),
+      // The instances of a process would share Python's global generators, and their draws would depend on the number of workers.
+      ...(kind === 'python-file' && this.#canSpread() && { [SEPARATE_RANDOM]: true }),
+    }
+    const vector = makeVectorEnv(id, this.#copies, placed, undefined, workers)
+    this.#evaluator = new Evaluator(playedVector(this.#facts, vector, this.#opponent), this.#facts.network, this.#engine)
+    return this.#evaluator
+  }
+}
+
+/** Plays to the end, or returns the cost of a step if most of the first steps were slow. A few slow ones may be due to a busy machine. */
+function unlessSlow(playing: Generator<undefined, Evaluation>, copies: number): Evaluation | StepCost {
+  // The first step includes the start of the environments.
+  let next = playing.next()
+  const [beganMs, usage] = [performance.now(), process.cpuUsage()]
+  let [steps, slow, ms] = [0, 0, 0]
+  for (; next.done !== true && ms < TIMED_MS; steps++) {
+    next = playing.next()
+    const beforeMs = ms
+    ms = performance.now() - beganMs
+    if (ms - beforeMs >= ROUND_TRIP_MS + copies * LEAST_STEP_MS) slow++
+  }
+  if (next.done !== true && slow > steps / 2)
+    return { stepMs: ms / steps / copies, cpuMs: process.cpuUsage(usage).user / 1_000 / steps / copies, workerBytes: USUAL_WORKER_BYTES }
+  while (next.done !== true) next = playing.next()
+  return next.value
+}
