@@ -1,6 +1,8 @@
 /** The one-way street of src: which folder may import which. `util` and `ports` are open to everyone; everything not listed is forbidden. */
 const everyone = ['util', 'ports']
 const core = ['average', 'cooperation', 'learn', 'engines', 'envs', 'wire']
+/** What loading a run's policy needs to fetch the results of its hosts. */
+const fetching = ['launch/asking/folder-hosts.ts', 'launch/ssh.ts']
 const allowed = {
   util: [],
   ports: [],
@@ -19,7 +21,7 @@ const allowed = {
   'platform/inline': [...core, 'store'],
   'platform/node': [...core, 'peer/joining', 'policies', 'store', 'platform/inline'],
   'platform/browser': [...core, 'peer', 'settings', 'policies', 'store', 'observe', 'swarm', 'platform'],
-  daemon: [...core, 'peer', 'settings', 'policies', 'store', 'observe', 'swarm', 'platform'],
+  daemon: [...core, 'peer', 'settings', 'policies', 'store', 'observe', 'swarm', 'platform', ...fetching],
   launch: [...core, 'daemon', 'settings', 'store', 'observe', 'platform/node'],
   sim: [...core, 'peer', 'settings', 'observe', 'platform/inline'],
 }

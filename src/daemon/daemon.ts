@@ -27,7 +27,6 @@ import { folderStorage } from '../platform/node/storage.ts'
 import { Awake } from '../platform/node/system/awake.ts'
 import { tryNetwork } from '../platform/node/threads/preflight.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
-import { readInitialWeights } from '../policies/files/initial-weights.ts'
 import type { HostRow } from '../ports/hosts.ts'
 import type { Log } from '../ports/log.ts'
 import type { Storage } from '../ports/storage.ts'
@@ -52,7 +51,7 @@ import { Demonstrations } from './demonstrations.ts'
 import { watchFolder } from './emptied-folder.ts'
 import { EvalEnv } from './eval-env/eval-env.ts'
 import { evaluationOf } from './evaluation-choice.ts'
-import { withInitialPolicy } from './initial-policy.ts'
+import { bestInitialWeights, withInitialPolicy } from './initial-policy.ts'
 import { openControl, serveDashboard, writeMetrics } from './interfaces.ts'
 import { kernelsInUse } from './kernels.ts'
 import { Listeners } from './listeners.ts'
@@ -214,7 +213,7 @@ class Daemon implements PeerDaemon {
       settings,
       ports: { ...ports, workers: evalEnv.checking(ports.workers), withDemonstrations: demonstrations.forLearner },
       folder,
-      readWeights: readInitialWeights,
+      readWeights: (path, warn) => bestInitialWeights(settings, path, warn),
       timeTask,
       signal,
       warn: this.#warn,

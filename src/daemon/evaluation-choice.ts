@@ -2,9 +2,7 @@
  * Decides whether a daemon evaluates its policy, and whether it may also play the baselines (random and constant actions) for comparison.
  */
 
-import { hasIndex } from '../envs/indexed.ts'
 import { sourceOf } from '../envs/source.ts'
-import { trainedInstances } from '../learn/collect/instances.ts'
 import { ALLOWANCES } from '../peer/evaluating/limits.ts'
 import type { EvaluationChoice } from '../peer/peer.ts'
 import { learnerSettings, type Run } from '../peer/run/run.ts'
@@ -14,8 +12,7 @@ import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { evaluatorSettings } from './eval-env/evaluator-settings.ts'
 import type { LoadedEnvironment } from './eval-env/load.ts'
-
-const REAL_SYSTEM = 'an environment with a single instance or with {index} may be a real system'
+import { mayBeRealSystem, REAL_SYSTEM } from './real-system.ts'
 
 /**
  * The evaluations of this peer, or why it has none. Throws `usage` if `--until plateau` needs evaluations of an environment that may be a
@@ -34,7 +31,7 @@ export async function evaluationOf(
   if (everySteps === 0) return `${flag('eval-every', 0)} turns evaluations off`
   if (everySteps === null && manifest.search !== undefined) return 'a search scores its own candidates'
   const learner = learnerSettings(manifest, settings, self, joined)
-  const mayBeReal = trainedInstances(learner.environment.id, learner.algorithm).instances === 1 || hasIndex(learner.environment.options)
+  const mayBeReal = mayBeRealSystem(learner.environment, learner.algorithm)
   const endsAtPlateau = 'plateau' in until
   const allowance = endsAtPlateau ? ALLOWANCES.plateau : ALLOWANCES.usual
   const { machine } = run.learner.describe()

@@ -1,10 +1,22 @@
-/** Adapts a new run, before it is planned, to the network and wrappers of the policy that `--init-from` names. */
+/** Reads the policy that `--init-from` names, and adapts a new run to its network and wrappers before that run is planned. */
 
 import { ENGINES } from '../engines/capabilities.ts'
 import { takesTurns } from '../envs/registry.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
+import type { InitialWeights } from '../ports/tensors.ts'
 import { forGoalPolicy, forPolicy } from '../settings/alternatives.ts'
 import type { PeerSettings } from '../settings/settings.ts'
+
+/** Of a data folder, these are the weights of the whole run's best policy. Fails with `init_from`. */
+export async function bestInitialWeights(settings: PeerSettings, path: string, warn: (message: string) => void): Promise<InitialWeights> {
+  const [{ readInitialWeights }, { chosenCheckpoint }] = await Promise.all([
+    import('../policies/files/initial-weights.ts'),
+    import('./results/run-policy.ts'),
+  ])
+  const { python } = settings.environmentOptions
+  const choice = { options: python === undefined ? {} : { python } }
+  return readInitialWeights(path, () => chosenCheckpoint('best', { path, choice, network: settings.networkModule?.file, warn }))
+}
 
 export async function withInitialPolicy(settings: PeerSettings): Promise<PeerSettings> {
   const { run, initFrom, engine, networkModule } = settings

@@ -1,6 +1,6 @@
 /**
  * Finds the best policy that a data folder knows. Its own policy and those stored from trusted peers play the same episodes, and the
- * highest mean return wins. In a hyperparameter search, every candidate of each peer plays.
+ * highest mean return wins. In a hyperparameter search, every candidate of each peer plays. Equal policies play once.
  */
 import type { Engine } from '../engines/engine.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
@@ -9,10 +9,16 @@ import type { Fetched } from '../peer/policies/kept.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { interruptible } from '../platform/node/interrupts.ts'
 import { evaluatePolicy, type PolicyEvaluation, type PolicyPlay } from '../policies/evaluate-policy.ts'
-import type { SavedPolicy, SwarmPolicies } from '../policies/files/saved-policy.ts'
+import { playedHere } from '../policies/files/played-environment.ts'
+import { haveSameWeights, type RunCheckpoint } from '../policies/files/run-checkpoints.ts'
+import { loadSwarmPolicies, type SavedPolicy, type SwarmPolicies } from '../policies/files/saved-policy.ts'
+import { storedEvalEnv } from '../policies/files/stored-eval-env.ts'
 import type { StatedEnvironment } from '../ports/files.ts'
 import type { InfoMetrics } from '../ports/info.ts'
 import type { SearchValues } from '../ports/search-space.ts'
+import { messageOf } from '../util/errors.ts'
+import { bestOf, withLocalOptions } from './results/comparison.ts'
+import type { RunRequest } from './results/run-policy.ts'
 
 /** The result of one peer or search candidate, as `--json` prints it. The numbers are null if its policy is unavailable. */
 export interface PeerResult extends InfoMetrics {
@@ -48,8 +54,34 @@ export interface Playing {
   readonly how: PolicyPlay
 }
 
-/** `own` is the folder's policy; in a search, the folder's candidates play instead. Passes on errors from playing. */
-export function playSwarm(own: SavedPolicy, kept: SwarmPolicies, fetched: Fetched, { environment, engine, how }: Playing): SwarmBest {
+/** The best policy of each peer that the data folder knows. Peers with the same policies share one comparison. */
+export function swarmPolicies(request: RunRequest): Promise<SwarmPolicies> {
+  const decided: { readonly among: readonly RunCheckpoint[]; readonly winner: number }[] = []
+  return loadSwarmPolicies(request.path, request.choice ?? {}, request.run ?? '', async (contenders) => {
+    const known = decided.find(
+      ({ among }) => among.length === contenders.length && among.every((one, i) => haveSameWeights(one, contenders[i]!)),
+    )
+    if (known !== undefined) return contenders[known.winner]!
+    const best = await bestOf(contenders, { ...request, isAsked: true })
+    decided.push({ among: contenders, winner: contenders.findIndex(({ file }) => file === best.file) })
+    return best
+  })
+}
+
+/** The run's evaluation environment, or else the environment that the request names. */
+export async function choosingEnvironment(own: SavedPolicy, { path, choice = {}, warn }: RunRequest): Promise<StatedEnvironment> {
+  const stored = await storedEvalEnv(path, own.facts.run).catch((error: unknown) => {
+    warn(`The policies are compared without the run's evaluation environment. ${messageOf(error)}`)
+    return null
+  })
+  const chosen =
+    stored?.id === undefined ? { ...choice, options: { ...choice.options, ...stored?.options } } : withLocalOptions(stored, choice)
+  return playedHere(own, chosen, true).played.facts.environment
+}
+
+/** In a search, the folder's candidates play in place of its own policy. Passes on errors from playing. */
+export function playSwarm(kept: SwarmPolicies, fetched: Fetched, { environment, engine, how }: Playing): SwarmBest {
+  const { own } = kept
   const ofOwn = { peer: own.checkpoint!.peer, name: kept.name, source: 'own' as const, ageSeconds: null, problem: null }
   // The folder of a peer that launched others with `--hosts` and only observed may still hold the untrained network, which is left out.
   const isUntrained = kept.isLauncher && own.facts.version === 0 && kept.peers.some(({ policies }) => policies.length > 0)
@@ -62,12 +94,16 @@ export function playSwarm(own: SavedPolicy, kept: SwarmPolicies, fetched: Fetche
       return (policies.length === 0 ? [null] : policies).map((policy) => ({ policy, ...entry }))
     }),
   ]
-  const policies = entries.flatMap(({ policy }) => policy ?? [])
+  const all = entries.flatMap(({ policy }) => policy ?? [])
+  const policies = all.filter((policy, i) => all.findIndex((other) => areEqual(policy, other)) === i)
+  const here = (policy: SavedPolicy): SavedPolicy => ({ ...policy, facts: { ...policy.facts, environment } })
+  const evaluations = policies.map((policy, i) => {
+    const play: PolicyPlay = { ...how, progress: (now) => how.progress?.(now, `policy ${i + 1} of ${policies.length}`) }
+    return interruptible(() => evaluatePolicy(here(policy), engine, play))
+  })
   const results = entries.map(({ policy, ...entry }) => {
-    const played = policy === null ? null : { ...policy, facts: { ...policy.facts, environment } }
-    const what = `policy ${policies.findIndex((one) => one === policy) + 1} of ${policies.length}`
-    const play: PolicyPlay = { ...how, progress: (now) => how.progress?.(now, what) }
-    const evaluation = played === null ? null : interruptible(() => evaluatePolicy(played, engine, play))
+    const played = policy && here(policy)
+    const evaluation = policy && evaluations[policies.findIndex((other) => areEqual(policy, other))]!
     const numbers = { version: policy?.facts.version ?? null, mean: evaluation?.mean ?? null, deviation: evaluation?.deviation ?? null }
     const row: PeerResult = { ...entry, ...numbers, ...policy?.searchCandidate, ...infoMetrics(evaluation ?? {}) }
     return { policy, played, evaluation, row }
@@ -79,6 +115,12 @@ export function playSwarm(own: SavedPolicy, kept: SwarmPolicies, fetched: Fetche
   const from = `${row.member === undefined ? '' : `member ${row.member} of `}peer ${peerLabel({ id: row.peer, name: row.name ?? undefined })}`
   const best = { ...policy!, facts: { ...policy!.facts, returnMean: row.mean }, from }
   return { policy: best, played: { ...played!, from }, evaluation: evaluation!, peers: results.map((result) => result.row) }
+}
+
+/** Of equal policies the first is played. It also wins their tie, because they have learned equally much. */
+function areEqual(a: SavedPolicy, b: SavedPolicy): boolean {
+  const learned = ({ searchCandidate, facts }: SavedPolicy): number => searchCandidate?.steps ?? facts.version
+  return learned(a) === learned(b) && a.parameters.every((value, i) => Object.is(value, b.parameters[i]))
 }
 
 function rank({ mean }: PeerResult): number {

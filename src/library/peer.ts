@@ -5,8 +5,7 @@
 
 import type { PeerDaemon } from '../daemon/contract.ts'
 import { Listeners } from '../daemon/listeners.ts'
-import { choosingPlay, writeSettings } from '../daemon/search-result.ts'
-import { playSwarm } from '../daemon/swarm-best.ts'
+import { writeSettings } from '../daemon/search-result.ts'
 import { createEngine } from '../engines/create.ts'
 import type { EngineOptions } from '../engines/engine.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
@@ -21,7 +20,7 @@ import { evaluatePolicy } from '../policies/evaluate-policy.ts'
 import { chosenOpponent } from '../policies/files/chosen-opponent.ts'
 import { type ExportFormat, exportPolicy, formatOf } from '../policies/files/export-policy.ts'
 import { type EnvironmentChoice, playedHere } from '../policies/files/played-environment.ts'
-import { isSearchFolder, loadSavedPolicy, loadSwarmPolicies, type SavedPolicy } from '../policies/files/saved-policy.ts'
+import type { SavedPolicy } from '../policies/files/saved-policy.ts'
 import { policyOf } from '../policies/trained-policy.ts'
 import type { Policy } from '../policy.ts'
 import type { EvaluationWarning } from '../ports/evaluator.ts'
@@ -33,7 +32,7 @@ import { wholeNumber } from '../settings/values.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { Manifest } from '../wire/manifest.ts'
 import { type ActionOf, type Agent, ProgramAgent } from './agent.ts'
-import type { ReplicaChoice } from './saved.ts'
+import { type ReplicaChoice, savedPolicy } from './saved.ts'
 
 export type EventNamed<Name extends PeerEvent['event']> = Extract<PeerEvent, { readonly event: Name }>
 
@@ -260,7 +259,8 @@ export class ProgramPeer implements Peer {
     const environment = { id: env, options: optionsOf(set ?? {}) }
     const { played: policy, differences } = playedHere(await this.#saved(choice), environment, true)
     const engine = await createEngine(await registerSavedNetwork(policy.facts.network, this.#network), this.#engineOptions)
-    const opponent = named === undefined ? undefined : await chosenOpponent(String(named), policy.facts, environment, deterministic)
+    const load = (path: string, id: string): Promise<SavedPolicy> => savedPolicy({ path, choice: { ...environment, id } })
+    const opponent = named === undefined ? undefined : await chosenOpponent(String(named), policy.facts, load, deterministic)
     const { mean, deviation, returns, lengths, games, warnings, ...metrics } = evaluatePolicy(policy, engine, {
       episodes,
       deterministic,
@@ -339,16 +339,7 @@ export class ProgramPeer implements Peer {
 
   /** Loads a saved policy. In a search, unless `of` names a replica, it is the best of all candidates and includes the run's `manifest`. */
   async #saved({ of }: ReplicaChoice): Promise<SavedPolicy & { readonly manifest?: Manifest }> {
-    const folder = this.#folder()
-    // This fails if the peer has stopped, but then it has already written a checkpoint.
-    await askDaemon(folder, 'checkpoint').catch(() => undefined)
-    if (of !== undefined || !(await isSearchFolder(folder))) return loadSavedPolicy(folder, of ?? 'best')
-    const own = await loadSavedPolicy(folder, 'own best')
-    const { fetched } = await (await import('../daemon/swarm-policies.ts')).fetchSwarmPolicies(folder)
-    const kept = await loadSwarmPolicies(folder, {}, '')
-    const { environment } = playedHere(own, {}, true).played.facts
-    const engine = await createEngine(await registerSavedNetwork(own.facts.network, this.#network), this.#engineOptions)
-    return { ...playSwarm(own, kept, fetched, { environment, engine, how: choosingPlay(kept) }).policy, manifest: kept.manifest }
+    return savedPolicy({ path: this.#folder(), network: this.#network }, of)
   }
 
   #folder(): string {

@@ -2,13 +2,15 @@
 
 import { stat } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
+import { type RunRequest, runPolicy } from '../daemon/results/run-policy.ts'
+import { usualPolicy } from '../daemon/results/usual-policy.ts'
 import { readTensorFile } from '../platform/node/bounded-file.ts'
-import { loadSavedPolicy, type WhichReplica } from '../policies/files/saved-policy.ts'
+import type { WhichReplica } from '../policies/files/saved-policy.ts'
 import { policyOf } from '../policies/trained-policy.ts'
 import { loadPolicy as loadExport, type Policy } from '../policy.ts'
 import { isCheckpoint } from '../store/checkpoint-file.ts'
 
-/** Which weights to load from a data folder: `best` (the default), the newest (`self`), or the `mean` of the kept checkpoints. */
+/** Which weights to load from a data folder: `best` (the default), the run's last (`self`), or the `mean` of the kept checkpoints. */
 export interface ReplicaChoice {
   readonly of?: WhichReplica
 }
@@ -17,9 +19,15 @@ export interface ReplicaChoice {
  * Like `loadPolicy` of `grapevine-rl/policy`, but `source` may also be a checkpoint or a data folder. For those, it throws `no_checkpoint`
  * or `bad_checkpoint`.
  */
-export async function loadPolicy(source: string | URL | Uint8Array | ArrayBuffer, { of = 'best' }: ReplicaChoice = {}): Promise<Policy> {
+export async function loadPolicy(source: string | URL | Uint8Array | ArrayBuffer, { of }: ReplicaChoice = {}): Promise<Policy> {
   const path = pathOf(source)
-  return path !== null && (await isSaved(path)) ? policyOf(await loadSavedPolicy(path, of)) : loadExport(source)
+  return path !== null && (await isSaved(path)) ? policyOf(await savedPolicy({ path }, of)) : loadExport(source)
+}
+
+/** The policy of a whole run. What the user must know about it becomes a warning of the process. */
+export function savedPolicy(request: Omit<RunRequest, 'warn'>, of?: WhichReplica): ReturnType<typeof usualPolicy> {
+  const warn = (message: string): void => process.emitWarning(message, { code: 'policy_choice' })
+  return of === undefined ? usualPolicy({ ...request, warn }) : runPolicy(of, { ...request, warn })
 }
 
 function pathOf(source: unknown): string | null {

@@ -43,6 +43,8 @@ export interface CheckpointFacts {
   readonly evaluation: Evaluated | null
   /** Set if this peer joined the run. Absent for the run's creator, and in older files. */
   readonly joined?: true | undefined
+  /** Set in the last policy that a peer serves, if that peer also has an earlier one that may be better. */
+  readonly hasRival?: true | undefined
 }
 
 export interface CheckpointHeader {
@@ -68,6 +70,7 @@ const schema = z.object({
   returnMean: z.nullable(z.number()),
   evaluation: z.nullable(z.object({ mean: z.number(), episodes: count, lastVersion: z.optional(count) })),
   joined: z.optional(z.literal(true)),
+  hasRival: z.optional(z.literal(true)),
   manifest: z.base64(),
 })
 

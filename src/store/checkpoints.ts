@@ -150,11 +150,9 @@ export function scoreOf({ evaluation, returnMean, episodes }: CheckpointFacts): 
   return episodes < SCORED_EPISODES ? null : returnMean
 }
 
-/** Whether `a` is the better policy: an evaluated one before any other, then the higher score, then the one with more updates. */
-export function isBetter(a: CheckpointFacts, b: CheckpointFacts): boolean {
-  if ((a.evaluation === null) !== (b.evaluation === null)) return b.evaluation === null
-  const [ofA, ofB] = [scoreOf(a) ?? Number.NEGATIVE_INFINITY, scoreOf(b) ?? Number.NEGATIVE_INFINITY]
-  return ofA === ofB ? a.version > b.version : ofA > ofB
+/** Whether a peer's `best` checkpoint is final, because its `last` policy has had its turn in a comparison. */
+export function isSettled(best: CheckpointFacts, last: Pick<CheckpointFacts, 'version'>): boolean {
+  return best.evaluation?.lastVersion === last.version
 }
 
 /** The file name of a run's best checkpoint. `run` is the first digits of the run's id. */

@@ -136,17 +136,12 @@ export async function launchedRows(storage: Storage, run: string): Promise<HostR
   ])
 }
 
-/** The best of the checkpoints fetched from launched peers, according to `beats`, with its peer's name. Null if none beats `own`. */
-export async function leadingFetched(
-  storage: Storage,
-  own: Checkpoint['facts'],
-  kind: 'policy' | 'newest',
-  beats = (a: Checkpoint['facts'], b: Checkpoint['facts']) => a.version > b.version,
-): Promise<{ readonly checkpoint: Checkpoint; readonly name: string } | null> {
-  let leading: { checkpoint: Checkpoint; name: string } | null = null
-  for (const { id, name } of await launchedPeers(storage, own.run)) {
-    const { checkpoint } = await readCheckpoint(storage, fetchedName(own.run, id, kind), own.run)
-    if (checkpoint !== null && beats(checkpoint.facts, leading?.checkpoint.facts ?? own)) leading = { checkpoint, name }
+/** The checkpoint with the most updates among those fetched from launched peers. Undefined if none has more than `own`. */
+export async function leadingFetched(storage: Storage, own: Checkpoint['facts']): Promise<Checkpoint | undefined> {
+  let leading: Checkpoint | undefined
+  for (const { id } of await launchedPeers(storage, own.run)) {
+    const { checkpoint } = await readCheckpoint(storage, fetchedName(own.run, id, 'newest'), own.run)
+    if (checkpoint !== null && checkpoint.facts.version > (leading?.facts ?? own).version) leading = checkpoint
   }
   return leading
 }

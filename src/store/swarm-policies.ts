@@ -61,6 +61,11 @@ export function policyName(run: string, peer: string): string {
   return `swarm/${digitsOf(run)}/${peer}.safetensors`
 }
 
+/** The file of a peer's best policy so far, while its `policyName` has a later one that has not been compared with it. */
+export function rivalName(run: string, peer: string): string {
+  return policyName(run, `${peer}.rival`)
+}
+
 /** The parts of a saved state that are needed to act. */
 export function actingState(state: LearnerState): LearnerState {
   return Object.fromEntries(

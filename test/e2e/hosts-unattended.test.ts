@@ -15,6 +15,7 @@ import { systemClock } from '../../src/platform/node/clock.ts'
 import { askDaemon } from '../../src/platform/node/control.ts'
 import { folderStorage } from '../../src/platform/node/storage.ts'
 import { readInitialWeights } from '../../src/policies/files/initial-weights.ts'
+import { loadCheckpoint } from '../../src/store/checkpoints.ts'
 import { loadDeadline, saveDeadline } from '../../src/store/deadline.ts'
 import { fakeIo } from '../cli/fake.ts'
 import { TestDaemon } from '../support/daemon.ts'
@@ -150,7 +151,11 @@ test('the data folder speaks for hosts that train on and finish after the launch
   })
 
   await context.test('a resumed peer has the weights and the curve of the whole night', async () => {
-    assert.ok((await evaluate('--of', 'self')).mean < 0.7)
+    const ownMean = async (): Promise<number> => {
+      const { name } = await loadCheckpoint(folderStorage(dataDir), dataDir)
+      return (await json('eval', join(dataDir, name), '--env', walk, '--episodes', '20')).mean
+    }
+    assert.ok((await ownMean()) < 0.7)
     const viewer = start('--resume', '--observe')
     const { http } = await viewer.event('listening', DEADLINE_MS)
     const { id } = (await json('status', ...here)).hosts[0].peers[0]
@@ -158,6 +163,7 @@ test('the data folder speaks for hosts that train on and finish after the launch
     assert.ok(curve[0]![1] < 5_000 && curve.at(-1)![1] > 18_000 && curve.at(-1)![2] > 0.8, String(curve))
     assert.ok((await evaluate('--of', 'self')).mean > 0.8)
     await viewer.terminate()
+    assert.ok((await ownMean()) > 0.8)
   })
 
   await context.test('final results need no host any more', async () => {

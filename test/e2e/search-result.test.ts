@@ -81,6 +81,6 @@ test('a program searches, and exports the winner with its settings', async (cont
   await peer.finished
   await peer.export(out)
   const ofCommand = await json('export', dataDir, '--out', join(dataDir, 'other.safetensors'))
-  assert.deepEqual((await loadSavedPolicy(out, 'best')).parameters, (await loadSavedPolicy(ofCommand.out, 'best')).parameters)
+  assert.deepEqual((await loadSavedPolicy(out)).parameters, (await loadSavedPolicy(ofCommand.out)).parameters)
   assert.equal(parse(readFileSync(out.replace('safetensors', 'settings.yaml'), 'utf8')).set.learningRate, ofCommand.values.learningRate)
 })

@@ -6,7 +6,7 @@ import { FETCH_PERIOD_MS, FIRST_FETCH_MS, HANDOVER_MS } from '../../src/peer/pol
 import { SwarmPolicies } from '../../src/peer/policies/policies.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { type Checkpoint, decodeCheckpoint } from '../../src/store/checkpoint-file.ts'
-import { loadRoster, policyName } from '../../src/store/swarm-policies.ts'
+import { loadRoster, policyName, rivalName } from '../../src/store/swarm-policies.ts'
 import { encodeCredential } from '../../src/wire/credential.ts'
 import { examplePeerId } from '../support/peer-ids.ts'
 import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
@@ -65,6 +65,23 @@ test('policies are fetched early, every minute and when either peer stops, among
   await swarm.clock.run(100)
   assert.deepEqual(await swarm.during(a.policies.fetchAll()), { [b.id]: 'it does not answer' })
   assert.ok((await known())[0]!.fetchedAtUnixSeconds !== null)
+})
+
+test('a peer serves its last policy beside its best one, until the two have been compared', async () => {
+  const { swarm, a, b } = await three()
+  const early = await swarm.during(b.peer.run.learner.snapshot())
+  await swarm.clock.run(10_000)
+  await swarm.during(Promise.all([a.peer.pause(), b.peer.pause()]))
+  const { version } = await swarm.during(b.peer.run.learner.snapshot())
+  assert.ok(version > early.version)
+  const served = async (lastVersion?: number) => {
+    await swarm.during(b.keeper.saveBest({ replica: structuredClone(early), steps: 1 }, { mean: 1_000, episodes: 20, lastVersion }))
+    await swarm.clock.run(2 * FETCH_PERIOD_MS)
+    const { facts } = (await a.keptOf(b))!
+    return [facts.version, facts.hasRival && decodeCheckpoint((await a.ports.storage.read(rivalName(facts.run, b.id)))!).facts.version]
+  }
+  assert.deepEqual(await served(), [version, early.version])
+  assert.deepEqual(await served(version), [early.version, undefined])
 })
 
 test('a peer that is not running proves the secret when it asks; without it, it is refused', async () => {

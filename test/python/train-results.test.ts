@@ -7,6 +7,8 @@ const skip = withoutGymnasium()
 
 test('steps over several calls and peers', { skip }, () => runPython('test_steps'))
 
+test('the policy of a whole run, and workers for its evaluation', { skip }, () => runPython('test_loading'))
+
 test('a callback sets attributes', { skip }, () => runPython('test_curriculum'))
 
 test('the summary, the best policy and the plateau', { skip }, () => runPython('test_summary'))

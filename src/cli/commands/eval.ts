@@ -12,18 +12,20 @@ import type { Importance } from '../../ports/play.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
-import type { Output } from '../io.ts'
+import { type Output, sshOptions } from '../io.ts'
 import { EVAL_EPISODES, EVAL_SEED, GIF_FRAME_MS, GIF_PIXELS, MAX_EVAL_EPISODES, MAX_GIF_FRAMES } from '../limits.ts'
 import { repeatedText, seatLines } from '../policies/game-text.ts'
 import { withProgress } from '../policies/progress.ts'
 import {
   addSavedArguments,
+  chosenReplica,
   environmentChoice,
   hinted,
   namedRuns,
   reportedPlay,
   savedPolicy,
   usualReplica,
+  warningsTo,
   wholeFlag,
 } from '../policies/saved.ts'
 
@@ -66,23 +68,23 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     const [at] = await namedRuns('eval', path, run, io.err)
     const of = asked ?? (await usualReplica(at))
     const choice = await environmentChoice(env, set, io.err)
-    const { fetchHosts, lackOf } = await import('../hosts/whole-run.ts')
-    const hosts = of === 'swarm' || of === 'best' ? await fetchHosts(at, io) : undefined
+    const { lackOf } = await import('../hosts/whole-run.ts')
+    const request = { ...at, choice, network, ssh: sshOptions(io), warn: warningsTo(io.err) }
     const playOf = async ({ facts }: PolicyFile): Promise<PolicyPlay> => {
       const usual = { episodes: wanted, nEnvs: copies, deterministic, seed }
       if (flags.opponent === undefined) return usual
       const { chosenOpponent } = await import('../../policies/files/chosen-opponent.ts')
-      return { ...usual, opponent: await chosenOpponent(flags.opponent, facts, choice, deterministic) }
+      const { usualPolicy } = await import('../../daemon/results/usual-policy.ts')
+      const load = (given: string, id: string): Promise<PolicyFile> =>
+        usualPolicy({ ...request, path: given, run: '', choice: { ...choice, id } })
+      return { ...usual, opponent: await chosenOpponent(flags.opponent, facts, load, deterministic) }
     }
     const swarm =
       of === 'swarm'
-        ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(
-            at,
-            { choice, network: network ?? null, how: playOf, hosts },
-            io.err,
-          )
+        ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(request, { how: playOf, playsNamed: true }, io.err)
         : null
-    const { played: policy, differences } = swarm ?? (await reportedPlay(await savedPolicy(at, of, choice, io.err), choice, io.err))
+    const chosen = swarm === null ? await chosenReplica(of, request, io.err) : null
+    const { played: policy, differences } = swarm ?? (await reportedPlay(await savedPolicy(chosen, request), choice, io.err))
     const [{ createEngine }, { evaluatePolicy }, { registerSavedNetwork }] = await Promise.all([
       import('../../engines/create.ts'),
       import('../../policies/evaluate-policy.ts'),
@@ -103,7 +105,7 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     const { environment, algorithm, version } = policy.facts
     const actions = sampled ? 'sampled' : 'greedy'
     const how = { episodes, deterministic, actions, seed, nEnvs }
-    const lack = lackOf((swarm ?? hosts)?.hosts)
+    const lack = lackOf((swarm ?? chosen)?.hosts)
     const report = {
       environment: environment.id,
       algorithm,

@@ -1,13 +1,23 @@
 /** `grapevine export PATH`: writes a trained policy for other programs. */
 
 import { harmless, mean } from '../../observe/format.ts'
-import type { WhichReplica } from '../../policies/files/saved-policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
+import { sshOptions } from '../io.ts'
 import { EVAL_EPISODES, EVAL_SEED, MAX_EVAL_EPISODES } from '../limits.ts'
 import { withProgress } from '../policies/progress.ts'
-import { addSavedArguments, environmentChoice, namedRuns, reportedPlay, savedPolicy, usualReplica, wholeFlag } from '../policies/saved.ts'
+import {
+  addSavedArguments,
+  chosenReplica,
+  environmentChoice,
+  namedRuns,
+  reportedPlay,
+  savedPolicy,
+  usualReplica,
+  warningsTo,
+  wholeFlag,
+} from '../policies/saved.ts'
 import { programOf } from '../program-words.ts'
 
 interface Flags {
@@ -25,7 +35,7 @@ interface Flags {
 function episodesOf(given: string | undefined, of: string): number | undefined {
   if (given === undefined) return undefined
   if (of === 'swarm' || of === 'mean') return wholeFlag('--episodes', given, 1, MAX_EVAL_EPISODES)
-  throw new GrapevineError('usage', 'local', '--episodes needs --of swarm or --of mean: other exports play no episodes.')
+  throw new GrapevineError('usage', 'local', '--episodes needs --of swarm or --of mean: other exports play only what a comparison needs.')
 }
 
 export const addExport: AddCommand = (program, { io }, finish) => {
@@ -50,25 +60,24 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     const of = asked ?? usual
     const episodes = episodesOf(flags.episodes, of)
     const choice = await environmentChoice(env, set, io.err)
-    const { fetchHosts, lackOf } = await import('../hosts/whole-run.ts')
-    const hosts = of === 'swarm' || of === 'best' ? await fetchHosts(at, io) : undefined
+    const { lackOf } = await import('../hosts/whole-run.ts')
+    const notes: string[] = []
+    const warn = (message: string): void => {
+      notes.push(message)
+      warningsTo(io.err)(message)
+    }
+    const request = { ...at, choice, network, ssh: sshOptions(io), warn }
     const how = usual === 'swarm' ? undefined : async () => ({ episodes: EVAL_EPISODES, deterministic: false, seed: EVAL_SEED })
-    const swarm =
-      of === 'swarm'
-        ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(
-            at,
-            { choice, network: network ?? null, how, hosts, episodes },
-            io.err,
-          )
-        : null
-    const lack = lackOf((swarm ?? hosts)?.hosts)
+    const swarm = of === 'swarm' ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(request, { how, episodes }, io.err) : null
+    const replica = swarm === null ? await chosenReplica(of, request, io.err) : null
+    const lack = lackOf((swarm ?? replica)?.hosts)
     const policy =
       swarm?.policy ??
-      (await savedPolicy(at, of, choice, io.err).catch(async (error: unknown) => {
+      (await savedPolicy(replica, request).catch(async (error: unknown) => {
         if (!(error instanceof GrapevineError && error.code === 'program_learns') || chosen !== 'safetensors') throw error
         // A run that the user's own training loop trains has no policy that Grapevine can play, but its parameters can still be exported.
         const { exportParameters } = await import('../../platform/node/program/export.ts')
-        const { task, ...rest } = await exportParameters(at.path, of as WhichReplica, out, at.run)
+        const { task, ...rest } = await exportParameters(replica ?? at.path, out)
         const told = {
           out,
           format,
@@ -100,7 +109,8 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     )
     const played = swarm?.evaluation ?? ofMean
     for (const { message } of played?.warnings ?? []) io.err.write(`grapevine: ${message}\n`)
-    const evaluation = played && { mean: played.mean, episodes: played.returns.length }
+    const compared = replica?.score?.count ? { mean: replica.score.mean, episodes: replica.score.count } : null
+    const evaluation = played === null ? compared : { mean: played.mean, episodes: played.returns.length }
     const search = swarm?.policy.searchCandidate === undefined ? null : await import('../policies/search-end.ts')
     const found = await search?.settingsBeside(out, swarm!, { env, network, options: choice.options ?? {} })
     const differences = here?.differences ?? []
@@ -116,6 +126,8 @@ export const addExport: AddCommand = (program, { io }, finish) => {
       evaluation,
       ...(differences.length === 0 ? {} : { differences }),
       ...(swarm === null ? {} : { peers: swarm.peers }),
+      ...(replica && { chosen: { isLast: replica.isLast, host: replica.host ?? null, score: replica.score ?? null } }),
+      ...(notes.length === 0 ? {} : { notes }),
       ...lack.json,
       ...found,
     }

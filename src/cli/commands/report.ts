@@ -6,11 +6,11 @@ import type { RunReport } from '../../observe/reports/run-report.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
-import type { Output } from '../io.ts'
+import { type Output, sshOptions } from '../io.ts'
 import { MAX_REPORTED_RUNS } from '../limits.ts'
 import { cannotWrite, writePage } from '../pages/page-file.ts'
 import { pageParts } from '../pages/page-parts.ts'
-import { addEnvironmentOptions, environmentChoice, namedRuns, RUN_MEANS, saveNow } from '../policies/saved.ts'
+import { addEnvironmentOptions, environmentChoice, namedRuns, RUN_MEANS, warningsTo } from '../policies/saved.ts'
 import type { RunAt } from '../runs/choice.ts'
 
 const DEFAULT_OUT = 'report.html'
@@ -50,8 +50,13 @@ export const addReport: AddCommand = (program, { io, version }, finish) => {
     await requireReplaceable(out, REPORT_GENERATOR)
     if (others.length > 0 && (flags.env ?? flags.set ?? flags.network) !== undefined)
       io.err.write('grapevine: A report of several runs plays no policy, so --env, --set and --network have no effect.\n')
-    const { fetchHosts, lackOf } = await import('../hosts/whole-run.ts')
-    const lack = lackOf((await Promise.all([first, ...others].map((at) => fetchHosts(at, io)))).flatMap(({ hosts }) => hosts))
+    const [{ fetchHosts }, { lackOf, tellProblems }] = await Promise.all([
+      import('../../launch/asking/folder-hosts.ts'),
+      import('../hosts/whole-run.ts'),
+    ])
+    const hosts = (await Promise.all([first, ...others].map((at) => fetchHosts(at, sshOptions(io))))).flatMap((fetched) => fetched.hosts)
+    tellProblems(hosts, io)
+    const lack = lackOf(hosts)
     const lacking = lack.text === '' ? [] : [lack.text.trimEnd()]
     const made =
       others.length === 0 ? await ofOne(first, flags, version, lacking, io.err) : await ofSeveral([first, ...others], version, lacking)
@@ -75,7 +80,7 @@ async function ofOne(
     import('../pages/gather-playing.ts'),
     import('../../observe/reports/report-page.ts'),
   ])
-  await saveNow(at.path, err)
+  await (await import('../../daemon/results/run-policy.ts')).saveNow({ path: at.path, warn: warningsTo(err) })
   const report = await gatherReport(at, version)
   const playing = await gatherPlaying({ path: at.path, run: report.replica.run }, await environmentChoice(env, set, err), network ?? null)
   const facts = factsOf(report)

@@ -27,7 +27,8 @@ export const addStatus: AddCommand = (program, { io }, finish) => {
     .addHelpText('after', examples('grapevine status', 'grapevine status --watch', 'grapevine status --data-dir ./peer-2 --json'))
   command.action(async (flags: { dataDir?: string; watch?: boolean; json?: boolean }) => {
     const { dataDir = null, watch: again, json } = flags
-    const { hostsOf, liveStatusOf, runFolder } = await import('../hosts/whole-run.ts')
+    const { liveStatusOf } = await import('../../launch/asking/folder-hosts.ts')
+    const { hostsOf, runFolder } = await import('../hosts/whole-run.ts')
     const folder = await runFolder(dataDir, io)
     const at = { path: folder, run: '' }
     const hosts = await hostsOf(at, io)

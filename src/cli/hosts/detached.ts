@@ -21,7 +21,7 @@ export function detachedText(
     progress: commandLine(['status'], named),
     output: commandLine(['logs'], { follow: true, ...named }),
     dashboard: commandLine(['dashboard', folder]),
-    policy: commandLine(['export', folder], { of: 'swarm', env, set, network, out: 'policy.safetensors' }),
+    policy: commandLine(['export', folder], { env, set, network, out: 'policy.safetensors' }),
     stop: commandLine(['stop'], { all: true, ...named }),
   }
   const namesOf = (wanted: HostRow['state']) => rows.filter(({ state }) => state === wanted).map(({ name }) => name)

@@ -3,13 +3,14 @@
  * if any peer is, and gets the highest step count and return of any peer.
  */
 
+import { liveStatusOf } from '../../launch/asking/folder-hosts.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { messageOf } from '../../util/errors.ts'
 import type { Io } from '../io.ts'
 import { recordedRun } from '../pages/recorded-run.ts'
 import type { ListedRun } from '../runs/listing.ts'
 import { stateOf } from './status.ts'
-import { hostsOf, liveStatusOf } from './whole-run.ts'
+import { hostsOf } from './whole-run.ts'
 
 export async function withHosts(listed: ListedRun, io: Io): Promise<ListedRun> {
   const at = { path: listed.folder, run: listed.run }

@@ -3,13 +3,11 @@
  * launched peers over ssh, and the "launcher" is the process that did so. The ssh code is not loaded for a folder without hosts.
  */
 import { stat } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
+import { openHosts } from '../../launch/asking/folder-hosts.ts'
 import type { RunHosts } from '../../launch/asking/run-hosts.ts'
-import { hasLaunched } from '../../launch/record.ts'
-import type { PeerStatus } from '../../observe/events.ts'
 import { harmless } from '../../observe/format.ts'
 import { missingLines, missingOf } from '../../observe/terminal/host-status.ts'
-import { askDaemon } from '../../platform/node/control.ts'
 import { defaultFolders, findDaemon } from '../../platform/node/data-folder.ts'
 import type { HostStatus } from '../../ports/hosts.ts'
 import type { Storage } from '../../ports/storage.ts'
@@ -18,40 +16,9 @@ import { GrapevineError } from '../../util/errors.ts'
 import { type Io, sshOptions } from '../io.ts'
 import type { RunAt } from '../runs/choice.ts'
 
-/**
- * The run's hosts, or null if it has none. The hosts' answers are saved in `storage` if that is given, and otherwise in the data folder.
- */
-export async function hostsOf({ path, run }: RunAt, io: Io, signal?: AbortSignal, storage?: Storage): Promise<RunHosts | null> {
-  if (!hasLaunched(path)) return null
-  const [{ RunHosts }, { Ssh }] = await Promise.all([import('../../launch/asking/run-hosts.ts'), import('../../launch/ssh.ts')])
-  const found = await RunHosts.open(path, run, new Ssh(sshOptions(io)), signal, storage)
-  return found.hosts.length === 0 ? null : found
-}
-
-/** The status of the folder's daemon, or null if no daemon of this run answers. */
-export async function liveStatusOf({ path, run }: RunAt): Promise<PeerStatus | null> {
-  const status = (await askDaemon(resolve(path), 'status').catch(() => null)) as PeerStatus | null
-  return status?.run.startsWith(run) ? status : null
-}
-
-export interface FetchedHosts {
-  readonly hosts: readonly HostStatus[]
-  /** The ids of the peers whose results in the folder are up to date. The value says whether they were fetched just now. */
-  readonly current: ReadonlyMap<string, boolean>
-}
-
-/**
- * Fetches the hosts' results into the data folder, and reports failing hosts on stderr. If the launcher is running and trains too, hosts
- * whose peers are all connected to it are skipped.
- */
-export async function fetchHosts(at: RunAt, io: Io): Promise<FetchedHosts> {
-  const run = await hostsOf(at, io)
-  if (run === null) return { hosts: [], current: new Map() }
-  const live = await liveStatusOf(at)
-  const hosts = await run.fetch(live?.observing === true ? null : live)
-  tellProblems(hosts, io)
-  const current = run.hosts.filter(({ isFetched, known }) => isFetched || known.isFinal)
-  return { hosts, current: new Map(current.flatMap(({ known, isFetched }) => known.peers.map(({ id }) => [id ?? '', isFetched]))) }
+/** `openHosts` with the command's ssh. */
+export function hostsOf(at: RunAt, io: Io, signal?: AbortSignal, storage?: Storage): Promise<RunHosts | null> {
+  return openHosts(at, sshOptions(io), signal, storage)
 }
 
 export function tellProblems(hosts: readonly HostStatus[], io: Pick<Io, 'err'>): void {

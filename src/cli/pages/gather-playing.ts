@@ -57,7 +57,7 @@ export async function gatherPlaying(
 ): Promise<Playing & { readonly advice: string | null }> {
   const films: Film[] = []
   try {
-    const last = await hinted(() => loadSavedPolicy(path, 'newest', choice, run), path)
+    const last = await hinted(() => loadSavedPolicy(path, choice, run), path)
     const { played, differences } = await hinted(() => playedHere(last, choice, last.checkpoint !== null))
     const engine = await createEngine(await registerSavedNetwork(last.facts.network, network), { deterministic: true })
     films.push(interruptible(() => filmOf('End', played, engine)))

@@ -116,7 +116,7 @@ async function ofFile(path: string): Promise<Gathered> {
   const bytes = await readTensorFile(path)
   const alone = { running: false, record: null, settings: null }
   if (isExport(bytes)) {
-    const { environment, wrappers, algorithm, network, run, version, steps, returnMean } = (await loadSavedPolicy(path, 'self')).facts
+    const { environment, wrappers, algorithm, network, run, version, steps, returnMean } = (await loadSavedPolicy(path)).facts
     const manifest = { environment, wrappers, algorithm: { id: algorithm }, network }
     const replica = { run, peer: null, steps, updates: null, version, returnMean }
     return { ...alone, ...naming(manifest), replica, checkpoints: [], manifest, missing: [lacking('an exported policy')] }

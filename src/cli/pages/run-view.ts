@@ -3,6 +3,7 @@
  * machines of `start --hosts`. Their answers are kept in memory, so that nothing is written into the folder.
  */
 import { pastOf } from '../../daemon/host-records.ts'
+import { liveStatusOf } from '../../launch/asking/folder-hosts.ts'
 import { LOGIN_PERIOD_MS } from '../../launch/asking/limits.ts'
 import { newestPoint } from '../../launch/asking/points.ts'
 import type { Point } from '../../observe/dashboard/history.ts'
@@ -14,7 +15,7 @@ import { systemClock } from '../../platform/node/clock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { hostsOf, liveStatusOf, tellProblems } from '../hosts/whole-run.ts'
+import { hostsOf, tellProblems } from '../hosts/whole-run.ts'
 import type { Io } from '../io.ts'
 import { curvesOfRun, recordedRun, statusOfRun } from './recorded-run.ts'
 

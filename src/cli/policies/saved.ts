@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { type Command, Option } from 'commander'
+import type { Chosen, RunRequest } from '../../daemon/results/run-policy.ts'
 import { namingFlags } from '../../envs/python/tasks/naming.ts'
 import { namedSource } from '../../envs/source.ts'
 import { harmless } from '../../observe/format.ts'
@@ -13,6 +14,7 @@ import { byCaller, flag, flagsText } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Output } from '../io.ts'
 import type { RunAt } from '../runs/choice.ts'
+import { withProgress } from './progress.ts'
 
 const PATH_MEANS = 'a data folder, a checkpoint, or an exported policy'
 export const RUN_MEANS = 'name, or first digits of the id: see grapevine runs'
@@ -55,13 +57,8 @@ export async function usualReplica({ path, run }: RunAt): Promise<string> {
   return (await isSearchFolder(path, run)) ? 'swarm' : 'best'
 }
 
-/** Asks the folder's daemon, if one runs, to write a checkpoint now. A daemon that does not answer is reported on `err`. */
-export async function saveNow(path: string, err: Pick<Output, 'write'>): Promise<void> {
-  const { askDaemon } = await import('../../platform/node/control.ts')
-  await askDaemon(path, 'checkpoint').catch((error: unknown) => {
-    if (error instanceof GrapevineError && error.code === 'timeout')
-      err.write(`grapevine: ${error.message} Its last checkpoint is taken.\n`)
-  })
+export function warningsTo(err: Pick<Output, 'write'>): RunRequest['warn'] {
+  return (message) => err.write(`grapevine: ${harmless(message)}\n`)
 }
 
 /**
@@ -83,25 +80,18 @@ export async function environmentChoice(
   return { id: namedSource(env) !== null ? (await loadOwnModule(env, earlyOptions([set]))).id : env, options }
 }
 
-/**
- * Loads a saved policy. Damaged newer checkpoints and a daemon that does not answer are reported on `err`. Throws `usage` if `of` is not a
- * known replica, and passes on the errors of loading.
- */
-export async function savedPolicy(
-  { path, run }: RunAt,
-  of: string,
-  choice: EnvironmentChoice,
-  err: Pick<Output, 'write'>,
-): Promise<SavedPolicy> {
-  const which = [...REPLICAS, 'own best' as const].find((name) => name === of)
+/** The checkpoint that `--of` chooses in a data folder, or null for a file. Throws `usage` if `of` is unknown, and the errors of loading. */
+export async function chosenReplica(of: string, request: RunRequest, err: Output): Promise<Chosen | null> {
+  const which = REPLICAS.find((name) => name === of)
   if (which === undefined) throw new GrapevineError('usage', 'local', `--of must be ${REPLICAS.join(', ')}, swarm, not "${of}".`)
-  await saveNow(path, err)
-  const { loadSavedPolicy } = await import('../../policies/files/saved-policy.ts')
-  const policy = await hinted(() => loadSavedPolicy(path, which, choice, run), path)
-  for (const { name, problem } of policy.damaged) {
-    err.write(`grapevine: The checkpoint ${name} cannot be used (${problem}); an older one is taken.\n`)
-  }
-  return policy
+  const { chosenIfFolder } = await import('../../daemon/results/run-policy.ts')
+  return withProgress(err, (progress) => chosenIfFolder(which, { ...request, progress }))
+}
+
+/** The policy of what `chosenReplica` gave. */
+export async function savedPolicy(chosen: Chosen | null, request: RunRequest): Promise<SavedPolicy> {
+  const { policyOfChosen } = await import('../../daemon/results/run-policy.ts')
+  return hinted(() => policyOfChosen(chosen, request), request.path)
 }
 
 /** Returns `policy` with the environment that it will play in here, and reports on `err` how that differs from training. */

@@ -21,6 +21,7 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import type { Io, Output } from '../io.ts'
 import { withProgram } from '../program-words.ts'
+import { warningsTo } from './saved.ts'
 import { bestOfSwarm, type ReportedBest } from './swarm-best.ts'
 
 /** The winning settings, as `--json` prints them. */
@@ -65,7 +66,7 @@ export async function concludeSearch(folder: string, settings: PeerSettings, err
   const inPython = modules.some(({ file }) => namedSource(file)?.inPython)
   const options = environmentOptions(environmentSet(read, inPython) as Assigned, false)
   const network = networkModule?.file
-  const best = await bestOfSwarm({ path: folder, run: '' }, { choice: { options }, network: network ?? null, isFresh: true, isQuiet }, err)
+  const best = await bestOfSwarm({ path: folder, choice: { options }, network, warn: warningsTo(err) }, { isFresh: true, isQuiet }, err)
   const policy = join(await newFolder(join(folder, 'search'), digitsOf(best.policy.facts.run)), 'policy.safetensors')
   const engine = await registerSavedNetwork(best.policy.facts.network, network ?? null)
   await exportPolicy(best.policy, 'safetensors', policy, { engine, played: null })

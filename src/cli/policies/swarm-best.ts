@@ -1,25 +1,23 @@
 /** `--of swarm`: fetches the trusted peers' policies, evaluates them (daemon/swarm-best.ts), and reports how each did. */
 
 import { stat } from 'node:fs/promises'
+import { type RunRequest, updatedRun } from '../../daemon/results/run-policy.ts'
 import { choosingPlay } from '../../daemon/search-result.ts'
-import { type PeerResult, playSwarm, type SwarmBest } from '../../daemon/swarm-best.ts'
+import { choosingEnvironment, type PeerResult, playSwarm, type SwarmBest, swarmPolicies } from '../../daemon/swarm-best.ts'
 import { fetchSwarmPolicies } from '../../daemon/swarm-policies.ts'
 import { createEngine } from '../../engines/create.ts'
+import type { FetchedHosts } from '../../launch/asking/folder-hosts.ts'
 import { count, duration, harmless, mean, peerLabel, percent, plural } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
 import type { Fetched } from '../../peer/policies/kept.ts'
 import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts'
 import type { PolicyPlay } from '../../policies/evaluate-policy.ts'
-import type { EnvironmentChoice } from '../../policies/files/played-environment.ts'
-import { loadSwarmPolicies } from '../../policies/files/saved-policy.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Manifest } from '../../wire/manifest.ts'
-import type { FetchedHosts } from '../hosts/whole-run.ts'
 import type { Output } from '../io.ts'
-import type { RunAt } from '../runs/choice.ts'
 import { withProgress } from './progress.ts'
-import { hinted, reportedPlay, savedPolicy } from './saved.ts'
+import { hinted, reportedPlay } from './saved.ts'
 
 export interface ReportedBest extends SwarmBest {
   readonly manifest: Manifest
@@ -31,9 +29,6 @@ export interface ReportedBest extends SwarmBest {
 }
 
 interface SwarmRequest {
-  readonly choice: EnvironmentChoice
-  /** The value of `--network`. */
-  readonly network: string | null
   /**
    * Returns the evaluation options, given the folder's own policy as it is played here. If absent, the options with which a hyperparameter
    * search compares its candidates are used.
@@ -41,30 +36,28 @@ interface SwarmRequest {
   readonly how?: ((played: PolicyFile) => Promise<PolicyPlay>) | undefined
   /** True if the folder's peer has just stopped, and fetched the other peers' policies while stopping. */
   readonly isFresh?: true
-  /** What was fetched over ssh from the machines of `--hosts`. */
-  readonly hosts?: FetchedHosts | undefined
+  /** If true, the policies play in the environment that the user named, even if the run has an evaluation environment. */
+  readonly playsNamed?: true
   /** Overrides the number of episodes that `how` returns. */
   readonly episodes?: number | undefined
   /** If true, no progress is shown. */
   readonly isQuiet?: boolean
 }
 
-/** Throws `usage` if `at` is not a data folder, and passes on the errors of loading and playing the folder's own policy. */
+/** Throws `usage` if the path is not a data folder, and passes on the errors of loading and playing the folder's own policy. */
 export async function bestOfSwarm(
-  at: RunAt,
-  { choice, network, how, isFresh, hosts, episodes, isQuiet }: SwarmRequest,
+  request: RunRequest,
+  { how, isFresh, playsNamed, episodes, isQuiet }: SwarmRequest,
   err: Output,
 ): Promise<ReportedBest> {
-  const { path, run } = at
+  const { path, run, choice = {}, network = null } = request
   if ((await stat(path).catch(() => null))?.isDirectory() === false)
     throw new GrapevineError(
       'usage',
       'local',
       `--of swarm needs the data folder of a peer, and ${path} is a file; leave --of out to use it.`,
     )
-  const own = await savedPolicy(at, 'own best', choice, err)
-  const { played, differences } = await reportedPlay(own, choice, err)
-  const engine = await createEngine(await registerSavedNetwork(own.facts.network, network), { deterministic: true })
+  const hosts = isFresh ? undefined : (await updatedRun(request)).fetched
   const current = hosts?.current ?? new Map<string, boolean>()
   const { fetched: sent, failure } = isFresh ? { fetched: {}, failure: null } : await fetchSwarmPolicies(path, run, [...current.keys()])
   const fetched: Fetched = Object.fromEntries([
@@ -73,13 +66,16 @@ export async function bestOfSwarm(
   ])
   const lacking = hosts?.hosts.filter(({ peers }) => peers.length === 0 || peers.some(({ id }) => fetched[id ?? ''] !== null))
   if (failure !== null) err.write(`grapevine: The other peers cannot be asked, so the policies kept from them are used. ${failure}\n`)
-  const kept = await loadSwarmPolicies(path, choice, run)
+  const kept = await hinted(() => swarmPolicies(request), path)
+  const { played, differences } = await reportedPlay(kept.own, choice, err)
+  const engine = await createEngine(await registerSavedNetwork(played.facts.network, network), { deterministic: true })
+  const environment = playsNamed ? played.facts.environment : await choosingEnvironment(kept.own, request)
   if (kept.peers.length === 0 && kept.members.length === 0)
     err.write(`grapevine: ${path} knows no trusted peer of this run, so its own best policy is the only one.\n`)
   const usual = (await how?.(played)) ?? choosingPlay(kept)
   const play = (progress?: PolicyPlay['progress']) => {
-    const playing = { environment: played.facts.environment, engine, how: { ...usual, episodes: episodes ?? usual.episodes, progress } }
-    return hinted(() => playSwarm(own, kept, fetched, playing))
+    const playing = { environment, engine, how: { ...usual, episodes: episodes ?? usual.episodes, progress } }
+    return hinted(() => playSwarm(kept, fetched, playing))
   }
   const best = await (isQuiet ? play() : withProgress(err, play))
   return { ...best, manifest: kept.manifest, hosts: lacking ?? [], differences, table: tableOf(best.peers) }

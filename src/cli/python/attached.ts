@@ -7,9 +7,6 @@
  * 3. The last and the best checkpoint are exported to `exports/` under their own names, so that Python can load their policies without
  *    starting the environment again. In a search, the best candidate replaces the last checkpoint.
  */
-
-import { readdir, rm } from 'node:fs/promises'
-import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { nameTask } from '../../envs/python/tasks/names.ts'
 import { namedSource } from '../../envs/source.ts'
@@ -34,8 +31,6 @@ import type { CreateDaemon } from '../run-daemon.ts'
 import { readTrainConfig } from './config.ts'
 import { continuedRun, endedSchedule, requireSameRun } from './continued.ts'
 import { callOf, type TrainRequest } from './request.ts'
-
-const EXPORTS = 'exports'
 
 /** The events that are also sent as text in a `line` event. */
 const SHOWN: readonly PeerEvent['event'][] = ['joined', 'peer', 'evaluation', 'awake', 'cloned', 'copy']
@@ -95,7 +90,9 @@ async function train(request: TrainRequest, context: Context): Promise<number> {
   const code = await launch(request.join === null ? 'start' : 'join', flags, { ...context, around, concludes: true })
   if (reporter?.refusal) throw reporter.refusal
   if (!reporter?.folder || (code !== DONE && code !== UNSOLVED)) return code
-  await keepExport(reporter.folder, request, reporter.searches ? await winnerOf(reporter.folder, resolved!, context.io, say) : null)
+  const winner = reporter.searches ? await winnerOf(reporter.folder, resolved!, context.io, say) : null
+  const { keepExports } = await import('./kept-exports.ts')
+  await keepExports(reporter.folder, { options: environmentOptions(earlyAssignments([request.set]), false) }, winner)
   return code
 }
 
@@ -200,34 +197,5 @@ class Reporter {
       attributeCalls: this.#daemon.attributeCalls ?? 0,
       peers: liveStatus(status).peers,
     })
-  }
-}
-
-/**
- * Exports the last and the best policy, and removes earlier exports. If this fails, Python runs `export` itself, which reports the error.
- */
-async function keepExport(folder: string, { set, keywords }: TrainRequest, winner: SavedPolicy | null): Promise<void> {
-  const [{ loadSavedPolicy }, { exportPolicy }] = await Promise.all([
-    import('../../policies/files/saved-policy.ts'),
-    import('../../policies/files/export-policy.ts'),
-  ])
-  try {
-    const choice = { options: environmentOptions(earlyAssignments([set]), false) }
-    const policy = await loadSavedPolicy(folder, 'self', choice)
-    const name = basename(policy.from)
-    await exportPolicy(
-      winner ?? (keywords.observe === true ? await loadSavedPolicy(folder, 'newest', choice) : policy),
-      'safetensors',
-      join(folder, EXPORTS, name),
-      { engine: null, played: null },
-    )
-    const earlier = (await readdir(join(folder, EXPORTS))).filter((other) => other !== name && /^\d+-[0-9a-f]+\.safetensors$/.test(other))
-    // A file that another program has open may not be removable. The next export tries again.
-    await Promise.allSettled(earlier.map((other) => rm(join(folder, EXPORTS, other))))
-    const best = await loadSavedPolicy(folder, 'own best', choice)
-    if (basename(best.from).startsWith('best-'))
-      await exportPolicy(best, 'safetensors', join(folder, EXPORTS, basename(best.from)), { engine: null, played: null })
-  } catch (error) {
-    if (!(error instanceof GrapevineError)) throw error
   }
 }

@@ -36,7 +36,7 @@ interface Obtaining {
   /** The data folder's path, for messages. */
   readonly folder: string
   /** Reads the file given to `--init-from`. */
-  readonly readWeights: (path: string) => Promise<InitialWeights>
+  readonly readWeights: (path: string, warn: (message: string) => void) => Promise<InitialWeights>
   readonly timeTask: TimeTask
   readonly signal: AbortSignal
   readonly warn: (code: string, message: string) => void
@@ -80,7 +80,7 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
   }
   if ('newRun' in choice) {
     // Read the weights first, so that a bad file is reported before anything is built.
-    const weights = settings.initFrom === null ? null : await readWeights(settings.initFrom)
+    const weights = settings.initFrom === null ? null : await readWeights(settings.initFrom, (message) => warn('policy_choice', message))
     const { run: chosen } = await withTimes(settings, timeTask)
     const newRun = 'newRun' in chosen ? chosen.newRun : choice.newRun
     const run = await createRun(settings, newRun, ports)

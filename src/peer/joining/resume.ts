@@ -56,7 +56,7 @@ export async function resumeRun(
   const given = 'join' in settings.run ? settings.run.join : link
   const { storage } = ports
   // The peers of `--hosts` may have trained further and finished, so that no peer responds. Use the newest checkpoint fetched from them.
-  const fetched = (await leadingFetched(storage, facts, 'newest'))?.checkpoint
+  const fetched = await leadingFetched(storage, facts)
   if (fetched !== undefined) await run.learner.adopt(savedSnapshot(fetched.state, {}))
   const rule = replicaRule(run, ports, await grantedTrust(settings, run.id, storage), await knownSecret(settings.run, run.id, storage))
   const { source } = await loadRunAccess(storage, run.id)

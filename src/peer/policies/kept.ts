@@ -4,7 +4,16 @@
  */
 import { LEAST_MEMBERS } from '../../learn/search/limits.ts'
 import type { PeerId } from '../../ports/network.ts'
-import { checkedPolicy, type KnownPeer, type PolicyShape, policyName, type Roster, saveRoster } from '../../store/swarm-policies.ts'
+import type { CheckpointFacts } from '../../store/checkpoint-file.ts'
+import {
+  checkedPolicy,
+  type KnownPeer,
+  type PolicyShape,
+  policyName,
+  type Roster,
+  rivalName,
+  saveRoster,
+} from '../../store/swarm-policies.ts'
 import { joined } from '../../util/bytes.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
@@ -15,7 +24,7 @@ import { ANSWER_TIMEOUT_MS } from '../joining/limits.ts'
 import { reachPeer } from '../membership/reach-peer.ts'
 import type { PeerPorts } from '../run/run.ts'
 import { FETCHES_AT_ONCE, MAX_KEPT_PEERS } from './limits.ts'
-import { BEST, POLICY_PROTOCOL } from './protocol.ts'
+import { BEST, POLICY_PROTOCOL, RIVAL } from './protocol.ts'
 
 /** For each peer that was asked: null if its policy was fetched, and otherwise the reason, as a clause for a message. */
 export type Fetched = Readonly<Record<PeerId, string | null>>
@@ -87,7 +96,8 @@ export class KeptPolicies {
     }
     const dropped = this.ids.slice(0, -MAX_KEPT_PEERS)
     for (const id of dropped) this.#peers.delete(id)
-    await Promise.all([this.#save(), ...dropped.map((id) => ports.storage.remove(policyName(run, id)))])
+    const files = dropped.flatMap((id) => [policyName(run, id), rivalName(run, id)])
+    await Promise.all([this.#save(), ...files.map((name) => ports.storage.remove(name))])
   }
 
   /** Fetches the policies of the known peers among `ids`, dialling those that are not connected. Never rejects. */
@@ -114,7 +124,17 @@ export class KeptPolicies {
   }
 
   async #download(id: PeerId): Promise<void> {
-    const { ports, run, shape, credential, signal } = this.#options
+    const { ports, run } = this.#options
+    const { hasRival } = await this.#store(id, BEST, policyName(run, id))
+    const known = this.#peers.get(id)
+    if (known !== undefined) this.#peers.set(id, { ...known, fetchedAtUnixSeconds: ports.clock.unixSeconds() })
+    await this.#save()
+    if (hasRival) await this.#store(id, RIVAL, rivalName(run, id))
+  }
+
+  /** Downloads the policy that the request `kind` asks for into the file `name`. */
+  async #store(id: PeerId, kind: number, name: string): Promise<CheckpointFacts> {
+    const { ports, shape, credential, signal } = this.#options
     const { network, clock, storage } = ports
     const over = { network, clock, protocol: POLICY_PROTOCOL }
     const maxBytes = this.#replicas * (maxBodyBytes(shape) + normaliserBytes(shape)) + 2 * shape.manifestBytes.length
@@ -124,16 +144,14 @@ export class KeptPolicies {
       const { addresses = [] } = this.#peers.get(id) ?? {}
       if (!isConnected && addresses.length === 0) throw late
       if (!isConnected) await reachPeer({ network, clock, signal: inTime }, addresses)
-      return askForOffer(over, id, joined([Uint8Array.of(BEST), credential]), maxBytes, inTime)
+      return askForOffer(over, id, joined([Uint8Array.of(kind), credential]), maxBytes, inTime)
     })
     const bytes = await downloadBody(over, id, offer, signal)
     this.bytes += bytes.length
-    checkedPolicy(bytes, shape)
+    const { facts } = checkedPolicy(bytes, shape)
     signal.throwIfAborted()
-    await storage.write(policyName(run, id), bytes)
-    const known = this.#peers.get(id)
-    if (known !== undefined) this.#peers.set(id, { ...known, fetchedAtUnixSeconds: clock.unixSeconds() })
-    await this.#save()
+    await storage.write(name, bytes)
+    return facts
   }
 
   /** Saves the list of peers, and settles once its current state is stored. */

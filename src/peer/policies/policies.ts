@@ -7,7 +7,7 @@ import { savedCandidates } from '../../learn/search/saved.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { candidateFields } from '../../store/candidate-policies.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
-import { bestName, isBetter, readCheckpoint } from '../../store/checkpoints.ts'
+import { bestName, isSettled, readCheckpoint } from '../../store/checkpoints.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import type { Roster } from '../../store/swarm-policies.ts'
 import { within } from '../../util/deadline.ts'
@@ -111,10 +111,10 @@ export class SwarmPolicies {
   }
 
   /**
-   * The better of the stored best checkpoint and the current replica, which is what `--of best` would pick if a checkpoint were written
-   * now. No checkpoint is written. In a hyperparameter search, the result also includes the current state of all candidates.
+   * The stored best checkpoint if it is final. Otherwise the current replica, followed by the stored one, which whoever loads them compares.
+   * In a hyperparameter search, the current replica includes the state of all candidates. No checkpoint is written.
    */
-  async #best(): Promise<Checkpoint> {
+  async #best(): Promise<Checkpoint[]> {
     const { peer, ports, keeper } = this.#options
     const digits = digitsOf(peer.run.id)
     const [replica, { checkpoint: stored }] = await Promise.all([
@@ -122,9 +122,11 @@ export class SwarmPolicies {
       readCheckpoint(ports.storage, bestName(digits), digits),
     ])
     const now = keeper.ofReplica(replica, peer.run.learner.progress().steps, null)
-    const best = stored !== null && isBetter(stored.facts, now.facts) ? stored : now
-    if (!('search' in peer.run.manifest)) return best
-    const members = savedCandidates(await peer.run.learner.saveState({ replay: false }))
-    return { ...best, state: { ...best.state, ...candidateFields(members) } }
+    if ('search' in peer.run.manifest) {
+      const members = savedCandidates(await peer.run.learner.saveState({ replay: false }))
+      return [{ ...now, state: { ...now.state, ...candidateFields(members) } }]
+    }
+    if (stored === null) return [now]
+    return isSettled(stored.facts, now.facts) ? [stored] : [{ ...now, facts: { ...now.facts, hasRival: true } }, stored]
   }
 }

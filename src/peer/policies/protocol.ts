@@ -1,7 +1,7 @@
 /**
  * /grapevine/policy/1, by which a peer fetches a trusted peer's best policy. The policy is a checkpoint file, downloaded like a snapshot
  * (wire/state.ts): the server describes the file in an `offer`, and the client requests it `range` by `range` and then says `done`. The
- * protocol adds two one-byte request kinds that wire/state.ts does not use.
+ * protocol adds three one-byte request kinds that wire/state.ts does not use.
  */
 import { PROTOCOL_VERSION } from '../../wire/protocol.ts'
 
@@ -12,3 +12,6 @@ export const BEST = 64
 
 /** Announces that the requester is about to stop. The responder tries to fetch the requester's policy, and then replies `done`. */
 export const LEAVING = 65
+
+/** Like BEST, for the earlier policy of a peer whose answer to BEST said `hasRival`. */
+export const RIVAL = 66

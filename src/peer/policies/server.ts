@@ -1,4 +1,4 @@
-/** Serves this peer's best policy to trusted peers (protocol.ts). It holds one copy, which all concurrent downloads share. */
+/** Serves this peer's policies to trusted peers (protocol.ts). It holds one copy of each, which all concurrent downloads share. */
 
 import type { PeerId } from '../../ports/network.ts'
 import { type Checkpoint, checkpointFile } from '../../store/checkpoint-file.ts'
@@ -10,7 +10,7 @@ import { answerDownload, type Offered, offered, refusal } from '../joining/offer
 import type { TrustedPeers } from '../membership/trusted.ts'
 import type { PeerPorts } from '../run/run.ts'
 import { OFFER_KEPT_MS } from './limits.ts'
-import { BEST, LEAVING, POLICY_PROTOCOL } from './protocol.ts'
+import { BEST, LEAVING, POLICY_PROTOCOL, RIVAL } from './protocol.ts'
 
 export interface PolicyServerOptions {
   readonly ports: Pick<PeerPorts, 'network' | 'clock' | 'workers'>
@@ -18,7 +18,8 @@ export interface PolicyServerOptions {
   readonly run: string
   readonly secret: Uint8Array | null
   readonly trusted: TrustedPeers
-  readonly best: () => Promise<Checkpoint>
+  /** The answer to BEST, followed by that to RIVAL if there is one. */
+  readonly best: () => Promise<readonly Checkpoint[]>
   /** Fetches the policy of a peer that is leaving, and settles when that has succeeded or failed. */
   readonly onLeaving: (peer: PeerId) => Promise<unknown>
 }
@@ -27,7 +28,7 @@ const REFUSED = refusal('refused')
 
 export class PolicyServer {
   readonly #options: PolicyServerOptions
-  #held: Promise<Offered> | null = null
+  #held: Promise<Offered[]> | null = null
   #keptUntilMs = 0
 
   constructor(options: PolicyServerOptions) {
@@ -48,11 +49,12 @@ export class PolicyServer {
   /** Throws on a malformed request, which resets its stream. */
   async #answer(peer: PeerId, bytes: Uint8Array): Promise<StateResponse> {
     const { trusted, onLeaving } = this.#options
-    if (bytes[0] === BEST) return trusted.may(peer, 'get', 'policy') || this.#proves(peer, bytes.subarray(1)) ? this.#offer() : REFUSED
+    if (bytes[0] === BEST || bytes[0] === RIVAL)
+      return trusted.may(peer, 'get', 'policy') || this.#proves(peer, bytes.subarray(1)) ? this.#offer(bytes[0] === BEST ? 0 : 1) : REFUSED
     if (bytes[0] === LEAVING) return trusted.may(peer, 'give', 'policy') ? onLeaving(peer).then(() => ({ kind: 'done' })) : REFUSED
     const request = decodeStateRequest(bytes)
     const held = request.kind === 'range' ? await this.#held : null
-    return answerDownload(held === null ? [] : [held], request, () => this.#keep())
+    return answerDownload(held ?? [], request, () => this.#keep())
   }
 
   #proves(author: PeerId, credential: Uint8Array): boolean {
@@ -60,21 +62,24 @@ export class PolicyServer {
     return credential.length > 0 && decodeCredential(credential, { run, author, secret }).proof === 'right'
   }
 
-  async #offer(): Promise<StateResponse> {
+  async #offer(index: number): Promise<StateResponse> {
     if (this.#held === null || this.#options.ports.clock.now() >= this.#keptUntilMs) {
       this.#keptUntilMs = Number.POSITIVE_INFINITY
-      this.#held = this.#seal().finally(() => this.#keep())
+      this.#held = this.#options
+        .best()
+        .then((all) => Promise.all(all.map((one) => this.#seal(one))))
+        .finally(() => this.#keep())
     }
-    return { kind: 'offer', offer: (await this.#held).offer }
+    const held = (await this.#held)[index]
+    return held === undefined ? REFUSED : { kind: 'offer', offer: held.offer }
   }
 
   #keep(): void {
     this.#keptUntilMs = this.#options.ports.clock.now() + OFFER_KEPT_MS
   }
 
-  async #seal(): Promise<Offered> {
+  async #seal(best: Checkpoint): Promise<Offered> {
     const { compute } = this.#options.ports.workers
-    const best = await this.#options.best()
     const parameters = (best.state.parameters as Float32Array).slice()
     const body = await compute.sealTensors(checkpointFile({ ...best, state: actingState(best.state) }))
     return offered(compute, body, { ...best.facts, parameters })

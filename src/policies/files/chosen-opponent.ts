@@ -4,17 +4,15 @@
  */
 import { stat } from 'node:fs/promises'
 import { type NamedOpponent, type OpponentChoice, opponentNames, requireOpponent } from '../../learn/evaluate/opponents.ts'
-import type { PolicyFacts } from '../../ports/policy.ts'
+import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { policyOf } from '../trained-policy.ts'
-import type { EnvironmentChoice } from './played-environment.ts'
-import { loadSavedPolicy } from './saved-policy.ts'
 
 /** `facts` describes the evaluated policy in the environment used here. With `deterministic`, a saved opponent also acts greedily. */
 export async function chosenOpponent(
   given: string,
   facts: PolicyFacts,
-  choice: EnvironmentChoice,
+  load: (path: string, environmentId: string) => Promise<PolicyFile>,
   deterministic: boolean,
 ): Promise<OpponentChoice> {
   const game = { ...facts.environment, opponent: given }
@@ -24,7 +22,7 @@ export async function chosenOpponent(
   }
   const refused = (why: string) => new GrapevineError('opponent', 'local', `${given} cannot be the opponent. ${why}`, { opponent: given })
   try {
-    const saved = await loadSavedPolicy(given, 'best', { ...choice, id: game.id })
+    const saved = await load(given, game.id)
     const [theirs, ours] = [spacesText(saved.facts), spacesText(facts)]
     const { id, players } = saved.facts.environment
     if (theirs !== ours) throw refused(`It has ${theirs} (${id}), and ${game.id} has ${ours}; name a policy of this game.`)

@@ -20,13 +20,17 @@ import { CRITICS_PREFIX, decodePolicy, isPolicy } from '../../store/policy-file.
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, requireOwn } from '../../wire/manifest.ts'
-import { checkpointAt, chosenCheckpoint, requireWhole } from './saved-policy.ts'
+import { type RunCheckpoint, runCheckpoints } from './run-checkpoints.ts'
+import { checkpointAt, requireWhole } from './saved-policy.ts'
 
-/** Fails with `init_from`. */
-export async function readInitialWeights(path: string): Promise<InitialWeights> {
+async function lastIn(folder: string): Promise<RunCheckpoint> {
+  return (await runCheckpoints(folderStorage(resolve(folder)), folder)).last
+}
+
+/** `choose` picks a data folder's checkpoint. The default is enough to learn the network's shape. Fails with `init_from`. */
+export async function readInitialWeights(path: string, choose = lastIn): Promise<InitialWeights> {
   try {
-    if ((await stat(path)).isDirectory())
-      return ofCheckpoint((await chosenCheckpoint(folderStorage(resolve(path)), path, 'best')).checkpoint)
+    if ((await stat(path)).isDirectory()) return ofCheckpoint((await choose(path)).checkpoint)
     const bytes = await readTensorFile(path)
     const file = decodeSafetensors(bytes)
     if (file.metadata.format?.startsWith('grapevine checkpoint')) return ofCheckpoint(checkpointAt(path, bytes))

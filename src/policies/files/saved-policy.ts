@@ -1,5 +1,5 @@
 /**
- * Loads the trained policy at a path: a data folder (even of a running peer), a checkpoint, or an exported policy. Throws `no_checkpoint`,
+ * Reads trained policies as they are stored. daemon/results/run-policy.ts finds the policy of a whole run. Throws `no_checkpoint`,
  * `bad_checkpoint`, `bad_policy`, `path`, or a registry error if the environment is not known on this machine.
  */
 
@@ -18,57 +18,52 @@ import type { LearnerState } from '../../ports/replica.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { type CandidatePolicy, candidatesIn } from '../../store/candidate-policies.ts'
 import { type Checkpoint, decodeCheckpoint } from '../../store/checkpoint-file.ts'
-import { isBetter, type LoadedCheckpoint, listCheckpoints, loadBest, loadCheckpoint } from '../../store/checkpoints.ts'
+import { listCheckpoints, loadCheckpoint } from '../../store/checkpoints.ts'
 import { decodeSafetensors } from '../../store/formats/safetensors.ts'
 import { sealIn } from '../../store/formats/seal.ts'
-import { fetchedName, launchedPeers, leadingFetched } from '../../store/hosts.ts'
+import { fetchedName, launchedPeers } from '../../store/hosts.ts'
 import { decodePolicy, isPolicy, requireDigest } from '../../store/policy-file.ts'
-import { actingState, checkedPolicy, type KnownPeer, loadRoster, policyName, shapeOf } from '../../store/swarm-policies.ts'
+import { actingState, checkedPolicy, type KnownPeer, loadRoster, policyName, rivalName, shapeOf } from '../../store/swarm-policies.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { sha256Hex } from '../../util/sha256.ts'
 import { decodeManifest, type Manifest, requireOwn } from '../../wire/manifest.ts'
 import { policyFacts } from '../policy-facts.ts'
 import { criticsOf } from '../saved-critics.ts'
 import { type EnvironmentChoice, playedEnvironment } from './played-environment.ts'
+import { contendersOf, contendersOfPeer, type RunCheckpoint, runCheckpoints } from './run-checkpoints.ts'
 
-/** Which replica of a data folder to load: the best, the newest (`self`), or the mean of the kept checkpoints. */
+/** Which replica of a data folder to load: the best, the run's last (`self`), or the mean of the kept checkpoints. */
 export const REPLICAS = ['best', 'self', 'mean'] as const
 export type WhichReplica = (typeof REPLICAS)[number]
-
-/**
- * `best` and `newest` also consider checkpoints that were fetched from peers launched with `--hosts`. `own best` and `self` consider only
- * the folder's own peer.
- */
-export type AnyReplica = WhichReplica | 'own best' | 'newest'
 
 export interface SavedPolicy extends PolicyFile {
   /** Where the policy was read from, as text for the user. */
   readonly from: string
   /** The checkpoint's metadata, such as its peer id. Null for an exported policy. */
   readonly checkpoint: Checkpoint['facts'] | null
-  /** Newer checkpoints of a data folder that cannot be used, newest first. */
-  readonly damaged: LoadedCheckpoint['damaged']
   /** Set if the policy is a candidate of a hyperparameter search. */
   readonly searchCandidate?: Pick<CandidatePolicy, 'member' | 'steps' | 'values'>
 }
 
 /**
+ * Reads an export, a checkpoint, or the last policy that a data folder holds.
+ *
  * A checkpoint does not store its spaces, so they are read from the environment that `choice` selects, but the returned facts still name
  * the environment of training. `run` is a prefix of the id of a run in the data folder; if empty, the most recently saved run is used.
  */
-export async function loadSavedPolicy(path: string, of: AnyReplica, choice: EnvironmentChoice = {}, run = ''): Promise<SavedPolicy> {
+export async function loadSavedPolicy(path: string, choice: EnvironmentChoice = {}, run = ''): Promise<SavedPolicy> {
   const found = await stat(path).catch(() => null)
   if (found === null)
     throw new GrapevineError('path', 'local', `There is nothing at ${resolve(path)}; name a data folder, a checkpoint or an export.`)
   if (found.isDirectory()) {
-    const { checkpoint, from, damaged } = await chosenCheckpoint(folderStorage(resolve(path)), path, of, run)
-    return fromCheckpoint(checkpoint, from, choice, damaged)
+    const { checkpoint, from } = (await runCheckpoints(folderStorage(resolve(path)), path, run)).last
+    return fromCheckpoint(checkpoint, from, choice)
   }
   const bytes = await readTensorFile(path)
   if (isExport(bytes)) {
     requireWhole(bytes)
     const policy = decodePolicy(bytes, (network) => layout(network).slices)
-    return { ...policy, from: path, checkpoint: null, damaged: [] }
+    return { ...policy, from: path, checkpoint: null }
   }
   return fromCheckpoint(checkpointAt(path, bytes), path, choice)
 }
@@ -83,6 +78,8 @@ interface KeptPeer extends KnownPeer {
 
 export interface SwarmPolicies {
   readonly manifest: Manifest
+  /** The best policy of the folder's own peer. */
+  readonly own: SavedPolicy
   /** Whether the folder's peer has launched others with `--hosts`. */
   readonly isLauncher: boolean
   /** The name of the folder's own peer. If the run is a search, `members` holds that peer's candidates. */
@@ -91,10 +88,19 @@ export interface SwarmPolicies {
   readonly peers: readonly KeptPeer[]
 }
 
-/** Loads the policies that the data folder at `path` keeps of a run's trusted peers, and those of its own search candidates. */
-export async function loadSwarmPolicies(path: string, choice: EnvironmentChoice, run: string): Promise<SwarmPolicies> {
+/**
+ * Loads the policies that the data folder at `path` keeps of a run's trusted peers, and those of its own search candidates. `bestOf` chooses
+ * between a peer's last policy and its best one so far.
+ */
+export async function loadSwarmPolicies(
+  path: string,
+  choice: EnvironmentChoice,
+  run: string,
+  bestOf: (contenders: readonly RunCheckpoint[]) => Promise<RunCheckpoint>,
+): Promise<SwarmPolicies> {
   const storage = folderStorage(resolve(path))
-  const own = await loadCheckpoint(storage, path, run)
+  const found = await runCheckpoints(storage, path, run)
+  const { own } = found
   const manifest = requireOwn(decodeManifest(own.manifestBytes))
   const { search: space = {} } = manifest
   const ofCandidates = (checkpoint: Checkpoint, from: string, members: readonly CandidatePolicy[]) =>
@@ -103,17 +109,25 @@ export async function loadSwarmPolicies(path: string, choice: EnvironmentChoice,
       const policy = fromCheckpoint({ ...checkpoint, facts: { ...checkpoint.facts, steps }, state }, from, choice)
       return { ...policy, searchCandidate: { member, steps, values: withinSpace(space, values) } }
     })
+  const chosen = async (contenders: readonly RunCheckpoint[]): Promise<SavedPolicy> => {
+    const { checkpoint, from } = manifest.search === undefined ? await bestOf(contenders) : contenders[0]!
+    return fromCheckpoint(checkpoint, from, choice)
+  }
+  const ofPeer = async (id: string, checkpoint: Checkpoint, file: string): Promise<SavedPolicy[]> => {
+    if (manifest.search !== undefined) return ofCandidates(checkpoint, file, candidatesIn(checkpoint.state, { ...shapeOf(own), space }))
+    const rival = rivalName(own.facts.run, id)
+    const bytes = checkpoint.facts.hasRival ? await storage.read(rival) : null
+    const best = bytes && { checkpoint: checkedPolicy(bytes, shapeOf(own)), from: rival, file: rival }
+    const onHost = found.hosts.find((host) => host.best?.file === file)
+    return [await chosen(contendersOfPeer(onHost ?? { last: { checkpoint, from: file, file }, best }))]
+  }
+  const ofOwn = await chosen(await contendersOf(storage, { ...found, hosts: [], isLeftBehind: false }))
   const roster = await loadRoster(storage, own.facts.run)
   const peers: KeptPeer[] = []
   for (const { file: name, ...peer } of await withLaunched(roster.peers, storage, own.facts.run)) {
     const bytes = peer.fetchedAtUnixSeconds === null ? null : await storage.read(name)
     try {
-      const kept = bytes === null ? [] : [checkedPolicy(bytes, shapeOf(own))]
-      const policies = kept.flatMap((one) =>
-        manifest.search === undefined
-          ? fromCheckpoint(one, name, choice)
-          : ofCandidates(one, name, candidatesIn(one.state, { ...shapeOf(own), space })),
-      )
+      const policies = bytes === null ? [] : await ofPeer(peer.id, checkedPolicy(bytes, shapeOf(own)), name)
       peers.push({ ...peer, policies, problem: null })
     } catch (error) {
       if (!(error instanceof GrapevineError && error.code === 'bad_checkpoint')) throw error
@@ -121,7 +135,7 @@ export async function loadSwarmPolicies(path: string, choice: EnvironmentChoice,
     }
   }
   const isLauncher = (await launchedPeers(storage, own.facts.run)).length > 0
-  return { manifest, isLauncher, name: roster.name, members: ofCandidates(own, own.name, savedCandidates(own.state)), peers }
+  return { manifest, own: ofOwn, isLauncher, name: roster.name, members: ofCandidates(own, own.name, savedCandidates(own.state)), peers }
 }
 
 /** Lists each peer with its policy file: either the file that the peer sent or the one fetched from its host, whichever is newer. */
@@ -162,33 +176,8 @@ export function checkpointAt(path: string, bytes: Uint8Array): Checkpoint {
   }
 }
 
-/**
- * Picks the checkpoint of a data folder that `of` asks for; `from` describes it for the user. Throws `no_checkpoint` and `bad_checkpoint`.
- */
-export async function chosenCheckpoint(
-  storage: Storage,
-  path: string,
-  of: AnyReplica,
-  run = '',
-): Promise<Pick<SavedPolicy, 'from' | 'damaged'> & { readonly checkpoint: Checkpoint }> {
-  const newest = await loadCheckpoint(storage, path, run)
-  const { damaged } = newest
-  if (of === 'self') return { checkpoint: newest, from: newest.name, damaged }
-  if (of === 'mean') return { checkpoint: await meanOf(storage, newest), from: 'the mean of the checkpoints kept', damaged }
-  const ofHost = (found: Awaited<ReturnType<typeof leadingFetched>>) =>
-    found && { checkpoint: found.checkpoint, from: `peer ${found.name}`, damaged: [] }
-  if (of === 'newest')
-    return ofHost(await leadingFetched(storage, newest.facts, 'newest')) ?? { checkpoint: newest, from: newest.name, damaged }
-  const best = await loadBest(storage, run)
-  const own =
-    best === null
-      ? { checkpoint: newest, from: `${newest.name} (none was scored)`, damaged }
-      : { checkpoint: best, from: best.name, damaged: [] }
-  return of === 'own best' ? own : (ofHost(await leadingFetched(storage, own.checkpoint.facts, 'policy', isBetter)) ?? own)
-}
-
 /** The newest checkpoint, with its parameters replaced by the mean over all intact checkpoints of the run. */
-async function meanOf(storage: Storage, newest: Checkpoint): Promise<Checkpoint> {
+export async function meanOf(storage: Storage, newest: Checkpoint): Promise<Checkpoint> {
   const parameters: Float32Array[] = []
   for (const { name, run } of await listCheckpoints(storage)) {
     if (!newest.facts.run.startsWith(run)) continue
@@ -210,12 +199,7 @@ function wholeState(bytes: Uint8Array): LearnerState | null {
   }
 }
 
-export function fromCheckpoint(
-  { facts, manifestBytes, state }: Checkpoint,
-  from: string,
-  choice: EnvironmentChoice,
-  damaged: SavedPolicy['damaged'] = [],
-): SavedPolicy {
+export function fromCheckpoint({ facts, manifestBytes, state }: Checkpoint, from: string, choice: EnvironmentChoice): SavedPolicy {
   const manifest = requireOwn(decodeManifest(manifestBytes))
   const { environment, wrappers, algorithm, network } = manifest
   const normalisers = normalisersOf(state)
@@ -241,7 +225,6 @@ export function fromCheckpoint(
     ...criticsOf(network, parameters, savedCriticStatistics(state)),
     from,
     checkpoint: facts,
-    damaged,
   }
 }
 

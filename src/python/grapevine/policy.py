@@ -41,15 +41,19 @@ log = logging.getLogger("grapevine")
 State = tuple[np.ndarray, ...]
 
 
-def load_policy(path: str | os.PathLike[str], env: Any = None, seed: int | None = None) -> Policy:
-    """The policy of a safetensors file that `save` or `grapevine export` wrote, of a checkpoint, or the newest of a data folder. Raises OSError and BadPolicy.
+def load_policy(path: str | os.PathLike[str], env: Any = None, seed: int | None = None, *, keep: str = "last") -> Policy:
+    """The policy of a safetensors file that `save` or `grapevine export` wrote, of a checkpoint, or of a data folder's whole run. Raises OSError and BadPolicy.
 
     env: an environment of Gymnasium, or a vector of them, in whose own types the policy then takes observations and gives actions. Without it, those are
         the spaces in the file. Where it has none, and for observations that are given so, both are plain arrays: choices one-hot in observations and
         counted from 0 in actions, pictures as [height, width, channels]
     seed: of the actions that are drawn
+    keep: of a data folder: the run's "last" policy, or the "best". If the run has not settled which is best, its policies play copies of `env`,
+        which must be its `eval_env` if it has one
     """
-    policy = policy_of(saved.export_at(Path(path), env), seed)
+    if keep not in ("last", "best"):
+        raise ValueError(f'keep must be "last" or "best", not {keep!r}.')
+    policy = policy_of(saved.export_at(Path(path), env, keep), seed)
     policy.data_dir = os.path.abspath(path) if os.path.isdir(path) else None
     if env is not None:
         policy.play_in(env)

@@ -57,7 +57,7 @@ test('two processes train a model and average, others are told what they lack, a
   const wrong = await said(['eval', dataDir, '--network', other])
   assert.match(wrong.err, /it is not the file that this policy was trained with \(my-model\)\.\n$/)
 
-  const weights = await said(['export', dataDir, '--out', join(folder, 'weights.safetensors')])
+  const weights = await said(['export', dataDir, '--of', 'self', '--out', join(folder, 'weights.safetensors')])
   assert.equal(weights.code, 0)
   assert.match(
     weights.err,

@@ -124,7 +124,7 @@ test('a new run begins with exported weights; what does not fit is named, and no
   const given = { 'init-from': at('weights.safetensors') }
   const same = await begin(given)
   assert.deepEqual(same.warnings, [])
-  const [first, second] = await Promise.all([same.dataDir, data].map(async (path) => (await loadSavedPolicy(path, 'self')).parameters))
+  const [first, second] = await Promise.all([same.dataDir, data].map(async (path) => (await loadSavedPolicy(path)).parameters))
   assert.deepEqual(first, second)
   const { warnings } = await begin({ ...given, env: 'Acrobot-v1' })
   assert.match(warnings[0]!, /were not taken from .*: .*dense1\/kernel \(4x64 there, 6x64 here\)/)
@@ -144,7 +144,7 @@ test('a run of sac begins with the critics of an earlier one, too', async () => 
   assert.deepEqual(later.warnings, [])
   const [first, second] = await Promise.all([earlier, later].map(({ dataDir }) => readInitialWeights(dataDir)))
   const size = Object.values(first!.tensors).reduce((sum, { data }) => sum + data.length, 0)
-  assert.ok(size > 2 * (await loadSavedPolicy(earlier.dataDir, 'self')).parameters.length, 'critics are more than half')
+  assert.ok(size > 2 * (await loadSavedPolicy(earlier.dataDir)).parameters.length, 'critics are more than half')
   assert.deepEqual(second!.tensors, first!.tensors)
 })
 

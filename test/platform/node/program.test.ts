@@ -152,12 +152,12 @@ test('a checkpoint is exported as its parameters, each with its name and shape',
   }
   const [saved, out] = [join(folder, 'saved'), join(folder, 'out')]
   writeFileSync(saved, sealTensors(checkpointFile({ facts, manifestBytes, state: { parameters: Float32Array.of(4, 5, 6) } })))
-  assert.deepEqual(await exportParameters(saved, 'best', out), { task: 'toy', from: saved, version: 7, returnMean: null })
+  assert.deepEqual(await exportParameters(saved, out), { task: 'toy', from: saved, version: 7, returnMean: null })
   assert.deepEqual(decodeSafetensors(new Uint8Array(readFileSync(out))).tensors, {
     w: { shape: [2, 1], data: Float32Array.of(4, 5) },
     b: { shape: [], data: Float32Array.of(6) },
   })
-  await assert.rejects(loadSavedPolicy(saved, 'best'), {
+  await assert.rejects(loadSavedPolicy(saved), {
     code: 'program_learns',
     message: /^A custom training loop trains this run \(toy\)/,
   })

@@ -2,11 +2,10 @@
  * Exports the parameters of a user's training loop as a safetensors file, with one float32 tensor per parameter under its name and shape.
  */
 
-import { stat } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
 import { programSlices } from '../../../engines/layout/slices.ts'
-import { checkpointAt, chosenCheckpoint, type WhichReplica } from '../../../policies/files/saved-policy.ts'
-import type { Checkpoint } from '../../../store/checkpoint-file.ts'
+import type { RunCheckpoint } from '../../../policies/files/run-checkpoints.ts'
+import { checkpointAt } from '../../../policies/files/saved-policy.ts'
 import { sealTensors } from '../../../store/formats/sealed-tensors.ts'
 import { decodeManifest, type ProgramManifest } from '../../../wire/manifest.ts'
 import { readTensorFile } from '../bounded-file.ts'
@@ -21,12 +20,10 @@ export interface ExportedParameters {
   readonly returnMean: number | null
 }
 
-/**
- * `path` is a data folder or a checkpoint of a training loop's run. `digits` is a prefix of the run id, which selects a run in a folder.
- * Fails with `storage` if `out` cannot be written.
- */
-export async function exportParameters(path: string, of: WhichReplica, out: string, digits = ''): Promise<ExportedParameters> {
-  const { checkpoint, from } = await saved(path, of, digits)
+/** `source` is a checkpoint of a training loop's run, or its path. Fails with `storage` if `out` cannot be written. */
+export async function exportParameters(source: RunCheckpoint | string, out: string): Promise<ExportedParameters> {
+  const { checkpoint, from } =
+    typeof source === 'string' ? { checkpoint: checkpointAt(source, await readTensorFile(source)), from: source } : source
   const { facts, manifestBytes, state } = checkpoint
   const { program } = decodeManifest(manifestBytes) as ProgramManifest
   const { run, version, steps, returnMean } = facts
@@ -43,9 +40,4 @@ export async function exportParameters(path: string, of: WhichReplica, out: stri
     sealTensors({ tensors, metadata: { format: FORMAT, parameters: about } }),
   )
   return { task: program.task, from, version, returnMean }
-}
-
-async function saved(path: string, of: WhichReplica, digits: string): Promise<{ readonly checkpoint: Checkpoint; readonly from: string }> {
-  if ((await stat(path)).isDirectory()) return chosenCheckpoint(folderStorage(resolve(path)), path, of, digits)
-  return { checkpoint: checkpointAt(path, await readTensorFile(path)), from: path }
 }

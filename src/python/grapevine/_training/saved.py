@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import statistics
@@ -11,7 +12,7 @@ from typing import Any
 
 from .._spaces import Spaces
 from .._tensors import read
-from .command import answer, log
+from .command import Answer, answer, log
 from .environment import Environment, environment_of
 from .files import write_whole
 from .statistics import Evaluation, game_results, info_metrics
@@ -22,12 +23,12 @@ Opponent = str | os.PathLike[str] | bytes | None
 CHECKPOINT = b'"grapevine checkpoint 1"'
 
 
-def export_at(path: Path, env: Any) -> bytes:
-    """The policy of a file, or the newest of a data folder. `env`: an instance, for the spaces that a checkpoint does not hold."""
+def export_at(path: Path, env: Any, keep: str) -> bytes:
+    """The policy of a file, or the one to `keep` of a data folder. `env`: an instance, for the spaces that a checkpoint does not hold."""
     if path.is_dir():
         if not any(path.glob("checkpoints/[0-9]*.safetensors")):
             raise FileNotFoundError(f"There is no checkpoint in {path}; name the data folder of a run.")
-        if kept := kept_export(path):
+        if kept := kept_export(path, keep):
             return kept
     else:
         data = path.read_bytes()
@@ -36,7 +37,7 @@ def export_at(path: Path, env: Any) -> bytes:
         if kept := _export_of_checkpoint(path, data):
             return kept
     try:
-        return exported(path, None if env is None else _with_spaces_of(env))
+        return exported(path, None if env is None else _for_loading(env, keep == "best" and path.is_dir()), keep).out
     except ValueError as error:
         if env is None and "env=" in str(error):
             raise ValueError(f"{path} does not hold the spaces of its custom environment; give an instance: load_policy(path, env).") from None
@@ -53,10 +54,10 @@ def played_in(env: Any, env_kwargs: Mapping[str, Any] | None, facts: Mapping[str
     return Environment("", stated["id"], env_kwargs or {}, is_stated=True)
 
 
-def kept_export(folder: Path) -> bytes | None:
-    """Of the newest checkpoint, where `train` left one: cli/python/attached.ts."""
+def kept_export(folder: Path, keep: str) -> bytes | None:
+    """What `train` left, unless the run was continued since: cli/python/kept-exports.ts."""
     newest = max((path.name for path in folder.glob("checkpoints/[0-9]*.safetensors")), default=None)
-    path = folder / "exports" / str(newest)
+    path = folder / "exports" / (f"winner-{newest}" if keep == "best" else str(newest))
     return path.read_bytes() if path.exists() else None
 
 
@@ -71,10 +72,21 @@ def _export_of_checkpoint(path: Path, checkpoint: bytes) -> bytes | None:
         return None
 
 
-def exported(path: Path, environment: Environment | None, of: str = "self") -> bytes:
-    """The newest or "best" policy of a data folder, or that of a checkpoint. `environment` has its spaces; None: it is built in, or an id."""
-    words = ["export", os.path.abspath(path), "--of", of]
-    return answer(lambda folder: [*words, "--out", str(folder / "out"), *_flags(environment, folder)], remarks=False).out
+def exported(path: Path, environment: Environment | None, keep: str) -> Answer:
+    """The "last" or "best" policy of a data folder, or that of a checkpoint. `environment` has its spaces; None: it is built in, or an id."""
+    words = ["export", os.path.abspath(path), *(["--of", "self"] if keep == "last" else [])]
+    result = answer(lambda folder: [*words, "--out", str(folder / "out"), *_flags(environment, folder)], remarks=False)
+    for note in result.said.get("notes", ()):
+        log.warning("Grapevine: %s", note)
+    return result
+
+
+def _for_loading(env: Any, may_play: bool) -> Environment:
+    """If `env` cannot be copied, a comparison fails in its stand-in, and the command says which policy it took instead."""
+    if may_play:
+        with contextlib.suppress(TypeError):
+            return environment_of(env, None)
+    return _with_spaces_of(env)
 
 
 def _with_spaces_of(env: Any) -> Environment:
@@ -97,6 +109,9 @@ def _with_spaces_of(env: Any) -> Environment:
 
         def reset(self, *, seed: int | None = None, options: Any = None) -> tuple[Any, dict[str, Any]]:
             return observations.sample(), {"action_mask": None} if is_masked else {}
+
+        def step(self, action: Any) -> Any:
+            raise RuntimeError("the environment given to load_policy cannot be copied to a worker process")
 
     return environment_of(StandIn, None)
 

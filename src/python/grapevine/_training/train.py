@@ -19,7 +19,8 @@ import numpy as np
 from ..policy import Policy, policy_of
 from . import saved
 from .check import CopyCheck
-from .command import Command, Message, answer
+from .chosen import describing
+from .command import Answer, Command, Message, answer
 from .curriculum import Curriculum
 from .demonstrations import demonstrations_flag
 from .display import Display
@@ -218,18 +219,27 @@ class _Call:
             goal = f'until="{self._keywords["until"]}"' if "until" in self._keywords else "its goal"
             self._display.warn(f"Training ended at its limit, before {goal} was reached.")
         folder = Path(self._ready["dataDir"])
-        # The export that a search leaves is already its best candidate.
-        if keep == "best" and "search" not in self._keywords:
-            policy = policy_of(saved.exported(folder, self.chosen_in, "best"))
-        else:
-            policy = policy_of(saved.kept_export(folder) or saved.exported(folder, self._environment))
+        # The export that a search leaves is already its best candidate. Otherwise the command says whose policy it chose, for the summary.
+        is_own_last = keep == "last" and not (folder / "hosts.json").exists()
+        data, chosen = saved.kept_export(folder, keep) if is_own_last or "search" in self._keywords else None, None
+        if data is None:
+            said, data, _ = self._exported(folder, keep)
+            chosen = said.get("chosen")
+        policy = policy_of(data)
         policy.data_dir, policy._env = str(folder), self._environment
         if self._summary is not None:
-            policy.summary = summary_of(self._summary if keep == "best" else self._summary.get("last", self._summary))
+            policy.summary = summary_of(describing(policy.facts, chosen, self._summary))
             self._display.line(with_class_names(policy.summary.text))
         if spaces := self._command.spaces():
             policy.play_in(spaces)
         return policy
+
+    def _exported(self, folder: Path, keep: str) -> Answer:
+        """If `eval_env` can no longer be created, the command is run without it, and says which policy it took."""
+        if keep == "best" and self.chosen_in is not self._environment:
+            with contextlib.suppress(TrainingError, ValueError):
+                return saved.exported(folder, self.chosen_in, keep)
+        return saved.exported(folder, self._environment, keep)
 
     def end(self) -> None:
         """However the call ends, the daemon does, and the peers on its hosts: they would outlive one that failed."""

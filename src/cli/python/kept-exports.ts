@@ -1,0 +1,41 @@
+/**
+ * The exports that `grapevine.train` leaves in its data folder, so that Python can load the run's policies without their environment
+ * (_training/saved.py). They are named after the newest checkpoint, so they no longer count once the run is continued.
+ */
+import { readdir, rm } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { folderStorage } from '../../platform/node/storage.ts'
+import { exportPolicy } from '../../policies/files/export-policy.ts'
+import type { EnvironmentChoice } from '../../policies/files/played-environment.ts'
+import { contendersOf, runCheckpoints } from '../../policies/files/run-checkpoints.ts'
+import { fromCheckpoint, type SavedPolicy } from '../../policies/files/saved-policy.ts'
+import { loadBest } from '../../store/checkpoints.ts'
+import { launchedPeers } from '../../store/hosts.ts'
+import { GrapevineError } from '../../util/errors.ts'
+
+const EXPORTS = 'exports'
+
+/** `winner` is that of a search. Earlier exports are removed. If this fails, Python runs `export` itself, which reports the error. */
+export async function keepExports(folder: string, choice: EnvironmentChoice, winner: SavedPolicy | null): Promise<void> {
+  const storage = folderStorage(folder)
+  const keep = (name: string, policy: SavedPolicy): Promise<unknown> =>
+    exportPolicy(policy, 'safetensors', join(folder, EXPORTS, name), { engine: null, played: null })
+  try {
+    const found = await runCheckpoints(storage, folder)
+    const [name, { run }] = [basename(found.own.name), found.own.facts]
+    // A host whose final results are missing may have a later policy.
+    if (winner !== null || (await launchedPeers(storage, run)).every(({ on }) => on.isFinal)) {
+      await keep(name, winner ?? fromCheckpoint(found.last.checkpoint, name, choice))
+      const [first, ...rivals] = await contendersOf(storage, found)
+      if (winner !== null || rivals.length === 0) await keep(`winner-${name}`, winner ?? fromCheckpoint(first!.checkpoint, name, choice))
+    }
+    const all = await readdir(join(folder, EXPORTS)).catch(() => [])
+    const earlier = all.filter((other) => !other.endsWith(name) && /^(winner-)?\d+-[0-9a-f]+\.safetensors$/.test(other))
+    // A file that another program has open may not be removable. The next export tries again.
+    await Promise.allSettled(earlier.map((other) => rm(join(folder, EXPORTS, other))))
+    const best = await loadBest(storage, run)
+    if (best !== null) await keep(basename(best.name), fromCheckpoint(best, best.name, choice))
+  } catch (error) {
+    if (!(error instanceof GrapevineError)) throw error
+  }
+}

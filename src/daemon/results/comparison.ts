@@ -1,0 +1,142 @@
+/**
+ * Chooses the best of a run's saved policies by letting them play the same episodes with greedy actions. The latest one stays unless another
+ * beats it beyond noise. A comparison that cannot be played is no error: the user is told which policy is taken instead, and why.
+ */
+import { join } from 'node:path'
+import { createEngine } from '../../engines/create.ts'
+import { hasIndex } from '../../envs/indexed.ts'
+import { LOCAL_OPTIONS } from '../../envs/python/tasks/arguments.ts'
+import { sourceOf } from '../../envs/source.ts'
+import { instancesWithin } from '../../learn/collect/instances.ts'
+import type { EvaluationProgress } from '../../learn/evaluate/evaluate.ts'
+import { MAX_ENVIRONMENT_SEED, MAX_EVALUATION_ROWS } from '../../learn/limits.ts'
+import { normalisersOf } from '../../learn/state.ts'
+import { plural } from '../../observe/format.ts'
+import { type Score, scoreOf } from '../../peer/evaluating/baselines.ts'
+import { Contest, type PlayRound } from '../../peer/evaluating/contest.ts'
+import { CUT, FOLLOW_UP_SHARE } from '../../peer/evaluating/limits.ts'
+import { systemClock } from '../../platform/node/clock.ts'
+import { interruptible } from '../../platform/node/interrupts.ts'
+import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts'
+import { SavedEvaluator } from '../../platform/node/saved-evaluator.ts'
+import { type EnvironmentChoice, playedHere } from '../../policies/files/played-environment.ts'
+import type { RunCheckpoint } from '../../policies/files/run-checkpoints.ts'
+import { fromCheckpoint } from '../../policies/files/saved-policy.ts'
+import { storedEvalEnv } from '../../policies/files/stored-eval-env.ts'
+import type { PolicyFacts } from '../../ports/policy.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { seededRandom } from '../../util/random.ts'
+import { decodeManifest } from '../../wire/manifest.ts'
+import { mayBeRealSystem, REAL_SYSTEM } from '../real-system.ts'
+import { COMPARISON_SEED, FIRST_EPISODES, FURTHER_ROUNDS_MS, GIVE_UP_MS, MOST_PAIR_STEPS } from './limits.ts'
+
+export interface Comparing {
+  /** The data folder. */
+  readonly path: string
+  readonly choice?: EnvironmentChoice
+  /** The module of a custom network. */
+  readonly network?: string | null | undefined
+  /** True if the user has asked for the policies to be played, so that even a real system may be stepped. */
+  readonly isAsked?: boolean
+  /** Gets what the user must know about the result, in whole sentences. */
+  readonly warn: (message: string) => void
+  readonly progress?: EvaluationProgress | undefined
+}
+
+export interface Compared extends RunCheckpoint {
+  /** The returns in the comparison, if one was played. */
+  readonly score?: Score
+}
+
+/** `contenders` are distinct, and the latest comes first. A single one is not played. */
+export async function bestOf(contenders: readonly RunCheckpoint[], how: Comparing): Promise<Compared> {
+  let holder: Compared = contenders[0]!
+  if (contenders.length === 1) return holder
+  try {
+    for await (const leader of leaders(contenders, how)) holder = leader
+  } catch (error) {
+    const others = contenders.filter(({ file }) => file !== holder.file).map(({ file }) => join(how.path, file))
+    const taken = `${holder.file === contenders[0]!.file ? 'latest' : 'leading'} one is taken (${plural(holder.checkpoint.facts.steps, 'step')})`
+    const why = messageOf(error).replace(/\.$/, '')
+    how.warn(`The run's policies could not be compared, so the ${taken}: ${why}. To use another, name its file: ${others.join(', ')}.`)
+  }
+  return holder
+}
+
+/** Yields the leading policy after each challenger's turn. */
+async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): AsyncGenerator<Compared> {
+  let holder = contenders[0]!
+  const facts = await playedFacts(holder, how)
+  const engine = await createEngine(await registerSavedNetwork(facts.network, how.network ?? null), { deterministic: true })
+  const copies = instancesWithin(MAX_EVALUATION_ROWS, facts)
+  const evaluator = new SavedEvaluator(facts, engine, copies)
+  const trained = holder.checkpoint.facts
+  // If no episode has ever ended, the returns of equally many steps are compared.
+  const isEndless = trained.episodes === 0
+  const mostLength = Math.max(CUT.least, isEndless ? 0 : Math.ceil((CUT.times * trained.steps) / trained.episodes))
+  const giveUpAtMs = systemClock.now() + GIVE_UP_MS
+  let [steps, leftMs] = [0, FURTHER_ROUNDS_MS]
+  const play: PlayRound<RunCheckpoint> = async (player, round, episodes) => {
+    const { state } = player.checkpoint
+    const replica = { parameters: state.parameters as Float32Array, normalisers: normalisersOf(state) }
+    const seed = seededRandom(COMPARISON_SEED, 'round', round).below(MAX_ENVIRONMENT_SEED)
+    const [what, beganMs] = [`policy ${contenders.indexOf(player) + 1} of ${contenders.length}`, systemClock.now()]
+    const progress: EvaluationProgress = (now) => {
+      if (systemClock.now() > giveUpAtMs) throw new Error(`their episodes took over ${GIVE_UP_MS / 1_000} s`)
+      how.progress?.(now, what)
+    }
+    const played = interruptible(() => evaluator.evaluate(replica, { episodes, deterministic: true, seed, mostLength, progress }))
+    steps += played.lengths.reduce((sum, length) => sum + length, 0)
+    if (round > 0) leftMs -= systemClock.now() - beganMs
+    return played.outcomes.map((outcome) => (outcome && isEndless ? { ...outcome, isCut: false } : outcome))
+  }
+  const contest = new Contest(play, copies * Math.ceil(FIRST_EPISODES / copies), systemClock)
+  try {
+    for (const challenger of contenders.slice(1)) {
+      steps = 0
+      const wins = await contest.wins(challenger, holder, ({ state, nextMs }) => {
+        // Most of the time is kept for a challenger that leads, since further episodes seldom change another standing.
+        const share = state === 'leads' ? 1 : FOLLOW_UP_SHARE
+        return steps < share * MOST_PAIR_STEPS && nextMs < share * leftMs
+      })
+      if (wins) holder = challenger
+      yield isEndless ? holder : { ...holder, score: scoreOf(contest.outcomesOf(holder)) }
+    }
+  } finally {
+    evaluator.dispose()
+  }
+}
+
+/**
+ * The policy's facts with the environment of the comparison: the run's evaluation environment, or else that of training. The environment
+ * that the user names may hold a test set, on which no policy should be chosen, so it serves only where that of training cannot be created.
+ */
+async function playedFacts({ checkpoint, from }: RunCheckpoint, { path, choice = {}, isAsked, warn }: Comparing): Promise<PolicyFacts> {
+  const manifest = decodeManifest(checkpoint.manifestBytes)
+  if (manifest.program || sourceOf(manifest.environment.id).kind === 'program') throw new Error('your own loop steps the environment')
+  const stored = await storedEvalEnv(path, checkpoint.facts.run)
+  const playedIn = (chosen: EnvironmentChoice): { readonly facts: PolicyFacts; readonly differs: boolean } => {
+    const { played, differences } = playedHere(fromCheckpoint(checkpoint, from, chosen), chosen, true)
+    const { environment } = played.facts
+    // Giving an evaluation environment allows evaluations in it, but a running peer may be using the simulators of {index}.
+    if (!isAsked && (stored === null ? mayBeRealSystem(environment, manifest.algorithm) : hasIndex(environment.options)))
+      throw new Error(REAL_SYSTEM)
+    return { facts: played.facts, differs: differences.length > 0 }
+  }
+  try {
+    return playedIn(withLocalOptions(stored ?? {}, choice)).facts
+  } catch (error) {
+    if (!(error instanceof GrapevineError) || stored?.id !== undefined) throw error
+    const { facts, differs } = playedIn({ ...choice, options: { ...choice.options, ...stored?.options } })
+    if (differs && stored === null)
+      warn('The best policy is chosen in the environment that you named, because that of training cannot be created here.')
+    return facts
+  }
+}
+
+/** `stored` with those options of `named` that only say how Python runs on this machine. */
+export function withLocalOptions(stored: EnvironmentChoice, named: EnvironmentChoice): EnvironmentChoice {
+  if (stored.id !== undefined && !sourceOf(stored.id).inPython) return stored
+  const local = Object.entries(named.options ?? {}).filter(([name]) => LOCAL_OPTIONS.includes(name))
+  return { ...stored, options: { ...stored.options, ...Object.fromEntries(local) } }
+}

@@ -1,0 +1,95 @@
+/**
+ * The one way from a data folder to its policy, for all commands and both libraries. It covers the whole run:
+ *
+ * 1. A running peer saves a checkpoint, and the results of `--hosts` are fetched.
+ * 2. The last policy is the one with the most updates, whichever peer has it.
+ * 3. The best policy wins a comparison (comparison.ts), unless the run has settled that at its end.
+ *
+ * Whatever is missing from the result is reported to `warn`.
+ */
+import { stat } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { type FetchedHosts, fetchHosts } from '../../launch/asking/folder-hosts.ts'
+import type { SshOptions } from '../../launch/ssh.ts'
+import { plural } from '../../observe/format.ts'
+import { missingOf } from '../../observe/terminal/host-status.ts'
+import { askDaemon } from '../../platform/node/control.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
+import { contendersOf, haveSameWeights, type RunCheckpoints, runCheckpoints } from '../../policies/files/run-checkpoints.ts'
+import { fromCheckpoint, loadSavedPolicy, meanOf, type SavedPolicy, type WhichReplica } from '../../policies/files/saved-policy.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { bestOf, type Compared, type Comparing } from './comparison.ts'
+
+export interface RunRequest extends Comparing {
+  /** The first digits of the run's id. By default, the most recently saved run is used. */
+  readonly run?: string
+  readonly ssh?: SshOptions
+}
+
+export interface UpdatedRun extends RunCheckpoints {
+  readonly fetched: FetchedHosts
+}
+
+export interface Chosen extends Compared {
+  /** Whether these are the weights of the run's last policy. */
+  readonly isLast: boolean
+  readonly hosts: FetchedHosts['hosts']
+}
+
+/** Asks the folder's daemon, if one runs, to write a checkpoint now. */
+export async function saveNow({ path, warn }: Pick<RunRequest, 'path' | 'warn'>): Promise<void> {
+  await askDaemon(path, 'checkpoint').catch((error: unknown) => {
+    if (error instanceof GrapevineError && error.code === 'timeout') warn(`${error.message} Its last checkpoint is taken.`)
+  })
+}
+
+/** Brings the folder up to date. Throws `bad_checkpoint` and `no_checkpoint`, the latter also if only unreachable hosts have trained. */
+export async function updatedRun(request: RunRequest): Promise<UpdatedRun> {
+  const { path, run = '', ssh = { command: process.env.GRAPEVINE_SSH }, warn } = request
+  const fetched = await fetchHosts({ path, run }, ssh)
+  await saveNow(request)
+  const found = await runCheckpoints(folderStorage(resolve(path)), path, run)
+  for (const { name, problem } of found.own.damaged) warn(`The checkpoint ${name} cannot be used (${problem}); an older one is taken.`)
+  const { version, steps } = found.last.checkpoint.facts
+  const problems = missingOf(fetched.hosts).map(({ host, problem }) => `host ${host}: ${problem}`)
+  const lack = `Not all hosts could be asked (${problems.join('; ')})`
+  if (problems.length > 0 && version === 0) {
+    const message = `${lack}, and ${path} has only the untrained starting weights (${plural(steps, 'step')}); try again when the hosts can be reached.`
+    throw new GrapevineError('no_checkpoint', 'network', message, { folder: path })
+  }
+  const whose = found.last.host ? `${found.last.from}'s` : "this machine's own"
+  if (problems.length > 0)
+    warn(`${lack}, so this may not be the run's result: the latest policy here is ${whose}, after ${plural(steps, 'step')}.`)
+  else if (fetched.hosts.length > 0 && version === 0) warn('No host has saved an update, so this policy is untrained.')
+  return { ...found, fetched }
+}
+
+/** Needs no environment, except to compare policies. Throws as `updatedRun` does. */
+export async function chosenCheckpoint(of: WhichReplica, request: RunRequest): Promise<Chosen> {
+  const storage = folderStorage(resolve(request.path))
+  const found = await updatedRun(request)
+  const { last, own, isLeftBehind, fetched } = found
+  const chosen = (one: Compared): Chosen => ({ ...one, isLast: haveSameWeights(one, last), hosts: fetched.hosts })
+  if (of === 'self') return chosen(last)
+  if (of === 'best') return chosen(await bestOf(await contendersOf(storage, found), request))
+  if (!isLeftBehind) return chosen({ checkpoint: await meanOf(storage, own), from: 'the mean of the checkpoints kept', file: own.name })
+  request.warn("This machine did not train with its hosts, so the run's last policy is taken in place of the mean of its checkpoints.")
+  return chosen(last)
+}
+
+/** Like `chosenCheckpoint`, but null if the path is not a folder. */
+export async function chosenIfFolder(of: WhichReplica, request: RunRequest): Promise<Chosen | null> {
+  return (await stat(request.path).catch(() => null))?.isDirectory() ? chosenCheckpoint(of, request) : null
+}
+
+/** The policy of `chosen`, or else of the file at the path. Throws as `loadSavedPolicy` does. */
+export async function policyOfChosen(chosen: Compared | null, { path, choice = {} }: RunRequest): Promise<SavedPolicy> {
+  if (chosen === null) return loadSavedPolicy(path, choice)
+  const policy = fromCheckpoint(chosen.checkpoint, chosen.from, choice)
+  return chosen.score?.count ? { ...policy, facts: { ...policy.facts, returnMean: chosen.score.mean } } : policy
+}
+
+/** The policy of a data folder, a checkpoint or an export. `of` applies to a folder. */
+export async function runPolicy(of: WhichReplica, request: RunRequest): Promise<SavedPolicy> {
+  return policyOfChosen(await chosenIfFolder(of, request), request)
+}

@@ -1,0 +1,53 @@
+/** Finds the hosts of a data folder's run, and fetches their results. The ssh code is not loaded for a folder without hosts. */
+import { resolve } from 'node:path'
+import type { PeerStatus } from '../../observe/events.ts'
+import { askDaemon } from '../../platform/node/control.ts'
+import type { HostStatus } from '../../ports/hosts.ts'
+import type { Storage } from '../../ports/storage.ts'
+import { hasLaunched } from '../record.ts'
+import type { SshOptions } from '../ssh.ts'
+import type { RunHosts } from './run-hosts.ts'
+
+interface FolderRun {
+  readonly path: string
+  /** The first digits of the run's id, or empty for the most recently saved run. */
+  readonly run: string
+}
+
+/** The run's hosts, or null if it has none. Their answers are saved in `storage` if that is given, and otherwise in the data folder. */
+export async function openHosts(
+  { path, run }: FolderRun,
+  ssh: SshOptions,
+  signal?: AbortSignal,
+  storage?: Storage,
+): Promise<RunHosts | null> {
+  if (!hasLaunched(path)) return null
+  const [{ RunHosts }, { Ssh }] = await Promise.all([import('./run-hosts.ts'), import('../ssh.ts')])
+  const found = await RunHosts.open(path, run, new Ssh(ssh), signal, storage)
+  return found.hosts.length === 0 ? null : found
+}
+
+/** The status of the folder's daemon, or null if no daemon of this run answers. */
+export async function liveStatusOf({ path, run }: FolderRun): Promise<PeerStatus | null> {
+  const status = (await askDaemon(resolve(path), 'status').catch(() => null)) as PeerStatus | null
+  return status?.run.startsWith(run) ? status : null
+}
+
+export interface FetchedHosts {
+  readonly hosts: readonly HostStatus[]
+  /** The ids of the peers whose results in the folder are up to date. The value says whether they were fetched just now. */
+  readonly current: ReadonlyMap<string, boolean>
+}
+
+/**
+ * Fetches the hosts' results into the data folder. If the launcher is running and trains too, hosts whose peers are all connected to it are
+ * skipped.
+ */
+export async function fetchHosts(at: FolderRun, ssh: SshOptions): Promise<FetchedHosts> {
+  const run = await openHosts(at, ssh)
+  if (run === null) return { hosts: [], current: new Map() }
+  const live = await liveStatusOf(at)
+  const hosts = await run.fetch(live?.observing === true ? null : live)
+  const current = run.hosts.filter(({ isFetched, known }) => isFetched || known.isFinal)
+  return { hosts, current: new Map(current.flatMap(({ known, isFetched }) => known.peers.map(({ id }) => [id ?? '', isFetched]))) }
+}

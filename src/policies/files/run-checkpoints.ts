@@ -1,0 +1,90 @@
+/**
+ * The checkpoints that a data folder holds of a whole run: those of its own peer, and those fetched from the peers of `--hosts`. This module
+ * only reads files. daemon/results/run-policy.ts updates them first, and chooses the best.
+ */
+import type { Storage } from '../../ports/storage.ts'
+import type { RunSummary } from '../../ports/summary.ts'
+import type { Checkpoint } from '../../store/checkpoint-file.ts'
+import { isSettled, type LoadedCheckpoint, loadBest, loadCheckpoint, readCheckpoint } from '../../store/checkpoints.ts'
+import { fetchedName, launchedPeers } from '../../store/hosts.ts'
+
+/** A launcher is left behind once a host has made this many times its steps. It then only observed the run, or detached from it. */
+const LEFT_BEHIND = 2
+
+export interface RunCheckpoint {
+  readonly checkpoint: Checkpoint
+  /** Where the checkpoint was read from, as text for the user. */
+  readonly from: string
+  /** Its file, relative to the data folder. */
+  readonly file: string
+  /** Set if it is a host's, with that peer's summary if the folder has it. */
+  readonly host?: { readonly summary: RunSummary | null }
+}
+
+interface PeerCheckpoints {
+  readonly last: RunCheckpoint
+  readonly best: RunCheckpoint | null
+}
+
+export interface RunCheckpoints {
+  /** The newest checkpoint of the folder's own peer. */
+  readonly own: LoadedCheckpoint
+  readonly hosts: readonly PeerCheckpoints[]
+  readonly isLeftBehind: boolean
+  /** The run's last policy: the one with the most updates. */
+  readonly last: RunCheckpoint
+}
+
+/** `path` names the folder in messages, and `digits` begin the run's id. Throws `no_checkpoint` and `bad_checkpoint`. */
+export async function runCheckpoints(storage: Storage, path: string, digits = ''): Promise<RunCheckpoints> {
+  const own = await loadCheckpoint(storage, path, digits)
+  const { run, steps, version } = own.facts
+  const hosts: PeerCheckpoints[] = []
+  for (const { id, name, summary = null } of await launchedPeers(storage, run)) {
+    const read = async (file: string): Promise<RunCheckpoint | null> => {
+      const { checkpoint } = await readCheckpoint(storage, file, run)
+      return checkpoint && { checkpoint, from: `peer ${name}`, file, host: { summary } }
+    }
+    const best = await read(fetchedName(run, id, 'policy'))
+    const last = (await read(fetchedName(run, id, 'newest'))) ?? best
+    if (last !== null) hosts.push({ last, best })
+  }
+  const lasts = hosts.map(({ last }) => last)
+  const isLeftBehind = lasts.some(({ checkpoint: { facts } }) => facts.steps > LEFT_BEHIND * steps && facts.version >= version)
+  return { own, hosts, isLeftBehind, last: latestFirst(isLeftBehind ? lasts : [ofOwn(own), ...lasts])[0]! }
+}
+
+/** The policies that may be the run's best, each once, and the latest first. Throws `bad_checkpoint` if the own best one is damaged. */
+export async function contendersOf(storage: Storage, { own, hosts, isLeftBehind }: RunCheckpoints): Promise<RunCheckpoint[]> {
+  const stored = await loadBest(storage, own.facts.run)
+  const [best, ofHosts] = [stored && ofOwn(stored), hosts.flatMap(unbeaten)]
+  return distinct(isLeftBehind ? [...ofHosts, ...(best ? [best] : [])] : [...unbeaten({ last: ofOwn(own), best }), ...ofHosts])
+}
+
+/** The same for one peer. */
+export function contendersOfPeer(peer: PeerCheckpoints): RunCheckpoint[] {
+  return distinct(unbeaten(peer))
+}
+
+export function haveSameWeights(a: RunCheckpoint, b: RunCheckpoint): boolean {
+  const others = b.checkpoint.state.parameters!
+  return a === b || a.checkpoint.state.parameters!.every((value, i) => value === others[i])
+}
+
+function unbeaten({ last, best }: PeerCheckpoints): RunCheckpoint[] {
+  if (best === null) return [last]
+  const hasDiverged = !last.checkpoint.state.parameters!.every(Number.isFinite)
+  return hasDiverged || haveSameWeights(best, last) || isSettled(best.checkpoint.facts, last.checkpoint.facts) ? [best] : [last, best]
+}
+
+function distinct(all: readonly RunCheckpoint[]): RunCheckpoint[] {
+  return latestFirst(all).filter((one, i, sorted) => sorted.findIndex((other) => haveSameWeights(one, other)) === i)
+}
+
+function latestFirst(all: readonly RunCheckpoint[]): RunCheckpoint[] {
+  return all.toSorted((a, b) => b.checkpoint.facts.version - a.checkpoint.facts.version)
+}
+
+function ofOwn(checkpoint: Checkpoint & { readonly name: string }): RunCheckpoint {
+  return { checkpoint, from: checkpoint.name, file: checkpoint.name }
+}

@@ -1,0 +1,66 @@
+"""`load_policy` gives the policy of a whole run, and `evaluate` uses workers for a slow environment."""
+
+import os
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+import grapevine
+import gymnasium as gym
+import numpy as np
+from grapevine._training.chosen import describing
+from grapevine._training.command import answer
+from grapevine._training.statistics import summary_of
+
+
+class Waiting(gym.Env):
+    """Draws from NumPy's global generator, and notes its process in `folder`."""
+
+    observation_space = action_space = gym.spaces.Discrete(2)
+
+    def __init__(self, seconds=0, folder=None):
+        self.seconds, self.folder = seconds, folder
+
+    def reset(self, *, seed=None, options=None):
+        super().reset(seed=seed)
+        self.steps = 0
+        if self.folder:
+            Path(self.folder, f"pid-{os.getpid()}").touch()
+        return 0, {}
+
+    def step(self, action):
+        time.sleep(self.seconds)
+        self.steps += 1
+        return 0, action + np.random.random(), self.steps == 10, False, {}
+
+
+class Loading(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+
+    def test_a_detached_run_gives_the_policy_of_its_host(self):
+        here = f"--data-dir={self.folder / 'run'}"
+        self.addCleanup(answer, lambda _: ["stop", "--all", here])
+        task = ["--env=CartPole-v1", "--until=steps=4000", "--set=maxStepsPerSecond=1000"]
+        answer(lambda _: ["start", *task, "--hosts=localhost", "--detach", "--listen=127.0.0.1:0", "--no-http", here])
+        answer(lambda _: ["status", "--watch", here])
+        self.assertGreaterEqual(grapevine.load_policy(self.folder / "run").facts["steps"], 4_000)
+
+    def test_slow_steps_get_workers_and_the_same_returns(self):
+        policy = grapevine.train(Waiting, 256, n_envs=8, n_steps=16, data_dir=self.folder / "run", verbose=False)
+        self.assertEqual(grapevine.load_policy(policy.data_dir, keep="best").facts, policy.facts)
+        slow = policy.evaluate(episodes=24, env_kwargs={"seconds": 0.01, "folder": str(self.folder)})
+        self.assertEqual(slow.returns, policy.evaluate(episodes=24).returns)
+        self.assertGreater(len(list(self.folder.glob("pid-*"))), 4)
+        with self.assertRaisesRegex(ValueError, 'keep must be "last" or "best"'):
+            grapevine.load_policy(policy.data_dir, keep="first")
+
+    def test_another_policy_has_the_figures_of_its_comparison(self):
+        run = {"version": 9, "mean": 1, "learned": False, "steps": 900, "reason": "stopped", "improving": None, "lines": ["", "It ended."]}
+        score = {"mean": 7, "std": 2, "count": 8, "cut": 0}
+        for version, host in (3, None), (9, {"summary": None}):
+            summary = summary_of(describing({"version": version, "steps": 300}, {"isLast": False, "host": host, "score": score}, run))
+            self.assertEqual((summary.mean, summary.episodes, summary.learned, summary.random_mean, summary.steps), (7, 8, None, None, 900))
