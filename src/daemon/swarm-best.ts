@@ -12,11 +12,11 @@ import { evaluatePolicy, type PolicyEvaluation, type PolicyPlay } from '../polic
 import { playedHere } from '../policies/files/played-environment.ts'
 import { haveSameWeights, type RunCheckpoint } from '../policies/files/run-checkpoints.ts'
 import { loadSwarmPolicies, type SavedPolicy, type SwarmPolicies } from '../policies/files/saved-policy.ts'
-import { storedEvalEnv } from '../policies/files/stored-eval-env.ts'
 import type { StatedEnvironment } from '../ports/files.ts'
 import type { InfoMetrics } from '../ports/info.ts'
 import type { SearchValues } from '../ports/search-space.ts'
 import { messageOf } from '../util/errors.ts'
+import { storedEvalEnv } from './eval-env/stored.ts'
 import { bestOf, withLocalOptions } from './results/comparison.ts'
 import type { RunRequest } from './results/run-policy.ts'
 

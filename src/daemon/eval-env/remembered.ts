@@ -1,7 +1,6 @@
 /** Keeps a run's evaluation environment across restarts, so that its best policy is never chosen elsewhere by accident. */
 import { isDeepStrictEqual } from 'node:util'
 import { LOCAL_OPTIONS } from '../../envs/python/tasks/arguments.ts'
-import { isRegistered } from '../../policies/files/stored-eval-env.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { hasEvalEnv, withEvalEnvFlags } from '../../settings/eval-env.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
@@ -9,6 +8,7 @@ import { type EvalEnvRecord, loadEvalEnvRecord, saveEvalEnvRecord } from '../../
 import { byCaller, flag, flagsText } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type LoadedEnvironment, plainId } from './load.ts'
+import { isRegistered } from './stored.ts'
 
 /** The settings with the run's recorded evaluation environment, unless they have one. Throws `usage` if that is code which was not named. */
 export async function withRememberedEvalEnv(settings: PeerSettings, storage: Storage, run: string): Promise<PeerSettings> {

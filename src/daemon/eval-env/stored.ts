@@ -7,11 +7,11 @@ import { newRunOptions } from '../../envs/python/tasks/atari.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import { EVAL_ID_SUFFIX } from '../../envs/source.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
+import type { EnvironmentChoice } from '../../policies/files/played-environment.ts'
 import { parsedOptions } from '../../settings/assignments.ts'
 import { type EvalEnvRecord, loadEvalEnvRecord } from '../../store/eval-env.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import type { EnvironmentChoice } from './played-environment.ts'
 
 /**
  * Null if the run has no evaluation environment. A choice without `id` is the training environment with other options. Throws `usage` if
