@@ -226,6 +226,8 @@ export interface Lanes {
 
 /** A user's vector environment in Python. Its rows may share one random stream, so its steps depend on how the rows are divided. */
 export interface OwnVector {
+  /** In a vector of SuperSuit, the number of adjacent rows that are the agents of one environment. */
+  readonly agents?: number
   /** The number of environments in a vector that was given as an instance. Null if it can be created with any number. */
   readonly size: number | null
 }

@@ -2,7 +2,7 @@
 
 import type { Engine } from '../engines/engine.ts'
 import { emptyNormalisers } from '../envs/wrappers/wrap.ts'
-import { instancesWithin } from '../learn/collect/instances.ts'
+import { instancesWithin, withAllAgents } from '../learn/collect/instances.ts'
 import type { ActingReplica } from '../learn/evaluate/episode-runner.ts'
 import type { Evaluation, EvaluationOptions } from '../learn/evaluate/evaluate.ts'
 import { Exploitability } from '../learn/evaluate/exploitability.ts'
@@ -37,7 +37,7 @@ export interface PolicyEvaluation extends Evaluation {
 }
 
 function copiesFor({ facts }: PolicyFile, { episodes, nEnvs }: PolicyPlay): number {
-  return Math.min(episodes, nEnvs ?? instancesWithin(MAX_EVALUATION_ROWS, facts))
+  return withAllAgents(Math.min(episodes, nEnvs ?? instancesWithin(MAX_EVALUATION_ROWS, facts)), facts.environment)
 }
 
 /** Throws the environment registry's errors, and `network_mismatch` if the environment's spaces do not fit the policy. */

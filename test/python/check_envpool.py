@@ -2,6 +2,7 @@
 
 import envpool
 import gymnasium as gym
+from test_drivers import driven, pool_loop
 from test_train import InHome, train
 from test_vectors import VectorTask, copied, opened, transitions
 
@@ -20,6 +21,15 @@ class Pools(InHome):
         self.assertNotEqual(expected[0][0], expected[1][0])
         for task in (VectorTask(pool), VectorTask(lambda n: gym.vector.VectorWrapper(pool(n))), copied(pool(2))):
             self.assertTrue(played(task) == expected)
+
+    def test_lives_are_played_as_in_a_plain_loop(self):
+        def game(n):
+            return envpool.make_gymnasium("Breakout-v5", num_envs=n, seed=0, episodic_life=True, img_height=36, img_width=36, stack_num=1)
+
+        for count in (1, 3):
+            expected = pool_loop(game(count), 300)
+            for task in (VectorTask(game, count), VectorTask(lambda n: gym.vector.VectorWrapper(game(n)), count)):
+                self.assertTrue(driven(opened(task, count), 300) == expected)
 
     def test_a_function_and_an_instance_are_trained(self):
         policy = train(lambda n: envpool.make_gymnasium("CartPole-v1", num_envs=n), 50_000, vector=True, seed=1)

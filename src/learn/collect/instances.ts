@@ -3,6 +3,7 @@
  * one port or one world.
  */
 
+import { findEnvironment } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 
@@ -13,6 +14,12 @@ import type { LearnerSettings } from '../../ports/learner-settings.ts'
 export function trainedInstances(id: string, { hyperparameters }: LearnerSettings['algorithm']): { readonly instances?: number } {
   const { environments } = hyperparameters
   return typeof environments === 'number' && sourceOf(id).kind !== 'builtin' ? { instances: environments } : {}
+}
+
+/** Rounds `rows` up for a vector with a row for each agent, where the policy must also play the partners of the last row. */
+export function withAllAgents(rows: number, { id, options }: Pick<LearnerSettings['environment'], 'id' | 'options'>): number {
+  const agents = findEnvironment(id, options).vector?.agents ?? 1
+  return Math.ceil(rows / agents) * agents
 }
 
 export function instancesWithin(wanted: number, { instances = wanted }: { readonly instances?: number }): number {

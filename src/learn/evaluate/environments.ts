@@ -5,7 +5,7 @@ import { sourceOf } from '../../envs/source.ts'
 import type { FaultTeller } from '../../envs/types.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { instancesWithin, trainedInstances } from '../collect/instances.ts'
+import { instancesWithin, trainedInstances, withAllAgents } from '../collect/instances.ts'
 import { EVALUATION_ROWS } from '../limits.ts'
 import { type PlayedVector, playedVector } from './match.ts'
 import { evaluationWorkers } from './workers.ts'
@@ -21,7 +21,7 @@ const FAILING: FaultTeller = {
 /** `faults` and `workers` are passed to `makeVectorEnv`. */
 export function evaluationEnvironments(settings: LearnerSettings, faults?: FaultTeller, workers?: number): PlayedVector {
   const { environment, algorithm } = settings
-  const rows = instancesWithin(EVALUATION_ROWS, trainedInstances(environment.id, algorithm))
+  const rows = withAllAgents(instancesWithin(EVALUATION_ROWS, trainedInstances(environment.id, algorithm)), environment)
   return playedVector(settings, makeVectorEnv(environment.id, rows, environment.options, faults, workers))
 }
 

@@ -65,7 +65,11 @@ class Changes:
             return name in self._names[GLOBAL]
         if isinstance(holder, type):
             return name in self._names[GLOBAL] or any(name in self._names[base, "in place"] for base in holder.__mro__)
-        return any(name in self._names[owner] for owner in [*type(holder).__mro__, OF_ENVIRONMENT if is_environment(type(holder)) else OF_HELPER])
+        return self.has_in(type(holder), name)
+
+    def has_in(self, kind: type, name: str) -> bool:
+        """Whether this attribute changes in the instances of a class."""
+        return any(name in self._names[owner] for owner in [*kind.__mro__, OF_ENVIRONMENT if is_environment(kind) else OF_HELPER])
 
     def assigns(self, holder: object, name: str) -> bool:
         """Whether an attribute that changes may be replaced, and not only changed in place."""

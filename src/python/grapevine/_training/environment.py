@@ -118,8 +118,14 @@ def _of_vector(env: Any, arguments: Mapping[str, Any]) -> Environment:
     name, size = type(env).__name__, int(env.num_envs)
     if any(key not in OF_DAEMON for key in arguments):
         raise TypeError(f"env_kwargs cannot change a {name} that exists; give a function that creates it: {VECTOR_CALL}.")
+    from .async_rows import carried_attributes
+
+    inner = bridge("vectors.layers").layers_of(env)[-1]
+    if type(inner).__name__ == "ProcConcatVec":
+        raise TypeError("SuperSuit's vector cannot be copied out of its processes; give num_cpus=0, or the PettingZoo environment itself.")
     try:
-        source = pickled(bridge("vectors.copies").GivenVector(env)).as_vector(size)
+        rows = carried_attributes(inner) if type(inner).__name__ == "AsyncVectorEnv" and not inner.closed else None
+        source = pickled(bridge("vectors.copies").GivenVector(env, rows)).as_vector(size)
     except Exception as error:
         raise TypeError(f"This {name} cannot be copied to worker processes ({error}); give a function that creates it: {VECTOR_CALL}.") from error
     return Environment(_file_name(f"{name}-env"), source, arguments, vector_size=size)

@@ -74,6 +74,8 @@ class Sameness(Fingerprint):
             return self._of(recipe)
         kind, link = type(layer), bridge("vectors.layers").link_of(layer)
         members = dict(_attributes(layer)) if is_own(kind.__module__) else {**dict(settings_of(layer)), "envs": vars(layer).get("envs")}
+        if bridge("vectors.layers").is_supersuit(layer):
+            members["envs"] = bridge("vectors.layers").games_in(layer)
         skipped = (link, "env_fns", "class_attributes")
         return self._of(kind), self._members(layer, [(name, value) for name, value in members.items() if name not in skipped])
 

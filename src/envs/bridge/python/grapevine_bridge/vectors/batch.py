@@ -2,7 +2,8 @@
 
 A row whose episode is over is reset at once where the vector can reset single rows. Otherwise the row is idle until the vector begins its next
 episode: for one step in the mode NEXT_STEP, and for the rest of the episode after a bad value or a time limit of ours. If all rows are idle,
-the whole vector is reset. Exceptions of the environment pass through, after which the batch must not be used.
+that step is taken at once, or else the whole vector is reset.
+Exceptions of the environment pass through, after which the batch must not be used.
 """
 
 from __future__ import annotations
@@ -52,6 +53,7 @@ class Batch:
         # The rows that the vector's next step only resets.
         self._due = self._no_rows
         self._has_idle = False
+        self._last_actions: Array = numpy.zeros((size, 0))
 
     def reset(self, seed: int | None, options: Any = None) -> None:
         self._reset_all(seed, options)
@@ -67,6 +69,7 @@ class Batch:
         driver = self.driver
         if (self._has_idle and self._form.mask) or self.used < driver.size:
             actions = self._completed(actions)
+        self._last_actions = actions
         observations, rewards, self.terminated, self.truncated, self.infos = driver.step(self._form.actions, actions)
         done = over = self.terminated | self.truncated
         self.elapsed += 1
@@ -123,12 +126,27 @@ class Batch:
                 raise Trouble(self.false_starts[int(self.idle.argmax())])
             resets += 1
             if self.driver.resets_rows:
-                self._begin(*self.driver.reset_rows(self.idle), numpy.flatnonzero(self.idle))
+                ended, cut = self.idle & self._due, self.idle & ~self._due
+                for flags, begin in ((ended, self.driver.autoreset_rows), (cut, self.driver.reset_rows)):
+                    if flags.any():
+                        self._begin(*begin(flags), numpy.flatnonzero(flags))
+            elif resets == 1 and self._due[: self.used].any():
+                self._autoreset()
             else:
                 self._reset_all(None, None)
         self._has_idle = bool(self.idle.any())
         if self._has_idle and (self.idle & (self.elapsed > IDLE_STEPS_MAX))[: self.used].any():
             raise Trouble(f"has a row that began no episode in {IDLE_STEPS_MAX} steps, and cannot be reset alone")
+
+    def _autoreset(self) -> None:
+        """Takes the step that only resets. A call of `reset` may do more, such as to begin a new game where only a life was lost."""
+        observations, _, terminated, truncated, self.infos = self.driver.step(self._form.actions, self._completed(self._last_actions))
+        begun, self._due = self._due, terminated | truncated
+        unseen = self._see(observations, self.infos, None, self._due)
+        self.false_starts.update({row: reason for row, reason in unseen.items() if begun[row]})
+        self.elapsed[begun] = 0
+        self.idle = (self.idle & ~begun) | self._due
+        self.idle[list(unseen)] = True
 
     def _reset_all(self, seed: int | None, options: Any) -> None:
         observations, self.infos = self.driver.reset(seed, options)

@@ -10,16 +10,19 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from .layers import has_base, is_pool, layers_of, link_of
+from .row_attributes import create_with
 
 # A wrapper's class, the attribute for what it wraps, and its other attributes.
 Wrapper = tuple[type, str, dict[str, Any]]
+# For each row of an AsyncVectorEnv, the attributes of each of its layers.
+RowAttributes = Sequence[Sequence[Mapping[str, Any]]]
 
 
 class GivenVector:
     """A function that returns `env`. Its pickle is a function that returns a copy."""
 
-    def __init__(self, env: Any) -> None:
-        self.env = env
+    def __init__(self, env: Any, rows: RowAttributes | None = None) -> None:
+        self.env, self._rows = env, rows
 
     def __call__(self, count: int) -> Any:
         """Only a fork calls this, and a fork has lost the threads and pipes of the original."""
@@ -31,7 +34,7 @@ class GivenVector:
             raise TypeError("its environments are in other processes")
         # The wrappers of Stable-Baselines3 cannot be unpickled, because their __getattr__ needs the attributes that are still to be set.
         wrappers = [(type(one), link_of(one), _members_of(one)) for one in outer]
-        return _Copy, (wrappers, recipe_of(inner) or inner)
+        return _Copy, (wrappers, recipe_of(inner, self._rows) or inner)
 
 
 def _members_of(wrapper: Any) -> dict[str, Any]:
@@ -57,7 +60,7 @@ class _Copy:
         return self._env
 
 
-def recipe_of(env: Any) -> Callable[..., Any] | None:
+def recipe_of(env: Any, rows: RowAttributes | None = None) -> Callable[..., Any] | None:
     """A function that creates an EnvPool or an AsyncVectorEnv like `env`; None for other kinds. That of an EnvPool takes a `seed`."""
     if is_pool(env):
         # The path of the assets is that of the installation, and a run chooses the seeds.
@@ -69,7 +72,8 @@ def recipe_of(env: Any) -> Callable[..., Any] | None:
     if type(env).__name__ == "AsyncVectorEnv":
         names = ("shared_memory", "copy", "context", "daemon", "worker", "observation_mode", "autoreset_mode")
         kind: Callable[..., Any] = type(env)
-        return functools.partial(kind, env.env_fns, **{name: vars(env)[name] for name in names if name in vars(env)})
+        makers = env.env_fns if rows is None else [functools.partial(create_with, *row) for row in zip(env.env_fns, rows)]
+        return functools.partial(kind, makers, **{name: vars(env)[name] for name in names if name in vars(env)})
     return None
 
 

@@ -1,8 +1,9 @@
-"""One interface to Gymnasium's VectorEnv, Stable-Baselines3's VecEnv and EnvPool. Observations and infos stay in the library's own form."""
+"""One interface to Gymnasium's VectorEnv, Stable-Baselines3's VecEnv, EnvPool and SuperSuit. Observations and infos keep their own form."""
 
 from __future__ import annotations
 
 import contextlib
+import functools
 import warnings
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -17,7 +18,7 @@ from ..refusal import Refusal
 from ..unsaved import statistics_in
 from .batched import Array, Misshapen, array_of, taken
 from .copies import recipe_of
-from .layers import has_base, is_pool, layers_of, link_of
+from .layers import games_in, has_base, is_pool, is_supersuit, layers_of, link_of
 
 # The values of Gymnasium's AutoresetMode.
 NEXT_STEP, SAME_STEP, DISABLED = "NextStep", "SameStep", "Disabled"
@@ -27,6 +28,7 @@ HAS_MODES = hasattr(gymnasium.vector, "AutoresetMode")
 NATIVE_SEEDS = 2**31
 # Keys of Stable-Baselines3's infos.
 TIME_LIMIT, TERMINAL = "TimeLimit.truncated", "terminal_observation"
+WITHOUT_SUPERSUIT = "give the PettingZoo environment itself"
 
 
 def refusal(reason: str, remedy: str = "correct the environment") -> Refusal:
@@ -37,17 +39,33 @@ def driver_of(env: Any, count: int) -> Driver:
     """For a vector that should have `count` environments. Closes one that cannot be used, and raises Refusal."""
     try:
         _require_usable(env, count)
-        return (PoolDriver if is_pool(env) else BaselinesDriver if has_base(type(env), "VecEnv") else Driver)(env)
+        return _driver_class(env)(env)
     except Exception:
         with contextlib.suppress(Exception):
             env.close()
         raise
 
 
+def _driver_class(env: Any) -> type[Driver]:
+    inner = layers_of(env)[-1]
+    if is_supersuit(inner):
+        return SuperSuitDriver
+    if has_base(type(env), "VecEnv"):
+        return BaselinesDriver
+    if has_base(type(inner), "AsyncVectorEnv") and not inner.shared_memory:
+        return PipedDriver
+    return PoolDriver if is_pool(env) else Driver
+
+
 def _require_usable(env: Any, count: int) -> None:
     name = type(env).__name__
     *wrappers, inner = layers_of(env)
-    needed = ["num_envs"] if has_base(type(env), "VecEnv") else ["num_envs", "single_observation_space", "single_action_space"]
+    if is_supersuit(inner) and not games_in(inner):
+        raise refusal("SuperSuit's vector has no PettingZoo environment in this process", f"give num_cpus=0, or {WITHOUT_SUPERSUIT}")
+    if is_supersuit(inner) and env.num_envs != count:
+        reason = f"SuperSuit's vector has {env.num_envs} rows, one for each agent, where {count} were asked for"
+        raise refusal(reason, f"give the vector instead of a function, or {WITHOUT_SUPERSUIT}")
+    needed = ["num_envs"] if has_base(type(env), "VecEnv") or is_supersuit(inner) else ["num_envs", "single_observation_space", "single_action_space"]
     if missing := [one for one in needed if not hasattr(env, one)]:
         kinds = "a VectorEnv of Gymnasium, a VecEnv of Stable-Baselines3 or envpool.make_gymnasium(...)"
         raise refusal(f"{name} has no {missing[0]}", f"return {kinds}")
@@ -64,6 +82,9 @@ def _require_usable(env: Any, count: int) -> None:
 class Driver:
     """Drives a VectorEnv of Gymnasium. The subclasses state how the other libraries differ."""
 
+    #: The adjacent rows that play in one environment.
+    agents = 1
+
     def __init__(self, env: Any) -> None:
         self.layers = layers_of(env)
         self.name = type(env).__name__
@@ -75,6 +96,7 @@ class Driver:
         #: `make_world` sets `unwrapped.render_mode` where the function has no such argument.
         self.unwrapped = self
         self.render_mode: str | None = None
+        self._actions: Any = None
         self._has_instances = has_base(type(self.layers[-1]), "SyncVectorEnv", "DummyVecEnv")
         self._has_processes = has_base(type(self.layers[-1]), "AsyncVectorEnv", "SubprocVecEnv")
 
@@ -88,9 +110,14 @@ class Driver:
         observations, infos = self.reset(None, {"reset_mask": flags.copy()})
         return taken(observations, flags), {key: taken(infos[key], flags) for key in (MASK, f"_{MASK}") if infos.get(key) is not None}
 
+    def autoreset_rows(self, flags: Array) -> tuple[Any, Any]:
+        """As `reset_rows`, for rows that the vector's next step would reset."""
+        return self.reset_rows(flags)
+
     def step(self, actions: Any, payload: Any) -> tuple[Any, Any, Array, Array, Any]:
         """`actions`: the Actions that reads `payload`."""
-        answer = self.layers[0].step(actions.read(payload, self.size, batched=True))
+        self._actions = actions.read(payload, self.size, batched=True)
+        answer = self.layers[0].step(self._actions)
         observations, rewards, ends, cuts, infos = self._values(answer, "step", "observations", "rewards", "terminations", "truncations", "infos")
         return observations, rewards, self._flags(ends, "terminations"), self._flags(cuts, "truncations"), infos
 
@@ -209,8 +236,37 @@ class Driver:
             raise Misshapen(f"returned infos as a {type(infos).__name__} where a dictionary of arrays is needed")
 
 
+class PipedDriver(Driver):
+    """Drives an AsyncVectorEnv without shared memory. In the mode NEXT_STEP its workers reset after an episode even if `reset` came between."""
+
+    def __init__(self, env: Any) -> None:
+        super().__init__(env)
+        self.resets_rows = self.resets_rows and self.mode != NEXT_STEP
+        self._due = numpy.zeros(self.size, bool)
+
+    def reset(self, seed: int | None, options: Any) -> tuple[Any, Any]:
+        inner = self.layers[-1]
+        # Only these workers take the step that resets, since a step of all could end further episodes.
+        for row in numpy.flatnonzero(self._due):
+            inner.parent_pipes[row].send(("step", inner.single_action_space.sample()))
+        inner._raise_if_errors([not is_due or pipe.recv()[1] for is_due, pipe in zip(self._due, inner.parent_pipes)])
+        self._due[:] = False
+        return super().reset(seed, options)
+
+    def step(self, actions: Any, payload: Any) -> tuple[Any, Any, Array, Array, Any]:
+        _, _, terminated, truncated, _ = answer = super().step(actions, payload)
+        if self.mode == NEXT_STEP:
+            self._due = terminated | truncated
+        return answer
+
+
 class PoolDriver(Driver):
     """Drives an EnvPool without wrappers."""
+
+    def autoreset_rows(self, flags: Array) -> tuple[Any, Any]:
+        """With `episodic_life`, a step continues the game after a lost life, and `reset` would begin a new one."""
+        observations, *_, infos = self.layers[0].step(taken(self._actions, flags), numpy.flatnonzero(flags).astype(numpy.int32))
+        return observations, infos
 
     def reset_rows(self, flags: Array) -> tuple[Any, Any]:
         observations, infos = self.layers[0].reset(numpy.flatnonzero(flags).astype(numpy.int32))
@@ -264,6 +320,59 @@ class BaselinesDriver(Driver):
     def _require_infos(self, infos: Any) -> None:
         if not isinstance(infos, (list, tuple)) or len(infos) != self.size:
             raise Misshapen(f"returned infos that are not a list of {self.size} dictionaries")
+
+
+class SuperSuitDriver(BaselinesDriver):
+    """Drives a vector of SuperSuit with either `base_class`. Both have the spaces, infos and autoreset of Stable-Baselines3."""
+
+    def __init__(self, env: Any) -> None:
+        super().__init__(env)
+        inner = self.layers[-1]
+        self._games = games_in(inner)
+        self.agents = self.size // len(self._games)
+        # SuperSuit's VecEnv passes on neither seeds nor truncations, so both are exchanged with the vector inside it.
+        self._answers: dict[str, Any] = {}
+        inner.step = functools.partial(self._noting, "step")
+
+    def reset(self, seed: int | None, options: Any) -> tuple[Any, Any]:
+        env, inner = self.layers[0], self.layers[-1]
+        inner.reset = lambda *_, **__: self._noting("reset", seed=seed, options=options)
+        answer = env.reset()
+        return (answer, self._answers["reset"][1]) if has_base(type(env), "VecEnv") else answer
+
+    def step(self, actions: Any, payload: Any) -> tuple[Any, Any, Array, Array, Any]:
+        # A MarkovVectorEnv calls its own `reset` after an episode, which must not get the seed again.
+        vars(self.layers[-1]).pop("reset", None)
+        observations, rewards, *_, infos = self.layers[0].step(actions.read(payload, self.size, batched=True))
+        self._require_infos(infos)
+        _, _, ends, cuts, _ = self._answers["step"]
+        return observations, rewards, self._flags(ends, "terminations"), self._flags(cuts, "truncations"), infos
+
+    def final_of(self, infos: Any, row: int) -> tuple[Any, dict[str, Any]]:
+        if TERMINAL not in infos[row]:
+            raise refusal("an agent of SuperSuit's vector finished before the others", f"add black_death_v3, or {WITHOUT_SUPERSUIT}")
+        # The mask is that of the next episode.
+        return infos[row][TERMINAL], {**self.info_of(infos, row), MASK: None}
+
+    def masks_in(self, infos: Any) -> Any:
+        return [info.get(MASK) for info in infos] if any(MASK in info for info in infos) else None
+
+    def attribute_names(self) -> set[str] | None:
+        return set(settable_names(self._games[0]))
+
+    def set_attr(self, name: str, value: Callable[[], Any]) -> None:
+        for game in self._games:
+            set_attribute(game, name, value())
+
+    def picture(self, row: int) -> Any:
+        game = self._games[row // self.agents]
+        game.unwrapped.render_mode = self.render_mode or game.unwrapped.render_mode
+        return game.render()
+
+    def _noting(self, method: str, *arguments: Any, **keywords: Any) -> Any:
+        inner = self.layers[-1]
+        self._answers[method] = getattr(type(inner), method)(inner, *arguments, **keywords)
+        return self._answers[method]
 
 
 def _row_of(infos: Mapping[Any, Any], row: int, size: int) -> dict[str, Any]:

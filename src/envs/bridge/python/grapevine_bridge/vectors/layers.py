@@ -19,6 +19,17 @@ def is_pool(env: Any) -> bool:
     return has_base(type(env), "EnvPoolMixin")
 
 
+def is_supersuit(env: Any) -> bool:
+    """Whether it is a vector of SuperSuit, which has a row for each agent of each PettingZoo environment."""
+    return has_base(type(env), "MarkovVectorEnv", "ConcatVecEnv", "ProcConcatVec")
+
+
+def games_in(env: Any) -> list[Any]:
+    """The PettingZoo environments that a vector of SuperSuit has in this process."""
+    members = vars(env)
+    return [members["par_env"]] if "par_env" in members else [game for part in members.get("vec_envs", ()) for game in games_in(part)]
+
+
 def link_of(env: Any) -> str | None:
     """The attribute in which a wrapper holds its vector environment; None if `env` is no wrapper."""
     members = getattr(env, "__dict__", {})

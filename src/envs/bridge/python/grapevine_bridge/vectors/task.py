@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from ..tasks import Task
-from .drivers import Driver, driver_of, refusal
+from .drivers import WITHOUT_SUPERSUIT, Driver, driver_of, refusal
 
 # The environments of a vector that is only described and timed. More would cost seconds where each has its own process.
 TRIAL_SIZE = 4
@@ -28,7 +28,11 @@ class VectorTask(Task):
     def _driver(self, arguments: Mapping[str, Any], _limit: None) -> Driver:
         if not takes_count(self.create):
             raise refusal("its function takes no argument", "let it take the number of environments first")
-        return driver_of(self.create(self.size, **arguments), self.size)
+        driver = driver_of(self.create(self.size, **arguments), self.size)
+        if driver.agents > 1 and self.vector_size is None:
+            driver.close()
+            raise refusal("SuperSuit's vector cannot have every number of rows", f"give the vector instead of a function, or {WITHOUT_SUPERSUIT}")
+        return driver
 
 
 def takes_count(create: Callable[..., Any]) -> bool:
