@@ -65,6 +65,8 @@ export interface LearnerSettings {
   readonly memoryLimitBytes?: number | null | undefined
   /** The path of the file through which a callback's `set_attr` calls reach the training instances of a Python environment. */
   readonly attributesFile?: string
+  /** True if the peer only follows the run. Its environments then keep no logs, since a training peer may write the same files. */
+  readonly observes?: boolean
   /** The number of peers that this peer expects to train with, itself included. If absent, it plans to train alone. */
   readonly members?: number
   readonly chosen?: readonly Chosen[]

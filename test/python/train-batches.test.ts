@@ -8,3 +8,7 @@ const skip = withoutGymnasium()
 test('agents with different spaces, and games in turns', { skip }, () => runPython('test_agents'))
 
 test('vector environments', { skip }, () => runPython('test_vectors'))
+
+test('each driver of vector environments beside a plain loop', { skip }, () => runPython('test_drivers'))
+
+test('the logs and videos of training', { skip }, () => runPython('test_records'))

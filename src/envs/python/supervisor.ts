@@ -210,6 +210,7 @@ export class Supervisor {
       separateRandom: options.separateRandom,
       keepsVariant: options.keepsVariant,
       attributes: options.attributesFile && resolve(options.attributesFile),
+      records: this.#plan.records,
       mask,
       players,
       faults: {

@@ -1,6 +1,7 @@
 /** Creates the wrapped environments that a learner's settings name. */
 
 import { ATTRIBUTES_FILE } from '../../envs/python/tasks/attributes.ts'
+import { keepingRecords } from '../../envs/python/tasks/records.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
 import type { FaultTeller } from '../../envs/types.ts'
@@ -26,7 +27,8 @@ export function makeEnvironments(
   const { environment, network, wrappers, deterministic } = settings
   const { id } = environment
   const { input } = network
-  const inner = makeVectorEnv(id, count, trainingOptions(settings), faults, workersEach(settings))
+  const options = keepingRecords(id, trainingOptions(settings), settings.observes ? 'none' : 'all')
+  const inner = makeVectorEnv(id, count, options, faults, workersEach(settings))
   const training = { warn: (finding: string) => faults?.warn?.(finding) }
   const made = { ...wrapFor(input, inner, wrappers, moments, training), ...(inner.hasAnswer && { hasAnswer: inner.hasAnswer.bind(inner) }) }
   const { shape } = made.observationSpace

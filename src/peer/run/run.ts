@@ -132,7 +132,9 @@ export function learnerSettings(
     ...(settings.backend && { backend: settings.backend }),
     deterministic: settings.deterministic,
     // An observer steps no environment.
-    ...(settings.observe ? {} : { cores: settings.cores, chosen: settings.chosen, memoryLimitBytes: settings.memoryLimitBytes }),
+    ...(settings.observe
+      ? { observes: true }
+      : { cores: settings.cores, chosen: settings.chosen, memoryLimitBytes: settings.memoryLimitBytes }),
     // Peers that only average, or train the candidates of a search, do not divide the environments among them.
     ...(members !== undefined && (hasRounds(manifest) || manifest.experience !== undefined) && { members }),
     threads: settings.threads,

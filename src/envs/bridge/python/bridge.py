@@ -8,6 +8,7 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
 
     OPEN   JSON: task, arguments, count (of worlds), indexed (each world's own arguments), seed (of the import), seeds (of each
            world's constructor), separateRandom, keepsVariant, attributes (the file of set_attr), answerFile,
+           records (which logs and videos are kept: grapevine_bridge/records),
            maxEpisodeSteps (null: none), autoreset, mask, faults (how many are borne)                       -> READY, JSON: the spaces
     RESET  flags u8[w] padded to 8, seeds u64[w] (all ones: the stream goes on), JSON                       -> ROWS
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
@@ -48,6 +49,7 @@ from grapevine_bridge.life.instances import Leave, instances  # noqa: E402
 from grapevine_bridge.life.interrupts import on_sigint  # noqa: E402
 from grapevine_bridge.life.windows import watch_over  # noqa: E402
 from grapevine_bridge.files import FileWatch, installed_modules  # noqa: E402
+from grapevine_bridge.records.hooks import inherit_protection, protect_records, remove_copies  # noqa: E402
 from grapevine_bridge.refusal import Refusal  # noqa: E402
 from grapevine_bridge.unsaved import unsaved_statistics  # noqa: E402
 
@@ -121,6 +123,7 @@ def load_bridge():
 
 
 def open_task(request):
+    protect_records(request["task"], **request.get("records", {}))
     task = tasks.load(request["task"], request.get("seed", 0))
     modules = load_bridge()
     if task.is_vector:
@@ -275,6 +278,7 @@ def main():
         try:
             if os.getpid() == own:
                 instances.close_all(float(os.environ.get("GRAPEVINE_CLOSE_SECONDS", 0)))
+                remove_copies()
             sys.stdout.flush()
             sys.stderr.flush()
         finally:
@@ -284,3 +288,5 @@ def main():
 
 if __name__ == "__main__":
     main()
+elif __name__ == "__mp_main__":
+    inherit_protection()
