@@ -133,9 +133,9 @@ def logging_to(folder, name, mode, kind=gym.vector.SyncVectorEnv, **arguments):
 
 
 class Runs(InHome):
-    def trained(self, make):
+    def trained(self, make, **more):
         (self.folder / "out").mkdir(exist_ok=True)
-        return train(make, 256, vector=True, n_envs=2, n_steps=32, seed=1, eval_every=128, deterministic=True, data_dir=self.folder / "run")
+        return train(make, 256, vector=True, n_envs=2, n_steps=32, seed=1, eval_every=128, deterministic=True, data_dir=self.folder / "run", **more)
 
     def test_a_log_has_the_steps_of_training_and_no_others(self):
         out = self.folder / "out"
@@ -146,6 +146,12 @@ class Runs(InHome):
         self.assertEqual(contents(out), expected)
         policy.evaluate(1, env=logging_to(out, "test", "w"), vector=True)
         self.assertEqual(contents(out), {**expected, "test0.csv": "...."})
+
+    def test_eval_env_keeps_its_own_log(self):
+        out = self.folder / "out"
+        self.trained(logging_to(out, "", "w"), eval_env=logging_to(out, "test", "w"))
+        self.assertEqual(contents(out)["0.csv"], "." * 128)
+        self.assertIn("....", contents(out)["test0.csv"])
 
     def test_processes_that_are_not_forks_are_covered(self):
         out = self.folder / "out"

@@ -1,5 +1,6 @@
 /** The environments in which a learner's policy is evaluated. */
 
+import { keepingRecords } from '../../envs/python/tasks/records.ts'
 import { makeVectorEnv } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
 import type { FaultTeller } from '../../envs/types.ts'
@@ -18,11 +19,15 @@ const FAILING: FaultTeller = {
   },
 }
 
+function evaluationOptions({ environment: { id, options }, inEvalEnv }: LearnerSettings): Readonly<Record<string, unknown>> {
+  return inEvalEnv ? keepingRecords(id, options, 'new files') : options
+}
+
 /** `faults` and `workers` are passed to `makeVectorEnv`. */
 export function evaluationEnvironments(settings: LearnerSettings, faults?: FaultTeller, workers?: number): PlayedVector {
   const { environment, algorithm } = settings
   const rows = withAllAgents(instancesWithin(EVALUATION_ROWS, trainedInstances(environment.id, algorithm)), environment)
-  return playedVector(settings, makeVectorEnv(environment.id, rows, environment.options, faults, workers))
+  return playedVector(settings, makeVectorEnv(environment.id, rows, evaluationOptions(settings), faults, workers))
 }
 
 /** The environments of an evaluator beside training, spread evenly over `evaluationWorkers`. */
@@ -30,7 +35,8 @@ export function environmentsInWorkers(settings: LearnerSettings): PlayedVector {
   const workers = evaluationWorkers(settings)
   const faults = settings.inEvalEnv && sourceOf(settings.environment.id).inPython ? FAILING : undefined
   if (workers === 1) return evaluationEnvironments(settings, faults)
-  const { id, options } = settings.environment
+  const { id } = settings.environment
+  const options = evaluationOptions(settings)
   const rows = workers * Math.max(1, Math.floor(Math.min(EVALUATION_ROWS, settings.machine!.environments) / workers))
   const placed = sourceOf(id).inPython ? { ...options, processes: workers } : options
   return playedVector(settings, makeVectorEnv(id, rows, placed, faults, workers))
