@@ -49,13 +49,14 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
   const { cutEpisodes = 0, episodes, last } = figures
   const { sampling, earlierSteps, bestMean } = notes
   const beaten = last === undefined ? '' : `, which has beaten the last one${last.mean === null ? '' : ` (${mean(last.mean)})`}`
+  const keeping = byCaller({ shell: '--of best', python: 'keep="best"' })
   const sentences = [
     verdictText(figures, notes),
     figures.inEvalEnv && figures.source === 'evaluation' && sideBySide(figures),
     cutEpisodes > 0 && `The evaluation cut ${cutEpisodes} of ${plural(cutEpisodes + episodes, 'episode')} short, and did not score them.`,
     sampling !== undefined && samplingText(sampling),
     earlierSteps !== undefined && `This is the policy from step ${earlierSteps.toLocaleString('en-US')}${beaten}.`,
-    bestMean !== undefined && `An earlier policy is better: it returns ${mean(bestMean)}.`,
+    bestMean !== undefined && `An earlier policy returns ${mean(bestMean)}; ${keeping} gives that one.`,
   ]
   return sentences.filter(Boolean).join(' ')
 }

@@ -75,7 +75,7 @@ export function exportFlags(settings: CommandSettings, environment: string): str
 
 /** Advice on how to get the best policy of the run in `folder`. */
 export function takingAdvice(settings: CommandSettings, folder: string, environment: string): string {
-  if (caller() === 'train') return 'save the policy. It is the last one; keep="best" returns the best one instead.'
+  if (caller() === 'train') return 'save the policy.'
   const { env, set, network } = choosingFlags(settings, environment)
   return `export the best policy: ${commandLine(['export', folder], { env, set, network, out: 'policy.safetensors' })}`
 }
