@@ -5,7 +5,8 @@
 
 import { resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { mean } from '../observe/format.ts'
-import { LEAST_JUDGED_STEPS } from '../peer/evaluating/limits.ts'
+import { LEAST_JUDGED_STEPS, SURE_EPISODES } from '../peer/evaluating/limits.ts'
+import { beats } from '../peer/evaluating/verdict.ts'
 import type { Peer } from '../peer/peer.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Progress } from '../ports/learner.ts'
@@ -110,6 +111,9 @@ export function watchLearning(
   const unlearned = () => {
     if (evaluations?.latest?.learned !== false || evaluations.earlierBest?.learned) return null
     const { greedy, baselines } = evaluations.latest
+    // On a few noisy episodes, a good policy often trails by chance.
+    const isBeaten = beats(baselines!.random, greedy) || beats(baselines!.constant, greedy)
+    if (greedy.count < SURE_EPISODES && greedy.std > 0 && !isBeaten && greedy.mean !== baselines!.constant.mean) return null
     const own = greedy.count === 0 ? 'its episodes do not end' : `it returns ${mean(greedy.mean)}`
     return `${evaluations.inEvalEnv ? 'in the evaluation environment ' : ''}${own}, and they return ${mean(baselines!.random.mean)} and ${mean(baselines!.constant.mean)}`
   }
