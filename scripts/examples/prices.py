@@ -62,6 +62,6 @@ if __name__ == "__main__":
         train_detached(sys.argv[1:])
     else:
         grapevine.train(__file__, 10_000, env_kwargs={"year": 2019}, eval_env_kwargs={"year": 2020}, keep="best", data_dir=FOLDER)
-    policy = grapevine.load_policy(FOLDER, keep="best")
-    test = policy.evaluate(env=__file__, env_kwargs={"year": 2021}, episodes=200, deterministic=True)
+    policy = grapevine.load_policy(FOLDER, __file__, keep="best")
+    test = policy.evaluate(env_kwargs={"year": 2021}, episodes=200, deterministic=True)
     print(f"Return on the generated prices of 2021: {test.mean:.1f}")

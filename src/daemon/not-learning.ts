@@ -109,7 +109,8 @@ export function watchLearning(
     hyperparameters: resolveHyperparameters(manifest.algorithm.id, manifest.algorithm.hyperparameters),
   }
   const unlearned = () => {
-    if (evaluations?.latest?.learned !== false || evaluations.earlierBest?.learned) return null
+    // A poor return in a separate evaluation environment is no sign that training has failed.
+    if (evaluations?.latest?.learned !== false || evaluations.inEvalEnv || evaluations.earlierBest?.learned) return null
     const { greedy, baselines } = evaluations.latest
     // On a few noisy episodes, a good policy often trails by chance.
     const isBeaten = beats(baselines!.random, greedy) || beats(baselines!.constant, greedy)

@@ -1,6 +1,7 @@
 """`load_policy` gives the policy of a whole run, and `evaluate` uses workers for a slow environment."""
 
 import os
+import shutil
 import tempfile
 import time
 import unittest
@@ -57,6 +58,12 @@ class Loading(unittest.TestCase):
         self.assertGreater(len(list(self.folder.glob("pid-*"))), 4)
         with self.assertRaisesRegex(ValueError, 'keep must be "last" or "best"'):
             grapevine.load_policy(policy.data_dir, keep="first")
+
+    def test_a_run_with_arguments_loads_with_its_environment_in_any_form(self):
+        policy = grapevine.train(Waiting, 256, env_kwargs={"seconds": 0}, n_envs=8, n_steps=16, data_dir=self.folder / "run", verbose=False)
+        shutil.rmtree(self.folder / "run/exports")
+        for env in Waiting(), lambda: Waiting():
+            self.assertEqual(grapevine.load_policy(policy.data_dir, env, keep="best").facts["version"], policy.facts["version"])
 
     def test_another_policy_has_the_figures_of_its_comparison(self):
         run = {"version": 9, "mean": 1, "learned": False, "steps": 900, "reason": "stopped", "improving": None, "lines": ["", "It ended."]}

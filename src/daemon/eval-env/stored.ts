@@ -17,14 +17,14 @@ import { GrapevineError } from '../../util/errors.ts'
  * Null if the run has no evaluation environment. A choice without `id` is the training environment with other options. Throws `usage` if
  * the evaluation environment is custom code that has not been named here.
  */
-export async function storedEvalEnv(folder: string, runId: string): Promise<EnvironmentChoice | null> {
+export async function storedEvalEnv(folder: string, runId: string, namedId?: string): Promise<EnvironmentChoice | null> {
   const record = await loadEvalEnvRecord(folderStorage(folder), runId)
   if (record === null) return null
   const { id, module } = record
   const options = newRunOptions(id ?? '', parsedOptions(record.options, false))
   if (id === null) return { options }
-  // The process that trains has loaded it as `--eval-env`.
-  const here = [id + EVAL_ID_SUFFIX, id].find((one) => isRegistered({ ...record, id: one }))
+  // The process that trains has loaded it as `--eval-env`. The same code may also have been named under another id, as Python's pickles are.
+  const here = [id + EVAL_ID_SUFFIX, id, ...(module && namedId ? [namedId] : [])].find((one) => isRegistered({ ...record, id: one }))
   if (here !== undefined) return { id: here, options, hasAllOptions: true }
   const message = `The run is evaluated in the custom environment ${module?.file ?? id}, and a data folder never names code to run; name it, unchanged, with ${flag('env')}.`
   throw new GrapevineError('usage', 'local', message, { id })
@@ -35,7 +35,8 @@ export function isRegistered({ id, module }: EvalEnvRecord): boolean {
   if (id === null) return true
   try {
     const { version } = findEnvironment(id)
-    return module === undefined || module.version === version
+    // Python's `train` may have put `eval-` before the name of the pickle.
+    return module === undefined || [module.version, module.version.replace(/^\.\/eval-/, './')].includes(version)
   } catch (error) {
     if (error instanceof GrapevineError) return false
     throw error

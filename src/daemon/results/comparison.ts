@@ -114,7 +114,7 @@ async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): A
 async function playedFacts({ checkpoint, from }: RunCheckpoint, { path, choice = {}, isAsked, warn }: Comparing): Promise<PolicyFacts> {
   const manifest = decodeManifest(checkpoint.manifestBytes)
   if (manifest.program || sourceOf(manifest.environment.id).kind === 'program') throw new Error('your own loop steps the environment')
-  const stored = await storedEvalEnv(path, checkpoint.facts.run)
+  const stored = await storedEvalEnv(path, checkpoint.facts.run, choice.id)
   const playedIn = (chosen: EnvironmentChoice): { readonly facts: PolicyFacts; readonly differs: boolean } => {
     const { played, differences } = playedHere(fromCheckpoint(checkpoint, from, chosen), chosen, true)
     const { environment } = played.facts
@@ -128,8 +128,7 @@ async function playedFacts({ checkpoint, from }: RunCheckpoint, { path, choice =
   } catch (error) {
     if (!(error instanceof GrapevineError) || stored?.id !== undefined) throw error
     const { facts, differs } = playedIn({ ...choice, options: { ...choice.options, ...stored?.options } })
-    if (differs && stored === null)
-      warn('The best policy is chosen in the environment that you named, because that of training cannot be created here.')
+    if (differs) warn('The best policy is chosen in the environment that you named, because that of training cannot be created here.')
     return facts
   }
 }

@@ -60,7 +60,7 @@ function limitText(plan: MachinePlan, settings: LearnerSettings, { actors, whyOn
     cores: `${several(cores, 'core')} (${flag('cores')})`,
     memory: `the memory that more shards or workers would take (${flag('max-memory')})`,
     open_files: 'the number of open files; a higher ulimit -n would use more',
-    environments: `the number of environments${keepsEnvironments ? ', which the settings fix' : ''}; a larger ${count} would use more`,
+    environments: `the number of environments${keepsEnvironments ? ', which the settings fix' : ''}; raising ${count} would use more`,
     budget: `the budget, which is too small for more; ${budget} would use ${several(suggested?.cores ?? cores, 'core')}`,
     updates: `the updates, which are too small to divide further; thousands of samples in each would use more, through ${assignedName(batch)}`,
     pace: `maxStepsPerSecond=${maxStepsPerSecond}`,

@@ -46,7 +46,8 @@ def load_policy(path: str | os.PathLike[str], env: Any = None, seed: int | None 
 
     env: an environment of Gymnasium, or a vector of them, in whose own types the policy then takes observations and gives actions. Without it, those are
         the spaces in the file. Where it has none, and for observations that are given so, both are plain arrays: choices one-hot in observations and
-        counted from 0 in actions, pictures as [height, width, channels]
+        counted from 0 in actions, pictures as [height, width, channels]. A detached or unfinished run needs its custom environment here, in any
+        form that `train` takes, because a data folder never names code to run
     seed: of the actions that are drawn
     keep: of a data folder: the run's "last" policy, or the "best". If the run has not settled which is best, its policies play copies of `env`,
         which must be its `eval_env` if it has one
@@ -56,7 +57,8 @@ def load_policy(path: str | os.PathLike[str], env: Any = None, seed: int | None 
     policy = policy_of(saved.export_at(Path(path), env, keep), seed)
     policy.data_dir = os.path.abspath(path) if os.path.isdir(path) else None
     if env is not None:
-        policy.play_in(env)
+        if saved.has_spaces(env):
+            policy.play_in(env)
         policy._env = env
     return policy
 

@@ -21,10 +21,12 @@ from .statistics import Evaluation, game_results, info_metrics
 Opponent = str | os.PathLike[str] | bytes | None
 
 CHECKPOINT = b'"grapevine checkpoint 1"'
+# Part of the error for an argument that an environment does not take.
+NO_ARGUMENT = " has no argument "
 
 
 def export_at(path: Path, env: Any, keep: str) -> bytes:
-    """The policy of a file, or the one to `keep` of a data folder. `env`: an instance, for the spaces that a checkpoint does not hold."""
+    """The policy of a file, or the one to `keep` of a data folder. `env` gives the spaces that a checkpoint does not hold."""
     if path.is_dir():
         if not any(path.glob("checkpoints/[0-9]*.safetensors")):
             raise FileNotFoundError(f"There is no checkpoint in {path}; name the data folder of a run.")
@@ -37,10 +39,10 @@ def export_at(path: Path, env: Any, keep: str) -> bytes:
         if kept := _export_of_checkpoint(path, data):
             return kept
     try:
-        return exported(path, None if env is None else _for_loading(env, keep == "best" and path.is_dir()), keep).out
+        return _warned(_export(path, None, keep) if env is None else _export_in(path, env, keep)).out
     except ValueError as error:
         if env is None and "env=" in str(error):
-            raise ValueError(f"{path} does not hold the spaces of its custom environment; give an instance: load_policy(path, env).") from None
+            raise ValueError(f"Loading {path} needs its custom environment; name its file or class, or give an instance: load_policy(path, env).") from None
         raise
 
 
@@ -74,19 +76,47 @@ def _export_of_checkpoint(path: Path, checkpoint: bytes) -> bytes | None:
 
 def exported(path: Path, environment: Environment | None, keep: str) -> Answer:
     """The "last" or "best" policy of a data folder, or that of a checkpoint. `environment` has its spaces; None: it is built in, or an id."""
+    return _warned(_export(path, environment, keep))
+
+
+def _export(path: Path, environment: Environment | None, keep: str) -> Answer:
     words = ["export", os.path.abspath(path), *(["--of", "self"] if keep == "last" else [])]
-    result = answer(lambda folder: [*words, "--out", str(folder / "out"), *_flags(environment, folder)], remarks=False)
+    return answer(lambda folder: [*words, "--out", str(folder / "out"), *_flags(environment, folder)], remarks=False)
+
+
+def _warned(result: Answer) -> Answer:
     for note in result.said.get("notes", ()):
         log.warning("Grapevine: %s", note)
     return result
 
 
-def _for_loading(env: Any, may_play: bool) -> Environment:
-    """If `env` cannot be copied, a comparison fails in its stand-in, and the command says which policy it took instead."""
-    if may_play:
-        with contextlib.suppress(TypeError):
-            return environment_of(env, None)
-    return _with_spaces_of(env)
+def has_spaces(env: Any) -> bool:
+    """False for an id, a file, a function, and a class that sets its spaces when it is created."""
+    return hasattr(env, "observation_space") or not (callable(env) or isinstance(env, (str, os.PathLike)))
+
+
+def _export_in(path: Path, env: Any, keep: str) -> Answer:
+    """If `env` cannot be played, a comparison fails in its stand-in, and the command says which policy it took instead."""
+    if not has_spaces(env):
+        try:
+            return _export(path, environment_of(env, None), keep)
+        except ValueError as error:
+            if NO_ARGUMENT not in str(error) or not callable(env):
+                raise
+        with contextlib.closing(env()) as instance:
+            return _export_in(path, instance, keep)
+    if keep == "best" and path.is_dir():
+        # An instance takes no arguments, so a run that had some is played in the instance's class.
+        for form in env, type(env):
+            try:
+                result = _export(path, environment_of(form, None), keep)
+            except (TypeError, ValueError) as error:
+                if NO_ARGUMENT not in str(error):
+                    break
+            else:
+                if not any(NO_ARGUMENT in note for note in result.said.get("notes", ())):
+                    return result
+    return _export(path, _with_spaces_of(env), keep)
 
 
 def _with_spaces_of(env: Any) -> Environment:
