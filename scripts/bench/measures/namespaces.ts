@@ -8,7 +8,7 @@ const ip = (words: string) => execFileSync('ip', words.split(' '))
 /** For a run's creator in one of them. */
 export const LISTEN = { listen: '/ip4/0.0.0.0/tcp/0' }
 
-export interface Namespaces {
+interface Namespaces {
   /** What a command begins with to run in the first or the second. */
   prefix(index: number): string[]
   setLink(state: 'up' | 'down'): void
