@@ -70,6 +70,12 @@ describe('the native kernels', { skip: withoutNative }, () => {
     fc.assert(agrees, { seed: 1, numRuns: 30 })
   })
 
+  test('so does a last layer of few outputs, with any number of rows', () => {
+    for (const size of [1, 2, 4, 5])
+      for (const rows of [61, 128, 203])
+        assertAgrees({ input: [3], torso: [], heads: [{ name: 'a', layers: [dense(128, 'silu')], size, gain: 1 }], vectors: [] }, rows)
+  })
+
   test('so do convolutions', () => {
     const kind = fc.constant('conv' as const)
     const conv = fc.record({ kind, filters: between(1, 72), kernel: between(1, 3), stride: between(1, 2), activation })

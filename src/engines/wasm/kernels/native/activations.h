@@ -5,6 +5,19 @@ typedef struct {
   uint32_t x, y, stride, rows, columns;
 } Rows;
 
+#if LANES == 16
+/* exp(-x) is 2^(n / 16) from a table in one register, times a series for the small rest. Newton's step takes less time than a division. */
+INLINE Vector sigmoid(Vector x) {
+  const Vector powers = {1.00000000f, 1.04427378f, 1.09050773f, 1.13878863f, 1.18920712f, 1.24185781f, 1.29683955f, 1.35425555f,
+                         1.41421356f, 1.47682615f, 1.54221083f, 1.61049033f, 1.68179283f, 1.75625216f, 1.83400809f, 1.91520656f};
+  x = clamp(x, -80, 80);
+  Vector shifted = x * -1.44269504088896341f + 786432, n = shifted - 786432;
+  Vector r = n * -0.693147180559945309f - x;
+  Vector rest = ((r * (1.0f / 6) + 0.5f) * r + 1) * r + 1;
+  Vector divisor = _mm512_scalef_ps(_mm512_permutexvar_ps((__m512i)shifted, powers), n) * rest + 1, rough = _mm512_rcp14_ps(divisor);
+  return rough * (2 - divisor * rough);
+}
+#else
 INLINE Vector sigmoid(Vector x) {
   x = clamp(-x, -87, 88);
   Vector shifted = x * 1.44269504088896341f + 12582912, n = shifted - 12582912;
@@ -13,6 +26,7 @@ INLINE Vector sigmoid(Vector x) {
   Vector twoToN = (Vector)(((Bits)shifted << 23) + (Bits)PACKED(set1)(1));
   return 1 / (1 + ((p * r + 1) * r + 1) * twoToN);
 }
+#endif
 
 INLINE void tanhOf(Vector x, Vector *y) {
   x = clamp(x, -7.9f, 7.9f);

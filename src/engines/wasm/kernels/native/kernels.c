@@ -5,6 +5,7 @@
 #include "activations.h"
 #include "layer-norm.h"
 #include "product.h"
+#include "thin.h"
 
 /* As in assembly/native.ts. */
 enum { PRODUCT, TANH, SILU, SILU_SLOPE, NORM, NORM_GRADIENT };
@@ -12,7 +13,7 @@ enum { PRODUCT, TANH, SILU, SILU_SLOPE, NORM, NORM_GRADIENT };
 void RUN(char *memory, const uint32_t *call) {
   const void *fields = call + 1;
   switch (call[0]) {
-    case PRODUCT: multiply(memory, fields); break;
+    case PRODUCT: if (!multiplyThin(memory, fields)) multiply(memory, fields); break;
     case TANH: each(memory, *(const Rows *)fields, tanhOf); break;
     case SILU: each(memory, *(const Rows *)fields, siluOf); break;
     case SILU_SLOPE: each(memory, *(const Rows *)fields, timesSiluSlope); break;

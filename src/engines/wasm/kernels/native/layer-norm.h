@@ -6,7 +6,7 @@
 
 /* LAYER_NORM_EPSILON of src/engines/layout/layout.ts. */
 #define EPSILON 1e-5f
-/* Rows of a stage: with 256 units, those of three matrices fit the first-level cache. */
+/* Rows of a stage, as many as `sumsOf` takes: with 256 units, those of three matrices fit the first-level cache. */
 #define STAGE_ROWS 8
 
 /* All matrices have one stride. Backward, `y` is the gradient at the output and `bias` that of the bias; both parameters' gradients are added to. */
@@ -26,17 +26,15 @@ INLINE void normRows(char *memory, Norm p, uint32_t first, int count) {
   float inverse = 1.0f / p.width, means[STAGE_ROWS], rates[STAGE_ROWS];
   Vector sums[STAGE_ROWS] = {0}, squares[STAGE_ROWS] = {0};
   for (int v = 0; v < vectors; v++) UNROLLED (int i = 0; i < count; i++) sums[i] += ROW(x, first + i)[v];
-  UNROLLED (int i = 0; i < count; i++) means[i] = sumOf(sums[i]) * inverse;
+  spill(means, sumsOf(sums) * inverse);
   for (int v = 0; v < vectors; v++) {
     UNROLLED (int i = 0; i < count; i++) {
       Vector centred = ROW(x, first + i)[v] - means[i];
       squares[i] += centred * centred;
     }
   }
-  UNROLLED (int i = 0; i < count; i++) {
-    rates[i] = 1 / __builtin_sqrtf(sumOf(squares[i]) * inverse + EPSILON);
-    statistics[i] = (Statistics){means[i], rates[i]};
-  }
+  spill(rates, 1 / _mm256_sqrt_ps(sumsOf(squares) * inverse + EPSILON));
+  UNROLLED (int i = 0; i < count; i++) statistics[i] = (Statistics){means[i], rates[i]};
   for (int v = 0; v < vectors; v++) {
     Vector gain = ROW(gain, 0)[v], bias = ROW(bias, 0)[v];
     UNROLLED (int i = 0; i < count; i++) ROW(y, first + i)[v] = (ROW(x, first + i)[v] - means[i]) * rates[i] * gain + bias;
@@ -60,10 +58,8 @@ INLINE void normGradientRows(char *memory, Norm p, uint32_t first, int count) {
     ROW(dGain, 0)[v] += dGain;
     ROW(bias, 0)[v] += dBias;
   }
-  UNROLLED (int i = 0; i < count; i++) {
-    meanE[i] = sumOf(sums[i]) * inverse;
-    meanEh[i] = sumOf(products[i]) * inverse;
-  }
+  spill(meanE, sumsOf(sums) * inverse);
+  spill(meanEh, sumsOf(products) * inverse);
   for (int v = 0; v < vectors; v++) {
     Vector gain = ROW(gain, 0)[v];
     UNROLLED (int i = 0; i < count; i++) {

@@ -5,6 +5,7 @@
  * only in those offsets, so no image is ever unfolded. [Matthews 2018, arXiv 1607.00291]
  * A block of B is copied into the first-level cache, and tiles of C are summed over it in registers, while A is read in place.
  */
+#pragma once
 #include "vector.h"
 
 /* Columns of B and C lie side by side in panels of this many, and their axes count panels. */

@@ -18,13 +18,23 @@ typedef int32_t Bits __attribute__((vector_size(LANES * 4)));
 /* NaN stays NaN: these instructions then return their second operand. */
 INLINE Vector clamp(Vector x, float low, float high) { return PACKED(max)(PACKED(set1)(low), PACKED(min)(PACKED(set1)(high), x)); }
 
-INLINE float sumOf(Vector x) {
+INLINE __m256 folded(Vector x) {
 #if LANES == 16
-  __m256 eight = _mm512_castps512_ps256(x) + _mm512_extractf32x8_ps(x, 1);
+  return _mm512_castps512_ps256(x) + _mm512_extractf32x8_ps(x, 1);
 #else
-  __m256 eight = x;
+  return x;
 #endif
-  __m128 four = _mm256_castps256_ps128(eight) + _mm256_extractf128_ps(eight, 1);
-  four += _mm_movehl_ps(four, four);
-  return four[0] + four[1];
+}
+
+/* Lane i is the sum of the lanes of x[i]. */
+INLINE __m256 sumsOf(const Vector x[8]) {
+  __m256 low = _mm256_hadd_ps(_mm256_hadd_ps(folded(x[0]), folded(x[1])), _mm256_hadd_ps(folded(x[2]), folded(x[3])));
+  __m256 high = _mm256_hadd_ps(_mm256_hadd_ps(folded(x[4]), folded(x[5])), _mm256_hadd_ps(folded(x[6]), folded(x[7])));
+  return _mm256_permute2f128_ps(low, high, 0x21) + _mm256_blend_ps(low, high, 0xf0);
+}
+
+/* Stores `x` so that its lanes are later broadcast from memory, which needs no arithmetic unit. */
+INLINE void spill(float *lanes, __m256 x) {
+  _mm256_storeu_ps(lanes, x);
+  __asm__("" : "+m"(*(float(*)[8])lanes));
 }
