@@ -7,7 +7,7 @@ import { readdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { drawPicture } from '../../src/sim/compare/picture.ts'
 import { headOf, misuse, refuse } from '../usage.ts'
-import { measureInChild } from './runner/child.ts'
+import { endIdleChildren, measureInChild } from './runner/child.ts'
 import { planStudy } from './runner/plan.ts'
 import { plot, report } from './runner/report.ts'
 import { runPlan } from './runner/run.ts'
@@ -33,7 +33,9 @@ async function bench(name: string): Promise<void> {
   if (args.includes('--help')) return console.log([headOf(join(folder, `${name}.ts`)), ...(study ? helpOf(study) : [])].join('\n\n'))
   if (study === undefined) return main(args)
   const plan = planStudy(study, args)
-  const rows = await runPlan(name, plan, (run) => measureInChild(url, run), console.log)
+  const rows = await runPlan(name, plan, (run, side) => measureInChild(url, run, study.isLight && side), console.log).finally(
+    endIdleChildren,
+  )
   console.log(`\n${report(study, rows)}`)
   const overall = study.overall?.(rows)
   if (overall !== undefined) console.log(`\n${overall.text}`)

@@ -10,7 +10,7 @@ import { overall, scored } from './suite/scores.ts'
 import { DEVELOPMENT, TEST } from './suite/tasks.ts'
 
 export const study: Study<SuiteRun> = {
-  setup: { flags: {} },
+  setup: { flags: {}, fastest: false },
   tasks: { ...DEVELOPMENT, ...TEST },
   defaultTasks: Object.keys(TEST),
   sides: {

@@ -3,6 +3,7 @@ import type { Run } from '../peer/run/run.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { watchAbsurdValues } from './absurd-values.ts'
 import { watchCompany } from './company.ts'
+import { watchEnvironmentHints } from './environment-hints.ts'
 import { warnOfEnvironment } from './environment-warnings.ts'
 import { warnOfEngine, warnOfReplay, watchActors, watchReturns } from './learner-warnings.ts'
 import { watchLine } from './line-warning.ts'
@@ -27,5 +28,6 @@ export function watchSwarm(running: Running, known: number): void {
   closers.push(watchSize(watched))
   closers.push(watchLearning(peer, watched))
   closers.push(watchAbsurdValues(peer.run.learner, running))
+  closers.push(watchEnvironmentHints(peer.run.learner, running))
   closers.push(watchReturns(peer.run, watched))
 }

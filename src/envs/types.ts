@@ -300,7 +300,7 @@ export interface FaultTeller {
    * Reports a reward or observation that was replaced because it lay far outside all earlier values. `finding` continues a sentence whose
    * subject is the environment.
    */
-  warn?(finding: string): void
+  readonly warn?: Warn
   /** Called after each step of each environment. */
   stepped?(): void
 }
@@ -400,3 +400,9 @@ export interface EnvironmentSpec {
     tell?: (message: string) => void,
   ): VectorEnvironment
 }
+
+/**
+ * Warns the user. `finding` continues a sentence whose subject is the environment. A finding with the code of a `hint` is shown once. Any
+ * other describes an absurd value, and is counted.
+ */
+export type Warn = (finding: string, hint?: 'truncations_vary' | 'time_limit_observed') => void

@@ -282,7 +282,7 @@ export class LearnerCore {
     statistics['train/skipped_updates'] = this.#badUpdates
     if (returnMean !== null) statistics['rollout/ep_rew_mean'] = returnMean
     if (lengthMean !== null) statistics['rollout/ep_len_mean'] = lengthMean
-    const { replaced, absurd } = this.#faults
+    const { replaced, absurd, hints } = this.#faults
     if (replaced.restarts > 0) statistics['environment/restarts'] = replaced.restarts
     if (absurd.count > 0) statistics['environment/absurd_values'] = absurd.count
     const iteration = this.#sizer.run.rule && this.#algorithm.group?.describe?.(this.#sizer.inGroup(1))
@@ -303,6 +303,7 @@ export class LearnerCore {
       statistics,
       actors: copyOf(this.#algorithm.actors ?? (replaced.restarts > 0 ? replaced : null)),
       ...(absurd.count > 0 && { absurd }),
+      ...(hints && { hints }),
       ...(this.member && { position: { steps: this.scheduleSteps, scheduleAt: this.#shortenedPosition } }),
       ...(iteration && { iteration: { ...iteration, growing: this.#sizer.growing } }),
       cpuMs,

@@ -156,6 +156,12 @@ export function planTask(task: Task): TaskPlan {
         'local',
         `${assignedName('convolutions')} are for image observations, and the observations of this environment have none.`,
       )
+    if (Number(hyperparameters.noiseCorrelation) > 0 && wrapped.actionSpace.kind === 'discrete')
+      throw new GrapevineError(
+        'usage',
+        'local',
+        `${assignedName('noiseCorrelation')} (use_sde) is for continuous actions, and those of this environment are discrete; leave it out.`,
+      )
     const board = game && !tuned ? boardPlan(wrapped.observationSpace) : null
     const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped, inner.observationSpace, wrappers) : null
     const large = forLargeGoals(task, chosen, inner.observationSpace.low.length)
@@ -195,12 +201,10 @@ function fittedTo(
   const all = resolveHyperparameters(algorithm, task.hyperparameters)
   const given = Object.fromEntries((task.given ?? []).map((name) => [name, all[name] ?? null]))
   const isFlags = raw.high.every((most) => most <= 1)
-  const hasPopArt = wrappers.some(({ id, options }) => id === 'normaliseValues' && options.popArt === true)
   const isNormalised = wrappers.some(({ id }) => id === 'normaliseObservations')
   const fitted = fittedPreset(general, {
     observationSpace,
     isFlags,
-    hasPopArt,
     isNormalised,
     actionSpace,
     policyLag: defaultLag(task, hasMemory(task) || task.source?.network.memory !== undefined),
@@ -332,7 +336,7 @@ function withGamma(
 ): readonly WrapperUse[] {
   return wrappers.map((wrapper) => {
     const { id, options } = wrapper
-    if (id === 'normaliseValues') return { id, options: { ...options, gamma: endlessGamma ?? gamma } }
+    if (id === 'normaliseValues') return { id, options: { keepsEnds: true, ...options, gamma: endlessGamma ?? gamma } }
     if (id !== 'normaliseRewards' || typeof gamma !== 'number') return wrapper
     const stays = from === null ? options.gamma !== undefined : from.hyperparameters.gamma === gamma && options.gamma !== undefined
     return stays ? wrapper : { id, options: { ...options, gamma } }

@@ -140,10 +140,12 @@ function inRewardUnits({ facts: { rewardScale, valueOffset, wrappers }, observat
   return learned * (rewardScale ?? 1) + (valueOffset ? offsetAt(valueOffset, observation) : 0)
 }
 
-function offsetAt({ mean, centre, gamma, length, clock }: ValueOffset, observation: ArrayLike<number>): number {
+function offsetAt({ mean, centre, gamma, length, clock, flags }: ValueOffset, observation: ArrayLike<number>): number {
   if (centre === 0) return mean
-  // Without a step counter in the observation the critic cannot tell how many steps are left, so half an episode is assumed.
-  const left = length === null ? null : clock === null ? (length + 1) / 2 : length - (observation[clock.index]! - clock.start) / clock.tick
+  const flagged = flags?.find(({ index }) => observation[index] === 1)?.steps
+  const steps = flagged ?? (clock && (observation[clock.index]! - clock.start) / clock.tick)
+  // If the observation does not show the step, the critic cannot tell how many steps are left, so half an episode is assumed.
+  const left = length === null ? null : length - (steps ?? (length - 1) / 2)
   if (gamma === 1) return mean + centre * (left ?? 0)
   return mean + (centre * (1 - (left === null ? 0 : pow(gamma, left)))) / (1 - gamma)
 }

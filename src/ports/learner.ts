@@ -59,6 +59,8 @@ export interface Progress extends TrainingInfo {
    * if there were none.
    */
   readonly absurd?: { readonly count: number; readonly last: string }
+  /** What training has noticed about the environment, by the code of its warning. Each text continues a sentence about the environment. */
+  readonly hints?: Readonly<Record<string, string>>
   /** How far the replica is, if this learner can be in a group. */
   readonly position?: Pick<StateDigest, 'steps' | 'scheduleAt'>
   /** The size of the next iteration in a group, if the run's sizes change as it goes on. */

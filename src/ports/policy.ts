@@ -15,6 +15,8 @@ export interface ValueOffset {
   readonly length: number | null
   /** The element of an observation that counts the steps of an episode, or null if there is none. */
   readonly clock: EpisodeClock | null
+  /** Elements that are 1 only after about `steps` steps, as in a one-hot step. The first of them that is 1 takes precedence over `clock`. */
+  readonly flags?: readonly { readonly index: number; readonly steps: number }[]
 }
 
 /** Element `index` of a flattened observation is `start` + t * `tick` after t steps of an episode. */

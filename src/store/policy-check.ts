@@ -63,9 +63,10 @@ function isActionStage(stage: unknown, size: number): stage is object {
 }
 
 function isValueOffset(offset: unknown): boolean {
-  const { mean, centre, gamma, length, clock } = Object(offset)
+  const { mean, centre, gamma, length, clock, flags = [] } = Object(offset)
   const hasClock = clock === null || (isObject(clock) && [clock.index, clock.start, clock.tick].every(isNumber))
-  return hasClock && [mean, centre, gamma, length ?? 0].every(isNumber)
+  const hasFlags = isListOf(flags, (flag) => isObject(flag) && [flag.index, flag.steps].every(isNumber))
+  return hasClock && hasFlags && [mean, centre, gamma, length ?? 0].every(isNumber)
 }
 
 function isObject(value: unknown): value is Readonly<Record<string, unknown>> {

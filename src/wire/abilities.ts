@@ -55,6 +55,12 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'normalised-values': ({ wrappers = [] }) => wrappers.some(({ id }) => id === 'normaliseValues' || id === 'screenOutliers'),
   'normalised-batches': ({ algorithm }) => algorithm?.hyperparameters?.normaliseBatches !== undefined,
   'adaptive-lambda': ({ algorithm }) => algorithm?.hyperparameters?.adaptiveLambda !== undefined,
+  'falling-lambda': ({ algorithm }) => algorithm?.hyperparameters?.leastLambda !== undefined,
+  'correlated-noise': ({ algorithm: { hyperparameters = {} } = {} }) =>
+    ['noiseCorrelation', 'noiseSteps', 'noiseFadeSteps'].some((name) => name in hyperparameters),
+  'timed-exploration': ({ algorithm }) => algorithm?.hyperparameters?.prolongsExploration !== undefined,
+  'log-std-rate': ({ algorithm }) => algorithm?.hyperparameters?.logStdRate !== undefined,
+  'reported-ends': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseValues' && 'keepsEnds' in options),
   'novelty-bonus': ({ algorithm }) => algorithm?.hyperparameters?.noveltyBonus !== undefined,
   'policy-lag': ({ algorithm }) => algorithm?.hyperparameters?.policyLag !== undefined,
   grids: ({ wrappers = [] }) => wrappers.some(({ id }) => id === 'grid'),

@@ -4,13 +4,15 @@ import { test } from 'node:test'
 import { allocateBuffers } from '../../src/envs/buffers.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import type { VectorEnvironment } from '../../src/envs/types.ts'
-import { valueFacts } from '../../src/envs/wrappers/value-units.ts'
+import { valueFacts } from '../../src/envs/wrappers/values/units.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 
 interface Script {
   /** Of episode number `episode`. */
   length?(episode: number): number
   readonly terminates?: boolean
+  /** False as in a run of version 0.4.0. */
+  readonly keepsEnds?: boolean
   /** `step` counts within the episode, and `total` over all episodes. */
   reward?(step: number, total: number): number
   observed?(step: number, total: number): number
@@ -18,7 +20,7 @@ interface Script {
 
 /** Runs one scripted row in the wrapper `id`, and returns what came out of each step. */
 function played(id: string, script: Script, steps: number, inTraining = true) {
-  const { length = () => 4, terminates = false, reward = () => 1, observed = (_, total) => Math.sin(total) } = script
+  const { length = () => 4, terminates = false, keepsEnds = true, reward = () => 1, observed = (_, total) => Math.sin(total) } = script
   let [episode, step, total] = [0, 0, 0]
   const inner: VectorEnvironment = {
     ...{ count: 1, observationSpace: boxSpace([2], -Infinity, Infinity), actionSpace: { kind: 'discrete', n: 2 }, close() {} },
@@ -27,13 +29,14 @@ function played(id: string, script: Script, steps: number, inTraining = true) {
       out.rewards[0] = reward(++step, ++total)
       const isOver = step === length(episode)
       ;[out.terminated[0], out.truncated[0]] = [Number(isOver && terminates), Number(isOver && !terminates)]
+      out.finalObservations.set([7, observed(step, 0)])
       if (isOver) [episode, step] = [episode + 1, 0]
       out.observations.set([7, observed(step, total)])
     },
   }
   const warnings: string[] = []
   const training = inTraining ? { warn: (finding: string) => void warnings.push(finding) } : null
-  const wrapped = wrapVector(inner, [{ id, options: id === 'normaliseValues' ? { gamma: 0.5 } : {} }], [], training)
+  const wrapped = wrapVector(inner, [{ id, options: id === 'normaliseValues' ? { gamma: 0.5, keepsEnds } : {} }], [], training)
   const out = allocateBuffers(wrapped)
   wrapped.reset(0, out.observations)
   const rows = Array.from({ length: steps }, () => {
@@ -64,22 +67,46 @@ test('where lengths vary, scaled rewards keep the worth of staying alive', () =>
   )
 })
 
-test('a time limit terminates only in training, and only where the observation has a clock', () => {
+test('truncations at varying steps end the centring, with one hint', () => {
+  const { values, warnings, ends } = played('normaliseValues', { length: (episode) => 2 + (episode % 2) }, 50)
+  assert.deepEqual([values.units().centre, warnings.length, ends], [0, 1, '.t..t'.repeat(10)])
+  assert.match(warnings[0]!, /varying steps, such as 2 and 3\..*report terminated/)
+})
+
+test('a time limit stays a truncation, and a hint names an element that is then beyond all its other values', () => {
+  const { ends, warnings } = played('normaliseValues', { observed: (step) => 1 - step / 4 }, 40)
+  assert.deepEqual([ends, warnings.length], ['...t'.repeat(10), 1])
+  assert.match(warnings[0]!, /after 4 steps, when element 1 .* assumes that the task continues/)
+  assert.deepEqual(played('normaliseValues', { observed: (step) => step % 4 }, 40).warnings, [])
+})
+
+test('in a run of 0.4.0, a time limit terminates in training where the observation has a clock', () => {
+  const endsOf = (script: Script, steps = 12, inTraining = true) =>
+    played('normaliseValues', { ...script, keepsEnds: false }, steps, inTraining).ends
   const clock = { observed: (step: number) => 1 - step / 4 }
-  assert.equal(played('normaliseValues', clock, 12).ends, '...t...T...T')
-  assert.equal(played('normaliseValues', clock, 12, false).ends, '...t...t...t')
-  assert.equal(played('normaliseValues', {}, 12).ends, '...t...t...t')
+  assert.equal(endsOf(clock), '...t...T...T')
+  assert.equal(endsOf(clock, 12, false), '...t...t...t')
+  assert.equal(endsOf({}), '...t...t...t')
   // A count that continues across episodes does not tell how many steps are left.
-  assert.equal(played('normaliseValues', { observed: (_, total) => total }, 12).ends, '...t...t...t')
+  assert.equal(endsOf({ observed: (_, total) => total }), '...t...t...t')
   // Faults cut the second and third episodes short.
-  assert.equal(played('normaliseValues', { ...clock, length: (episode) => [4, 3, 3, 4][episode]! }, 14).ends, '...t..t..t...T')
+  assert.equal(endsOf({ ...clock, length: (episode) => [4, 3, 3, 4][episode]! }, 14), '...t..t..t...T')
 })
 
 test('a policy gets what it needs to add the centre back', () => {
-  const { values } = played('normaliseValues', { observed: (step) => 1 - step / 4, terminates: true, reward: () => 3 }, 12)
-  const statistics = values.moments.map((moments) => moments.all())
-  const clock = { index: 1, start: 1, tick: -0.25 }
-  assert.deepEqual(valueFacts(statistics, values.options).valueOffset, { mean: 0, centre: 3, gamma: 0.5, length: 4, clock })
+  const offsetOf = (script: Script) => {
+    const { values } = played('normaliseValues', { terminates: true, reward: () => 3, ...script }, 400)
+    const { valueOffset } = valueFacts(
+      values.moments.map((moments) => moments.all()),
+      values.options,
+    )
+    return JSON.parse(JSON.stringify(valueOffset, (_, value) => (typeof value === 'number' ? Number(value.toFixed(9)) : value)))
+  }
+  const usual = { mean: 0, centre: 3, gamma: 0.5, length: 4 }
+  for (const keepsEnds of [true, false])
+    assert.deepEqual(offsetOf({ observed: (step) => 1 - step / 4, keepsEnds }), { ...usual, clock: { index: 1, start: 1, tick: -0.25 } })
+  assert.deepEqual(offsetOf({ observed: (step) => Number(step === 2) }), { ...usual, clock: null, flags: [{ index: 1, steps: 2 }] })
+  assert.deepEqual(offsetOf({}), { ...usual, clock: null })
 })
 
 const spiking = (size: number, at: readonly number[]) => (_: number, total: number) => (at.includes(total) ? size : total % 2)

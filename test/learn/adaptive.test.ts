@@ -14,7 +14,6 @@ const ROBOT = {
   observationSpace: boxSpace([17], -10, 10),
   actionSpace: boxSpace([6], -1, 1),
   isFlags: false,
-  hasPopArt: true,
   isNormalised: true,
   policyLag: 0,
   agents: 1,
@@ -40,7 +39,7 @@ test('rollouts grow with the budget, and have eight updates', () => {
 
 test('what is given or searched is not adapted, and a low learning rate gets more updates', () => {
   const { hyperparameters: h } = fitted({ given: { learningRate: 3e-4, gamma: 0.9, entropyCoefficient: 0.1 }, searched: ['lambda'] })
-  assert.deepEqual([h.adaptiveKl, h.endlessGamma, h.explorationSteps, h.adaptiveLambda, h.batchSize], [null, null, 0, false, 64])
+  assert.deepEqual([h.adaptiveKl, h.leastLambda, h.explorationSteps, h.adaptiveLambda, h.batchSize], [null, null, 0, false, 64])
   assert.deepEqual(fitted({ given: fitted().hyperparameters }), {
     ...fitted(),
     sizing: { ...fitted().sizing, given: ['environments', 'batchSize'] },
@@ -81,7 +80,7 @@ test("the adapted rate scales the policy's step alone", () => {
   const spec = ppo.network(fitted().network, ROBOT.observationSpace, ROBOT.actionSpace)
   const network = createWasmEngine({ deterministic: true }).build(spec, 1)
   const [parameters, values] = [network.allocate(), new Float32Array(network.parameterCount).fill(1)]
-  new PolicyRate(network, parameters).scaled(0.25, 1, () => {
+  new PolicyRate(network, parameters, 2).scaled(0.25, 1, () => {
     network.add(parameters, values)
     return true
   })

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
-import { ValueNormaliser } from '../../src/envs/wrappers/value-normaliser.ts'
+import { ValueNormaliser } from '../../src/envs/wrappers/values/normaliser.ts'
 import type { Samples } from '../../src/learn/algorithms/minibatches.ts'
 import { Novelty, rarityOfRewards } from '../../src/learn/algorithms/ppo/novelty.ts'
 import { PopArt } from '../../src/learn/algorithms/ppo/pop-art.ts'
@@ -15,12 +15,15 @@ import { policyFacts } from '../../src/policies/policy-facts.ts'
 import { defaultSettings, trained } from '../support/tank.ts'
 import { assertClose, trajectoryOf } from './helpers.ts'
 
+const shown = (step: number, length: number, oneHot: number) =>
+  oneHot ? Float32Array.from({ length }, (_, i) => Number(i === step)) : Float32Array.of(step / length)
+
 /** Episodes of `length` steps whose observation is a clock. An action of 1 pays 1 after `delay` steps, on top of `offset` in every step. */
-registerEnv('Toy/Later', ({ length = 100, delay = 0, offset = 0 }) => {
+registerEnv('Toy/Later', ({ length = 100, delay = 0, offset = 0, oneHot = 0 }) => {
   let actions: number[] = []
-  const observe = () => Float32Array.of(actions.length / Number(length))
+  const observe = () => shown(actions.length, Number(length), Number(oneHot))
   return {
-    observationSpace: boxSpace([1], 0, 1),
+    observationSpace: boxSpace([observe().length], 0, 1),
     actionSpace: { kind: 'discrete', n: 2 },
     reset() {
       actions = []
@@ -43,7 +46,7 @@ test('PopArt standardises the targets, and the values of the critic stay what th
   const network = createWasmEngine({ deterministic: true }).build(spec, 3)
   const parameters = network.allocate()
   network.write(parameters, initialParameters(spec, 1))
-  const normaliser = new ValueNormaliser({ gamma: 0.99, popArt: true }, [])
+  const normaliser = new ValueNormaliser({ gamma: 0.99, popArt: true, keepsEnds: true }, [], 1)
   normaliser.moments[1].add(Float32Array.of(-1, 0, 3, 0), 2)
   const values = () => {
     const { mean, deviation } = normaliser.units()
@@ -58,6 +61,23 @@ test('PopArt standardises the targets, and the values of the critic stay what th
   // Of -1, 3, 99 and 103 the mean is 51, and the variance 2,504.
   assertClose(returns, [48 / Math.sqrt(2_504), 52 / Math.sqrt(2_504)])
   assertClose(values(), before, 0, 1e-4)
+})
+
+test('the first termination of an endless task ends the centring, and leaves the values what they were', () => {
+  const network = createWasmEngine({ deterministic: true }).build(later({}, 1_000).network, 2)
+  const normaliser = new ValueNormaliser({ gamma: 0.99, popArt: true, keepsEnds: true }, [], 1)
+  normaliser.moments[0].add(Float64Array.of(-1, 0, 0), 1)
+  normaliser.moments[1].add(Float32Array.of(-2, 0, 2, 0), 2)
+  const popArt = new PopArt(normaliser, network, network.allocate())
+  popArt.remember()
+  normaliser.moments[0].add(Float64Array.of(-1, 1, 1), 1)
+  // A reward of -1 for ever is worth -100.
+  assertClose(Object.values(popArt.units), [0, -100, 2])
+  const returns = Float32Array.of(-102, -98)
+  popArt.count(returns, null)
+  popArt.normalise({ returns, values: new Float32Array(2) } as Samples, 2, false)
+  popArt.remember()
+  assertClose([...returns, ...Object.values(popArt.units)], [-1, 1, 0, -100, 2])
 })
 
 test('lambda rises where actions pay later than the critic foresees, and falls where they pay at once', async () => {
@@ -82,9 +102,13 @@ test('a lambda or gamma that is given is not adapted', async () => {
   assert.deepEqual([statistics['train/gae_lambda'], statistics['train/gamma']], [0.95, 0.99])
 })
 
-for (const length of [1, 10])
-  test(`values are in the units of the rewards, in episodes of ${length} steps with an offset`, async () => {
-    const settings = later({ length, offset: 500 }, 8_000)
+for (const [length, oneHot] of [
+  [1, 0],
+  [10, 0],
+  [5, 1],
+] as const)
+  test(`values are in the units of the rewards, in episodes of ${length} ${oneHot ? 'one-hot ' : ''}steps with an offset`, async () => {
+    const settings = later({ length, oneHot, offset: 500 }, 8_000)
     const learner = await trained(settings)
     const parameters = new Float32Array(learner.description.parameterCount)
     learner.snapshot({ parameters, target: null })
@@ -102,11 +126,11 @@ for (const length of [1, 10])
     const arena = network.allocate()
     network.write(arena, parameters)
     for (const step of [0, length - 1]) {
-      const input = Float32Array.of(step / length)
+      const input = shown(step, length, oneHot)
       network.forward(arena, input, 1)
       const output = (name: string) => (name === 'value' ? network.output(name) : null)
       const value = valueIn({ facts, observation: input, input, mask: Uint8Array.of(1, 1), critics: undefined, output })
-      const expected = (501 * (1 - 0.9999 ** (length - step))) / (1 - 0.9999)
+      const expected = (501 * (1 - 0.997 ** (length - step))) / (1 - 0.997)
       assert.ok(Math.abs(value - expected) < 0.5, `${value} for ${expected}`)
     }
     learner.dispose()

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RunningMoments } from '../../src/envs/wrappers/moments.ts'
-import { ValueNormaliser } from '../../src/envs/wrappers/value-normaliser.ts'
+import { ValueNormaliser } from '../../src/envs/wrappers/values/normaliser.ts'
 import { mailboxBytes, StatisticsMailbox } from '../../src/learn/collect/threads/statistics-mailbox.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { RewardUnits } from '../../src/learn/replay/units.ts'
@@ -12,7 +12,7 @@ import { assertClose } from './helpers.ts'
 
 /** Rewards have the mean 10, and returns the deviation 2. */
 function unitsOf(lengthsVary: boolean): RewardUnits {
-  const values = new ValueNormaliser({ gamma: 0.5, popArt: false }, [])
+  const values = new ValueNormaliser({ gamma: 0.5, popArt: false, keepsEnds: true }, [], 1)
   values.moments[0].add(Float64Array.of(10, Number(lengthsVary), 0), 1)
   values.moments[1].add(Float64Array.of(-2, 4, 2, 4), 2)
   return new RewardUnits({ values, scaleRewards: null }, 0.5, 3)
@@ -60,7 +60,7 @@ test('every sample of an actor thread is counted once, and its warning arrives o
   const [learner, actor] = [new RunningMoments(1), new RunningMoments(1)]
   const buffer = new SharedArrayBuffer(mailboxBytes([learner]))
   const [ofLearner, ofActor] = [new StatisticsMailbox(buffer, [learner]), new StatisticsMailbox(buffer, [actor])]
-  const [waiting, heard] = [['gave −1'], [] as string[]]
+  const [waiting, heard] = [[['gave −1']] as [string][], [] as string[]]
   learner.add(Float64Array.of(1), 1)
   for (const sample of [2, 3, 6]) {
     actor.add(Float64Array.of(sample), 1)

@@ -78,27 +78,40 @@ test('peers of all releases join a run that shares the rollouts of a slow enviro
   await Promise.all([creator, ours, ...theirs].map((daemon) => daemon.terminate()))
 })
 
-test("peers before 0.4.0 are told that PPO's adaptive defaults need a newer version", async (context) => {
+test("released peers are told that PPO's adaptive defaults need a newer version", async (context) => {
   const creator = TestDaemon.spawn(context, ['start', '--preset', 'modern', '--no-http', '--set', 'maxStepsPerSecond=100'])
   const { addresses } = await creator.event('listening', DEADLINE_MS)
-  for (const release of RELEASES.slice(0, RELEASES.indexOf('c3625b9'))) {
+  for (const release of RELEASES) {
     const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, '--no-http'], { launcher: installed(release).launcher })
     const { message } = await joiner.event('error', DEADLINE_MS)
     const namesAbilities = release === '95b1df5' || release === '19b934f'
-    assert.match(message, namesAbilities ? /needs adaptive-lambda.*normalised-values.*install/ : /which version of Grapevine the run needs/)
+    if (release === 'c3625b9') assert.match(message, /needs falling-lambda.*reported-ends.*install/)
+    else
+      assert.match(
+        message,
+        namesAbilities ? /needs adaptive-lambda.*normalised-values.*install/ : /which version of Grapevine the run needs/,
+      )
   }
   await creator.terminate()
 })
 
-test('a peer of 0.4.0 and one with shards train together with the adaptive defaults, whichever creates the run', async (context) => {
+test('a peer of 0.4.0 and one with shards train together with the adaptive PPO of 0.4.0, whichever creates the run', async (context) => {
   const before = { launcher: installed('c3625b9').launcher }
   const flags = ['--env', join(import.meta.dirname, '../../scripts/bench/machines/computing.ts'), '--no-http']
+  const asBefore = [
+    'leastLambda=null',
+    'prolongsExploration=true',
+    'wrappers=screenOutliers,normaliseObservations,normaliseRewards',
+  ].flatMap((each) => ['--set', each])
   for (const [first, second] of [
     [{}, before],
     [before, {}],
   ]) {
     const own = (options: unknown) => [...flags, '--cores', options === before ? '1' : '2']
-    const creator = TestDaemon.spawn(context, ['start', '--algo', 'ppo', ...own(first)], { ...first, stepsPerSecond: null })
+    const creator = TestDaemon.spawn(context, ['start', '--algo', 'ppo', ...own(first), ...(first === before ? [] : asBefore)], {
+      ...first,
+      stepsPerSecond: null,
+    })
     const { addresses } = await creator.event('listening', DEADLINE_MS)
     const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, ...own(second)], { ...second, stepsPerSecond: null })
     for (const daemon of [creator, joiner]) await daemon.event('mix', DEADLINE_MS)

@@ -96,8 +96,8 @@ test('policy decides on convolutions', () => {
 })
 
 test('what has no equivalent is one message, and malformed values are named', () => {
-  const set = { use_sde: true, env_wrapper: ['a.B'], policy_kwargs: 'dict(ortho_init=False, activation_fn=nn.GELU, full_std=True)' }
-  assert.throws(() => printed({ algo: 'ppo', set }), { message: /^These.*use_sde.*env_wrapper.*a\.B.*activation_fn.*full_std.*$/ })
+  const set = { squash_output: true, env_wrapper: ['a.B'], policy_kwargs: 'dict(ortho_init=False, activation_fn=nn.GELU, full_std=True)' }
+  assert.throws(() => printed({ algo: 'ppo', set }), { message: /^These.*squash_output.*env_wrapper.*a\.B.*activation_fn.*full_std.*$/ })
   const bad = ['policy_kwargs=dict(net_arch=[64]*2)', 'policy_kwargs=print(1)', `policy_kwargs=${'['.repeat(1e5)}`, 'net_arch=dict(vf=[8])']
   for (const one of [...bad, 'train_freq=(1, "episode")', 'gradient_steps=0', 'normalize=dict(obs=True)', 'n_timesteps=-1'])
     assert.throws(() => printed({ env: 'Pendulum-v1', algo: 'sac', set: one }), new RegExp(one.split('=')[0]!))
@@ -231,16 +231,25 @@ test('wrappers with an equivalent go innermost, and others are named', async () 
     assert.throws(() => printed({ env, set: { ...ENTRY, env_wrapper: wrapper } }), message)
 })
 
-test('gSDE is refused with the lines to delete, also where they are merged from another entry', async () => {
+test('use_sde is correlated noise, for continuous actions only', () => {
+  const set = { use_sde: true, sde_sample_freq: 4, policy_kwargs: 'dict(log_std_init=-2.4, use_expln=True)' }
+  for (const algo of ['ppo', 'a2c', 'sac']) {
+    const ours = { noiseCorrelation: 0.9, noiseSteps: 4, ...(algo !== 'sac' && { logStdInit: -1 }) }
+    assert.deepEqual(printed({ env: 'Pendulum-v1', algo, set }), printed({ env: 'Pendulum-v1', algo, set: ours }))
+  }
+  assert.throws(() => printed({ env: 'CartPole-v1', algo: 'ppo', set: { use_sde: true } }), /is for continuous actions/)
+})
+
+test('settings are refused with the lines to delete, also where they are merged from another entry', async () => {
   const text = `A-v0: &a
   policy: MlpPolicy
   n_timesteps: 100
-  use_sde: True
+  use_sde_at_warmup: True
 Pendulum-v1:
   <<: *a
-  sde_sample_freq: 4
+  noise_std: 0.1
   policy_kwargs: "dict(use_expln=True)"`
   const file = await read('sac.yml', text, { env: 'Pendulum-v1' })
-  const message = /sac.yml, delete use_sde in line 4, sde_sample_freq in line 7 and use_expln from policy_kwargs in line 8\.$/
+  const message = /sac.yml, delete use_sde_at_warmup in line 4, noise_std in line 7 and use_expln from policy_kwargs in line 8\.$/
   assert.throws(() => printed({ env: 'Pendulum-v1' }, {}, file), { message })
 })

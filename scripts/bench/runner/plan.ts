@@ -4,7 +4,7 @@
  *   --tasks A,B  --sides A,B  --peers 1,8   which rows to run
  *   --seeds N  --seed FIRST                 which seeds
  *   --results FILE                          keeps finished runs, so that the same command resumes; use a new file after changing the code
- *   --before FOLDER                         adds the sides that run another checkout, where the study has any
+ *   --before FOLDER,FOLDER                  adds the sides that run other checkouts, where the study has any
  *   --jobs N                                runs at a time (1); more than one disturbs measured times
  *   --svg FILE                              plots the curves, where the study has any
  *
@@ -14,6 +14,7 @@
  *   --alone NAME=VALUE  --together NAME=VALUE   a flag for one peer, or for several: period=5, set.learningRate=0.001
  *   --vary NAME=A,B  --tries N                  repeats each task with every combination of such flags, or with N random ones
  */
+import { basename } from 'node:path'
 import { parseArgs } from 'node:util'
 import { combinations } from '../../../src/sim/compare/grid.ts'
 import { seededRandom } from '../../../src/util/random.ts'
@@ -34,6 +35,8 @@ type Part = readonly [name: string, setup: Partial<Setup>]
 
 export interface Plan {
   readonly rows: readonly { readonly task: string; readonly side: string; readonly runs: readonly (Run & Partial<Setup>)[] }[]
+  /** Whether each side makes all its runs before the next begins. */
+  readonly bySide?: boolean
   readonly jobs: number
   readonly results: string | undefined
   readonly svg: string | undefined
@@ -46,15 +49,17 @@ export function planStudy(study: Study, args: readonly string[]): Plan {
   const seeds = Array.from({ length: integer('seeds', values.seeds ?? study.seeds.count) }, (_, i) => first + i)
   const rows = selected('task', study.tasks, values.tasks?.split(',') ?? study.defaultTasks).flatMap(([task, ofTask]) =>
     variations(values).flatMap((varied) =>
-      sidesOf(study, values).map(([side, ofSide]) => {
-        const own = merged(study.setup, ofTask, ofSide)
-        const setup = merged(own, givenFields(study, own, values), givenFlags(own, values, varied))
-        const labels = Object.entries(varied).map((pair) => pair.join('='))
-        return { task: [task || setup.env, ...labels].join(' ').trim(), side, runs: seeds.map((seed) => ({ ...setup, seed })) }
-      }),
+      sidesOf(study, values)
+        .filter(([side]) => study.applies?.(task, side) ?? true)
+        .map(([side, ofSide]) => {
+          const own = merged(study.setup, ofTask, ofSide)
+          const setup = merged(own, givenFields(study, own, values), givenFlags(own, values, varied))
+          const labels = Object.entries(varied).map((pair) => pair.join('='))
+          return { task: [task || setup.env, ...labels].join(' ').trim(), side, runs: seeds.map((seed) => ({ ...setup, seed })) }
+        }),
     ),
   )
-  return { rows, jobs: integer('jobs', values.jobs ?? 1), results: values.results, svg: values.svg }
+  return { rows, bySide: study.isLight === true, jobs: integer('jobs', values.jobs ?? 1), results: values.results, svg: values.svg }
 }
 
 function selected(kind: 'task' | 'side', all: Study['tasks'], names: readonly string[] | undefined): readonly Part[] {
@@ -76,7 +81,8 @@ function withBefore(study: Study, { sides, before }: Values): readonly Part[] {
   if (before !== undefined && !Object.values(study.sides ?? {}).some((side) => 'before' in side)) throw unused('before')
   return selected('side', study.sides, sides?.split(',') ?? study.defaultSides).flatMap(([name, side]): Part[] => {
     if (!('before' in side)) return [[name, side]]
-    if (before !== undefined) return [[name, { ...side, before }]]
+    if (before !== undefined)
+      return before.split(',').map((folder) => [folder === before ? name : basename(folder), { ...side, before: folder }])
     if (sides === undefined) return []
     throw new Misuse(`The side ${name} runs another checkout; give its folder with --before`)
   })

@@ -15,18 +15,19 @@ interface Stored extends Omit<Result, 'figures'> {
 export async function runPlan(
   study: string,
   plan: Plan,
-  measure: (run: Run) => Promise<Result>,
+  measure: (run: Run, side: string) => Promise<Result>,
   log: (line: string) => void,
 ): Promise<Row[]> {
   const kept = new Kept<Stored>(plan.results, (line) => line instanceof Object && 'run' in line && 'figures' in line)
   const storedOf = (run: Run) => kept.all.find((line) => line.study === study && isDeepStrictEqual(line.run, run))
   const waiting = plan.rows.flatMap(({ runs, ...row }) => runs.map((run) => ({ row, run }))).sort((a, b) => a.run.seed - b.run.seed)
+  if (plan.bySide) waiting.sort((a, b) => a.row.side.localeCompare(b.row.side))
   const failures: unknown[] = []
   const work = async () => {
     while (waiting.length > 0 && failures.length === 0) {
       const { row, run } = waiting.shift()!
       if (storedOf(run) !== undefined) continue
-      const result = await measure(run)
+      const result = await measure(run, row.side)
       const figures = Object.fromEntries(Object.entries(result.figures).filter(([, value]) => !Number.isNaN(value)))
       kept.add({ study, run, ...result, figures })
       log(JSON.stringify({ ...row, seed: run.seed, ...figures }))

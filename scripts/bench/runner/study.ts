@@ -53,7 +53,11 @@ export interface Study<R extends Run = Run & Partial<Setup>> {
   readonly peers?: readonly number[]
   readonly seeds: { readonly first: number; readonly count: number }
   readonly figure: { readonly name: string; readonly better: 'lower' | 'higher' }
-  /** Called in a new process for each run. */
+  /** Whether `side` runs `task`; absent: always. */
+  applies?(task: string, side: string): boolean
+  /** Set if runs are so short that starting a process would take most of their time. The runs of a side then share processes. */
+  readonly isLight?: true
+  /** Called in a new process for each run, unless the study `isLight`. */
   measure(run: R): Promise<Result>
   /** Figures that depend on all sides of a task, such as the steps to a return that the baseline sets. */
   derive?(rows: readonly Row[]): readonly Row[]

@@ -31,6 +31,8 @@ export interface SuiteRun extends Run<'flags'>, SuiteTask {
   readonly player?: 'named' | 'sb3' | 'random' | 'heuristic' | 'idle'
   /** Simulated, with `steps` in all; absent: a learner without a peer around it. */
   readonly peers?: number
+  /** Whether the learner may use kernels whose results depend on the machine. */
+  readonly fastest?: boolean
   /** At equal distances, in place of EVALUATED_AT. */
   readonly evaluations?: number
 }
@@ -65,7 +67,7 @@ export async function planned(run: SuiteRun) {
     simulation ? { ...simulation.peer, modules } : resolveSettings({ ...start, flags: { ...flags, until: `steps=${steps}` } }),
   )
   const { experience: _, ...plan } = planRun((peer.run as { newRun: NewRun }).newRun, seededRandom(seed), 'suite')
-  const settings = { ...learnerSettings(plan, peer, 'suite', false), deterministic: true }
+  const settings = { ...learnerSettings(plan, peer, 'suite', false), deterministic: !run.fastest }
   return { simulation, peer, settings }
 }
 

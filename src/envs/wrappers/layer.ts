@@ -3,9 +3,9 @@
  * saved state. Only `lanes`, `hasAnswer` and `goalInfo` are not passed on.
  */
 import { checkStateLength, packArrays, type StateArray, unpackArrays } from '../memory.ts'
-import type { VectorBuffers, VectorEnvironment } from '../types.ts'
+import type { VectorBuffers, VectorEnvironment, Warn } from '../types.ts'
 import type { RunningMoments } from './moments.ts'
-import type { ValueNormaliser } from './value-normaliser.ts'
+import type { ValueNormaliser } from './values/normaliser.ts'
 
 /** What a wrapper is given beside its environment and its options. */
 export interface WrapContext {
@@ -19,8 +19,7 @@ export interface WrapContext {
 }
 
 export interface Training {
-  /** Warns the user. `finding` continues a sentence whose subject is the environment. */
-  warn(finding: string): void
+  readonly warn: Warn
 }
 
 /** A wrapped environment, and the parts of its wrapper that other code needs. */

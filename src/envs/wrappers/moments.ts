@@ -12,6 +12,10 @@ export interface Moments {
   readonly m2: Float64Array
 }
 
+export function noMoments(size: number): Moments {
+  return { count: 0, mean: new Float64Array(size), m2: new Float64Array(size) }
+}
+
 export class RunningMoments {
   readonly size: number
   /** While true, `add` does nothing. This is used for evaluation. */

@@ -12,13 +12,14 @@ import { clipRewards } from './clip-rewards.ts'
 import { type EpisodeStatistics, keepEpisodes } from './episode-statistics.ts'
 import { asGrid } from './grid.ts'
 import type { Layer, Scaling, Training, WrapContext } from './layer.ts'
-import type { Moments, RunningMoments } from './moments.ts'
+import { type Moments, noMoments, type RunningMoments } from './moments.ts'
 import { normaliseObservations, normaliseRewards } from './normalise.ts'
 import { screenOutliers } from './outliers.ts'
 import { scalePictures } from './pictures.ts'
 import { limitSteps, stackFrames } from './time.ts'
-import { VALUE_NORMALISER_SIZES, type ValueNormaliser } from './value-normaliser.ts'
-import { normaliseValues } from './values.ts'
+import type { ValueNormaliser } from './values/normaliser.ts'
+import { RETURN, STEP } from './values/units.ts'
+import { normaliseValues } from './values/wrapper.ts'
 
 export interface WrapperUse {
   readonly id: string
@@ -73,13 +74,10 @@ export function wrapperIds(): string[] {
   return Object.keys(wrappers)
 }
 
-/**
- * A wrapper's normalisers before any sample. That of normaliseObservations has size 0 here, because its real size depends on the
- * environment.
- */
+/** A wrapper's normalisers before any sample. Those whose size depends on the environment have size 0 here. */
 export function emptyNormalisers(id: string): Moments[] {
-  const sizes = { normaliseObservations: [0], normaliseRewards: [1], normaliseValues: VALUE_NORMALISER_SIZES }[id] ?? []
-  return sizes.map((size) => ({ count: 0, mean: new Float64Array(size), m2: new Float64Array(size) }))
+  const sizes = { normaliseObservations: [0], normaliseRewards: [1], normaliseValues: [STEP.size, RETURN.size, 0] }[id] ?? []
+  return sizes.map(noMoments)
 }
 
 /** Splits the statistics of all wrappers in `uses` into one list per wrapper. The list is empty for a wrapper without statistics. */

@@ -8,6 +8,7 @@
  */
 
 import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
+import type { Warn } from '../../envs/types.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { Progress } from '../../ports/learner.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
@@ -34,7 +35,7 @@ export interface AlgorithmContext {
    * Reports a value from an actor thread's environment that is far outside its usual range. `finding` continues a sentence whose subject is
    * the environment.
    */
-  readonly warn: (finding: string) => void
+  readonly warn: Warn
   /** Recreates the environments, for an algorithm that changes their number. */
   readonly remaking: Remaking
   readonly overlap: Overlap

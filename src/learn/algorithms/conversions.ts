@@ -21,6 +21,40 @@ export function only(accepted: HyperValue): (value: HyperValue) => Values | null
   return (value) => (value === accepted ? {} : null)
 }
 
+/** The share of correlated noise that stands in for gSDE. */
+const GSDE_CORRELATION = 0.9
+
+/** gSDE multiplies its standard deviation by the norm of the policy's last hidden layer. This is the logarithm of a norm of 4. */
+const GSDE_LOG_NORM = 1.4
+
+/** Serves Stable-Baselines3's gSDE with correlated noise. `hasLogStd` is false if the network computes its standard deviation. */
+export function gsdeConversions(hasLogStd: boolean): Conversions {
+  const onlyWithGsde = (value: HyperValue, { use_sde }: Values): Values | null => (use_sde === true || value === false ? {} : null)
+  const logStd: Conversions[number] = {
+    names: ['log_std_init'],
+    about: `it is logStdInit; with use_sde, ${GSDE_LOG_NORM} is added for the norm of the features by which gSDE multiplies`,
+    convert: (value, { use_sde }) => ({ logStdInit: use_sde === true && typeof value === 'number' ? value + GSDE_LOG_NORM : value }),
+  }
+  return [
+    {
+      names: ['use_sde'],
+      about: `True is noiseCorrelation=${GSDE_CORRELATION}: the noise is correlated in time, but unlike gSDE's it does not depend on the state`,
+      convert: (value) => (value === true ? { noiseCorrelation: GSDE_CORRELATION } : only(false)(value)),
+    },
+    {
+      names: ['sde_sample_freq'],
+      about: 'it is noiseSteps; -1 keeps that default',
+      convert: (noiseSteps) => (noiseSteps === -1 ? {} : { noiseSteps }),
+    },
+    ...(hasLogStd ? [logStd] : []),
+    {
+      names: ['use_expln', ...(hasLogStd ? [] : ['log_std_init'])],
+      about: "it describes gSDE's weights, so it is accepted only with use_sde, and has no effect",
+      convert: onlyWithGsde,
+    },
+  ]
+}
+
 /** The steps in a `train_freq` such as `4` or `(4, "step")`. NaN for anything else. */
 function stepsOf(trainFreq: HyperValue): number {
   const [, plain, paired] = /^([1-9]\d*)$|^[[(]\s*([1-9]\d*)\s*,\s*["']?step["']?\s*[\])]$/.exec(String(trainFreq)) ?? []

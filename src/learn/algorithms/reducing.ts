@@ -79,16 +79,18 @@ export function powerSums(values: Float32Array, absent: Uint8Array | null = null
 
 /**
  * Scales `values` in place to mean 0 and standard deviation 1, using the summed `powerSums` of all members. `widen` may raise their
- * variance. `unit` is the scale of the values, and multiplies the 1e-8 that prevents a division by 0.
+ * variance. `unit` is the scale of the values, and multiplies the 1e-8 that prevents a division by 0. Returns the divisor.
  */
-export function standardiseBy(
-  values: Float32Array,
-  [count = 0, sum = 0, squares = 0]: readonly number[],
-  widen = (own: number) => own,
-  unit = 1,
-): void {
-  if (count < 2) return
+export function standardiseBy(values: Float32Array, sums: readonly number[], widen = (own: number) => own, unit = 1): number {
+  const [count = 0, sum = 0] = sums
+  if (count < 2) return 1
   const mean = sum / count
-  const scale = Math.sqrt(widen(Math.max(0, squares - sum * mean) / (count - 1))) + 1e-8 * unit
+  const scale = Math.sqrt(widen(varianceOf(sums))) + 1e-8 * unit
   for (let i = 0; i < values.length; i++) values[i] = (values[i]! - mean) / scale
+  return scale
+}
+
+/** The sample variance, from `powerSums`. */
+export function varianceOf([count = 0, sum = 0, squares = 0]: readonly number[]): number {
+  return Math.max(0, squares - sum * (sum / count)) / (count - 1)
 }

@@ -152,6 +152,15 @@ export const COMMON = {
     added: true,
     about: '1: the next rollout is collected during the update, with the weights from before it; 0: collecting and updating take turns',
   },
+  noiseCorrelation: {
+    kind: 'number',
+    initial: 0,
+    min: 0,
+    max: 1,
+    added: true,
+    about: "the share of the variance of continuous actions' noise that is correlated in time",
+  },
+  noiseSteps: { kind: 'number', initial: 20, min: 1, max: 1e6, added: true, about: 'the steps for which correlated noise lasts' },
   orthogonalInit: {
     kind: 'boolean',
     initial: true,

@@ -25,6 +25,7 @@ import { maskSize } from '../maths/masks.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import { Remembered } from '../networks/memory.ts'
 import { environmentFields, randomField, type StateFields } from '../state.ts'
+import type { CorrelatedNoise } from './correlated-noise.ts'
 import { Experience, type ExperienceShape, type ExperienceStep } from './experience.ts'
 import type { TrainingVector } from './lanes.ts'
 import type { Signs } from './signs.ts'
@@ -49,6 +50,8 @@ export interface CollectorOptions {
   /** Must accept at least as many rows as the environment has. */
   readonly network: EngineNetwork
   readonly random: SeededRandom
+  /** Null or absent if the actions' noise is independent between steps. */
+  readonly noise?: CorrelatedNoise | null
   /** Environment i is seeded with `seed` + i. */
   readonly seed: number
   /** Receives each step once all environments have made it. If absent, the consumer of the rollout counts the episodes. */
@@ -200,6 +203,7 @@ export class Collector {
       part.at -= length
     }
     this.#open.shift()
+    this.#options.noise?.endRollout()
     const actions = length < into.shape.steps ? into.actions.subarray(0, (into.actions.length / into.shape.steps) * length) : into.actions
     this.#options.episodes?.signs?.noteActions(actions, this.#options.environment.actionSpace)
     return length
@@ -215,6 +219,7 @@ export class Collector {
     randomField(fields, 'random', this.#early === null ? random : { state: this.#early.random })
     const continues = environment.split === undefined && environmentFields(fields, environment, current, random)
     if (continues && remembered !== null) fields.array('memory', remembered.states)
+    this.#options.noise?.state(fields, continues)
     if (!fields.restoring) return continues
     if (environment.split !== undefined) this.#reset(random.below(MAX_ENVIRONMENT_SEED))
     if (!continues) for (const part of this.#parts) part.remembered?.clear()

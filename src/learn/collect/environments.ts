@@ -29,7 +29,7 @@ export function makeEnvironments(
   const { input } = network
   const options = keepingRecords(id, trainingOptions(settings), settings.observes ? 'none' : 'all')
   const inner = makeVectorEnv(id, count, options, faults, workersEach(settings))
-  const training = { warn: (finding: string) => faults?.warn?.(finding) }
+  const training = { warn: faults?.warn ?? ((): void => undefined) }
   const made = { ...wrapFor(input, inner, wrappers, moments, training), ...(inner.hasAnswer && { hasAnswer: inner.hasAnswer.bind(inner) }) }
   const { shape } = made.observationSpace
   if (shape.length === input.length && shape.every((size, i) => size === input[i])) {

@@ -6,7 +6,7 @@
  */
 
 import type { Arena, EngineNetwork, Memory } from '../../engines/engine.ts'
-import type { ValueUnits } from '../../envs/wrappers/value-units.ts'
+import type { ValueUnits } from '../../envs/wrappers/values/units.ts'
 import { copy } from '../../util/copy.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import { discountsOf, generalisedAdvantages, type Trajectory } from '../maths/returns.ts'
@@ -62,7 +62,7 @@ export interface RolloutSource {
   dispose(): void
 }
 
-export interface RolloutOptions {
+export interface RolloutOptions extends Pick<CollectorOptions, 'noise'> {
   readonly environment: TrainingVector
   readonly network: EngineNetwork
   readonly policy: PolicyHead

@@ -3,20 +3,21 @@
  * all actions.
  */
 
+import { squashedActions } from '../maths/squashed.ts'
 import { prefix } from '../networks/heads/head.ts'
 import { SquashedHead } from '../networks/heads/squashed.ts'
 import { requireBounds } from '../networks/networks.ts'
 import type { CollectorOptions, RolloutPolicy } from './collector.ts'
 
 /** `isTrained` is true if the policy is already trained, and so is followed from the first step. */
-export function squashedPolicy({ environment: all, network, random }: CollectorOptions, isTrained = false): RolloutPolicy {
+export function squashedPolicy({ environment: all, network, random, noise }: CollectorOptions, isTrained = false): RolloutPolicy {
   const { actionSpace, count, observationSpace, scaling } = all
   const { low, high } = requireBounds(actionSpace)
   const head = new SquashedHead(network, low, high)
   // A scratch buffer for normalised observations, because the rollout stores them unnormalised.
   const room = new Float32Array(count * observationSpace.low.length)
   return {
-    act({ observations, actions }, { environment, into, parameters }) {
+    act({ observations, actions }, { environment, into, parameters, first }) {
       if (environment.taken !== undefined) environment.taken(actions)
       else if (into.version === 0 && !isTrained) for (let i = 0; i < actions.length; i++) actions[i] = 2 * random.uniform() - 1
       else {
@@ -24,7 +25,8 @@ export function squashedPolicy({ environment: all, network, random }: CollectorO
         scaled.set(observations)
         scaling?.apply(scaled)
         network.forward(parameters, scaled, environment.count)
-        head.sample(random, actions)
+        const colour = noise ? (i: number, white: number): number => noise.next(first * low.length + i, white) : undefined
+        squashedActions(random, network.output('mean'), network.output('logStd'), actions as Float32Array, colour)
       }
     },
     executable: (actions) => head.executable(actions),

@@ -7,6 +7,7 @@
 import type { Arena } from '../../engines/engine.ts'
 import type { WasmNetwork } from '../../engines/wasm/network.ts'
 import type { WasmEngine } from '../../engines/wasm/wasm.ts'
+import type { Warn } from '../../envs/types.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { Progress } from '../../ports/learner.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
@@ -26,7 +27,7 @@ interface Shared extends Pick<ActorJob, 'exploration'> {
   /** The learner's normalisers, to which the actors' samples are added. */
   readonly moments: WrappedVector['moments']
   /** Receives reports of values from the actors' environments that are far outside their usual range. */
-  readonly warn: (finding: string) => void
+  readonly warn: Warn
 }
 
 /** The learner's side of the actor threads. */
@@ -149,9 +150,9 @@ export function actOn(
   const [policies, arrivals, ...rings] = buffers
   let network: WasmNetwork | null = null
   let begun = 0
-  const warnings: string[] = []
+  const warnings: Parameters<Warn>[] = []
   return () => {
-    const environment = livingEnvironments(settings, plan.environments, life, (finding) => warnings.push(finding))
+    const environment = livingEnvironments(settings, plan.environments, life, (...finding) => warnings.push(finding))
     try {
       network ??= engine.build(settings.network, environment.count)
       const built = network

@@ -39,6 +39,8 @@ export function withDemonstrations(planned: Values, task: Task, preset: { readon
     criticWarmupSteps: Math.min(most, Math.ceil(WARM_UP.share * budget)),
     demonstrationShare: DEMONSTRATION_SHARE,
     imitationUpdates: IMITATION_UPDATES,
+    noiseCorrelation: 0,
+    noiseFadeSteps: null,
     adaptiveKl: typeof planned.adaptiveKl === 'number' ? KL_SHARE * planned.adaptiveKl : null,
   }
   const open = Object.entries(wanted).filter(([name]) => name in rules && !given.includes(name))

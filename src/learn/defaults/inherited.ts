@@ -116,12 +116,16 @@ export function inheritedWeights(weights: InitialWeights, wrappers: readonly Wra
   const normalising = (all: readonly WrapperUse[]) => all.map(({ id }) => id).filter((id) => id.startsWith('normalise'))
   const [there, here] = [normalising(architecture?.wrappers ?? []), normalising(wrappers)]
   const observing = (ids: readonly string[]) => ids.filter((id) => id === 'normaliseObservations').length
-  const areMatched = normalisers.length > 0 && observing(there) === observing(here) && String(there) !== String(here)
+  const areMatched = normalisers.length > 0 && architecture !== undefined && observing(there) === observing(here)
   const theirs = normalisersByWrapper(
     there.map((id) => ({ id, options: {} })),
     normalisers,
   )
-  const matched = here.flatMap((id) => theirs[there.indexOf(id)] ?? emptyNormalisers(id))
+  // The third normaliser of normaliseValues describes the source's episodes, and is gathered again.
+  const matched = here.flatMap((id, at) => {
+    const own = theirs[there[at] === id ? at : there.indexOf(id)]?.slice(0, 2)
+    return emptyNormalisers(id).map((empty, i) => own?.[i] ?? empty)
+  })
   const { logStd } = tensors
   const given = logStd && logStdInit !== undefined && { logStd: { ...logStd, data: new Float32Array(logStd.data.length).fill(logStdInit) } }
   return { ...weights, tensors: { ...tensors, ...given }, normalisers: areMatched ? matched : normalisers }

@@ -1,11 +1,11 @@
 /**
  * Fits PPO's general preset, which serves environments without a tuned one, to an environment's spaces and a run's budget of steps. Pure,
- * and blind to the environment's name. The numbers were chosen on the development tasks of `npm run bench -- suite`.
+ * and blind to the environment's name. `npm run bench -- ablation` measures the worth of each rule.
  */
 
 import type { BoxSpace, Space } from '../../envs/types.ts'
 import type { HyperValue, Sizing } from '../../ports/learner-settings.ts'
-import { pow } from '../../util/maths.ts'
+import { log, pow } from '../../util/maths.ts'
 import type { Preset } from '../algorithms/definition.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import { hasPicture } from '../networks/pictures.ts'
@@ -19,8 +19,7 @@ export interface Situation {
   readonly actionSpace: Space
   /** True if no raw observation value can exceed 1. */
   readonly isFlags: boolean
-  /** Whether value targets are normalised by PopArt. `isNormalised` says whether observations are normalised. */
-  readonly hasPopArt: boolean
+  /** Whether observations are normalised. */
   readonly isNormalised: boolean
   readonly policyLag: number
   /** The rows per environment. */
@@ -39,27 +38,27 @@ const MINIBATCHES = 2
 const MOST_STATED_BATCH = 8_192
 
 /**
- * The initial log standard deviation, indexed by the number of continuous actions. The noise of many actions adds up, so each starts with
- * less; a few actions need more noise to explore.
+ * The noise of many continuous actions adds up, so they share the initial standard deviation `inAll`, within these bounds for each. A wider
+ * start puts most actions at their bounds, where the standard deviation has little gradient.
  */
-const FIRST_LOG_STD = [0, 0.4, 0, -0.2, -0.4, -0.8, -1.2, -1.4, -1.6]
+const FIRST_STD = { inAll: 2, least: 0.25, most: 0.8 }
 
 /**
- * PPO keeps the policy's entropy above a falling floor (`explorationSteps`) for this share of the budget, but at most `mostSteps` steps.
+ * The continuous actions share this `correlation` of their noise. It biases the gradient, so it fades over a `share` of the budget, but at
+ * most `mostSteps` steps.
+ */
+const CORRELATED_START = { correlation: 0.5, share: 0.15, mostSteps: 100_000 }
+
+/**
+ * A discrete policy's entropy stays above a falling floor (`explorationSteps`) for this share of the budget, but at most `mostSteps` steps.
  */
 const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
 
 /** Dense layers are twice as wide if the budget and the observation's size both reach these values. */
 const WIDE_FROM = { budget: 5_000_000, values: 16 }
 
-/**
- * PPO raises GAE's lambda above its configured value while the rollouts show that actions have delayed effects. This lower value is
- * configured for games on grids, and for environments with so many continuous actions that their noise adds up over a long trace. Other
- * environments keep the preset's higher value, because a delayed effect can be too weak to show in the rollouts and still decide which
- * policy is best.
- */
-const SHORT_LAMBDA = 0.8
-const MANY_ACTIONS = 6
+/** GAE's lambda falls as far as this while the rollouts show that rewards are immediate. */
+const LEAST_LAMBDA = 0.7
 
 /**
  * A grid of at most this many flags (0 or 1), most of which are 0, tolerates a higher learning rate than an image or a grid of integer
@@ -69,18 +68,12 @@ const GRID_VALUES = 2_500
 const GRID = {
   learningRate: 0.0064,
   finalLearningRate: 0.000064,
-  lambda: SHORT_LAMBDA,
+  lambda: 0.8,
   entropyCoefficient: 0.03,
   adaptiveKl: null,
   optimiserMomentum: 0.9,
 }
 const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, maxGradientNorm: 0.5, optimiserMomentum: 0.9 }
-
-/**
- * The gamma used while all episodes are equally long. The mean reward is then subtracted from each reward, so a discount near 1 adds little
- * variance.
- */
-const FIXED_LENGTH_GAMMA = 0.9999
 
 /**
  * The exploration bonus for the first visit of an observation in an episode. It needs observations that can repeat exactly, which
@@ -92,8 +85,8 @@ const NOVELTY_BONUS = 0.15
 const ADAPTED_BY = {
   learningRate: { adaptiveKl: null },
   entropyCoefficient: { explorationSteps: 0 },
-  gamma: { endlessGamma: null },
-  lambda: { adaptiveLambda: false },
+  noiseCorrelation: { noiseFadeSteps: null },
+  lambda: { adaptiveLambda: false, leastLambda: null },
 }
 
 /** The returned hyperparameters are fitted to the user's given ones, but do not include them. */
@@ -103,12 +96,10 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset & { r
   const usual: Values = {
     ...preset.hyperparameters,
     policyLag: situation.policyLag,
-    explorationSteps: Math.min(EXPLORATION.mostSteps, Math.ceil(EXPLORATION.share * budget)),
+    ...exploration(actions, budget),
     // The KL divergences of independent action dimensions add up, so the target grows with their number.
     adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.6)),
-    ...(situation.hasPopArt && { endlessGamma: FIXED_LENGTH_GAMMA }),
     ...(!situation.isNormalised && actionSpace.kind === 'discrete' && { noveltyBonus: NOVELTY_BONUS }),
-    ...(actions >= MANY_ACTIONS && { lambda: SHORT_LAMBDA }),
     ...byObservation(situation),
     // An entropy bonus would increase the standard deviation of continuous actions without bound.
     ...(actionSpace.kind === 'box' && { entropyCoefficient: 0 }),
@@ -120,15 +111,26 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset & { r
     ...preset,
     sizing,
     hyperparameters: { ...usual, ...statedSizes(sizing, usual, situation), ...Object.fromEntries(unadapted) },
-    network: { ...layers(preset.network, situation), logStd: FIRST_LOG_STD[actions] ?? FIRST_LOG_STD.at(-1)! },
+    network: { ...layers(preset.network, situation), logStd: firstLogStd(actions) },
   }
 }
 
-/** Overrides for grid and image observations. The preset itself is for vectors. */
+/** `actions` counts the continuous ones. */
+function exploration(actions: number, budget: number): Values {
+  const stepsOf = ({ share, mostSteps }: typeof EXPLORATION): number => Math.min(mostSteps, Math.ceil(share * budget))
+  if (actions === 0) return { explorationSteps: stepsOf(EXPLORATION), prolongsExploration: false }
+  return { noiseCorrelation: rounded(CORRELATED_START.correlation / actions), noiseFadeSteps: stepsOf(CORRELATED_START), logStdRate: 1 }
+}
+
+function firstLogStd(actions: number): number {
+  return rounded(log(Math.min(FIRST_STD.most, Math.max(FIRST_STD.least, FIRST_STD.inAll / actions))))
+}
+
+/** What differs between vectors, grids and images. */
 function byObservation({ observationSpace: space, isFlags }: Situation): Values {
   const { parts = [], high } = space
   const isGrid = isFlags && parts.every((part) => part.kind !== 'picture' || part.isGrid)
-  if (!hasPicture(space)) return {}
+  if (!hasPicture(space)) return { leastLambda: LEAST_LAMBDA }
   return isGrid && high.length <= GRID_VALUES ? GRID : IMAGE
 }
 

@@ -20,6 +20,7 @@ import { hashed } from '../../envs/module/repeats.ts'
 import { choicesOf, sampleAction } from '../../envs/spaces.ts'
 import type { VectorBuffers } from '../../envs/types.ts'
 import type { Moments } from '../../envs/wrappers/moments.ts'
+import { noMoments } from '../../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import type { Random } from '../../ports/random.ts'
@@ -90,7 +91,8 @@ export class EpisodeRunner {
       this.network.write(this.#snapshot.parameters, snapshot)
     }
     this.network.write(this.#parameters, parameters.subarray(0, this.network.parameterCount))
-    for (const [i, moments] of this.environment.moments.entries()) moments.setOwn(normalisers[i] ?? nothing(moments.size))
+    for (const [i, moments] of this.environment.moments.entries())
+      moments.setOwn(normalisers[i]?.count ? normalisers[i] : noMoments(moments.size))
   }
 
   /** Begins new episodes in all rows. Environment i is seeded with `seed` + i. */
@@ -193,9 +195,4 @@ function actingPolicy(network: EngineNetwork, { actionMasks, actionSpace, count 
     },
     executable: (actions) => policy.executable(actions),
   }
-}
-
-/** Moments before any sample. */
-function nothing(size: number): Moments {
-  return { count: 0, mean: new Float64Array(size), m2: new Float64Array(size) }
 }

@@ -5,7 +5,7 @@
  * results are stored as float32.
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
-import { RAW_UNITS, type ValueUnits } from '../../envs/wrappers/value-units.ts'
+import { RAW_UNITS, type ValueUnits } from '../../envs/wrappers/values/units.ts'
 import { requireLength } from '../../util/shapes.ts'
 
 /** T consecutive steps of B environments. */

@@ -14,12 +14,18 @@ import { requireLength } from '../../util/shapes.ts'
 export const LOG_STD_BOUNDS = [-20, 2] as const
 const [LEAST_LOG_STD, MOST_LOG_STD] = LOG_STD_BOUNDS
 
-/** Draws `actions`; all arrays are [n, width]. */
-export function squashedActions(random: Random, mean: Float32Array, logStd: Float32Array, actions: Float32Array): void {
+/** Draws `actions`; all arrays are [n, width]. `colour` may replace the standard normal noise of each element. */
+export function squashedActions(
+  random: Random,
+  mean: Float32Array,
+  logStd: Float32Array,
+  actions: Float32Array,
+  colour = (_index: number, white: number): number => white,
+): void {
   requireLength('mean', mean, actions.length)
   requireLength('logStd', logStd, actions.length)
   for (let i = 0; i < actions.length; i++) {
     const deviation = exp(Math.min(Math.max(logStd[i]!, LEAST_LOG_STD), MOST_LOG_STD))
-    actions[i] = tanh(mean[i]! + deviation * Math.fround(standardNormal(random)))
+    actions[i] = tanh(mean[i]! + deviation * colour(i, Math.fround(standardNormal(random))))
   }
 }

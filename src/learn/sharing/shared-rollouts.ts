@@ -11,7 +11,7 @@
 
 import type { Arena } from '../../engines/engine.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
-import type { ValueUnits } from '../../envs/wrappers/value-units.ts'
+import type { ValueUnits } from '../../envs/wrappers/values/units.ts'
 import type { RolloutFormat, SharedExperience } from '../../ports/experience.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { Normaliser } from '../../ports/replica.ts'

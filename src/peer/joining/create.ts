@@ -12,6 +12,7 @@ import { dataCovered } from '../../envs/files/pickled.ts'
 import type { FileChoice } from '../../envs/files/used.ts'
 import { manifestOptions } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment, takesTurns } from '../../envs/registry.ts'
+import { noMoments } from '../../envs/wrappers/moments.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { requireFits } from '../../learn/footprint.ts'
 import { momentsOf } from '../../learn/hyperparameters.ts'
@@ -157,14 +158,14 @@ export async function initialiseFrom(
   if (differences.length > 0)
     warn('init_from', `This run begins with the weights in ${path}, which were trained otherwise: ${differences.join('; ')}.`)
   // Normaliser statistics are useless if they come from different wrappers or a different observation size.
-  const same =
-    normalisers.length === run.normaliserSizes.length && normalisers.every(({ mean }, i) => mean.length === run.normaliserSizes[i])
+  const sized = normalisers.map((each, i) => (each.count === 0 ? noMoments(run.normaliserSizes[i] ?? 0) : each))
+  const same = sized.length === run.normaliserSizes.length && sized.every(({ mean }, i) => mean.length === run.normaliserSizes[i])
   if (!same && normalisers.length > 0)
     warn(
       'init_from',
       `The normalisation statistics in ${path} do not fit the wrappers of this run, so its weights see differently scaled values.`,
     )
-  await run.learner.adopt({ parameters, target: null, version: 0, steps: 0, normalisers: same ? normalisers : [] })
+  await run.learner.adopt({ parameters, target: null, version: 0, steps: 0, normalisers: same ? sized : [] })
 }
 
 /** Like `takeOver`, but throws `init_from` if no tensor in the file at `path` fits. */

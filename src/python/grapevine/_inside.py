@@ -97,6 +97,8 @@ def _offsets(offset: Mapping[str, Any], observed: NDArray[Any]) -> Any:
         return mean + (0 if gamma == 1 else centre / (1 - gamma))
     # Without a clock the critic cannot tell the steps of an episode apart, so half of them count as left.
     left = (length + 1) / 2 if clock is None else length - (observed[:, clock["index"]].astype(np.float64) - clock["start"]) / clock["tick"]
+    for flag in reversed(offset.get("flags", [])):
+        left = np.where(observed[:, flag["index"]] == 1, length - flag["steps"], left)
     return mean + centre * (left if gamma == 1 else (1 - gamma**left) / (1 - gamma))
 
 

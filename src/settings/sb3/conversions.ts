@@ -9,7 +9,7 @@ import { layersOf, membersOf } from './policy-kwargs.ts'
 
 export const HER_BUFFER = 'HerReplayBuffer'
 
-const GSDE = 'there is no gSDE, so only the default is accepted; a log_std_init that was tuned for gSDE should go too'
+const GSDE = 'only the default is accepted, except where ppo, a2c and sac serve gSDE with correlated noise'
 
 const HER_KWARGS: Readonly<Record<string, unknown>> = {
   goal_selection_strategy: 'future',
@@ -32,11 +32,8 @@ export const COMMON_CONVERSIONS: Conversions = [
     convert: (value) => (readActivation(value) === null ? null : { activation: readActivation(value) }),
   },
   { names: ['log_std_init'], about: 'it is logStdInit', convert: (logStdInit) => ({ logStdInit }) },
-  {
-    names: ['use_sde', 'use_sde_at_warmup', 'use_expln', 'squash_output'],
-    about: GSDE,
-    convert: only(false),
-  },
+  { names: ['use_sde_at_warmup', 'squash_output'], about: 'only False is accepted', convert: only(false) },
+  { names: ['use_sde', 'use_expln'], about: GSDE, convert: only(false) },
   { names: ['sde_sample_freq'], about: GSDE, convert: only(-1) },
   { names: ['ortho_init'], about: 'it is orthogonalInit', convert: (orthogonalInit) => ({ orthogonalInit }) },
   { names: ['normalize_images'], about: 'images are scaled, so only True is accepted', convert: only(true) },

@@ -7,6 +7,7 @@
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import { seededRandom } from '../../../util/random.ts'
+import { CorrelatedNoise } from '../../collect/correlated-noise.ts'
 import { Episodes } from '../../collect/episodes.ts'
 import { LaggingActor } from '../../collect/lagging-actor.ts'
 import { SizedRollouts } from '../../collect/sized-rollouts.ts'
@@ -53,6 +54,7 @@ export class A2C implements Algorithm {
     this.update = makeUpdateStep(this.network, this.parameters)
     this.episodes = new Episodes(environment.count, settings.threshold)
     const acting = {
+      noise: CorrelatedNoise.of(own, environment),
       environment,
       network: this.network,
       episodes: this.episodes,

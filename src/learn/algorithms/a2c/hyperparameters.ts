@@ -1,7 +1,7 @@
 /**
  * A2C's hyperparameters, with Stable-Baselines3's defaults where it has a counterpart, except that there are 8 environments instead of 1.
  */
-import type { Conversions } from '../conversions.ts'
+import { type Conversions, gsdeConversions } from '../conversions.ts'
 import type { Counterpart } from '../definition.ts'
 import { COMMON, type DefaultRanges, type HyperparameterRules, SEARCHED, type ValuesOf } from '../rules.ts'
 
@@ -26,6 +26,8 @@ export const HYPERPARAMETERS = {
   optimiser: { ...COMMON.optimiser, initial: 'rmsprop' },
   optimiserDecay: { ...COMMON.optimiserDecay, initial: 0.99 },
   optimiserEpsilon: COMMON.optimiserEpsilon,
+  noiseCorrelation: COMMON.noiseCorrelation,
+  noiseSteps: COMMON.noiseSteps,
   orthogonalInit: COMMON.orthogonalInit,
 } as const satisfies HyperparameterRules
 
@@ -48,6 +50,7 @@ export const SB3: Counterpart = {
 }
 
 export const CONVERSIONS: Conversions = [
+  ...gsdeConversions(true),
   { names: ['rms_prop_eps'], about: 'optimiserEpsilon is added inside the square root, as by RMSpropTFLike; PyTorch adds it outside' },
   {
     names: ['use_rms_prop'],

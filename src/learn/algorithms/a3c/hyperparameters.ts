@@ -1,10 +1,11 @@
 /**
- * A3C's hyperparameters: the number of workers, and A2C's for each worker. There is no `policyLag`, and the optimiser is always RMSprop.
+ * A3C's hyperparameters: the number of workers, and A2C's for each worker. There is no `policyLag` or correlated noise,
+ * and the optimiser is always RMSprop.
  */
 import { HYPERPARAMETERS as A2C } from '../a2c/hyperparameters.ts'
 import type { HyperparameterRules, ValuesOf } from '../rules.ts'
 
-const { optimiser: _, policyLag: _lag, ...FROM_A2C } = A2C
+const { optimiser: _, policyLag: _lag, noiseCorrelation: _share, noiseSteps: _steps, ...FROM_A2C } = A2C
 
 export const HYPERPARAMETERS = {
   ...FROM_A2C,

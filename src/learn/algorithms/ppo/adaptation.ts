@@ -1,10 +1,11 @@
 /**
- * What PPO adapts between iterations instead of needing tuning: the policy's learning rate, the entropy and novelty bonuses, gamma and
+ * What PPO adapts between iterations instead of needing tuning: the policy's learning rate, the entropy and novelty bonuses, and
  * lambda. Each is off unless its hyperparameter is set. In a group of peers that average their gradients, the adaptation reads only sums
  * over the whole group, so all members adapt identically.
  */
 import type { StateFields } from '../../state.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
+import { continuousBonus, horizonOf, type ReleasedSigns } from './released.ts'
 import type { TraceLength } from './trace-length.ts'
 
 /** The policy's learning rate, as a factor of the scheduled rate. It starts low, because Adam's first steps are its largest. */
@@ -20,13 +21,11 @@ const VARIANCE_DECAY = 0.9
  * policy, that floor starts at this share of the initial entropy.
  */
 const DISCRETE_FLOOR = 0.7
-/** The nats per action dimension by which a continuous policy's entropy floor falls during exploration. */
-const CONTINUOUS_FALL = 1
 /** The entropy coefficient added per nat below the floor. Advantages are standardised, so it does not depend on the rewards' scale. */
-const BONUS_PER_NAT = { discrete: 0.3, continuous: 1 }
+const BONUS_PER_NAT = 0.3
 
 /** The measurements of one iteration. */
-export interface Observed {
+export interface Observed extends ReleasedSigns {
   /** The approximate KL divergence that the iteration's updates caused. */
   readonly kl: number
   /** The scheduled learning rate as a share of the initial one. */
@@ -34,20 +33,6 @@ export interface Observed {
   /** The policy's mean entropy in nats. */
   readonly entropy: number
   readonly steps: number
-  /**
-   * Whether an episode terminated, as opposed to being truncated. With the wrapper normaliseValues, which tracks episode lengths,
-   * termination counts as truncation as long as it always comes at the same step.
-   */
-  readonly terminated: boolean
-  /**
-   * True if episodes have ended, but all with the same return or with rewards that are still rare, so that little tells actions apart yet.
-   */
-  readonly isUnrewarded: boolean
-  /**
-   * Whether the mean return is positive. With negative returns, continuous policies tend to collapse to doing nothing, so they keep their
-   * entropy floor while this is false. False while episodes have a fixed length, because the sign then depends only on the rewards' offset.
-   */
-  readonly gains: boolean
 }
 
 type Settings = Pick<
@@ -93,13 +78,11 @@ export class Adaptation {
   }
 
   get gamma(): number {
-    const { gamma, endlessGamma } = this.#settings
-    return this.#hasTerminated ? gamma : (endlessGamma ?? gamma)
+    return horizonOf(this.#settings, this.#hasTerminated).gamma
   }
 
   get lambda(): number {
-    const { lambda, endlessLambda } = this.#settings
-    return this.trace?.lambda ?? (this.#hasTerminated ? lambda : (endlessLambda ?? lambda))
+    return this.trace?.lambda ?? horizonOf(this.#settings, this.#hasTerminated).lambda
   }
 
   /**
@@ -126,7 +109,8 @@ export class Adaptation {
   }
 
   /** Adapts after an iteration. `stepsBefore` is the number of environment steps that had been learned from when that iteration began. */
-  observe({ kl, rateShare, entropy, steps, terminated, isUnrewarded, gains }: Observed, stepsBefore: number): void {
+  observe(observed: Observed, stepsBefore: number): void {
+    const { kl, rateShare, entropy, steps, terminated, isUnrewarded } = observed
     const { adaptiveKl, explorationSteps } = this.#settings
     this.#hasTerminated ||= terminated
     if (!Number.isFinite(kl) || !Number.isFinite(entropy)) return
@@ -138,8 +122,7 @@ export class Adaptation {
     this.#firstEntropy ??= entropy
     if (isUnrewarded) this.#unrewardedSteps += steps
     const explored = Math.max(0, stepsBefore + steps - this.#unrewardedSteps)
-    const explores = explored < explorationSteps && (this.#continuousActions === 0 || isUnrewarded || !gains)
-    this.entropyBonus = explores ? Math.max(0, this.#bonus(entropy, explored / explorationSteps)) : 0
+    this.entropyBonus = explored < explorationSteps ? Math.max(0, this.#bonus(observed, explored / explorationSteps)) : 0
   }
 
   /** All adapted state as a flat list, for checkpoints and for other group members. */
@@ -180,10 +163,10 @@ export class Adaptation {
   }
 
   /** The entropy bonus after the given `share` of the exploration phase. Negative if the entropy is above the floor. */
-  #bonus(entropy: number, share: number): number {
-    const first = this.#firstEntropy!
-    if (this.#continuousActions === 0) return BONUS_PER_NAT.discrete * (DISCRETE_FLOOR * first * (1 - share) - entropy)
-    return BONUS_PER_NAT.continuous * ((first - entropy) / this.#continuousActions - CONTINUOUS_FALL * share * share)
+  #bonus(observed: Observed, share: number): number {
+    const [first, { entropy }] = [this.#firstEntropy!, observed]
+    if (this.#continuousActions > 0) return continuousBonus((first - entropy) / this.#continuousActions, share, observed)
+    return BONUS_PER_NAT * (DISCRETE_FLOOR * first * (1 - share) - entropy)
   }
 }
 

@@ -5,7 +5,7 @@
 import type { Episodes } from '../../collect/episodes.ts'
 import type { RolloutSource } from '../../collect/rollout.ts'
 import type { StateFields } from '../../state.ts'
-import { powerSums, type Reducing, standardiseBy, summed } from '../reducing.ts'
+import { powerSums, type Reducing, standardiseBy, summed, varianceOf } from '../reducing.ts'
 import type { Adaptation, Observed } from './adaptation.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 import { Novelty, rarityOfRewards } from './novelty.ts'
@@ -40,7 +40,7 @@ export class Advantages {
    * learning rate divided by the initial one.
    */
   *estimate(
-    { rollout, samples }: PpoSamples<RolloutSource>,
+    { rollout, samples, normalise }: PpoSamples<RolloutSource>,
     rateShare: number,
     inGroup: boolean,
   ): Reducing<Pick<Observed, 'steps' | 'terminated' | 'isUnrewarded' | 'gains'>> {
@@ -68,16 +68,18 @@ export class Advantages {
     // In a rollout without a reward, the advantages are only the critic's noise. Standardising would scale that noise up until it drowns
     // the novelty bonus, so the variance gets this lower bound while rewards are rare.
     const least = rarity * rarity * unit * unit
+    let divisor = unit
     if (this.#settings.normaliseAdvantages === 'running')
-      standardiseBy(advantages, spread, (variance) => Math.max(least, adaptation.atLeastRecent(variance)), unit)
+      divisor = standardiseBy(advantages, spread, (variance) => Math.max(least, adaptation.atLeastRecent(variance)), unit)
     else if (unit !== 1) for (let i = 0; i < advantages.length; i++) advantages[i]! /= unit
+    if (trace) trace.advantageUnit = normalise ? Math.sqrt(varianceOf(spread)) : divisor
     if (novelty && rollout.trajectory && adaptation.noveltyWeight > 0)
       novelty.add(rollout.trajectory, samples.observations, adaptation.noveltyWeight, advantages)
     const lengthsVary = popArt?.lengthsVary
     return {
       steps,
       terminated: lengthsVary ?? terminated > 0,
-      isUnrewarded: ended > 0 && (unrewarded === ended || rarity > 0),
+      isUnrewarded: this.#settings.prolongsExploration && ended > 0 && (unrewarded === ended || rarity > 0),
       gains: gain > 0 && lengthsVary !== false,
     }
   }

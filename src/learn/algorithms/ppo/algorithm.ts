@@ -11,6 +11,7 @@ import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { GroupDescription } from '../../../ports/group.ts'
 import { exp } from '../../../util/maths.ts'
 import { type SeededRandom, seededRandom } from '../../../util/random.ts'
+import { CorrelatedNoise } from '../../collect/correlated-noise.ts'
 import { Episodes } from '../../collect/episodes.ts'
 import { LaggingActor } from '../../collect/lagging-actor.ts'
 import type { RolloutSource } from '../../collect/rollout.ts'
@@ -67,6 +68,7 @@ export class PPO implements Algorithm {
   readonly #commonSeed: number
   readonly #gradient: Arena
   readonly #policy: PolicyHead
+  readonly #noise: CorrelatedNoise | null
   readonly #sizer: Sizer
   readonly #source: SizedRollouts | SharedRollouts
   readonly #tempo: Tempo | undefined
@@ -106,7 +108,9 @@ export class PPO implements Algorithm {
     requireOutput(this.network, 'value', 1)
     this.#policy = createPolicyHead(this.network, actionSpace, this.network.maxBatch)
     this.episodes = new Episodes(count, settings.threshold)
+    this.#noise = CorrelatedNoise.of(own, environment)
     const acting = {
+      noise: this.#noise,
       environment,
       network: this.network,
       episodes: this.episodes,
@@ -125,9 +129,10 @@ export class PPO implements Algorithm {
     this.#source = this.sharing ?? new SizedRollouts(sized, own.environments, remaking)
     this.#resize(null)
     this.#loss = new PpoLoss(this.network, this.#policy, batchRows)
-    const trace = own.adaptiveLambda ? new TraceLength(own.lambda, this.network, this.#policy, batchRows) : null
+    const trace = own.adaptiveLambda ? new TraceLength(own, this.network, this.#policy, batchRows) : null
     this.#adaptation = new Adaptation(own, actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length, trace)
-    this.#policyRate = own.adaptiveKl === null && own.criticWarmupSteps === 0 ? null : new PolicyRate(this.network, this.parameters)
+    this.#policyRate =
+      own.adaptiveKl === null && own.criticWarmupSteps === 0 ? null : new PolicyRate(this.network, this.parameters, own.logStdRate)
     const popArt = environment.values && new PopArt(environment.values, this.network, this.parameters)
     this.#advantages = new Advantages(own, this.#adaptation, this.episodes, popArt, count)
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own
@@ -146,13 +151,15 @@ export class PPO implements Algorithm {
   }
 
   *#iterate(steps: number, rateFactor: number, portion: Portion | null): Reducing<Iteration> {
-    const { clipRange, finalClipRange, learningRate, entropyCoefficient, targetKl } = this.#settings
+    const { clipRange, finalClipRange, learningRate, entropyCoefficient, targetKl, noiseCorrelation, noiseFadeSteps } = this.#settings
     const adaptation = this.#adaptation
     this.#warmth = adaptation.warmth(steps)
     const sizes = this.#resize(portion)
     const iteration = this.update.begin(steps, rateFactor)
     this.#coefficients.clipRange = linearSchedule(clipRange, finalClipRange, this.#horizonSteps, this.update.scheduleSteps)
     this.#coefficients.entropyCoefficient = entropyCoefficient + adaptation.entropyBonus
+    if (this.#noise && noiseFadeSteps)
+      this.#noise.nextShare = linearSchedule(noiseCorrelation, 0, noiseFadeSteps, this.update.scheduleSteps)
 
     this.#advantages.prepare(this.#at.rollout)
     if (this.#source instanceof SizedRollouts) this.#deal(this.#source.collect(this.parameters, portion?.inGroup === true), sizes, portion)

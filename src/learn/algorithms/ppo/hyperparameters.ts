@@ -1,5 +1,5 @@
 /** PPO's hyperparameters, mostly with Stable-Baselines3's defaults. A rollout's 2,048 steps come from 8 environments instead of 1. */
-import type { Conversions } from '../conversions.ts'
+import { type Conversions, gsdeConversions } from '../conversions.ts'
 import type { Counterpart } from '../definition.ts'
 import { COMMON, type DefaultRanges, type HyperparameterRules, SEARCHED, type ValuesOf } from '../rules.ts'
 
@@ -81,13 +81,37 @@ export const HYPERPARAMETERS = {
     about:
       "the policy's learning rate is lowered to keep an iteration's approximate KL divergence at this, which falls with the schedule; null: never",
   },
+  logStdRate: {
+    kind: 'number',
+    initial: 2,
+    min: 0,
+    max: 100,
+    added: true,
+    about: 'with adaptiveKl, the learning rate of the log standard deviation, as a multiple of the scheduled rate',
+  },
+  noiseCorrelation: COMMON.noiseCorrelation,
+  noiseSteps: COMMON.noiseSteps,
+  noiseFadeSteps: {
+    kind: 'optional',
+    initial: null,
+    min: 1,
+    max: 1e12,
+    added: true,
+    about: 'steps of the schedule over which noiseCorrelation falls to 0; null: never',
+  },
   explorationSteps: {
     kind: 'integer',
     initial: 0,
     min: 0,
     max: 1e12,
     added: true,
-    about: 'steps over which a floor under the entropy falls away; those in which all episodes have the same return do not count',
+    about: 'steps over which a floor under the entropy falls away',
+  },
+  prolongsExploration: {
+    kind: 'boolean',
+    initial: true,
+    added: true,
+    about: 'steps in which all episodes have the same return, or rewards are rare, do not count towards explorationSteps',
   },
   noveltyBonus: {
     kind: 'number',
@@ -112,6 +136,14 @@ export const HYPERPARAMETERS = {
     added: true,
     about:
       'the lambda in use moves between the given one and 0.99, and rises while actions have later effects that the critic does not foresee',
+  },
+  leastLambda: {
+    kind: 'optional',
+    initial: null,
+    min: 0,
+    max: 1,
+    added: true,
+    about: 'with adaptiveLambda, lambda falls as far as this while rewards are immediate; null: never below the given one',
   },
   endlessGamma: {
     kind: 'optional',
@@ -157,6 +189,7 @@ export const SB3: Counterpart = {
 }
 
 export const CONVERSIONS: Conversions = [
+  ...gsdeConversions(true),
   { names: ['num_minibatches'], about: 'set batchSize to num_envs * num_steps / num_minibatches' },
   { names: ['anneal_lr'], about: 'set finalLearningRate, which is reached at horizonSteps' },
   { names: ['clip_vloss'], about: 'set valueClipRange to the clip range, or to null' },

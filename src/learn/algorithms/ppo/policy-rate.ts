@@ -2,12 +2,6 @@
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 
 /**
- * The learning rate of the log standard deviation, as a multiple of the scheduled rate. It is only one parameter per action dimension, and
- * has far to go in few updates.
- */
-const LOG_STD_RATE = 2
-
-/**
  * The part of the network to which a parameter belongs. VALUE is 0 because the padding between parameters in the engine's buffer (arena)
  * reads as 0, and must stay unscaled like the value head.
  */
@@ -16,13 +10,15 @@ const [VALUE, POLICY, LOG_STD] = [0, 1, 2]
 export class PolicyRate {
   readonly #parameters: Arena
   readonly #before: Arena
+  readonly #logStdRate: number
   /** The owner (VALUE, POLICY or LOG_STD) of each parameter slice. */
   readonly #owners: readonly number[]
   readonly #rateFactors: Float64Array | undefined
   /** The ranges of the arena whose updates are scaled. */
   readonly #ranges: { readonly owner: number; readonly from: number; to: number }[] = []
 
-  constructor(network: EngineNetwork, parameters: Arena) {
+  constructor(network: EngineNetwork, parameters: Arena, logStdRate: number) {
+    this.#logStdRate = logStdRate
     const owners = new Float32Array(network.parameterCount)
     this.#owners = network.slices.map(({ name }) => (name === 'logStd' ? LOG_STD : name.startsWith('value/') ? VALUE : POLICY))
     this.#rateFactors = network.rateFactors
@@ -39,10 +35,11 @@ export class PolicyRate {
 
   /**
    * Runs `step`, and scales its change to the policy by `warmth` (below 1 during the critic's warm-up). If `adapted` is not null, the
-   * change is also scaled by that factor, or by LOG_STD_RATE for the log standard deviation. Returns the result of `step`.
+   * change is also scaled by that factor, or by `logStdRate` for the log standard deviation. Returns the result of `step`.
    */
   scaled(adapted: number | null, warmth: number, step: () => boolean): boolean {
-    const factorOf = (owner: number) => (owner === VALUE ? 1 : warmth * (adapted === null ? 1 : owner === LOG_STD ? LOG_STD_RATE : adapted))
+    const factorOf = (owner: number) =>
+      owner === VALUE ? 1 : warmth * (adapted === null ? 1 : owner === LOG_STD ? this.#logStdRate : adapted)
     if (this.#rateFactors !== undefined) {
       this.#rateFactors.set(this.#owners.map(factorOf))
       const isTaken = step()
@@ -52,10 +49,14 @@ export class PolicyRate {
     this.#before.data.set(this.#parameters.data)
     if (!step()) return false
     const [now, before] = [this.#parameters.data, this.#before.data]
-    for (const { owner, from, to } of this.#ranges) {
-      const factor = factorOf(owner)
-      for (let i = from; i < to; i++) now[i] = before[i]! + factor * (now[i]! - before[i]!)
-    }
+    for (const { owner, from, to } of this.#ranges) scaleChange(now, before, from, to, factorOf(owner))
     return true
+  }
+}
+
+function scaleChange(now: Float32Array, before: Float32Array, from: number, to: number, factor: number): void {
+  for (let i = from; i < to; i++) {
+    const old = before[i]!
+    now[i] = old + factor * (now[i]! - old)
   }
 }

@@ -10,8 +10,8 @@
  * is unknown, the wrapper gathers them from the rewards by itself, and no layer changes.
  */
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
-import type { ValueNormaliser } from '../../../envs/wrappers/value-normaliser.ts'
-import { RETURN, type ValueUnits } from '../../../envs/wrappers/value-units.ts'
+import type { ValueNormaliser } from '../../../envs/wrappers/values/normaliser.ts'
+import { RETURN, type ValueUnits } from '../../../envs/wrappers/values/units.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { ofPresent } from '../../maths/absent.ts'
 import type { Samples } from '../minibatches.ts'
@@ -30,6 +30,7 @@ export class PopArt {
   /** A buffer for the parameters in canonical (engine-independent) order. Empty if no layer is rescaled. */
   readonly #room: Float32Array
   #units: ValueUnits
+  #wasEndless = false
 
   /** Throws `wrapper` if the option `popArt` is set for a custom model, whose last layer is unknown. */
   constructor(values: ValueNormaliser, network: EngineNetwork, parameters: Arena) {
@@ -52,12 +53,23 @@ export class PopArt {
    */
   remember(): void {
     this.#units = this.#values.units()
+    this.#wasEndless = !this.#values.hasTerminated
   }
 
   /** The units of the critic's outputs in the rollout that was collected. */
   get units(): ValueUnits {
     const now = this.#values.units()
-    return this.#values.options.popArt ? { ...this.#units, centre: now.centre } : now
+    return this.#values.options.popArt ? { ...this.#units, centre: now.centre, mean: this.#units.mean + this.#returned } : now
+  }
+
+  /**
+   * What centring took from every value, in the one rollout whose first termination ends the centring of an endless task; otherwise 0.
+   * Without it, a first goal would seem to save no costs, and a first fall to lose no rewards.
+   */
+  get #returned(): number {
+    const { gamma, keepsEnds } = this.#values.options
+    const ends = keepsEnds && gamma < 1 && this.#wasEndless && this.#values.hasTerminated && this.lengthsVary
+    return ends ? this.#units.centre / (1 - gamma) : 0
   }
 
   get lengthsVary(): boolean {
@@ -66,6 +78,9 @@ export class PopArt {
 
   count(targets: Float32Array, absent: Uint8Array | null): void {
     if (!this.#values.options.popArt) return
+    // Other members may not have seen a termination yet, so all targets stay centred until `normalise`.
+    const returned = this.#returned
+    if (returned !== 0) for (let i = 0; i < targets.length; i++) targets[i]! -= returned
     const present = ofPresent(targets, absent)
     const samples = new Float32Array(present.length * RETURN.size)
     for (let i = 0; i < present.length; i++) samples[i * RETURN.size + RETURN.value] = present[i]!
@@ -91,6 +106,7 @@ export class PopArt {
     this.#network.write(this.#parameters, this.#room)
     for (const moments of this.#values.moments.slice(0, 2))
       moments.fade(REMEMBERED_ROLLOUTS[areRewardsRare ? 'rareRewards' : 'usual'] * steps)
+    this.#values.shift(this.#returned)
     return deviation
   }
 }

@@ -2,7 +2,8 @@
  * Chooses GAE's lambda from evidence in the rollouts. Where the critic already foresees what an action causes, the TD errors that come
  * later do not depend on that action. The trace is the span of later TD errors that GAE sums, about 1 / (1 - lambda) steps, and the tail of
  * an advantage is what a longer trace would add to it. If the policy gradient of the tails differs from 0 beyond chance, actions have
- * effects that the trace misses, and the trace grows. Otherwise it shrinks, which lowers the variance.
+ * effects that the trace misses, and the trace grows. It shrinks below its usual length only on evidence that rewards are
+ * immediate (immediacy.ts). Without evidence, it returns to its usual length.
  *
  * The gradient is taken at the policy's outputs and summed over states, so it needs no backward pass. Peers that average their gradients in
  * a group add up their `pending` sums, and so all choose the same lambda.
@@ -11,11 +12,13 @@ import type { EngineNetwork } from '../../../engines/engine.ts'
 import { exp } from '../../../util/maths.ts'
 import type { PolicyHead } from '../../networks/heads/head.ts'
 import type { Samples } from '../minibatches.ts'
+import type { Hyperparameters } from './hyperparameters.ts'
+import { addImmediacy, IMMEDIACY_SUMS, weighImmediacy } from './immediacy.ts'
 
 /** The initial and the longest trace length, 1 / (1 - lambda), in steps. The trace starts long, because a new critic foresees nothing. */
 const TRACE_STEPS = { first: 30, most: 100 }
-/** The factors by which the trace length changes in one iteration. */
-const CHANGE = { longer: 1.1, shorter: 0.95 }
+/** The factors by which the trace length changes in one iteration: on evidence, and back towards the usual length. */
+const CHANGE = { late: 1.1, immediate: 0.9, backDown: 0.95, backUp: 1.01 }
 /**
  * The length of the longer trace whose tail is tested. A slow effect grows in proportion to this length, and the noise only with its square
  * root.
@@ -31,23 +34,37 @@ const COLUMNS = 16
 export class TraceLength {
   /** The lambda of the longer trace. */
   readonly testedLambda = 1 - 1 / TESTED_STEPS
-  /** This learner's sums from the last iteration: the gradient of each column, and then the sum of the squares of all terms. */
-  readonly pending = new Float64Array(COLUMNS + 1)
-  /** Like `pending`, but accumulated over all members' recent iterations, and followed by the trace length in steps. */
-  readonly shared = new Float64Array(COLUMNS + 2)
-  readonly #leastSteps: number
+  /** This learner's sums from the last iteration: the gradient of each column, the sum of the squares of all terms, and those of immediacy. */
+  readonly pending: Float64Array
+  /** Like `pending`, but accumulated over all members' recent iterations, with the trace length in steps before the sums of immediacy. */
+  readonly shared: Float64Array
+  /** The factor by which this iteration's advantages were divided. */
+  advantageUnit = 1
+  readonly #usualSteps: number
+  /** Null if the trace never gets shorter than usual. */
+  readonly #leastSteps: number | null
   readonly #network: EngineNetwork
   readonly #policy: PolicyHead
   readonly #outputs: readonly string[]
   readonly #weights: Float32Array
+  readonly #ratios: Float32Array
 
-  constructor(leastLambda: number, network: EngineNetwork, policy: PolicyHead, maxRows: number) {
-    this.#leastSteps = 1 / (1 - leastLambda)
-    this.shared[COLUMNS + 1] = Math.max(this.#leastSteps, TRACE_STEPS.first)
+  constructor(
+    { lambda, leastLambda }: Pick<Hyperparameters, 'lambda' | 'leastLambda'>,
+    network: EngineNetwork,
+    policy: PolicyHead,
+    maxRows: number,
+  ) {
+    this.#usualSteps = 1 / (1 - lambda)
+    this.#leastSteps = leastLambda === null ? null : 1 / (1 - Math.min(lambda, leastLambda))
+    this.pending = new Float64Array(COLUMNS + 1 + (leastLambda === null ? 0 : IMMEDIACY_SUMS))
+    this.shared = new Float64Array(this.pending.length + 1)
+    this.shared[COLUMNS + 1] = Math.max(this.#usualSteps, TRACE_STEPS.first)
     this.#network = network
     this.#policy = policy
     this.#outputs = network.outputs.map(({ name }) => name).filter((name) => name === 'logits' || name === 'mean')
     this.#weights = new Float32Array(maxRows)
+    this.#ratios = new Float32Array(maxRows)
   }
 
   get lambda(): number {
@@ -55,13 +72,19 @@ export class TraceLength {
   }
 
   /** Adds a minibatch to `pending`. Call this after the network's forward pass; it overwrites the output gradients. */
-  measure({ actions, logProbs, tails, absent }: Samples): void {
+  measure(batch: Samples): void {
+    const { actions, logProbs, tails, absent } = batch
     const rows = logProbs.length
     const weights = this.#weights.subarray(0, rows)
+    const ratios = this.#ratios.subarray(0, rows)
     this.#policy.evaluate(actions, weights)
     // Without an effect, the gradient of the log-probability has an expectation of 0 only under the current policy. The importance ratio
     // keeps that true after updates have moved the policy.
-    for (let i = 0; i < rows; i++) weights[i] = absent?.[i] === 1 ? 0 : tails![i]! * exp(weights[i]! - logProbs[i]!)
+    for (let i = 0; i < rows; i++) {
+      const ratio = absent?.[i] === 1 ? 0 : exp(weights[i]! - logProbs[i]!)
+      ratios[i] = ratio
+      weights[i] = ratio && tails![i]! * ratio
+    }
     this.#policy.backward(actions, weights, 0)
     let first = 0
     for (const name of this.#outputs) {
@@ -73,6 +96,11 @@ export class TraceLength {
       }
       first += width
     }
+    if (this.#leastSteps === null) return
+    this.#policy.backward(actions, ratios, 0)
+    const sums = this.pending.subarray(COLUMNS + 1)
+    for (const name of this.#outputs)
+      addImmediacy(sums, this.#network.output(name), this.#network.outputGradient(name), batch, this.advantageUnit)
   }
 
   /**
@@ -90,8 +118,12 @@ export class TraceLength {
       squares += shared[k]! * shared[k]!
     }
     shared[COLUMNS] = EVIDENCE_DECAY * EVIDENCE_DECAY * shared[COLUMNS]! + 1
-    const steps = shared[COLUMNS + 1]! * (squares > SIGNIFICANT * shared[COLUMNS]! ? CHANGE.longer : CHANGE.shorter)
-    shared[COLUMNS + 1] = Math.max(this.#leastSteps, Math.min(TRACE_STEPS.most, steps))
+    const [steps, usual, least] = [shared[COLUMNS + 1]!, this.#usualSteps, this.#leastSteps]
+    const isLate = squares > SIGNIFICANT * shared[COLUMNS]!
+    const isImmediate = least !== null && weighImmediacy(shared.subarray(COLUMNS + 2), pooled.slice(COLUMNS + 1), EVIDENCE_DECAY)
+    if (isLate) shared[COLUMNS + 1] = Math.min(Math.max(usual, TRACE_STEPS.most), steps * CHANGE.late)
+    else if (isImmediate) shared[COLUMNS + 1] = Math.max(least, steps * CHANGE.immediate)
+    else shared[COLUMNS + 1] = Math.min(steps * CHANGE.backUp, Math.max(usual, steps * CHANGE.backDown))
   }
 }
 

@@ -14,6 +14,7 @@ import type { TransitionFormat } from '../../../ports/experience.ts'
 import { exp } from '../../../util/maths.ts'
 import { type SeededRandom, seededRandom } from '../../../util/random.ts'
 import { Collector, experienceShape } from '../../collect/collector.ts'
+import { CorrelatedNoise } from '../../collect/correlated-noise.ts'
 import { Episodes } from '../../collect/episodes.ts'
 import { InlineActors } from '../../collect/inline-actors.ts'
 import { squashedPolicy } from '../../collect/squashed-policy.ts'
@@ -104,7 +105,8 @@ export class SAC implements Algorithm {
     this.update = makeUpdateStep(this.network, this.parameters)
     this.episodes = new Episodes(count, settings.threshold)
     const random = seededRandom(settings.actorSeed, 'actions')
-    const collector = new Collector({ environment, network: this.network, random, seed: settings.actorSeed }, (options) =>
+    const noise = CorrelatedNoise.of(own, environment)
+    const collector = new Collector({ environment, network: this.network, random, noise, seed: settings.actorSeed }, (options) =>
       squashedPolicy(options, own.criticWarmupSteps > 0),
     )
     this.#source = new InlineActors(collector, experienceShape(environment, own.rolloutLength))

@@ -1,5 +1,5 @@
 /** SAC's hyperparameters, with Stable-Baselines3's defaults except for learningStarts, replayCapacity and orthogonalInit. */
-import { type Conversions, offPolicyConversions, only } from '../conversions.ts'
+import { type Conversions, gsdeConversions, offPolicyConversions, only } from '../conversions.ts'
 import type { Counterpart } from '../definition.ts'
 import { COMMON, type DefaultRanges, type HyperparameterRules, OFF_POLICY, SEARCHED, type ValuesOf } from '../rules.ts'
 
@@ -64,6 +64,8 @@ export const HYPERPARAMETERS = {
   maxGradientNorm: { ...COMMON.maxGradientNorm, initial: null },
   optimiserDecay: COMMON.optimiserDecay,
   optimiserEpsilon: { ...COMMON.optimiserEpsilon, initial: 1e-8 },
+  noiseCorrelation: COMMON.noiseCorrelation,
+  noiseSteps: COMMON.noiseSteps,
   orthogonalInit: COMMON.orthogonalInit,
 } as const satisfies HyperparameterRules
 
@@ -95,7 +97,7 @@ export const CONVERSIONS: Conversions = [
   },
   { names: ['autotune'], about: 'only True is accepted', convert: only(true) },
   { names: ['n_critics'], about: 'only 2 is accepted', convert: only(2) },
-  { names: ['log_std_init'], about: 'the standard deviation is computed from the observation; Stable-Baselines3 uses it only with gSDE' },
+  ...gsdeConversions(false),
   { names: ['policy_lr', 'q_lr'], about: 'actor and critics share one optimiser; set learningRate' },
   {
     names: ['target_update_interval', 'target_network_frequency'],

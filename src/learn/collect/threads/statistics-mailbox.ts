@@ -1,16 +1,16 @@
 /**
  * Carries normaliser statistics between the learner and one actor thread. The two take turns, so neither waits and no lock outlives a
- * crash. The actor writes the samples that its normalisers have seen since its last turn, and its oldest pending warning about an
- * observation or reward that is far outside its usual range. The learner adds those samples to its own normalisers, and writes back the
- * totals with which the actor normalises.
+ * crash. The actor writes the samples that its normalisers have seen since its last turn, and its oldest pending warning about the
+ * environment. The learner adds those samples to its own normalisers, and writes back the totals with which the actor normalises.
  */
+import type { Warn } from '../../../envs/types.ts'
 import type { Moments, RunningMoments } from '../../../envs/wrappers/moments.ts'
 
 /** The words at the start of the buffer: whose turn it is, and the length of the warning in bytes. */
 const WORD = { turn: 0, warningBytes: 1, count: 2 } as const
 const TURN = { learner: 0, actor: 1 } as const
 
-/** The bytes reserved for one warning, which has two sentences and three numbers. */
+/** The bytes reserved for one warning, as JSON. It has a few sentences of our own, and three numbers. */
 const WARNING_BYTES = 1_024
 
 const HEAD_BYTES = WORD.count * Int32Array.BYTES_PER_ELEMENT + WARNING_BYTES
@@ -35,21 +35,21 @@ export class StatisticsMailbox {
   }
 
   /** For the learner: if it is the learner's turn, takes the actor's samples and warning, and writes back the totals. */
-  collect(warn: (finding: string) => void): void {
+  collect(warn: Warn): void {
     if (Atomics.load(this.#words, WORD.turn) !== TURN.learner) return
     for (const [i, moments] of this.#moments.entries()) {
       moments.addOwn(this.#read(i))
       this.#write(i, moments.all())
     }
     const length = this.#words[WORD.warningBytes]!
-    if (length > 0) warn(new TextDecoder().decode(this.#warning.slice(0, length)))
+    if (length > 0) warn(...(JSON.parse(new TextDecoder().decode(this.#warning.slice(0, length))) as Parameters<Warn>))
     Atomics.store(this.#words, WORD.turn, TURN.actor)
   }
 
   /**
    * For the actor: if it is the actor's turn, takes the totals, and writes its new samples and the first of `warnings`, which is removed.
    */
-  deliver(warnings: string[]): void {
+  deliver(warnings: Parameters<Warn>[]): void {
     if (Atomics.load(this.#words, WORD.turn) !== TURN.actor) return
     for (const [i, moments] of this.#moments.entries()) {
       const seen = moments.own()
@@ -57,7 +57,7 @@ export class StatisticsMailbox {
       moments.setOwn({ count: 0, mean: new Float64Array(moments.size), m2: new Float64Array(moments.size) })
       this.#write(i, seen)
     }
-    const warning = new TextEncoder().encode(warnings.shift() ?? '').subarray(0, WARNING_BYTES)
+    const warning = new TextEncoder().encode(warnings.length > 0 ? JSON.stringify(warnings.shift()) : '')
     this.#warning.set(warning)
     this.#words[WORD.warningBytes] = warning.length
     Atomics.store(this.#words, WORD.turn, TURN.learner)

@@ -1,19 +1,21 @@
 /**
- * The running statistics of the wrapper normaliseValues, and the scale and offset of a critic's outputs (its units, see value-units.ts)
+ * The running statistics of the wrapper normaliseValues, and the scale and offset of a critic's outputs (its units, see units.ts)
  * that follow from them.
  */
-import { RunningMoments } from './moments.ts'
-import { HORIZON, RETURN, STEP, type ValueOptions, type ValueUnits, valueUnits } from './value-units.ts'
-
-export const VALUE_NORMALISER_SIZES = [STEP.size, RETURN.size, HORIZON.size] as const
+import { RunningMoments } from '../moments.ts'
+import { GUESSED_HORIZON_SIZE } from './released/guessed-ends.ts'
+import { sampleSize } from './steps-left.ts'
+import { RETURN, STEP, type ValueOptions, type ValueUnits, valueUnits } from './units.ts'
 
 /** The learner's interface to the wrapper's statistics. */
 export class ValueNormaliser {
   readonly moments: readonly [steps: RunningMoments, returns: RunningMoments, horizon: RunningMoments]
   options: ValueOptions
 
-  constructor(options: ValueOptions, shared: readonly RunningMoments[]) {
-    const [steps, returns, horizon] = VALUE_NORMALISER_SIZES.map((size, i) => shared[i] ?? new RunningMoments(size))
+  /** `width` is the number of elements in an observation. */
+  constructor(options: ValueOptions, shared: readonly RunningMoments[], width: number) {
+    const sizes = [STEP.size, RETURN.size, options.keepsEnds ? sampleSize(width) : GUESSED_HORIZON_SIZE]
+    const [steps, returns, horizon] = sizes.map((size, i) => shared[i] ?? new RunningMoments(size))
     this.moments = [steps!, returns!, horizon!]
     this.options = options
   }
@@ -22,9 +24,20 @@ export class ValueNormaliser {
     return valueUnits(this.moments[0].all(), this.moments[1].all(), this.options)
   }
 
-  /** Whether any peer has seen an episode terminate after fewer steps than another episode lasted. */
+  /** Whether any peer has seen the lengths of episodes vary. */
   get lengthsVary(): boolean {
     return this.moments[0].all().mean[STEP.lengthsVary]! > 0
+  }
+
+  get hasTerminated(): boolean {
+    return this.moments[0].all().mean[STEP.terminated]! > 0
+  }
+
+  /** Adds `amount` to the mean of this peer's own value targets. */
+  shift(amount: number): void {
+    const own = this.moments[1].own()
+    own.mean[RETURN.value]! += amount
+    this.moments[1].setOwn(own)
   }
 
   /**

@@ -6,26 +6,28 @@
  * Subtracting a constant from every reward is safe only while no action changes an episode's length, so `centre` is 0 once lengths have
  * varied. [Reward centring: Naik et al. 2024, arXiv 2405.09999]
  */
-import type { PolicyFacts } from '../../ports/policy.ts'
-import type { Moments } from './moments.ts'
+import type { PolicyFacts } from '../../../ports/policy.ts'
+import type { Moments } from '../moments.ts'
+import { guessedHorizon } from './released/guessed-ends.ts'
+import { horizonOf } from './steps-left.ts'
 
 /**
- * The element indices of the wrapper's three sets of running statistics. STEP has one sample per step, and RETURN the discounted return so
- * far at each step. HORIZON has one sample per episode that terminated while all lengths were equal: its length, and the observation
- * element that counts the steps (clock.ts), if any. With `popArt`, RETURN holds the learner's value targets instead of returns, and its
- * square is unused.
+ * The element indices of the wrapper's first two sets of running statistics; steps-left.ts describes the third. STEP has one sample per
+ * step, and RETURN the discounted return so far at each step. With `popArt`, RETURN holds the learner's value targets instead of returns,
+ * and its square is unused.
  */
 export const STEP = { reward: 0, lengthsVary: 1, terminated: 2, size: 3 } as const
 export const RETURN = { value: 0, square: 1, size: 2 } as const
-export const HORIZON = { length: 0, clockIndex: 1, clockStart: 2, clockTick: 3, size: 4 } as const
 
 export interface ValueOptions {
   readonly gamma: number
   /** True if the learner adds its own value targets to the statistics, and rescales the critic's last layer when they change (PopArt). */
   readonly popArt: boolean
+  /** True if `terminated` and `truncated` stay as the environment reports them. False in runs of version 0.4.0. */
+  readonly keepsEnds: boolean
 }
 
-export const VALUE_OPTIONS: ValueOptions = { gamma: 0.99, popArt: false }
+export const VALUE_OPTIONS: ValueOptions = { gamma: 0.99, popArt: false, keepsEnds: false }
 
 export interface ValueUnits {
   readonly centre: number
@@ -70,10 +72,6 @@ export function valueFacts(statistics: readonly Moments[], options: ValueOptions
   const [steps, returns, horizon] = statistics
   if (!steps || !returns || !horizon) return {}
   const { centre, mean, deviation } = valueUnits(steps, returns, options)
-  const [length = 0, index = -1, start = 0, tick = 0] = horizon.mean
-  const terminates = horizon.count > 0
-  // The index is a mean over episodes, so it is a whole number only if they all had their step counter in the same observation element.
-  const hasClock = terminates && Number.isInteger(index) && index >= 0 && tick !== 0
-  const clock = hasClock ? { index, start, tick } : null
-  return { rewardScale: deviation, valueOffset: { mean, centre, gamma: options.gamma, length: terminates ? length : null, clock } }
+  const ending = horizon.count === 0 ? { length: null, clock: null } : (options.keepsEnds ? horizonOf : guessedHorizon)(horizon)
+  return { rewardScale: deviation, valueOffset: { mean, centre, gamma: options.gamma, ...ending } }
 }

@@ -2,8 +2,8 @@
  * Finds a clock: an observation element that counts the steps of an episode, such as the day of a season. An environment that shows its
  * clock has a finite horizon, so its time limit is a true termination with no value after it. [Pardo et al. 2018, arXiv 1712.00378]
  */
-import type { EpisodeClock } from '../../ports/policy.ts'
-import type { StateArray } from '../memory.ts'
+import type { EpisodeClock } from '../../../../ports/policy.ts'
+import type { StateArray } from '../../../memory.ts'
 
 /**
  * The error allowed per step, as a share of the clock's tick (its change per step). Float32 stays within it for episodes of 100,000 steps.

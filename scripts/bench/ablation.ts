@@ -1,0 +1,26 @@
+/**
+ * The worth of each heuristic of PPO's defaults: each side leaves one out, or puts back one that a release had, on the small tasks that it
+ * can affect (small/ablations.ts). It takes about 20 minutes of CPU time.
+ */
+import type { Run, Study } from './runner/study.ts'
+import { ABLATIONS } from './small/ablations.ts'
+import { measureIn } from './small/measure.ts'
+import { patchedSources } from './small/patched.ts'
+import { worthTable } from './small/tables.ts'
+import { studyTasks } from './small/tasks.ts'
+
+export const study: Study<Run<'flags' | 'steps'> & { readonly task: string; readonly ablation?: string }> = {
+  setup: { flags: {} },
+  tasks: studyTasks(),
+  defaultTasks: [...new Set(Object.values(ABLATIONS).flatMap(({ tasks }) => tasks))],
+  sides: { default: {}, ...Object.fromEntries(Object.keys(ABLATIONS).map((ablation) => [ablation, { ablation }])) },
+  applies: (task, side) => ABLATIONS[side]?.tasks.includes(task) ?? true,
+  seeds: { first: 1, count: 10 },
+  figure: { name: 'score', better: 'higher' },
+  isLight: true,
+  measure({ ablation = '', task, seed, steps, flags }) {
+    const { patch, set } = ABLATIONS[ablation] ?? {}
+    return measureIn(patchedSources(patch), task, seed, steps, { ...set, ...flags })
+  },
+  overall: (rows) => ({ text: worthTable(rows) }),
+}

@@ -1,0 +1,49 @@
+/** Each heuristic of PPO's defaults, as the change that leaves it out (`no-`), or that puts it back if only a release has it (`with-`). */
+import type { Flags } from '../runner/study.ts'
+import type { Patch } from './patched.ts'
+
+interface Ablation {
+  /** The tasks on which the heuristic is meant to help, and some on which it could harm. None is unseen. */
+  readonly tasks: readonly string[]
+  readonly set?: Flags
+  readonly patch?: Patch
+}
+
+const RECIPE = 'learn/defaults/recipe.ts'
+const PPO = 'learn/algorithms/ppo'
+
+const MIXED = ['Dispatch', 'Unicycle', 'Pendulum']
+
+export const ABLATIONS: Readonly<Record<string, Ablation>> = {
+  'no-centring': { tasks: ['Dials', 'Pendulum'], patch: ['envs/wrappers/values/units.ts', 'lengthsVary ? 0 : reward', '0'] },
+  'no-screening': { tasks: ['BadReward', 'BadObservation'], patch: ['envs/wrappers/outliers.ts', 'training === null', 'true'] },
+  'no-pop-art': { tasks: [...MIXED, 'Machine'], patch: ['learn/defaults/normalisers.ts', 'popArt ? { popArt } : {}', '{}'] },
+  'no-normaliser': { tasks: ['Dispatch', 'Trading'], patch: ['learn/task-plan.ts', 'return isOpen &&', 'return false &&'] },
+  'no-adaptive-kl': { tasks: MIXED, set: { adaptiveKl: 'null' } },
+  'no-larger-kl': { tasks: ['Signals', 'Lamps'], set: { adaptiveKl: '0.016' } },
+  'no-running-variance': {
+    tasks: ['Machine', 'Farm', 'Cliff'],
+    patch: [`${PPO}/adaptation.ts`, 'Math.max(variance, this.#variance)', 'variance'],
+  },
+  'no-adaptive-lambda': { tasks: ['Dispatch', 'Trading', 'Machine'], set: { adaptiveLambda: 'false' } },
+  'no-correlated-noise': { tasks: ['MountainCar', 'Unicycle', 'Pendulum'], set: { noiseCorrelation: '0' } },
+  'no-narrow-start': { tasks: ['Unicycle', 'Arm', 'Lamps'], set: { logStdInit: '0' } },
+  'no-entropy-floor': { tasks: ['Trading', 'Machine'], set: { explorationSteps: '0' } },
+  'no-entropy': { tasks: ['Trading', 'Cliff'], patch: [RECIPE, "actionSpace.kind === 'box' && { entropy", 'true && { entropy'] },
+  'no-novelty': { tasks: ['Key', 'FarKey'], set: { noveltyBonus: '0' } },
+  'no-variance-floor': { tasks: ['FarKey'], patch: [`${PPO}/advantages.ts`, 'rarity * rarity * unit * unit', '0'] },
+  'no-long-memory': { tasks: ['FarKey'], patch: [`${PPO}/pop-art.ts`, 'rareRewards: 300', 'rareRewards: 3'] },
+  'no-sized-rollout': { tasks: ['Dials', 'Pendulum'], set: { rolloutLength: '256', batchSize: '1024' } },
+  'no-more-minibatches': { tasks: ['LowRate'], patch: [RECIPE, 'nearestPowerOfTwo(slower)', '1'] },
+  'no-grids': { tasks: ['Board'], patch: ['learn/defaults/shapes.ts', 'LEAST_SIDE = 4', 'LEAST_SIDE = Infinity'] },
+  'no-image-rates': { tasks: ['Board', 'Wave'], patch: [RECIPE, '...byObservation(situation),', ''] },
+  'no-frames': { tasks: ['Wave'], set: { frameStack: '1' } },
+  'no-fault-penalty': { tasks: ['Illegal'], patch: ['envs/limits.ts', 'BROKEN_SHARE_OF_TASK = 0.1', 'BROKEN_SHARE_OF_TASK = 2'] },
+  'no-weight-cap': { tasks: ['Lagged'], patch: [`${PPO}/samples.ts`, 'MAX_WEIGHT = 100', 'MAX_WEIGHT = Infinity'] },
+  'with-guessed-ends': { tasks: ['Hours', 'Truncated'], patch: ['learn/task-plan.ts', 'keepsEnds: true', 'keepsEnds: false'] },
+  'with-endless-gamma': { tasks: ['Dispatch', 'Farm', 'Overhaul'], set: { endlessGamma: '0.9999' } },
+  'with-longer-floor': { tasks: ['FarKey'], set: { prolongsExploration: 'true' } },
+  'with-continuous-floor': { tasks: ['Pendulum', 'Arm'], set: { explorationSteps: '20000' } },
+  'with-fast-log-std': { tasks: ['Unicycle', 'Pendulum'], set: { logStdRate: '2' } },
+  'with-short-lambda': { tasks: ['Arm', 'Lamps'], patch: [RECIPE, '{ leastLambda: LEAST', '{ lambda: 0.8, leastLambda: LEAST'] },
+}

@@ -1,0 +1,96 @@
+/** One run of a small task, planned as `grapevine start` plans it, by the sources in any folder from version 0.3.0 on. */
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import type { Environment } from '../../../src/envs/types.ts'
+import type { NewRun } from '../../../src/settings/new-run.ts'
+import { seededRandom } from '../../../src/util/random.ts'
+import { replicaOf } from '../measures/learner.ts'
+import type { Flags, Result } from '../runner/study.ts'
+import { chance } from '../tasks/chance.ts'
+import { between, changed, clip, type Rule, type SmallTask } from './task.ts'
+import { TASKS } from './tasks.ts'
+
+const MODULES = [
+  'daemon/surveyed',
+  'engines/create',
+  'envs/registry',
+  'envs/wrappers/wrap',
+  'learn/evaluate/evaluate',
+  'learn/learner',
+  'peer/joining/create',
+  'peer/run/run',
+  'settings/settings',
+]
+
+type Sources = typeof import('../../../src/daemon/surveyed.ts') &
+  typeof import('../../../src/engines/create.ts') &
+  typeof import('../../../src/envs/registry.ts') &
+  typeof import('../../../src/envs/wrappers/wrap.ts') &
+  typeof import('../../../src/learn/evaluate/evaluate.ts') &
+  typeof import('../../../src/learn/learner.ts') &
+  typeof import('../../../src/peer/joining/create.ts') &
+  typeof import('../../../src/peer/run/run.ts') &
+  typeof import('../../../src/settings/settings.ts')
+
+/** Policies, rules and random actions all play the episodes of this seed. */
+const EVALUATION_SEED = 1_000_000
+const EVALUATED_SIDE_BY_SIDE = 8
+
+/** The returns that score 0 and 1, by folder and task. */
+const spans = new Map<string, readonly [number, number]>()
+
+export async function measureIn(root: string, name: string, seed: number, steps: number, flags: Flags): Promise<Result> {
+  const modules = await Promise.all(MODULES.map((path) => import(pathToFileURL(join(root, 'src', `${path}.ts`)).href)))
+  const sources: Sources = Object.assign({}, ...modules)
+  const task = TASKS[name]!
+  const { make, makeEvaluated = make, maxEpisodeSteps = null, episodes, reference } = task
+  sources.registerEnv('Small', { make, maxEpisodeSteps })
+  const set = [`horizonSteps=${steps}`, ...Object.entries({ ...task.set, ...flags }).map((pair) => pair.join('=').replace(/^set\./, ''))]
+  const start = { command: 'start', addresses: [], file: null, modules: [], randomSeed: 0 } as const
+  const peer = await sources.withSurvey(
+    sources.resolveSettings({ ...start, flags: { env: 'Small', algo: 'ppo', seed, set, until: `steps=${steps}` } }),
+  )
+  const { experience: _, ...plan } = sources.planRun((peer.run as { newRun: NewRun }).newRun, seededRandom(seed), 'suite')
+  const settings = sources.learnerSettings(plan, peer, 'suite', false)
+  const learner = await sources.createLearner(settings)
+  while (learner.steps < steps) learner.update()
+  const replica = replicaOf(learner)
+  const { 'train/gae_lambda': lambda = Number.NaN } = learner.progress(false, null).statistics
+  learner.dispose()
+
+  const engine = await sources.createEngine('wasm', { deterministic: true })
+  const play = (rule?: Rule): number => {
+    sources.registerEnv('Played', {
+      make: () => (rule ? ruled(makeEvaluated(), rule) : makeEvaluated()),
+      maxEpisodeSteps: task.evaluatedSteps ?? maxEpisodeSteps,
+    })
+    const vector = sources.wrapVector(sources.makeVectorEnv('Played', Math.min(episodes, EVALUATED_SIDE_BY_SIDE)), settings.wrappers)
+    return new sources.Evaluator(vector, settings.network, engine).evaluate(replica, {
+      episodes,
+      deterministic: true,
+      seed: EVALUATION_SEED,
+    }).mean
+  }
+  const [zero, one] = spans.get(root + name) ?? [play(baseline(task)), typeof reference === 'number' ? reference : play(reference)]
+  spans.set(root + name, [zero, one])
+  const greedy = play()
+  return { figures: { score: (greedy - zero) / (one - zero), greedy, lambda } }
+}
+
+function baseline({ idle, make }: SmallTask): Rule {
+  const [random, space] = [chance(0), make().actionSpace]
+  return () => idle ?? (space.kind === 'discrete' ? Math.floor(space.n * random()) : space.low.map((low) => between(random, low, -low)))
+}
+
+/** An environment that ignores its actions, and takes those of `rule`. */
+function ruled(inner: Environment, rule: Rule): Environment {
+  const space = inner.actionSpace
+  let next: ReturnType<Rule> = 0
+  const seen = <T extends { readonly observation: Float32Array }>(result: T): T => {
+    next = rule(result.observation)
+    return result
+  }
+  const action = (): number | Float32Array =>
+    space.kind === 'discrete' ? Number(next) : space.low.map((low, i) => clip(typeof next === 'number' ? next : next[i]!, low, -low))
+  return changed(inner, { reset: (how) => seen(inner.reset(how)), step: () => seen(inner.step(action())) })
+}

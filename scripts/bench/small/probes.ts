@@ -1,0 +1,118 @@
+/** Tasks for the ablation alone: each triggers a heuristic that none of the suite does. */
+import { boxSpace } from '../../../src/envs/spaces.ts'
+import type { BoxSpace } from '../../../src/envs/types.ts'
+import { CONTROL } from './control.ts'
+import { dispatch } from './immediate.ts'
+import { maze } from './sparse.ts'
+import { changed, clip, discrete, episodic, readings, type SmallTask, shares } from './task.ts'
+
+/** Dispatch, in which every instance gives one absurd value at its step 600, which no evaluation reaches. */
+function spiked(kind: 'reward' | 'observation'): SmallTask {
+  const task = dispatch(4, 20)
+  return {
+    ...task,
+    make() {
+      const inner = task.make()
+      let steps = 0
+      return changed(inner, {
+        step(action) {
+          const result = inner.step(action)
+          return ++steps === 600 ? { ...result, [kind]: kind === 'reward' ? -1e9 : result.observation.map(() => 1e9) } : result
+        },
+      })
+    },
+  }
+}
+
+const SIDE = 8
+const IMAGE: BoxSpace = { ...boxSpace([SIDE, SIDE, 1], 0, 255), parts: [{ name: 'image', kind: 'picture', shape: [SIDE, SIDE, 1] }] }
+
+export const PROBES: Readonly<Record<string, SmallTask>> = {
+  Dispatch24: dispatch(24, 200),
+  /** Key, with a goal that even a curious policy seldom finds. */
+  FarKey: {
+    ...{ thousands: 60, episodes: 1, maxEpisodeSteps: 70, reference: 1, idle: 2 },
+    make: maze(
+      ['S....#......', '.....D......', '.....#......', '.....#......', '.....#####..', '.....#......', '.....#......', 'K....#G.....'],
+      0,
+    ),
+  },
+  /** Gymnasium's CliffWalking: one-hot cells, and no time limit in training. */
+  EndlessCliff: {
+    ...{ thousands: 100, episodes: 1, evaluatedSteps: 200, reference: -13, idle: 3 },
+    make: episodic(shares(48), discrete(4), () => {
+      const seen = new Float32Array(48)
+      let cell = 36
+      return {
+        look: () => seen.fill(0).fill(1, cell, cell + 1),
+        act(move) {
+          cell = 12 * clip(Math.floor(cell / 12) + [-1, 0, 1, 0][move]!, 0, 3) + clip((cell % 12) + [0, 1, 0, -1][move]!, 0, 11)
+          if (cell <= 36 || cell === 47) return -1
+          cell = 36
+          return -100
+        },
+        isOver: () => cell === 47,
+      }
+    }),
+  },
+  BadReward: spiked('reward'),
+  BadObservation: spiked('observation'),
+  LowRate: { ...dispatch(10, 40), set: { learningRate: '0.0003' } },
+  Lagged: { ...CONTROL.Arm!, set: { policyLag: '1' } },
+  /** Every step earns 1, and the action that does not name the sign throws. */
+  Illegal: {
+    ...{ thousands: 8, episodes: 8, maxEpisodeSteps: 20, reference: ([sign]) => Number(sign! > 0) },
+    make: () => illegal(true),
+    makeEvaluated: () => illegal(false),
+  },
+  /** The action says whether two neighbouring cells of a board lie in a row or in a column. A third cell distracts. */
+  Board: {
+    ...{ thousands: 8, episodes: 16, maxEpisodeSteps: 20, reference: 20 },
+    make: episodic(boxSpace([SIDE, SIDE], 0, 1), discrete(2), (random) => {
+      const cells = new Float32Array(SIDE * SIDE)
+      const place = (): number => SIDE * Math.floor((SIDE - 1) * random()) + Math.floor((SIDE - 1) * random())
+      let isColumn = 0
+      return {
+        look() {
+          const at = place()
+          isColumn = Math.round(random())
+          cells.fill(0)
+          cells[at] = cells[at + (isColumn ? SIDE : 1)] = cells[place()] = 1
+          return cells
+        },
+        act: (action) => Number(action === isColumn),
+      }
+    }),
+  },
+  /** The action says whether a wave in an image moves up or down. */
+  Wave: {
+    ...{ thousands: 8, episodes: 16, maxEpisodeSteps: 20, reference: 19.5 },
+    make: episodic(IMAGE, discrete(2), (random) => {
+      const isDown = Math.round(random())
+      let phase = 2 * Math.PI * random()
+      return {
+        look: () => IMAGE.low.map((_, i) => Math.round(128 + 120 * Math.sin(phase + (2 * Math.PI * i) / SIDE / SIDE))),
+        act(action) {
+          phase += isDown ? -0.4 : 0.4
+          return Number(action === isDown)
+        },
+      }
+    }),
+  },
+}
+
+/** Without `throws`, the illegal action earns nothing. */
+function illegal(throws: boolean): ReturnType<SmallTask['make']> {
+  return episodic(readings(1), discrete(2), (random) => {
+    let sign = 0
+    return {
+      look: () => [sign],
+      act(action) {
+        const isIllegal = sign !== 0 && action !== Number(sign > 0)
+        if (isIllegal && throws) throw new Error('an illegal move')
+        sign = random() < 0.1 ? Math.sign(random() - 0.5) : 0
+        return 1 - Number(isIllegal)
+      },
+    }
+  })()
+}

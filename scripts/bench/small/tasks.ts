@@ -1,0 +1,17 @@
+/** The small tasks by kind. About a third of each kind is unseen. */
+import { CONTROL } from './control.ts'
+import { CYCLIC } from './cyclic.ts'
+import { COSTLY, DELAYED } from './delayed.ts'
+import { FALLING } from './falling.ts'
+import { IMMEDIATE, NOISY } from './immediate.ts'
+import { PROBES } from './probes.ts'
+import { SPARSE } from './sparse.ts'
+import type { SmallTask } from './task.ts'
+
+export const SMALL = { ...IMMEDIATE, ...NOISY, ...DELAYED, ...COSTLY, ...CYCLIC, ...FALLING, ...SPARSE, ...CONTROL }
+
+export const TASKS: Readonly<Record<string, SmallTask>> = { ...SMALL, ...PROBES }
+
+export function studyTasks(): Record<string, { readonly task: string; readonly steps: number }> {
+  return Object.fromEntries(Object.entries(TASKS).map(([task, { thousands }]) => [task, { task, steps: 1_000 * thousands }]))
+}
