@@ -3,7 +3,7 @@
  * that follow from them.
  */
 import { RunningMoments } from '../moments.ts'
-import { GUESSED_HORIZON_SIZE } from './released/guessed-ends.ts'
+import { GUESSED_HORIZON_SIZE } from './released/horizon.ts'
 import { sampleSize } from './steps-left.ts'
 import { RETURN, STEP, type ValueOptions, type ValueUnits, valueUnits } from './units.ts'
 

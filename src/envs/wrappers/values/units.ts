@@ -8,7 +8,7 @@
  */
 import type { PolicyFacts } from '../../../ports/policy.ts'
 import type { Moments } from '../moments.ts'
-import { guessedHorizon } from './released/guessed-ends.ts'
+import { guessedHorizon } from './released/horizon.ts'
 import { horizonOf } from './steps-left.ts'
 
 /**

@@ -2,18 +2,14 @@
  * How runs of version 0.4.0 read the ends of episodes: a time limit becomes a termination if the observation has a step counter, and only
  * terminations make lengths vary. New runs use ../ends.ts.
  */
-import type { ValueOffset } from '../../../../ports/policy.ts'
 import { wasIdle } from '../../../agents/team-rows.ts'
 import type { VectorBuffers, VectorEnvironment } from '../../../types.ts'
-import type { Moments, RunningMoments } from '../../moments.ts'
+import type { RunningMoments } from '../../moments.ts'
 import type { EpisodeEnds } from '../ends.ts'
 import { ClockSearch } from './clock.ts'
 
 /** An observation with more elements than this counts as an image, and is not searched for a step counter. */
 const MAX_CLOCKED_VALUES = 1_024
-
-/** A sample has an episode's length, and the index, start and tick of its step counter. */
-export const GUESSED_HORIZON_SIZE = 4
 
 /** Indices into `#lengths`, which holds episode lengths in steps. */
 const [LONGEST, SHORTEST_TERMINATED, TIME_LIMIT] = [0, 1, 2]
@@ -61,9 +57,4 @@ export class GuessedEnds implements EpisodeEnds {
     const { index = -1, start = 0, tick = 0 } = this.#clock.found ?? {}
     this.#horizon.add(Float64Array.of(length, index, start, tick), 1)
   }
-}
-
-export function guessedHorizon({ mean: [length = 0, index = -1, start = 0, tick = 0] }: Moments): Pick<ValueOffset, 'length' | 'clock'> {
-  // The index is a mean over episodes, so it is a whole number only if they all had their step counter in the same observation element.
-  return { length, clock: Number.isInteger(index) && index >= 0 && tick !== 0 ? { index, start, tick } : null }
 }
