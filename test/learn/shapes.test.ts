@@ -59,7 +59,7 @@ test("grids and boards get MinAtar's network, unless the preset is classic", () 
   ] as const) {
     const planned = plan(id)
     assert.deepEqual([String(planned.network.input), planned.network.torso], [input, torso])
-    assert.deepEqual(withProtocol({ protocol: [1, 0], ...planned, needs: [] }).needs, ['grids', 'normalised-values'])
+    assert.deepEqual(withProtocol({ protocol: [1, 0], ...planned, needs: [] }).needs, ['grids', 'normalised-values', 'reported-ends'])
     assert.ok(!idsOf(plan(id, { preset: 'classic' })).includes('grid'))
   }
   const { wrappers, network } = plan(custom([7, 7, 3], 0, 255, codes(11), { inDict: true }))

@@ -170,7 +170,7 @@ test('what the founder chose goes over it', () => {
 test('the reward normaliser follows gamma, unless it was given one', () => {
   const gamma = (of: Partial<Task>) =>
     planOverPreset({ ...task(vector, two), ...of }).wrappers.find(({ id }) => /^normalise(Rewards|Values)$/.test(id))?.options.gamma
-  assert.equal(gamma({}), 0.9999)
+  assert.equal(gamma({}), 0.997)
   assert.equal(gamma({ preset: 'classic' }), 0.99)
   assert.equal(gamma({ hyperparameters: { gamma: 0.9 } }), 0.9)
   assert.equal(gamma({ hyperparameters: { gamma: 0.9 }, wrappers: [{ id: 'normaliseRewards', options: {} }] }), 0.9)

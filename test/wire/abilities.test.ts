@@ -62,7 +62,7 @@ test("each part of SAC's modern default is an ability, and the classic one needs
   assert.deepEqual(await planned('--set', 'actorPeriod=2'), [[1, 2], ['delayed-actor'], true])
   assert.deepEqual(await planned('--preset', 'modern'), [
     [1, 2],
-    ['batch-norm', 'delayed-actor', 'entropy-per-action', 'normalised-values'],
+    ['batch-norm', 'delayed-actor', 'entropy-per-action', 'normalised-values', 'reported-ends'],
     true,
   ])
 })
