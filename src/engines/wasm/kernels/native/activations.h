@@ -10,7 +10,7 @@ typedef struct {
 INLINE Vector sigmoid(Vector x) {
   const Vector powers = {1.00000000f, 1.04427378f, 1.09050773f, 1.13878863f, 1.18920712f, 1.24185781f, 1.29683955f, 1.35425555f,
                          1.41421356f, 1.47682615f, 1.54221083f, 1.61049033f, 1.68179283f, 1.75625216f, 1.83400809f, 1.91520656f};
-  x = clamp(x, -80, 80);
+  x = clamp(x, -88, 87);
   Vector shifted = x * -1.44269504088896341f + 786432, n = shifted - 786432;
   Vector r = n * -0.693147180559945309f - x;
   Vector rest = ((r * (1.0f / 6) + 0.5f) * r + 1) * r + 1;
