@@ -6,11 +6,10 @@ import type { Running } from './running.ts'
 export function watchEnvironmentHints(learner: Pick<Learner, 'onProgress'>, { warn }: Pick<Running, 'warn'>): () => void {
   const shown = new Set<string>()
   return learner.onProgress(({ hints = {}, actors }) => {
-    for (const [code, finding] of Object.entries(hints)) {
-      // An episode whose environment failed is truncated too, and has a warning of its own.
-      const isExplained = code === 'truncations_vary' && (actors?.restarts ?? 0) > 0
-      if (!shown.has(code) && !isExplained) warn(code, `The environment ${finding}`)
-      shown.add(code)
-    }
+    const isNew = (code: string): boolean => code in hints && !shown.has(code)
+    if (isNew('time_limit_observed')) warn('time_limit_observed', `The environment ${hints.time_limit_observed}`)
+    // An episode whose environment failed is truncated too, and has a warning of its own.
+    if (isNew('truncations_vary') && !actors?.restarts) warn('truncations_vary', `The environment ${hints.truncations_vary}`)
+    for (const code of Object.keys(hints)) shown.add(code)
   })
 }
