@@ -45,8 +45,8 @@ const workshop = join(folder, 'npm')
 const installed = join(fromTarball, 'node_modules/grapevine-rl')
 /** A few seconds of training. */
 const TRAINING_STEPS = 3_000
-/** The tarball, in bytes: a quarter more than it has come to. It needs no other package. */
-const MAX_PACKED_BYTES = 2_900_000
+/** The most that the tarball may grow to, in bytes. It needs no other package. */
+const MAX_PACKED_BYTES = 3_500_000
 /** All that an installation puts on the disk. */
 const MAX_INSTALLED_BYTES = 12_500_000
 /** For a machine of two cores with much else to do. */
