@@ -152,7 +152,8 @@ class Training(InHome):
             now.set_attr("bonus", 7)
             return now.info.get("bonus") != 7 or now.steps < 32_000
 
-        settings = {"seed": 1, "deterministic": True, "n_steps": 32, "learning_rate": 3e-3}
+        # Tour shows its step and is truncated, so with a long horizon its random terminations would drown the rewards.
+        settings = {"seed": 1, "deterministic": True, "n_steps": 32, "learning_rate": 3e-3, "gamma": 0.5}
         policy = train(make, vector=True, env_kwargs={"kind": "wrapped NextStep"}, callback=until_learned, **settings)
         result = policy.evaluate(40)
         self.assertEqual(result.returns, [2 * length for length in result.lengths])
