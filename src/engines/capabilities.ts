@@ -11,6 +11,8 @@ interface Features {
   readonly recurrent: boolean
   /** Networks that take an observation and an action (`EngineNetwork.critics`). */
   readonly critics: boolean
+  /** Layers that the rows of a table share. */
+  readonly tables: boolean
   /** Custom networks from a user's module (`--network`). */
   readonly customModels: boolean
   /** Splits large batches over `EngineOptions.threads`. */
@@ -29,6 +31,7 @@ export const ENGINES: Readonly<Record<EngineName, EngineCapabilities>> = {
   wasm: {
     recurrent: true,
     critics: true,
+    tables: true,
     customModels: false,
     threads: true,
     backends: false,
@@ -37,6 +40,7 @@ export const ENGINES: Readonly<Record<EngineName, EngineCapabilities>> = {
   tfjs: {
     recurrent: false,
     critics: false,
+    tables: false,
     customModels: true,
     threads: false,
     backends: true,

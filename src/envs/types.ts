@@ -17,7 +17,7 @@ export interface BoxSpace {
   readonly shape: readonly number[]
   readonly low: Float32Array
   readonly high: Float32Array
-  /** The parts of a flat observation, in order. Set if the observation has several parts or is an image; otherwise it is one vector. */
+  /** The parts of a flat observation, in order. Set if it has several parts, or is an image or a table; otherwise it is one vector. */
   readonly parts?: readonly ObservationPart[]
   /** For an observation without parts: the shape that the environment gives it, if that differs from `shape`. */
   readonly axes?: readonly number[]
@@ -40,6 +40,16 @@ export interface ObservationPart {
   readonly channelsFirst?: true
   /** Set for a part, such as a board, that the wrapper `grid` reshaped into an image for convolutions. */
   readonly isGrid?: true
+  /**
+   * Set for a vector that holds a Sequence, padded with rows of zeros. `axes` is [the most rows, the values of a row + 1]. The last column
+   * is 1 in each row that is there, and those rows come first.
+   */
+  readonly isSequence?: true
+  /**
+   * Set by the wrapper `table` for a vector whose `axes` are [rows, columns]. It says what the statistics of the part are kept for. A
+   * Sequence is a table without that wrapper, and has statistics for each column.
+   */
+  readonly table?: 'byColumn' | 'byElement'
 }
 
 /**

@@ -12,6 +12,7 @@ import { makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import type { BoxSpace, VectorEnvironment } from '../envs/types.ts'
 import { actionBounds } from '../envs/wrappers/actions.ts'
 import { wrapFor } from '../envs/wrappers/channels-first.ts'
+import { sampleSize } from '../envs/wrappers/columns.ts'
 import { brightnesses } from '../envs/wrappers/pictures.ts'
 import { normalisedSpans, openVectors } from '../envs/wrappers/spans.ts'
 import { type WrapperUse, wrapVector } from '../envs/wrappers/wrap.ts'
@@ -36,7 +37,8 @@ import {
 } from './defaults/normalisers.ts'
 import { collectsAlone, defaultLag, type LagFacts, requireLagFits } from './defaults/policy-lag.ts'
 import { fittedPreset } from './defaults/recipe.ts'
-import { besideGrids, gridsIn, needsFrames } from './defaults/shapes.ts'
+import { besideGrids, gridsIn, needsFrames, type ObservationLayout } from './defaults/shapes.ts'
+import { readsTables, requireLayout, tableWrappers } from './defaults/tables.ts'
 import { suitsGames } from './games-support.ts'
 import { overPreset, resolveHyperparameters } from './hyperparameters.ts'
 import { DEFAULT_REPLAY_BYTES } from './limits.ts'
@@ -44,6 +46,7 @@ import { boardPlan } from './networks/boards.ts'
 import { requireChosen, withActivation, withLogStd } from './networks/chosen.ts'
 import type { NetworkPlan } from './networks/networks.ts'
 import { hasPicture, isConvolutional, withoutPictures } from './networks/pictures.ts'
+import { withoutTables } from './networks/tables.ts'
 import { CLASSIC_PRESET, forHindsight, hasPreset, networkFor, preset } from './presets.ts'
 import { fragmentInMemory } from './sizes/sizes.ts'
 import { presetSubject } from './trial-plan.ts'
@@ -70,6 +73,8 @@ export interface TaskChoices {
   readonly network?: NetworkSpec
   /** The activation of the dense layers. */
   readonly activation?: Activation
+  /** By default, each part of an observation is read as its shape and contents suggest. */
+  readonly observationLayout?: ObservationLayout
   /** Log standard deviation of continuous actions at the start. */
   readonly logStdInit?: number
 }
@@ -97,6 +102,8 @@ export interface Task extends TaskChoices, Pick<LagFacts, 'cooperation'> {
   readonly survey?: Survey | null
   /** Set if a custom model will replace the planned network. */
   readonly hasOwnModel?: true
+  /** Set if the engine has no layers for the rows of a table. */
+  readonly lacksTables?: true
   /** Whether the policy is cloned from demonstrations first. */
   readonly isCloned?: true
   /** The network and wrappers of the policy that the run starts from, which replace the defaults. */
@@ -131,13 +138,16 @@ export function planTask(task: Task): TaskPlan {
     const tuned = task.isEntry || hasPreset(algorithm, subject, task.preset)
     const normalisation = normalisationOf(algorithm, hyperparameters)
     const misscaled = isFar(task.survey?.outside) || (chosen.normalisesValues === true && hasNarrowBounds(inner.observationSpace))
-    const spaced = (chosen.adapts && shapedWrappers(task, inner, misscaled)) || taskWrappers(normalisation, inner, misscaled)
+    const tables = tableWrappers(task, inner, tuned)
+    const tabled = tables.length === 0 ? inner : wrapVector(inner, tables)
+    const isShaped = chosen.adapts || task.observationLayout === 'grid'
+    const spaced = (isShaped && shapedWrappers(task, tabled, misscaled)) || taskWrappers(normalisation, tabled, misscaled)
     const screened = hyperparameters.hindsight === true && task.preset !== CLASSIC_PRESET ? [SCREEN_OUTLIERS, ...spaced] : spaced
     const isBuiltIn = !task.hasOwnModel && task.network?.own === undefined
     const suiting = chosen.normalisesValues ? withValueNormaliser(spaced, chosen.adapts === true && isBuiltIn) : screened
     const untuned = isAtari(environment, task.environmentOptions) ? withClippedRewards(suiting) : suiting
     const own = task.isEntry ? entryWrappers(inner.observationSpace, isAtari(environment, task.environmentOptions)) : chosen.wrappers
-    const usual = tuned ? (own ?? []) : untuned
+    const usual = [...tables, ...(tuned ? (own ?? []) : untuned)]
     // If the user's network has other inputs than the source policy's, it cannot inherit that policy's wrappers.
     const source = task.network === undefined || String(task.network.input) === String(task.source?.network.input) ? task.source : undefined
     const given = source === undefined ? usual : inheritedWrappers(source, usual, inner)
@@ -147,9 +157,10 @@ export function planTask(task: Task): TaskPlan {
     const discounted = (by: Task['hyperparameters']) =>
       withGamma(normalisation === 'deferred' ? scaledLate(framed) : framed, task.wrappers === undefined ? chosen : null, by)
     const wrappers = discounted(hyperparameters)
-    requireJoinable(wrappers, inner.observationSpace)
+    requireJoinable(wrappers, tabled.observationSpace)
     const seen = wrapFor(source?.network.input ?? [], inner, wrappers)
-    const wrapped = task.convolves === false ? { ...seen, observationSpace: withoutPictures(seen.observationSpace) } : seen
+    const read = readsTables(task) ? seen.observationSpace : withoutTables(seen.observationSpace)
+    const wrapped = { ...seen, observationSpace: task.convolves === false ? withoutPictures(read) : read }
     if (task.convolutions !== undefined && !hasPicture(wrapped.observationSpace))
       throw new GrapevineError(
         'unsupported_space',
@@ -169,6 +180,7 @@ export function planTask(task: Task): TaskPlan {
     const plan = networkPlan(ofEntry ?? board ?? (fitted ?? large ?? chosen).network, task)
     const planned = task.network ?? networkFor(algorithm, plan, wrapped)
     const network = task.network ?? (source === undefined ? planned : inheritedNetwork(source.network, planned, task))
+    requireLayout(task, network)
     requireChosen(network, task.convolves, task.criticLayers !== undefined)
     const untunedValues = suited({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped)
     const prefersGroup = fitted !== null && collectsAlone(task)
@@ -254,7 +266,7 @@ function shapedWrappers(task: Task, inner: VectorEnvironment, misscaled: boolean
   const { algorithm, network, survey } = task
   if (task.hasOwnModel) return null
   const seen = survey?.contents ?? []
-  const grids = gridsIn(inner.observationSpace, seen)
+  const grids = gridsIn(inner.observationSpace, seen, task.observationLayout)
   const scaled = wrapVector(inner, grids.scaled)
   const usual = taskWrappers(normalisationOf(algorithm, task.hyperparameters), scaled, misscaled)
   const needed = usual.filter(({ id }) => id !== 'frameStack' || needsFrames(scaled.observationSpace, seen))
@@ -301,7 +313,7 @@ function suits(id: string, { observationSpace, actionSpace, movers }: VectorEnvi
 
 /** The number of values for which normaliseObservations keeps statistics. */
 function normalised(space: BoxSpace): number {
-  return normalisedSpans(space).reduce((sum, { size }) => sum + size, 0)
+  return sampleSize(normalisedSpans(space))
 }
 
 /**

@@ -9,11 +9,12 @@ import { hasTrials, TRIAL_EPISODES, withoutTrials } from '../envs/trials/option.
 import type { BoxSpace, Space } from '../envs/types.ts'
 import { actionBounds } from '../envs/wrappers/actions.ts'
 import { wrapFor } from '../envs/wrappers/channels-first.ts'
+import { resolveColumns, sampleSize } from '../envs/wrappers/columns.ts'
 import { gridOf, type Planes } from '../envs/wrappers/grid.ts'
-import type { Moments } from '../envs/wrappers/moments.ts'
+import { type Moments, noMoments } from '../envs/wrappers/moments.ts'
 import { MOST_MEAN_RETURN } from '../envs/wrappers/normalise.ts'
 import { brightnesses } from '../envs/wrappers/pictures.ts'
-import { normalisedSpans, spansOf } from '../envs/wrappers/spans.ts'
+import { normalisedSpans, type Span, spansOf } from '../envs/wrappers/spans.ts'
 import { stackedRuns } from '../envs/wrappers/time.ts'
 import { valueFacts } from '../envs/wrappers/values/units.ts'
 import { readValueOptions } from '../envs/wrappers/values/wrapper.ts'
@@ -51,7 +52,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
   let units: Pick<PolicyFacts, 'rewardScale' | 'valueOffset'> = {}
   for (const [i, wrapper] of wrappers.entries()) {
     const inner = spaces[i]!
-    if (wrapper.id === 'normaliseObservations') observe.push(normalisation(wrapper, inner.observationSpace, kept[i]![0]))
+    if (wrapper.id === 'normaliseObservations') observe.push(...normalisations(wrapper, inner.observationSpace, kept[i]![0]))
     if (wrapper.id === 'scalePictures') observe.push({ kind: 'scale', pictures: brightnesses(inner.observationSpace) })
     const planes = wrapper.id === 'grid' ? gridOf(inner.observationSpace, wrapper.options).planes : null
     if (planes !== null) observe.push({ kind: 'transpose', ...planes })
@@ -99,14 +100,29 @@ function turnedImages(space: BoxSpace): Planes[] {
   return spansOf(space).flatMap(({ from, size, shape }, i) => (space.parts?.[i]?.channelsFirst ? { from, size, channels: shape[2]! } : []))
 }
 
-function normalisation({ options }: WrapperUse, space: BoxSpace, moments: Moments | undefined): ObservationStage {
+/** One stage for all that has a fixed size, in which a table repeats the statistics of its columns, and one for each Sequence. */
+function normalisations({ options }: WrapperUse, space: BoxSpace, moments: Moments | undefined): ObservationStage[] {
   const { clip = 10, epsilon = 1e-8 } = options as { clip?: number; epsilon?: number }
-  const { count = 0, mean = [], m2 = [] } = moments ?? {}
+  const { count, mean: sampled, m2 } = moments ?? noMoments(0)
   // Before the first sample, the mean is 0 and the variance is 1, as in RunningMoments.
-  const variance = [...m2].map((value) => (count === 0 ? 1 : value / count))
-  const spans = normalisedSpans(space).map(({ from, size }) => ({ from, size }))
-  const runs = spans.length === 1 && spans[0]!.size === space.low.length ? {} : { runs: spans }
-  return { kind: 'normalise', ...runs, clip, epsilon, mean: [...mean], variance }
+  const [mean, variance] = [Float64Array.from(sampled), Float64Array.from(m2, (value) => (count === 0 ? 1 : value / count))]
+  const spans = normalisedSpans(space)
+  resolveColumns(spans, mean, variance)
+  const statisticsOf = (span: Span, all: Float64Array): number[] => {
+    const first = sampleSize(spans.slice(0, spans.indexOf(span)))
+    const own = [...all.subarray(first, first + (span.rows?.columns ?? span.size))]
+    return span.rows?.isSequence === false ? Array.from({ length: span.rows.most }, () => own).flat() : own
+  }
+  const statistics = (of: readonly Span[]) => ({
+    ...{ clip, epsilon },
+    ...{ mean: of.flatMap((span) => statisticsOf(span, mean)), variance: of.flatMap((span) => statisticsOf(span, variance)) },
+  })
+  const fixed = spans.filter(({ rows }) => !rows?.isSequence)
+  const runs = fixed[0]?.size === space.low.length ? {} : { runs: fixed.map(({ from, size }) => ({ from, size })) }
+  const ofSequences = spans.flatMap((span): ObservationStage[] =>
+    span.rows?.isSequence ? [{ kind: 'normaliseRows', from: span.from, rows: span.rows.most, ...statistics([span]) }] : [],
+  )
+  return fixed.length === 0 ? ofSequences : [{ kind: 'normalise', ...runs, ...statistics(fixed) }, ...ofSequences]
 }
 
 /** What the wrapper normaliseRewards divides rewards by. */

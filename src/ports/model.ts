@@ -23,6 +23,14 @@ export type LayerSpec =
     }
   | { readonly kind: 'layerNorm' }
 
+/** The elements of a vector that belong to the rows of a table: row i, if it is below `count`, has `size` from `start` + i * `stride` on. */
+export interface RowRange {
+  readonly start: number
+  readonly count: number
+  readonly stride: number
+  readonly size: number
+}
+
 /** A linear output of `size` units on top of its own hidden `layers`, which start from the torso's output. */
 export interface HeadSpec {
   readonly name: string
@@ -30,6 +38,8 @@ export interface HeadSpec {
   readonly size: number
   /** Gain of the orthogonal initialisation of the output layer (0.01 for a policy, 1 for a value). */
   readonly gain: number
+  /** The outputs to which the rows of a table add their own. `table` is the name of its part. */
+  readonly rows?: readonly (RowRange & { readonly table: string })[] | undefined
 }
 
 /** A free parameter vector (the log standard deviation of a Gaussian policy). */
@@ -48,11 +58,25 @@ export interface OwnModelSpec {
   readonly weights: readonly { readonly name: string; readonly shape: readonly number[] }[]
 }
 
-/** One part of an observation, with its own input layers. Its shape is [n], or [height, width, channels] for an image. */
+/** Layers that all rows of a part share, and whose outputs are pooled (engines/layout/tables.ts). */
+export interface TableSpec {
+  /** The units of each layer, a multiple of 8. */
+  readonly units: number
+  /** Set if the number of rows varies. The last column is then 1 in each row that is there, and 0 in the padding after them. */
+  readonly isSequence?: true | undefined
+  /** For critics only: the actions that each row reads after its own values. */
+  readonly actions?: RowRange | undefined
+}
+
+/**
+ * One part of an observation, with its own input layers. Its shape is [n], [height, width, channels] for an image, or [rows, columns] for
+ * a table, which has no `layers`.
+ */
 export interface PartSpec {
   readonly name: string
   readonly shape: readonly number[]
   readonly layers: readonly LayerSpec[]
+  readonly table?: TableSpec | undefined
 }
 
 export interface NetworkSpec {

@@ -40,6 +40,19 @@ export type ObservationStage =
       readonly mean: readonly number[]
       readonly variance: readonly number[]
     }
+  /**
+   * Like `normalise`, for the Sequence whose `rows` rows begin at `from`. A row has one value for each element of `mean`, and then its flag.
+   * Flags and padding stay as they are.
+   */
+  | {
+      readonly kind: 'normaliseRows'
+      readonly from: number
+      readonly rows: number
+      readonly clip: number
+      readonly epsilon: number
+      readonly mean: readonly number[]
+      readonly variance: readonly number[]
+    }
   /** Scales the values of each image from [`low`, `high`] to [0, 1]. */
   | {
       readonly kind: 'scale'

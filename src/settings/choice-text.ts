@@ -1,10 +1,11 @@
 /** Explains what was chosen for a new run and why, for `start`, `--dry-run` and `train`. */
 
 import { DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
+import { isConvolutional } from '../learn/networks/pictures.ts'
 import { DEFAULT_PRESET, hasPreset } from '../learn/presets.ts'
 import { presetSubject } from '../learn/trial-plan.ts'
 import type { Horizon } from '../ports/learner-settings.ts'
-import type { LayerSpec, NetworkSpec } from '../ports/model.ts'
+import type { HeadSpec, LayerSpec, NetworkSpec, PartSpec } from '../ports/model.ts'
 import { flag } from '../util/advice.ts'
 import type { NewRun } from './new-run.ts'
 import { isEntry } from './sb3/entry.ts'
@@ -19,9 +20,11 @@ export interface ChoiceText {
 
 export function choiceText(newRun: NewRun, network: NetworkSpec): ChoiceText {
   const isTimed = newRun.asked.given.until?.minutes !== undefined || newRun.horizonSeconds !== undefined
+  const hasRows = newRun.survey?.contents?.some((part) => part !== null) === true
+  const isFlattened = newRun.lacksTables && hasRows && network.own === undefined && !isConvolutional(network)
   return {
     algorithm: `${newRun.algorithm}, ${reasonText(newRun)}`,
-    settings: `${settingsText(newRun)}; ${networkText(network)}`,
+    settings: `${settingsText(newRun)}; ${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}`,
     ...(isTimed && { schedule: scheduleText(newRun) }),
   }
 }
@@ -79,5 +82,13 @@ function networkText({ own, parts = [], torso, heads, memory }: NetworkSpec): st
     GRU: memory === undefined ? [] : [memory],
   }
   const named = Object.entries(sizes).flatMap(([kind, each]) => (each.length === 0 ? [] : `${kind} ${each.join('-')}`))
-  return named.join(', ') || 'linear policy'
+  return [...parts.flatMap((part) => tableText(part, heads)), ...named].join(', ') || 'linear policy'
+}
+
+function tableText({ name, shape: [rows, width = 0], table }: PartSpec, heads: readonly HeadSpec[]): readonly string[] {
+  if (table === undefined) return []
+  const size = table.isSequence ? `up to ${rows} rows of ${width - 1}` : `${rows} rows of ${width}`
+  const acts = heads.some((head) => head.rows?.some((each) => each.table === name))
+  const what = table.isSequence ? 'sequence' : 'table'
+  return [`${what}${name === 'observation' ? '' : ` ${name}`} (${size}${acts ? ', lined up with the actions' : ''})`]
 }

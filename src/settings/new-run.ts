@@ -198,6 +198,7 @@ function proposeFor(
     ...{ environment, environmentOptions: options, algorithm },
     ...(given.preset === undefined ? {} : { preset: given.preset }),
     ...(isEntry && { isEntry }),
+    ...(!ENGINES[given.engine ?? DEFAULT_ENGINE].tables && { lacksTables: true }),
     ...(given.demonstrations !== undefined && { isCloned: true }),
     ...choices,
     hyperparameters,

@@ -209,6 +209,7 @@ export const TASK_ASSIGNMENTS = [
   'memory',
   'network',
   'activation',
+  'observationLayout',
   'logStdInit',
   'criticLayers',
   'normalize',

@@ -9,6 +9,7 @@
  *   convolutions=16x8/4,32x4/2,256                        filters x kernel / stride, then dense layers
  *   memory=64                                             the units of a GRU after those layers
  *   activation=relu                                       the activation of the dense layers
+ *   observationLayout=table                               how two-dimensional observations are read: table, grid or flat
  *   logStdInit=-1                                         the initial log standard deviation of continuous actions
  *
  * In a settings file they may also be lists, including those that `grapevine start --dry-run` prints: wrappers as { id, options }, and
@@ -17,6 +18,7 @@
 
 import * as z from 'zod'
 import { wrapperIds } from '../envs/wrappers/wrap.ts'
+import { OBSERVATION_LAYOUTS } from '../learn/defaults/shapes.ts'
 import type { TaskChoices } from '../learn/task-plan.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import type { Activation, LayerSpec, NetworkSpec } from '../ports/model.ts'
@@ -54,6 +56,11 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
   const convolutions = read('convolutions', readConvolutions, '"16x8/4,32x4/2,256" (filters x kernel / stride, then dense layers)')
   const network = read('network', readNetwork, 'the network that grapevine start --dry-run prints, in a settings file')
   const activation = read('activation', readActivation, 'tanh, relu or silu')
+  const observationLayout = read(
+    'observationLayout',
+    (value) => OBSERVATION_LAYOUTS.find((name) => name === value) ?? null,
+    'table, grid or flat',
+  )
   const logStdInit = assignedBetween('logStdInit', assigned, ...LOG_STD_INIT_RANGE, faults)
   const { wrappers: innerWrappers = [] } = readEnvWrappers(assigned.env_wrapper ?? null)
   const unknown = wrappers?.filter(({ id }) => !wrapperIds().includes(id)) ?? []
@@ -71,6 +78,7 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
     ...(memory === undefined ? {} : { memory }),
     ...(network === undefined ? {} : { network }),
     ...(activation === undefined ? {} : { activation }),
+    ...(observationLayout && { observationLayout }),
     ...(logStdInit === undefined ? {} : { logStdInit }),
   }
 }

@@ -64,6 +64,8 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'novelty-bonus': ({ algorithm }) => algorithm?.hyperparameters?.noveltyBonus !== undefined,
   'policy-lag': ({ algorithm }) => algorithm?.hyperparameters?.policyLag !== undefined,
   grids: ({ wrappers = [] }) => wrappers.some(({ id }) => id === 'grid'),
+  tables: ({ wrappers = [], network }) =>
+    wrappers.some(({ id }) => id === 'table') || network?.parts?.some(({ table }) => table !== undefined) === true,
   trials: ({ environment: { options = {} } = {} }) => 'trialEpisodes' in options,
   search: ({ search }) => search !== undefined,
   'rectangular-kernels': ({ network }) => [network, network?.critics].flatMap(layersIn).some((layer) => 'kernelWidth' in layer),

@@ -176,9 +176,16 @@ const criticLayer = z.discriminatedUnion('kind', [
 
 const input = z.array(count).check(z.minLength(1), z.maxLength(4))
 const shape = z.array(count).check(z.minLength(1), z.maxLength(3))
-const parts = z.array(z.strictObject({ name: id, shape, layers: z.array(layer) })).check(z.minLength(2))
+const rowRange = { start: z.int().check(z.minimum(0)), count, stride: count, size: count }
+const table = z.strictObject({
+  units: count,
+  isSequence: z.exactOptional(z.literal(true)),
+  actions: z.exactOptional(z.strictObject(rowRange)),
+})
+const parts = z.array(z.strictObject({ name: id, shape, layers: z.array(layer), table: z.exactOptional(table) })).check(z.minLength(1))
+const rows = z.exactOptional(z.array(z.strictObject({ table: id, ...rowRange })))
 const headsOf = (each: typeof layer | typeof criticLayer) =>
-  z.array(z.strictObject({ name: id, layers: z.array(each), size: count, gain: z.number() })).check(z.minLength(1))
+  z.array(z.strictObject({ name: id, layers: z.array(each), size: count, gain: z.number(), rows })).check(z.minLength(1))
 const layers = {
   torso: z.array(layer),
   heads: headsOf(layer),

@@ -4,7 +4,7 @@
  * does not depend on the input.
  *
  * The canonical order is: the layers of the observation's parts, the torso, the GRU (`memory/input`, `memory/state`), each head's hidden
- * layers and linear output, and the free vectors. Within a layer the kernel (or a layer norm's gain) precedes the bias. Critics come last,
+ * layers, linear output and layers for rows (tables.ts), and the free vectors. Within a layer the kernel (or a layer norm's gain) precedes the bias. Critics come last,
  * with the prefix `critics/`, so the actor's parameters are at the front.
  *
  * Layers are numbered by kind from 1 (`conv1/kernel`, `dense2/bias`, `norm1/gain`). A head's hidden layers have its name as a prefix
@@ -21,6 +21,7 @@ import type { NetworkOutput } from '../engine.ts'
 import { dense, type Layer, type MemoryCell, memoryCell, resolve } from './layers.ts'
 import { MAX_NETWORK_PARTS } from './limits.ts'
 import { bad, bearable, finite, named, positive, product, SliceList } from './slices.ts'
+import { type RowHead, rowHeadsOf, type Table, tableOf } from './tables.ts'
 
 /** Added to the variance by layer normalisation (PyTorch's default). */
 export const LAYER_NORM_EPSILON = 1e-5
@@ -32,6 +33,8 @@ export interface Part {
   readonly size: number
   readonly shape: readonly number[]
   readonly layers: readonly Layer[]
+  /** Null unless the part is a table, whose pooled rows are its output. */
+  readonly table: Table | null
   readonly outputSize: number
 }
 
@@ -41,6 +44,8 @@ export interface Head {
   readonly size: number
   readonly gain: number
   readonly layers: readonly Layer[]
+  /** Their context is the input of the linear output or, in a recurrent network, the torso's output. */
+  readonly rows: readonly RowHead[]
 }
 
 export interface FreeVector {
@@ -104,7 +109,8 @@ function layersOf(spec: NetworkSpec, slices: SliceList): NetworkLayout {
     finite(head.gain, `the gain of head ${head.name}`)
     const hidden = resolve(head.layers, top, `${head.name}/`, slices)
     const output = dense(head.name, product(hidden.shape), head.size, 'linear', slices)
-    return { name: head.name, size: head.size, gain: head.gain, layers: [...hidden.layers, output] }
+    const rows = rowHeadsOf(head, parts, memory === null ? output.inputs : product(torso.shape), slices)
+    return { name: head.name, size: head.size, gain: head.gain, layers: [...hidden.layers, output], rows }
   })
   const vectors = freeVectors(spec, slices)
   const outputs: NetworkOutput[] = [
@@ -131,13 +137,17 @@ function partsOf({ parts = [], input }: NetworkSpec, slices: SliceList): readonl
   if (parts.length > MAX_NETWORK_PARTS)
     throw bad(`the network reads an observation in ${parts.length} parts, more than ${MAX_NETWORK_PARTS}`)
   let offset = 0
-  const resolved = parts.map(({ name, shape, layers }): Part => {
+  const resolved = parts.map((spec): Part => {
+    const { name, shape, layers } = spec
     // The parts of nested spaces have dots in their names.
     named(name.replaceAll('.', '_'))
-    if (shape.length !== 1 && shape.length !== 3) throw bad(`the part ${name} must be [n] or [height, width, channels], not [${shape}]`)
+    if (spec.table === undefined && shape.length !== 1 && shape.length !== 3)
+      throw bad(`the part ${name} must be [n] or [height, width, channels], not [${shape}]`)
     for (const size of shape) positive(size, `the part ${name}`)
     const made = resolve(layers, shape, `part/${name}/`, slices)
-    const part = { name, offset, size: product(shape), shape, layers: made.layers, outputSize: product(made.shape) }
+    const table = tableOf(spec, product(parts.at(-1)!.shape), slices)
+    const outputSize = table?.pooledSize ?? product(made.shape)
+    const part = { name, offset, size: product(shape), shape, layers: made.layers, table, outputSize }
     offset += part.size
     return part
   })

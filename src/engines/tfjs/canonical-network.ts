@@ -65,6 +65,8 @@ export abstract class CanonicalNetwork implements EngineNetwork {
         `A recurrent layer (GRU) runs on the engine wasm only; use ${flag('engine', 'wasm')}.`,
       )
     }
+    if (this.layout.parts.some(({ table }) => table !== null))
+      throw new GrapevineError('bad_network', 'local', `The layers of a table run on the engine wasm only; use ${flag('engine', 'wasm')}.`)
     if (!Number.isSafeInteger(maxBatch) || maxBatch < 1) {
       throw shapeError(`The largest batch is ${maxBatch}, and it must be a whole number of at least 1.`)
     }

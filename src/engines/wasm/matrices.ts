@@ -17,6 +17,9 @@ const SPARSE_COPY_BYTES = 16_384
  */
 const LEAST_GRID_SIZE = 128
 
+/** The fields of a step that may point into a thread's own buffers. */
+const ADDRESSES = ['source', 'target', 'inner', 'saved', 'offsets', 'room', 'listed'] as const
+
 /** Allocates `bytes` zeroed bytes and returns their address. */
 export type Allocate = (bytes: number) => number
 
@@ -53,6 +56,8 @@ export interface Value {
   readonly before: number
   /** The address of the gradient for one chunk, in the same layout. It is 0 for the observations, which need no gradient. */
   readonly gradient: number
+  /** For the rows of a table, the address of their list (tables.ts). The matrix then holds only one chunk. Otherwise 0. */
+  readonly listed: number
   /**
    * The number of layers that read this matrix and have not yet added to its gradient. It counts down while the backward pass is planned.
    */
@@ -80,7 +85,7 @@ export class Matrices {
   observations(stride: number, offset: number, size: number, run: number): Value {
     return {
       ...{ address: 0, offset: offset * 4, stride, runs: size / run, run, paddedRun: run },
-      ...{ activation: 'linear', before: 0, gradient: 0, readers: 0, written: false },
+      ...{ activation: 'linear', before: 0, gradient: 0, listed: 0, readers: 0, written: false },
     }
   }
 
@@ -97,7 +102,22 @@ export class Matrices {
     const address = this.#allocate(batchBytes)
     const before = activation === 'silu' ? this.#allocate(batchBytes) : 0
     const gradient = this.#ownedByThread(this.#chunk * stride * 4)
-    return { address, offset: 0, stride, runs, run, paddedRun, activation, before, gradient, readers: 0, written: false }
+    return { address, offset: 0, stride, runs, run, paddedRun, activation, before, gradient, listed: 0, readers: 0, written: false }
+  }
+
+  /** Allocates the list of a table's rows in one chunk. */
+  rowList(): number {
+    return this.#ownedByThread((this.#chunk + 2) * 4)
+  }
+
+  /** Allocates `run` floats for each of the rows in `listed`, of which a sample has at most `rows`. `activation` is not SiLU. */
+  rowValue(listed: number, rows: number, run: number, activation: Activation, hasGradient = true): Value {
+    const stride = roundUp(run, 8)
+    const allocate = () => this.#ownedByThread(this.#chunk * rows * stride * 4)
+    return {
+      ...{ address: allocate(), offset: 0, stride, runs: 1, run, paddedRun: stride },
+      ...{ activation, before: 0, gradient: hasGradient ? allocate() : 0, listed, readers: 0, written: false },
+    }
   }
 
   /** Allocates a network output and its gradient. `rows` defaults to the largest batch. */
@@ -114,7 +134,8 @@ export class Matrices {
    * Allocates scratch space for sparse products (sparse.ts) with a chunk of this matrix or its gradient. Returns 0 unless the matrix is a
    * ReLU output or may be a grid of flags, because only those have many zeros.
    */
-  sparseRoom({ activation, address, stride, runs, run }: Value): number {
+  sparseRoom({ activation, address, stride, runs, run, listed }: Value): number {
+    if (listed !== 0) return 0
     const size = runs * run
     const mayBeGrid = address === 0 && size >= LEAST_GRID_SIZE && size % 16 === 0
     if (activation !== 'relu' && !mayBeGrid) return 0
@@ -141,7 +162,7 @@ export class Matrices {
     const moved = this.#ofThread.map(({ address, bytes }) => ({ address, bytes, distance: this.#allocate(bytes) - address }))
     const move = (address = 0) =>
       address + (moved.find((old) => address >= old.address && address < old.address + old.bytes)?.distance ?? 0)
-    return (step) => ({ ...step, target: move(step.target), inner: move(step.inner), room: move(step.room) })
+    return (step) => ({ ...step, ...Object.fromEntries(ADDRESSES.map((field) => [field, move(step[field])])) })
   }
 
   #ownedByThread(bytes: number): number {
@@ -152,8 +173,8 @@ export class Matrices {
 }
 
 /** The fields that tell a step where its input is. The field `transposed` doubles as the offset of a part within an observation. */
-export function read({ address, offset, stride }: Value) {
-  return { source: address, transposed: offset, sourceStride: stride * 4 }
+export function read({ address, offset, stride, listed }: Value) {
+  return { source: address, transposed: offset, sourceStride: stride * 4, listed }
 }
 
 /** Pads a row stride that is an even number of cache lines. With a power of two, the rows of a tile would collide in a few cache sets. */

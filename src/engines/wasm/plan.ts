@@ -5,11 +5,12 @@
 
 import type { Slice } from '../../ports/model.ts'
 import type { ConvLayer, DenseLayer, Layer, NormLayer } from '../layout/layers.ts'
-import type { NetworkLayout, Part } from '../layout/layout.ts'
+import type { Head, NetworkLayout, Part } from '../layout/layout.ts'
 import { type HeadBuffers, Matrices, type PlanOptions, read, type Value } from './matrices.ts'
 import type { PackedKernel, Packing } from './packing.ts'
 import { ACTIVATIONS, EPILOGUES, type Program, type Step } from './steps.ts'
-import { toActions, type WayToActions } from './to-actions.ts'
+import { chunkFor, TablePlanner } from './tables.ts'
+import { throughTables, toActions, type WayToActions } from './to-actions.ts'
 
 /**
  * The number of rows that go through all steps together. 128 rows of two 64-unit layers with their gradients take 170 KB, and stay in the
@@ -54,6 +55,7 @@ class Planner {
   readonly #chunk: number
   readonly #matrices: Matrices
   readonly #packing: Packing
+  readonly #tables: TablePlanner
   readonly #outputs = new Map<string, HeadBuffers>()
   readonly #forwardOnce: Step[] = []
   readonly #forward: Step[] = []
@@ -73,8 +75,16 @@ class Planner {
     this.#layout = layout
     this.#packing = packing
     const all = [...layout.parts, { layers: layout.torso }, ...layout.heads].flatMap(({ layers }) => layers)
-    this.#chunk = all.some((layer) => layer.kind === 'dense' && layer.gain !== undefined) ? maxBatch : Math.min(maxBatch, CHUNK)
+    const usual = Math.min(maxBatch, CHUNK, chunkFor(layout.parts.flatMap(({ table }) => table ?? [])))
+    this.#chunk = all.some((layer) => layer.kind === 'dense' && layer.gain !== undefined) ? maxBatch : usual
     this.#matrices = new Matrices(memory, allocate, maxBatch, this.#chunk)
+    this.#tables = new TablePlanner({
+      ...{ matrices: this.#matrices, packing, forward: this.#forward, reverse: this.#reverse },
+      product: ({ kernel, bias, units }, input, output) => {
+        input.readers++
+        this.#product([kernel], [bias], units, input, output)
+      },
+    })
   }
 
   plan(by: Differentiated): Plan {
@@ -83,14 +93,7 @@ class Planner {
     const input =
       parts.length === 0 ? this.#observations(torso[0] ?? heads[0]!.layers[0], inputSize, 0, inputSize) : this.#joined(parts, actions)
     const top = torso.reduce((value, layer) => this.#layer(layer, value), input)
-    // Output layers come last, so that those with the same input can share one product.
-    const ends = new Map<Value, DenseLayer[]>()
-    for (const head of heads) {
-      const end = head.layers.slice(0, -1).reduce((value, layer) => this.#layer(layer, value), top)
-      const output = head.layers.at(-1) as DenseLayer
-      ends.set(end, [...(ends.get(end) ?? []), output])
-    }
-    for (const [value, layers] of ends) this.#heads(layers, value)
+    this.#allHeads(heads, top)
     for (const { name, slice } of vectors) {
       const { output, gradient } = this.#output(name, slice.length, 1)
       const weights = this.#packing.flat([slice]) * 4
@@ -102,15 +105,20 @@ class Planner {
     const perChunk = reversed.flat().filter((step) => !unneeded.includes(step))
     const once = this.#backwardOnce.filter((step) => !unneeded.some(({ transposed }) => transposed === step.transposed))
     const above = reversed.slice(0, reversed.length - this.#below).flat()
+    const { again, toActions: ofRows } = this.#tables
+    const wayToActions = (width: number) =>
+      ofRows.length === 0
+        ? toActions(above, this.#backwardOnce, input, width, this.#matrices)
+        : throughTables([...again, ...perChunk], this.#backwardOnce, input, width, this.#matrices, ofRows)
     return {
       chunk: this.#chunk,
       forward: { once: this.#forwardOnce, perChunk: this.#forward },
-      backward: { once, perChunk },
+      backward: { once, perChunk: [...again, ...perChunk] },
       afterStep: this.#afterStep,
       batchStatistics: this.#batchStatistics,
       forHelper: () => this.#matrices.forHelper(),
       outputs: this.#layout.outputs.map(({ name }) => this.#outputs.get(name)!),
-      toActions: by === null ? null : toActions(above, this.#backwardOnce, input, parts.at(-1)!.outputSize, this.#matrices),
+      toActions: by === null ? null : wayToActions(parts.at(-1)!.outputSize),
     }
   }
 
@@ -128,27 +136,44 @@ class Planner {
     const observed = actions === 0 ? this.#layout.inputSize : parts.at(-1)!.offset
     const size = parts.reduce((total, { outputSize }) => total + outputSize, 0)
     const joint = this.#matrices.value(1, size, 'linear')
-    const targetStride = joint.stride * 4
     let column = 0
-    for (const { offset, size: floats, layers, outputSize } of parts) {
-      const isAction = offset === observed
-      const raw = isAction
+    const raw = ({ offset, size: floats, layers }: Part): Value =>
+      offset === observed
         ? { ...this.#observations(layers[0], floats, 0, floats), address: actions }
         : this.#observations(layers[0], observed, offset, floats)
-      const part = layers.reduce((value, layer) => this.#layer(layer, value), raw)
-      const runs = { groups: part.runs, width: part.run, run: part.paddedRun }
-      part.readers++
-      this.#forward.push({ kind: 'gather', ...read(part), target: joint.address + column * 4, targetStride, ...runs })
-      const gradient = joint.gradient + column * 4
-      this.#reverse.push(() => {
-        if (part.gradient === 0) return []
-        return [{ kind: 'scatter', target: gradient, targetStride, ...this.#inner(part), ...runs }, ...this.#slope(part, false)]
-      })
-      column += outputSize
+    for (const part of parts) {
+      if (part.table === null) this.#join(part.layers, raw(part), joint, column)
+      else this.#tables.pool(part.table, raw(part), raw(parts.at(-1)!), joint, column)
+      column += part.outputSize
     }
     this.#below = this.#reverse.length
-    if (parts.every(({ layers }) => layers.length === 0)) this.#bare = joint
+    if (parts.every(({ layers, table }) => layers.length === 0 && table === null)) this.#bare = joint
     return joint
+  }
+
+  /** Plans the layers of one part, and copies their output into `joint` from `column` on. */
+  #join(layers: readonly Layer[], raw: Value, joint: Value, column: number): void {
+    const part = layers.reduce((value, layer) => this.#layer(layer, value), raw)
+    const runs = { targetStride: joint.stride * 4, groups: part.runs, width: part.run, run: part.paddedRun }
+    part.readers++
+    this.#forward.push({ kind: 'gather', ...read(part), target: joint.address + column * 4, ...runs })
+    this.#reverse.push(() => {
+      if (part.gradient === 0) return []
+      return [{ kind: 'scatter', target: joint.gradient + column * 4, ...this.#inner(part), ...runs }, ...this.#slope(part, false)]
+    })
+  }
+
+  /** A head without layers has only the outputs of its rows. */
+  #allHeads(heads: readonly Head[], top: Value): void {
+    const hidden = heads.map(({ layers }) => layers.slice(0, -1).reduce((value, layer) => this.#layer(layer, value), top))
+    // Output layers come last, so that those with the same input can share one product.
+    const ends = new Map<Value, DenseLayer[]>()
+    for (const [i, { name, size, layers }] of heads.entries()) {
+      if (layers.length > 0) ends.set(hidden[i]!, [...(ends.get(hidden[i]!) ?? []), layers.at(-1) as DenseLayer])
+      else this.#forward.push({ kind: 'clear', source: this.#output(name, size).output, sourceStride: size * 4 })
+    }
+    for (const [value, layers] of ends) this.#heads(layers, value)
+    for (const [i, { name, rows }] of heads.entries()) for (const each of rows) this.#tables.add(each, hidden[i]!, this.#outputs.get(name)!)
   }
 
   #layer(layer: Layer, input: Value): Value {

@@ -8,7 +8,7 @@ import { requireLength } from '../../util/shapes.ts'
 import type { Arena, Memory } from '../engine.ts'
 import { GATES, gruGradient, gruStep, type Tanh } from '../gru.ts'
 import type { DenseLayer, MemoryCell } from '../layout/layers.ts'
-import type { NetworkLayout } from '../layout/layout.ts'
+import type { Head, NetworkLayout } from '../layout/layout.ts'
 import { KernelPasses, type PassOptions, shape } from './passes.ts'
 import { ACTIVATIONS, STEP_WORDS, writeSteps } from './steps.ts'
 
@@ -20,6 +20,8 @@ export class RecurrentPasses {
   readonly #inputs: KernelPasses
   readonly #states: KernelPasses
   readonly #heads: KernelPasses
+  /** The heads to which the rows of tables add outputs. `#inputs` computes those, with the torso's output as their context. */
+  readonly #withRows: readonly string[]
   /**
    * For all rows, the saved gates [maxBatch, 4 N] and the gradient at the hidden state's projection [maxBatch, 3 N], where N is the number
    * of units (see ../gru.ts).
@@ -37,8 +39,11 @@ export class RecurrentPasses {
     const { units } = cell
     const { maxBatch } = options
     this.#units = units
-    this.#inputs = new KernelPasses(toGates(layout, cell.input), options, null)
-    const remembered = { ...layout, inputSize: units, parts: [partOf(units)], torso: [] }
+    const ofRows = layout.heads.filter(({ rows }) => rows.length > 0).map((head) => ({ ...head, layers: [] }))
+    this.#withRows = ofRows.map(({ name }) => name)
+    this.#inputs = new KernelPasses(toGates(layout, cell.input, ofRows), options, null)
+    const heads = layout.heads.map((head) => ({ ...head, rows: [] }))
+    const remembered = { ...layout, inputSize: units, parts: [partOf(units)], torso: [], heads }
     this.#states = new KernelPasses(toGates(remembered, cell.state), options, 'states')
     this.#heads = new KernelPasses(remembered, options, 'states')
     this.#gates = new Float32Array(maxBatch * GATES * units)
@@ -74,6 +79,10 @@ export class RecurrentPasses {
     after?.set(last)
     every?.set(this.#heads.inputs.subarray(0, batch * units))
     this.#heads.forward(parameters, this.#heads.inputs.subarray(0, batch * units), batch)
+    for (const name of this.#withRows) {
+      const [sum, ofRows] = [this.#heads.output(name), this.#inputs.output(name)]
+      for (let i = 0; i < sum.length; i++) sum[i]! += ofRows[i]!
+    }
   }
 
   output(name: string): Float32Array {
@@ -108,6 +117,7 @@ export class RecurrentPasses {
     this.#states.forward(parameters, before, batch)
     this.#states.outputGradient(TO_GATES).set(dStates.subarray(0, batch * 3 * units))
     this.#states.backward(parameters, before, batch, gradient)
+    for (const name of this.#withRows) this.#inputs.outputGradient(name).set(this.#heads.outputGradient(name))
     this.#inputs.backward(parameters, observations, batch, gradient)
   }
 
@@ -152,16 +162,11 @@ function forget(states: Float32Array, units: number, begins: Uint8Array, first: 
 }
 
 function partOf(units: number): NetworkLayout['parts'][number] {
-  return { name: 'memory', offset: 0, size: units, shape: [units], layers: [], outputSize: units }
+  return { name: 'memory', offset: 0, size: units, shape: [units], layers: [], table: null, outputSize: units }
 }
 
-/** A copy of `layout` whose only output is `layer`. */
-function toGates(layout: NetworkLayout, layer: DenseLayer): NetworkLayout {
-  const size = layer.units
-  return {
-    ...layout,
-    heads: [{ name: TO_GATES, size, gain: 1, layers: [{ ...layer, name: TO_GATES }] }],
-    vectors: [],
-    outputs: [{ name: TO_GATES, size, kind: 'head' }],
-  }
+/** A copy of `layout` whose only outputs are `layer` and `others`. */
+function toGates(layout: NetworkLayout, layer: DenseLayer, others: readonly Head[] = []): NetworkLayout {
+  const heads = [{ name: TO_GATES, size: layer.units, gain: 1, layers: [{ ...layer, name: TO_GATES }], rows: [] }, ...others]
+  return { ...layout, heads, vectors: [], outputs: heads.map(({ name, size }) => ({ name, size, kind: 'head' })) }
 }

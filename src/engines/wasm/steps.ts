@@ -29,6 +29,16 @@ const STEP_KINDS = [
   'unitLengths',
   'pickRows',
   'keepRows',
+  'listRows',
+  'addPlaces',
+  'placeGradient',
+  'poolRows',
+  'poolGradient',
+  'addContext',
+  'contextGradient',
+  'addRows',
+  'takeRows',
+  'clear',
 ] as const
 
 const STEP_FIELDS = [
@@ -59,6 +69,7 @@ const STEP_FIELDS = [
   'run',
   'room',
   'picked',
+  'listed',
 ] as const
 
 export const STEP_WORDS = STEP_FIELDS.length

@@ -13,7 +13,7 @@ export interface WayToActions extends Program {
 }
 
 /** The kinds of step that compute only parameter gradients. */
-const OF_PARAMETERS: readonly Step['kind'][] = ['denseWeights', 'convWeights']
+const OF_PARAMETERS: readonly Step['kind'][] = ['denseWeights', 'convWeights', 'placeGradient']
 
 /**
  * `above` are the backward steps from the outputs to `input`, whose last `width` floats are the action. `once` are the steps that run
@@ -26,16 +26,44 @@ export function toActions(above: readonly Step[], once: readonly Step[], input: 
   const ways = separateWays(steps, input)
   // The list of picked rows: their count, then their indices.
   const picked = matrices.perRow(8)
-  const emit: Step = {
-    ...{ kind: 'emit', inner: input.gradient + first * 4, innerStride: input.stride * 4 },
-    ...{ target: actions.gradient, targetStride: width * 4, width, offsets: picked },
-  }
+  const emit = emitted(input, actions, picked)
   const perChunk = (ways ?? [steps]).flatMap((way, index): Step[] => [
     { ...way[0]!, kind: 'pickRows', offsets: picked, ...(ways === null && { width: 0 }) },
     ...onPickedRows(way, picked),
     { ...emit, add: Math.min(index, 1) },
   ])
   return { once: once.filter(({ kind }) => kind === 'transpose'), perChunk, actions }
+}
+
+/**
+ * Like `toActions`, where the rows of tables read the action too. `steps` are the whole backward pass, and all samples go through it.
+ * `ofRows` create the steps that add the rows' gradients to the action's.
+ */
+export function throughTables(
+  steps: readonly Step[],
+  once: readonly Step[],
+  input: Value,
+  width: number,
+  matrices: Matrices,
+  ofRows: readonly ((actions: HeadBuffers) => Step)[],
+): WayToActions {
+  const actions = matrices.output('actions', width)
+  const picked = matrices.perRow(8)
+  const perChunk: Step[] = [
+    ...steps.filter(({ kind }) => !OF_PARAMETERS.includes(kind)).map(held),
+    { kind: 'pickRows', offsets: picked },
+    emitted(input, actions, picked),
+    ...ofRows.map((create) => create(actions)),
+  ]
+  return { once: once.filter(({ kind }) => kind === 'transpose'), perChunk, actions }
+}
+
+/** The step that writes the last floats of the gradient at `input` to the action's gradient. */
+function emitted(input: Value, { gradient, size }: HeadBuffers, picked: number): Step {
+  return {
+    ...{ kind: 'emit', inner: input.gradient + (input.run - size) * 4, innerStride: input.stride * 4 },
+    ...{ target: gradient, targetStride: size * 4, width: size, offsets: picked },
+  }
 }
 
 /** Makes a batch normalisation's backward step treat its statistics as constants, so that the rows are independent. */

@@ -7,6 +7,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import { readOptions } from '../options.ts'
 import { sizeOf } from '../spaces.ts'
 import type { VectorEnvironment } from '../types.ts'
+import { presentRows, resolveColumns, sampleSize, strideOf, writeSums } from './columns.ts'
 import { changingObservations, forEnded, type Layer, overlay, type Scaling, type WrapContext } from './layer.ts'
 import { RunningMoments } from './moments.ts'
 import { normalisedSpans } from './spans.ts'
@@ -23,7 +24,7 @@ type Options = Readonly<Record<string, unknown>>
  * Subtracts the running mean from observations, divides by the running standard deviation, and clips to +-`clip` (default 10). `epsilon`
  * (default 1e-8) is added to the variance. Each observation updates the statistics before it is normalised; final observations are
  * normalised but not counted. In an observation with several parts, images and parts bounded by 0 and 1 are left unchanged, unless there
- * are no other parts.
+ * are no other parts. A table has statistics for each column, and a Sequence's flags and padding are neither counted nor changed.
  */
 export function normaliseObservations(inner: VectorEnvironment, options: Options, { shared }: WrapContext): Layer {
   const { clip, epsilon } = readOptions('normaliseObservations', options, { clip: 10, epsilon: 1e-8 })
@@ -32,29 +33,34 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   const { observationSpace } = inner
   const width = sizeOf(observationSpace)
   const spans = normalisedSpans(observationSpace)
-  const size = spans.reduce((sum, span) => sum + span.size, 0)
+  const size = sampleSize(spans)
+  const hasTables = spans.some(({ rows }) => rows !== undefined)
   const moments = shared[0] ?? new RunningMoments(size)
   const mean = new Float64Array(size)
   const scale = new Float64Array(size)
-  /** A buffer for the normalised elements of the counted rows, packed without gaps. */
-  const counted = new Float32Array(count * size)
+  /** A buffer for the samples of the counted rows. */
+  const counted = new Float64Array(count * size)
 
   const readMoments = (): void => {
     moments.read(mean, scale)
+    if (hasTables) resolveColumns(spans, mean, scale)
     for (let i = 0; i < size; i++) scale[i] = 1 / Math.sqrt(scale[i]! + epsilon)
   }
   /** Adds the rows whose flag is 1 to the statistics. Null `flags` mean all rows. */
   const learnFrom = (observations: Float32Array, flags: Uint8Array | null): void => {
     let rows = 0
-    if (flags === null && size === width) moments.add(observations, count)
+    if (flags === null && size === width && !hasTables) moments.add(observations, count)
     else {
       for (let row = 0; row < count; row++) {
         if (flags !== null && flags[row] !== 1) continue
         let to = rows++ * size
-        for (const { from, size: floats } of spans) {
+        for (const { from, size: floats, rows: table } of spans) {
           const start = row * width + from
-          counted.set(observations.subarray(start, start + floats), to)
-          to += floats
+          if (table !== undefined) to = writeSums(observations, start, table, counted, to)
+          else {
+            counted.set(observations.subarray(start, start + floats), to)
+            to += floats
+          }
         }
       }
       moments.add(counted, rows)
@@ -63,9 +69,14 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   }
   const apply = (values: Float32Array, row: number): void => {
     let i = 0
-    for (const { from, size: floats } of spans) {
-      standardise(values, row * width + from, floats, mean, scale, i, clip)
-      i += floats
+    for (const { from, size: floats, rows } of spans) {
+      const start = row * width + from
+      if (rows === undefined) standardise(values, start, floats, mean, scale, i, clip)
+      else {
+        const [present, stride] = [presentRows(values, start, rows), strideOf(rows)]
+        for (let k = 0; k < present; k++) standardise(values, start + k * stride, rows.columns, mean, scale, i, clip)
+      }
+      i += rows === undefined ? floats : 1 + 2 * rows.columns
     }
   }
   const scaling: Scaling = {

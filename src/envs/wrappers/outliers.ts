@@ -1,13 +1,15 @@
 /**
  * The wrapper screenOutliers. In training, a reward or observation element that lies far outside all earlier values is replaced before any
  * statistic, replay buffer or network sees it. Outliers that keep recurring are real, like a jackpot or a crash penalty, and then pass
- * unchanged. Distances are measured in ranges, where a range is the largest minus the smallest accepted value. Images are not screened.
+ * unchanged. Distances are measured in ranges, where a range is the largest minus the smallest accepted value. Images are not screened, and
+ * the rows of a table share the range of each column.
  */
 import type { StateArray } from '../memory.ts'
 import { refuseOptions } from '../options.ts'
-import type { BoxSpace, VectorEnvironment } from '../types.ts'
+import type { VectorEnvironment } from '../types.ts'
+import { presentRows, strideOf } from './columns.ts'
 import { changingObservations, type Layer, overlay, type WrapContext } from './layer.ts'
-import { spansOf } from './spans.ts'
+import { type Span, spansOf } from './spans.ts'
 
 /**
  * A value more than `ranges` ranges away is an outlier, and is clipped to `kept` ranges. A goal's first reward can be an outlier, so a
@@ -46,10 +48,10 @@ export function screenOutliers(inner: VectorEnvironment, options: Readonly<Recor
   refuseOptions('screenOutliers', options)
   if (training === null) return { environment: inner }
   const width = inner.observationSpace.low.length
-  const elements = screenedElements(inner.observationSpace)
+  const spans = spansOf(inner.observationSpace).filter((span) => span.kind === 'vector' && rangesOf(span) <= MAX_SCREENED_VALUES)
   const steps = new Float64Array(1)
-  const rewards = new Ranges('reward', Int32Array.of(0), steps, training.warn)
-  const observations = new Ranges('observation', elements, steps, training.warn)
+  const rewards = new Ranges('reward', [{ kind: 'vector', from: 0, size: 1, shape: [1] }], steps, training.warn)
+  const observations = new Ranges('observation', spans, steps, training.warn)
   const rawRewards = new Float32Array(inner.count)
   const changes = changingObservations(inner, (values, row) => observations.screen(values, row * width))
   const environment = overlay(
@@ -70,16 +72,15 @@ export function screenOutliers(inner: VectorEnvironment, options: Readonly<Recor
   return { environment, rawRewards }
 }
 
-function screenedElements(space: BoxSpace): Int32Array {
-  const vectors = spansOf(space).filter(({ kind, size }) => kind === 'vector' && size <= MAX_SCREENED_VALUES)
-  return Int32Array.from(vectors.flatMap(({ from, size }) => Array.from({ length: size }, (_, i) => from + i)))
+function rangesOf({ size, rows }: Span): number {
+  return rows?.columns ?? size
 }
 
 /** The range of accepted values for each screened element of a row. */
 class Ranges {
   readonly memory: readonly StateArray[]
   readonly #kind: 'reward' | 'observation'
-  readonly #elements: Int32Array
+  readonly #spans: readonly Span[]
   readonly #steps: Float64Array
   readonly #warn: (message: string) => void
   readonly #low: Float32Array
@@ -88,35 +89,43 @@ class Ranges {
   /** The step at which the last occasion began. */
   readonly #since: Float64Array
 
-  /** `elements` are indices into a row. `steps` holds the wrapper's step count in its only element. */
-  constructor(kind: 'reward' | 'observation', elements: Int32Array, steps: Float64Array, warn: (message: string) => void) {
+  /** `steps` holds the wrapper's step count in its only element. */
+  constructor(kind: 'reward' | 'observation', spans: readonly Span[], steps: Float64Array, warn: (message: string) => void) {
+    const count = spans.reduce((sum, span) => sum + rangesOf(span), 0)
     this.#kind = kind
-    this.#elements = elements
+    this.#spans = spans
     this.#steps = steps
     this.#warn = warn
-    this.#low = new Float32Array(elements.length).fill(Number.POSITIVE_INFINITY)
-    this.#high = new Float32Array(elements.length).fill(Number.NEGATIVE_INFINITY)
-    this.#occasions = new Uint8Array(elements.length)
-    this.#since = new Float64Array(elements.length).fill(Number.NEGATIVE_INFINITY)
+    this.#low = new Float32Array(count).fill(Number.POSITIVE_INFINITY)
+    this.#high = new Float32Array(count).fill(Number.NEGATIVE_INFINITY)
+    this.#occasions = new Uint8Array(count)
+    this.#since = new Float64Array(count).fill(Number.NEGATIVE_INFINITY)
     this.memory = [this.#low, this.#high, this.#occasions, this.#since]
   }
 
   /** Replaces the outliers of the row that begins at `values[from]`. Returns whether one of them was absurd. */
   screen(values: Float32Array, from: number): boolean {
-    const elements = this.#elements
     const low = this.#low
     const high = this.#high
     let isAbsurd = false
-    for (let i = 0; i < elements.length; i++) {
-      const at = from + elements[i]!
-      const value = values[at]!
-      if (value < low[i]! || value > high[i]!) isAbsurd = this.#judge(values, at, i) || isAbsurd
+    let first = 0
+    for (const span of this.#spans) {
+      const { rows } = span
+      const end = first + rangesOf(span)
+      let start = from + span.from
+      for (let left = rows ? presentRows(values, start, rows) : 1; left > 0; left--, start += rows ? strideOf(rows) : 0) {
+        for (let i = first, at = start; i < end; i++, at++) {
+          const value = values[at]!
+          if (value < low[i]! || value > high[i]!) isAbsurd = this.#judge(values, at, i, at - from) || isAbsurd
+        }
+      }
+      first = end
     }
     return isAbsurd
   }
 
-  /** Accepts or replaces a value of element `i` that lies outside its range. Returns true if the value was absurd. */
-  #judge(values: Float32Array, at: number, i: number): boolean {
+  /** Accepts or replaces a value that lies outside range `i`. `element` is its index in the row. Returns true if the value was absurd. */
+  #judge(values: Float32Array, at: number, i: number, element: number): boolean {
     const [value, low, high] = [values[at]!, this.#low[i]!, this.#high[i]!]
     const nearest = Math.min(high, Math.max(low, value))
     const distance = Math.abs(value - nearest)
@@ -131,7 +140,7 @@ class Ranges {
     }
     const isAbsurd = distance > ABSURD_RANGES * Math.max(1, range)
     values[at] = isAbsurd ? nearest : nearest + Math.sign(value - nearest) * kept * range
-    if (isAbsurd && this.#since[i] === this.#steps[0]) this.#warn(this.#text(value, i))
+    if (isAbsurd && this.#since[i] === this.#steps[0]) this.#warn(this.#text(value, i, element))
     return isAbsurd
   }
 
@@ -144,10 +153,9 @@ class Ranges {
     return this.#occasions[i] === OCCASION.real
   }
 
-  #text(value: number, i: number): string {
+  #text(value: number, i: number, element: number): string {
     const short = (number: number) => Number(number.toPrecision(4)).toLocaleString('en-US', { maximumSignificantDigits: 4 })
-    const what =
-      this.#kind === 'reward' ? `the reward ${short(value)}` : `${short(value)} as element ${this.#elements[i]} of an observation`
+    const what = this.#kind === 'reward' ? `the reward ${short(value)}` : `${short(value)} as element ${element} of an observation`
     return `gave ${what}, although all earlier values lay between ${short(this.#low[i]!)} and ${short(this.#high[i]!)}. Training used the nearer of these instead, and takes such values as real if they keep coming. If the value is a fault, correct the environment.`
   }
 }

@@ -1,11 +1,22 @@
 /** Locates the parts of a flat observation, for wrappers that treat images and vectors differently. */
 import type { BoxSpace } from '../types.ts'
 
+/** The shape of a table whose columns have the statistics. */
+export interface Rows {
+  /** The rows of a Box, or the most rows of a Sequence. */
+  readonly most: number
+  /** The values of a row, without the flag of a Sequence. */
+  readonly columns: number
+  readonly isSequence: boolean
+}
+
 export interface Span {
   readonly kind: 'vector' | 'picture'
   readonly from: number
   readonly size: number
   readonly shape: readonly number[]
+  /** Set for a table that has statistics for each column. */
+  readonly rows?: Rows
 }
 
 /** One span per part, in order. A space without parts is one vector with the space's shape. */
@@ -14,7 +25,9 @@ export function spansOf({ shape, low, parts }: BoxSpace): readonly Span[] {
   let from = 0
   return parts.map((part) => {
     const size = part.shape.reduce((product, length) => product * length, 1)
-    const span = { kind: part.kind, from, size, shape: part.shape }
+    const [[most = 0, width = 0], isSequence] = [part.axes ?? [], part.isSequence === true]
+    const rows = (isSequence || part.table === 'byColumn') && { rows: { most, columns: width - Number(isSequence), isSequence } }
+    const span = { kind: part.kind, from, size, shape: part.shape, ...rows }
     from += size
     return span
   })
@@ -40,6 +53,7 @@ export function openVectors(space: BoxSpace): readonly Span[] {
  * the whole observation.
  */
 export function normalisedSpans(space: BoxSpace): readonly Span[] {
-  const open = openVectors(space)
-  return spansOf(space).length > 1 && open.length > 0 ? open : [{ kind: 'vector', from: 0, size: space.low.length, shape: space.shape }]
+  const [all, open] = [spansOf(space), openVectors(space)]
+  if (all.length > 1 && open.length > 0) return open
+  return all.some(({ rows }) => rows !== undefined) ? all : [{ kind: 'vector', from: 0, size: space.low.length, shape: space.shape }]
 }

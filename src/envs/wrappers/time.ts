@@ -1,5 +1,5 @@
 /** The wrappers timeLimit and frameStack, which keep state across steps. */
-import { assignment } from '../../util/advice.ts'
+import { assignedName, assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { wasIdle } from '../agents/team-rows.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../limits.ts'
@@ -81,6 +81,11 @@ export function stackFrames(inner: VectorEnvironment, options: Options): Layer {
   const { count, observationSpace } = inner
   const width = sizeOf(observationSpace)
   const runs = stackedRuns(observationSpace, frames)
+  const table = observationSpace.parts?.find(({ table, isSequence }, i) => (table || isSequence) && runs[i]!.frames > 1)
+  if (table !== undefined) {
+    const message = `Frames of the table "${table.name}" cannot be stacked, because its rows need not stay in their places; leave ${assignedName('frameStack')} out, or add a recurrent layer (${assignment('memory', 64)}).`
+    throw new GrapevineError('unsupported_space', 'local', message)
+  }
   const wide = runs.reduce((sum, run) => sum + run.cells * run.depth * run.frames, 0)
   if (wide > OBSERVATION_NUMBERS_MAX) {
     const message = `A stack of ${frames} observations of ${width} numbers has ${wide}, over the limit of ${OBSERVATION_NUMBERS_MAX}; make the observation smaller, or stack fewer (${assignment('frameStack', 1)}).`

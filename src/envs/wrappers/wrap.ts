@@ -16,6 +16,7 @@ import { type Moments, noMoments, type RunningMoments } from './moments.ts'
 import { normaliseObservations, normaliseRewards } from './normalise.ts'
 import { screenOutliers } from './outliers.ts'
 import { scalePictures } from './pictures.ts'
+import { asTable } from './table.ts'
 import { limitSteps, stackFrames } from './time.ts'
 import type { ValueNormaliser } from './values/normaliser.ts'
 import { RETURN, STEP } from './values/units.ts'
@@ -42,6 +43,7 @@ const wrappers: Readonly<Record<string, Wrap>> = {
   frameStack: stackFrames,
   scalePictures,
   grid: asGrid,
+  table: asTable,
   clipAction: clipActions,
   rescaleAction: rescaleActions,
   stickyActions: stickActions,

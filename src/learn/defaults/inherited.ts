@@ -10,8 +10,9 @@ import type { Architecture, InitialWeights } from '../../ports/tensors.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { spacesFault } from '../networks/fit.ts'
 import { isConvolutional } from '../networks/pictures.ts'
+import { hasTables, sequencesOf, withRowsOf } from '../networks/tables.ts'
 
-const OF_OBSERVATIONS = ['grid', 'scalePictures', 'normaliseObservations', 'frameStack']
+const OF_OBSERVATIONS = ['table', 'grid', 'scalePictures', 'normaliseObservations', 'frameStack']
 const OF_ACTIONS = ['rescaleAction', 'clipAction']
 
 /**
@@ -36,10 +37,12 @@ export function inheritedWrappers(
       throw error
     }
   }
-  if (String(wrappedIn(OF_OBSERVATIONS)?.observationSpace.shape) !== String(network.input)) return usual
+  const seen = wrappedIn(OF_OBSERVATIONS)?.observationSpace
+  const rows = seen?.parts?.flatMap(({ isSequence, axes }) => (isSequence ? axes![0]! : [])) ?? []
+  if (seen === undefined || String(seen.shape) !== String(withRowsOf(network, rows).input)) return usual
   const both = [...OF_OBSERVATIONS, ...OF_ACTIONS]
   const acting = wrappedIn(both)
-  const taken = acting !== null && spacesFault(network, acting) === null ? both : OF_OBSERVATIONS
+  const taken = acting !== null && spacesFault(withRowsOf(network, rows), acting) === null ? both : OF_OBSERVATIONS
   const others = usual.filter(({ id }) => !taken.includes(id))
   return [
     ...wrappers.flatMap((wrapper) => (taken.includes(wrapper.id) ? [wrapper] : others.filter(({ id }) => id === wrapper.id))),
@@ -57,10 +60,11 @@ interface ChosenLayers {
  * `planned` with the layers of `source`, unless the user chose other layers, or the source's do not fit these observations or this
  * algorithm.
  */
-export function inheritedNetwork(source: NetworkSpec, planned: NetworkSpec, chosen: ChosenLayers): NetworkSpec {
+export function inheritedNetwork(trained: NetworkSpec, planned: NetworkSpec, chosen: ChosenLayers): NetworkSpec {
+  const source = withRowsOf(trained, sequencesOf(planned))
   const isSameInput = String(source.input) === String(planned.input)
   const isDense = (network: NetworkSpec) => network.parts === undefined && !isConvolutional(network)
-  const reads = isSameInput || (isDense(source) && isDense(planned))
+  const reads = (isSameInput && hasTables(source) === hasTables(planned)) || (isDense(source) && isDense(planned))
   if (source.own !== undefined || !reads || familyOf(source) !== familyOf(planned) || !hasLayers(source, chosen)) return planned
   const heads = planned.heads.map((head) => {
     const same = source.heads.find(({ name }) => name === head.name)

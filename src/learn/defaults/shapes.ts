@@ -1,15 +1,20 @@
 /**
- * Decides which parts of an observation are grids, and whether stacking frames helps. These pure functions never read the environment's
- * name.
+ * Decides which parts of an observation are tables or grids, and whether stacking frames helps. These pure functions never read the
+ * environment's name.
  */
 import { GRID_SIDE_MAX, PICTURE_SIDE_MIN } from '../../envs/limits.ts'
 import type { Contents } from '../../envs/module/contents.ts'
 import { imageShape } from '../../envs/module/observing.ts'
-import type { BoxSpace } from '../../envs/types.ts'
+import type { BoxSpace, Space } from '../../envs/types.ts'
 import { axesOf, spansOf } from '../../envs/wrappers/spans.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import { SUMMARY } from '../networks/pictures.ts'
+import { isTable, linesUp } from '../networks/tables.ts'
+
+/** How a network reads the two-dimensional parts of an observation that are no images. */
+export const OBSERVATION_LAYOUTS = ['table', 'grid', 'flat'] as const
+export type ObservationLayout = (typeof OBSERVATION_LAYOUTS)[number]
 
 /** What the survey (a few random steps before the run starts) found in each observation part. Empty without a survey. */
 type Seen = readonly (Contents | null)[]
@@ -37,16 +42,21 @@ export interface Grids {
   readonly normalised: readonly WrapperUse[]
 }
 
-export function gridsIn(space: BoxSpace, seen: Seen): Grids {
-  const grids = spansOf(space).flatMap(({ kind, from, size }, part) => {
-    const axes = axesOf(space, part)
-    if (axes.length !== 2 && axes.length !== 3) return []
-    const { shape, turned } = kind === 'picture' ? { shape: axes, turned: false } : imageShape(axes)
-    const [height = 0, width = 0] = shape
-    const [low, high] = [space.low, space.high].map((bounds) => commonValue(bounds.subarray(from, from + size))) as [number, number]
-    const { hasFewValues = false, largest = 0 } = seen[part] ?? {}
-    const array = { height, width, hasChannels: axes.length === 3, low, high, hasFewValues, largest }
-    if (!isSpatial(array) || (kind === 'picture' && !hasCodes(array))) return []
+/** The `table` wrappers for the two-dimensional parts that are no boards or maps, or with the layout `table` for all of them. */
+export function tablesIn(space: BoxSpace, actions: Space, seen: Seen, layout?: ObservationLayout): readonly WrapperUse[] {
+  if (layout !== undefined && layout !== 'table') return []
+  return candidatesIn(space, seen).flatMap((array) => {
+    if (array.isImage || array.hasChannels || (layout === undefined && !isLikeTable(array, actions))) return []
+    return [{ id: 'table', options: { part: array.part, ...(seen[array.part]?.hasUnlikeRows && { byElement: 1 }) } }]
+  })
+}
+
+/** With the layout `grid`, every part of two or three dimensions that is no image is a grid. */
+export function gridsIn(space: BoxSpace, seen: Seen, layout?: ObservationLayout): Grids {
+  const grids = candidatesIn(space, seen).flatMap((array) => {
+    const { part, height, width, turned, isImage } = array
+    const isGrid = isImage ? isSpatial(array) && hasCodes(array) : layout === 'grid' || (layout !== 'flat' && isSpatial(array))
+    if (!isGrid) return []
     const scale = scaleOf(array)
     return [{ id: 'grid', options: { part, height, width, ...(turned && { channelsFirst: 1 }), ...(scale !== null && { scale }) } }]
   })
@@ -71,12 +81,40 @@ export function needsFrames(space: BoxSpace, seen: Seen): boolean {
 }
 
 interface Candidate extends Pick<Contents, 'hasFewValues' | 'largest'> {
+  readonly part: number
+  readonly isImage: boolean
+  /** Whether the channels come first. */
+  readonly turned: boolean
   readonly height: number
   readonly width: number
   readonly hasChannels: boolean
   /** NaN where the bounds differ between elements. */
   readonly low: number
   readonly high: number
+}
+
+/** The parts of two or three dimensions that are no tables yet. */
+function candidatesIn(space: BoxSpace, seen: Seen): readonly Candidate[] {
+  return spansOf(space).flatMap(({ kind, from, size }, part) => {
+    const axes = axesOf(space, part)
+    if ((axes.length !== 2 && axes.length !== 3) || (space.parts && isTable(space.parts[part]!))) return []
+    const isImage = kind === 'picture'
+    const { shape, turned } = isImage ? { shape: axes, turned: false } : imageShape(axes)
+    const [height = 0, width = 0] = shape
+    const [low, high] = [space.low, space.high].map((bounds) => commonValue(bounds.subarray(from, from + size))) as [number, number]
+    const { hasFewValues = false, largest = 0 } = seen[part] ?? {}
+    return [{ part, isImage, turned, height, width, hasChannels: axes.length === 3, low, high, hasFewValues, largest }]
+  })
+}
+
+/**
+ * A board has few values with common bounds and is nearly square, even if it is too small for convolutions. Whatever else could be a grid
+ * is a table only if the actions line up with its rows.
+ */
+function isLikeTable(array: Candidate, actions: Space): boolean {
+  const { height, width, low, high, hasFewValues } = array
+  const isBoard = hasFewValues && !Number.isNaN(high - low) && Math.max(height, width) <= Math.min(height, width) * MOST_ASPECT.narrow
+  return height > 1 && !isBoard && (!isSpatial(array) || linesUp(actions, height))
 }
 
 /** Whether both axes look like spatial directions. Time series windows and tables are elongated, or have columns with different units. */

@@ -4,6 +4,7 @@
  */
 import { usefulThreads } from '../../engines/capabilities.ts'
 import type { NetworkLayout } from '../../engines/layout/layout.ts'
+import { rowLayers } from '../../engines/layout/tables.ts'
 import { USUAL_WORKER_BYTES } from '../../envs/step-cost.ts'
 import type { StepCost } from '../../ports/machine.ts'
 import { activationsOf } from '../footprint.ts'
@@ -72,11 +73,12 @@ export interface Arrangement extends Layout {
 
 export function networkCostOf(network: NetworkLayout): NetworkCost {
   const { parameterCount: parameters, inputSize: inputs, parts, torso } = network
-  const activations = activationsOf(network)
-  // Each parameter is used once, except that a convolution's kernel is used at each place of its output.
+  const ofRows = rowLayers(network)
+  const activations = ofRows.reduce((sum, { layer, rows }) => sum + rows * layer.units, activationsOf(network))
+  // Each parameter is used once, except that a convolution's kernel is used at each place of its output, and a table's in each row.
   const multiplyAdds = [...parts.flatMap(({ layers }) => layers), ...torso].reduce(
     (sum, layer) => sum + (layer.kind === 'conv' ? layer.kernel.length * (layer.output[0] * layer.output[1] - 1) : 0),
-    parameters,
+    ofRows.reduce((sum, { layer, rows }) => sum + layer.kernel.length * (rows - 1), parameters),
   )
   return { parameters, inputs, activations, forwardMs: multiplyAdds * FORWARD_MS.multiplyAdd + (inputs + activations) * FORWARD_MS.value }
 }

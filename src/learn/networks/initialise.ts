@@ -5,7 +5,7 @@
  * In the orthogonal scheme [Saxe et al. 2013, arXiv 1312.6120], kernels have gain sqrt(2) before tanh, ReLU and SiLU, 1 in a linear hidden
  * layer, and the head's own gain in its output layer; biases are 0. In the uniform scheme, kernels and biases lie within +-1 /
  * sqrt(inputs), as in PyTorch's Linear and Conv2d. Layer normalisation gains are 1, and parameter vectors outside any layer, such as
- * `logStd`, start at their `initial` value.
+ * `logStd`, start at their `initial` value. The biases of a table's places are 0.
  */
 
 import type { Layer } from '../../engines/layout/layers.ts'
@@ -33,9 +33,14 @@ export function initialParameters(spec: NetworkSpec, seed: number, scheme: Initi
   }
   for (const { parts, torso, memory, heads, vectors } of whole.critics === null ? [whole] : [whole, whole.critics]) {
     for (const layer of [...parts.flatMap(({ layers }) => layers), ...torso]) fill(layer, null)
+    for (const { table } of parts) if (table !== null) for (const layer of [table.first, table.second]) fill(layer, null)
     if (memory !== null) for (const layer of [memory.input, memory.state]) fill(layer, null)
     for (const head of heads) {
       for (const [index, layer] of head.layers.entries()) fill(layer, index === head.layers.length - 1 ? head.gain : null)
+      for (const { context, output } of head.rows) {
+        fill(context, null)
+        fill(output, head.gain)
+      }
     }
     for (const vector of vectors) view(parameters, vector.slice).fill(vector.initial)
   }

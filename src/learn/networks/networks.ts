@@ -12,6 +12,7 @@ import { assignedName } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { networkInput } from './pictures.ts'
 import { POLICY_GAIN, policyOutputs, requireOutput } from './policy-head.ts'
+import { withActions, withRows } from './tables.ts'
 
 /** The part of a network that a preset chooses. */
 export interface NetworkPlan {
@@ -40,22 +41,23 @@ export interface NetworkPlan {
 export function actorCriticNetwork(plan: NetworkPlan, observationSpace: BoxSpace, actionSpace: Space): NetworkSpec {
   const shared = plan.critic && plan.head.length === 0 ? plan.torso.findLastIndex(({ kind }) => kind === 'conv') + 1 : plan.torso.length
   const policy = policyOutputs(actionSpace, [...plan.torso.slice(shared), ...plan.head], plan.logStd)
+  const input = networkInput(observationSpace, plan.torso.slice(0, shared), plan.pictures)
+  const heads = policy.heads.map((head) => withRows(head, input.parts, actionSpace))
   return {
-    ...networkInput(observationSpace, plan.torso.slice(0, shared), plan.pictures),
+    ...input,
     ...(plan.memory === undefined ? {} : { memory: plan.memory }),
-    heads: [...policy.heads, { name: 'value', layers: plan.critic ?? plan.head, size: 1, gain: plan.valueGain ?? 1 }],
+    heads: [...heads, { name: 'value', layers: plan.critic ?? plan.head, size: 1, gain: plan.valueGain ?? 1 }],
     vectors: policy.vectors,
   }
 }
 
 /** Dueling heads for value-based algorithms: outputs `value` and `advantage`. Throws `action_space` where actions are continuous. */
 export function duelingNetwork(plan: NetworkPlan, observationSpace: BoxSpace, actionSpace: Space): NetworkSpec {
+  const input = networkInput(observationSpace, plan.torso, plan.pictures)
+  const advantage = { name: 'advantage', layers: plan.head, size: requireDiscrete(actionSpace), gain: 1 }
   return {
-    ...networkInput(observationSpace, plan.torso, plan.pictures),
-    heads: [
-      { name: 'value', layers: plan.head, size: 1, gain: 1 },
-      { name: 'advantage', layers: plan.head, size: requireDiscrete(actionSpace), gain: 1 },
-    ],
+    ...input,
+    heads: [{ name: 'value', layers: plan.head, size: 1, gain: 1 }, withRows(advantage, input.parts, actionSpace)],
     vectors: [],
   }
 }
@@ -80,11 +82,11 @@ export function softActorCriticNetwork(plan: NetworkPlan, observationSpace: BoxS
   )
   return {
     ...acting,
-    heads: ['mean', 'logStd'].map((head) => ({ name: head, layers: plan.head, size, gain })),
+    heads: ['mean', 'logStd'].map((head) => withRows({ name: head, layers: plan.head, size, gain }, acting.parts, actionSpace)),
     vectors: [],
     critics: {
       input: [observationSpace.low.length + size],
-      parts: [...parts, { name, shape: [size], layers: [] }],
+      parts: [...parts.map((part) => withActions(part, actionSpace)), { name, shape: [size], layers: [] }],
       torso: [],
       heads: ['q1', 'q2'].map((head) => ({ name: head, layers, size: 1, gain: 1 })),
       vectors: [{ name: 'logTemperature', size: 1, initial: logTemperature }],

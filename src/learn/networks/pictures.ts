@@ -1,7 +1,8 @@
-/** Builds a network's input stage. Images pass through convolutions that suit their size, and vector parts bypass them. */
+/** Builds a network's input stage. Images pass through convolutions that suit their size, tables through row layers, and vectors bypass both. */
 import { GRID_SIDE_MAX } from '../../envs/limits.ts'
 import type { BoxSpace, ObservationPart } from '../../envs/types.ts'
 import type { LayerSpec, NetworkSpec, PartSpec } from '../../ports/model.ts'
+import { isTable, ROW_UNITS } from './tables.ts'
 
 /** The most output positions that the convolutions leave for the dense layer: 9 x 9 for Atari's 84 x 84, and 10 x 10 for 96 x 96. */
 const MOST_PLACES = 100
@@ -90,8 +91,9 @@ export function networkInput(
   const summary = parts.length > 1 && torso.length > 0 ? [] : SUMMARY
   const layersOf = (part: ObservationPart) => pictures ?? (part.isGrid ? gridLayers(part.shape, summary) : pictureLayers(part.shape))
   if (parts.length === 0 && pictures !== undefined && hasPicture(space)) return { input: shape, torso: [...pictures, ...torso] }
-  if (!parts.some(isPicture) || torso[0]?.kind === 'conv') return { input: shape, torso }
-  if (parts.length === 1) return { input: shape, torso: [...layersOf(parts[0]!), ...torso] }
+  const hasLayers = (part: ObservationPart) => isPicture(part) || isTable(part)
+  if (!parts.some(hasLayers) || torso[0]?.kind === 'conv') return { input: shape, torso }
+  if (parts.length === 1 && isPicture(parts[0]!)) return { input: shape, torso: [...layersOf(parts[0]!), ...torso] }
   const joined: PartSpec[] = []
   for (const [i, part] of parts.entries()) {
     const before = joined.at(-1)
@@ -100,7 +102,9 @@ export function networkInput(
     const fits = /^[A-Za-z][A-Za-z0-9_.-]{0,50}$/.test(part.name) && !joined.some(({ name }) => name === part.name)
     const name = fits ? part.name : `part${i + 1}`
     if (isPicture(part)) joined.push({ name, shape: part.shape, layers: layersOf(part) })
-    else if (before !== undefined && !isPicture(parts[i - 1]!)) joined[joined.length - 1] = { ...before, shape: [before.shape[0]! + size] }
+    else if (isTable(part))
+      joined.push({ name, shape: part.axes!, layers: [], table: { units: ROW_UNITS, ...(part.isSequence && { isSequence: true }) } })
+    else if (before !== undefined && !hasLayers(parts[i - 1]!)) joined[joined.length - 1] = { ...before, shape: [before.shape[0]! + size] }
     else joined.push({ name, shape: [size], layers: [] })
   }
   return { input: shape, parts: joined, torso }

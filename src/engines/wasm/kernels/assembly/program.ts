@@ -17,6 +17,7 @@ import { gather, join, scatter, split } from './heads'
 import { layerNorm, layerNormGradient } from './layer-norm'
 import { emitRows, keepRows, pickRows } from './picked-rows'
 import { sparseGemm, sparseWeightGradient } from './sparse'
+import { addContext, addPlaces, addRows, contextGradient, listRows, poolGradient, poolRows, takeRows } from './tables'
 import { transpose } from './transpose'
 import { columnSums } from './weight-gradient'
 
@@ -46,6 +47,16 @@ const HELD_NORM_GRADIENT: i32 = 21
 const UNIT_LENGTHS: i32 = 22
 const PICK_ROWS: i32 = 23
 const KEEP_ROWS: i32 = 24
+const LIST_ROWS: i32 = 25
+const ADD_PLACES: i32 = 26
+const PLACE_GRADIENT: i32 = 27
+const POOL_ROWS: i32 = 28
+const POOL_GRADIENT: i32 = 29
+const ADD_CONTEXT: i32 = 30
+const CONTEXT_GRADIENT: i32 = 31
+const ADD_ROWS: i32 = 32
+const TAKE_ROWS: i32 = 33
+const CLEAR: i32 = 34
 
 /**
  * One step. The fields must be in the order of STEP_FIELDS in src/engines/wasm/steps.ts. Addresses and strides are in bytes. A batch matrix
@@ -100,6 +111,11 @@ class Step {
    * instead.
    */
   picked: usize
+  /**
+   * For a product on the rows of a table, their list (tables.ts); otherwise 0. Its matrices are then chunk matrices. The steps of tables.ts
+   * get that list in `offsets` instead.
+   */
+  listed: usize
 }
 
 const STEP_BYTES: usize = offsetof<Step>()
@@ -135,6 +151,17 @@ function walk(s: Step, parameters: usize, observations: usize, gradient: usize, 
   if (s.picked) {
     rows = load<i32>(s.picked)
     if (rows == 0) return
+  }
+  if (s.listed) {
+    row = 0
+    rows = load<i32>(s.listed)
+    if (rows == 0) {
+      if (s.kind == DENSE_WEIGHTS && !accumulate) {
+        memory.fill(gradient + s.weights, 0, <usize>(s.panelRows * s.columns) << 2)
+        memory.fill(gradient + s.bias, 0, <usize>s.columns << 2)
+      }
+      return
+    }
   }
   const first = <usize>row
   const source = (s.source ? s.source : observations + s.transposed) + first * s.sourceStride
@@ -238,6 +265,36 @@ function walk(s: Step, parameters: usize, observations: usize, gradient: usize, 
       break
     case SLOPE:
       slope(s.target, saved, s.targetStride, rows, s.columns, s.mode)
+      break
+    case LIST_ROWS:
+      listRows(source, s.sourceStride, s.inner, s.innerStride, s.offsets, rows, s.groups, s.width, s.mode)
+      break
+    case ADD_PLACES:
+      addPlaces(s.inner, weights, rows, s.columns)
+      break
+    case PLACE_GRADIENT:
+      columnSums(s.inner, <usize>s.columns << 2, gradient + s.weights, rows, s.columns, accumulate)
+      break
+    case POOL_ROWS:
+      poolRows(saved, source, s.sourceStride, s.offsets, rows, s.width, s.mode)
+      break
+    case POOL_GRADIENT:
+      poolGradient(saved, source, s.target, s.sourceStride, s.inner, s.offsets, rows, s.width, s.add)
+      break
+    case ADD_CONTEXT:
+      addContext(saved, source, s.sourceStride, s.inner, s.offsets, rows, s.width)
+      break
+    case CONTEXT_GRADIENT:
+      contextGradient(saved, s.target, s.targetStride, s.inner, s.offsets, rows, s.width, s.add)
+      break
+    case ADD_ROWS:
+      addRows(s.inner, s.innerStride, source, s.sourceStride, s.offsets, rows, s.groups, s.run, s.width)
+      break
+    case TAKE_ROWS:
+      takeRows(s.inner, s.innerStride, source, s.sourceStride, s.offsets, rows, s.groups, s.run, s.width)
+      break
+    case CLEAR:
+      memory.fill(source, 0, <usize>rows * s.sourceStride)
       break
   }
 }

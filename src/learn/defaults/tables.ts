@@ -1,0 +1,54 @@
+/** Decides whether a new run reads tables row by row, and checks the user's `observationLayout` against the planned network. */
+import type { Survey } from '../../envs/module/survey.ts'
+import type { VectorEnvironment } from '../../envs/types.ts'
+import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
+import type { NetworkSpec } from '../../ports/model.ts'
+import { assignment, flag } from '../../util/advice.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { isConvolutional } from '../networks/pictures.ts'
+import { hasTables } from '../networks/tables.ts'
+import { CLASSIC_PRESET } from '../presets.ts'
+import { type ObservationLayout, tablesIn } from './shapes.ts'
+
+/** The fields of a task (../task-plan.ts) that these decisions read. */
+interface Choices {
+  readonly observationLayout?: ObservationLayout
+  readonly preset?: string
+  readonly network?: NetworkSpec
+  readonly frameStack?: number
+  readonly convolves?: boolean
+  readonly convolutions?: unknown
+  readonly hasOwnModel?: true
+  readonly lacksTables?: true
+  readonly survey?: Survey | null
+}
+
+/** Whether the network gets row layers for the parts that are tables. Otherwise dense layers read them, with a Sequence's padding. */
+export function readsTables({ observationLayout = 'table', hasOwnModel, lacksTables }: Choices): boolean {
+  return observationLayout === 'table' && !hasOwnModel && !lacksTables
+}
+
+/**
+ * The wrappers that mark a Box as a table. Unless the user asks for tables, there are none where something else says how to read the
+ * observation: a preset, Stable-Baselines3's `policy`, stacked frames, convolutions, a whole network, or the rules of a game.
+ */
+export function tableWrappers(task: Choices, inner: VectorEnvironment, isTuned: boolean): readonly WrapperUse[] {
+  const { observationLayout, network, frameStack = 1 } = task
+  const isAsked = observationLayout === 'table' || (network !== undefined && hasTables(network))
+  const isStacked = frameStack > 1 && !inner.observationSpace.parts?.some(({ kind }) => kind === 'picture')
+  const isGiven = isStacked || [task.convolves, task.convolutions, network].some((choice) => choice !== undefined)
+  const isFree = !isTuned && task.preset !== CLASSIC_PRESET && !isGiven && inner.movers === undefined
+  if (!readsTables(task) || !(isAsked || isFree)) return []
+  return tablesIn(inner.observationSpace, inner.actionSpace, task.survey?.contents ?? [], observationLayout)
+}
+
+/** Throws `usage` if the user chose a layout that `network` does not have. */
+export function requireLayout(task: Choices, network: NetworkSpec): void {
+  const { observationLayout: layout } = task
+  if (layout === undefined || { table: hasTables(network), grid: isConvolutional(network), flat: !hasTables(network) }[layout]) return
+  const why =
+    layout === 'table' && !readsTables(task)
+      ? `needs ${flag('engine', 'wasm')} and built-in layers`
+      : 'is for a Box of rows and columns that is no image, and that no preset, given wrapper or given network reads otherwise'
+  throw new GrapevineError('usage', 'local', `${assignment('observationLayout', layout)} ${why}; leave it out.`)
+}

@@ -1,0 +1,122 @@
+/**
+ * Finds where actions line up with the rows of a table. Each row then adds outputs of its own to those of the ordinary head, so a wrong
+ * match costs only time.
+ */
+import { MAX_ROW_OUTPUTS } from '../../engines/layout/limits.ts'
+import { product } from '../../engines/layout/slices.ts'
+import type { BoxSpace, ObservationPart, Space } from '../../envs/types.ts'
+import type { HeadSpec, NetworkSpec, PartSpec, RowRange } from '../../ports/model.ts'
+
+/** The units of the layers that the rows of a table share. */
+export const ROW_UNITS = 32
+
+/** The most actions, such as "wait", that may come before or after one action for each row. */
+const MOST_EXTRA = 4
+
+/** The most outputs of one row. A larger multiple of the rows is more likely chance than an action for each. */
+const MOST_FOR_A_ROW = 64
+
+/** So many discrete components of one size may each choose a row of a Sequence. More are taken for one action of each row. */
+const MOST_CHOSEN_ROWS = 2
+
+export function isTable({ table, isSequence }: ObservationPart): boolean {
+  return table !== undefined || isSequence === true
+}
+
+/** Relabels tables as plain vectors, for a network of dense layers. */
+export function withoutTables(space: BoxSpace): BoxSpace {
+  return space.parts?.some(isTable) ? { ...space, parts: space.parts.map(({ table: _, isSequence: __, ...part }) => part) } : space
+}
+
+export function hasTables({ parts = [] }: Pick<NetworkSpec, 'parts'>): boolean {
+  return parts.some(({ table }) => table !== undefined)
+}
+
+/** The most rows of each of the network's Sequences. */
+export function sequencesOf({ parts = [] }: Pick<NetworkSpec, 'parts'>): readonly number[] {
+  return parts.flatMap(({ table, shape }) => (table?.isSequence ? shape[0]! : []))
+}
+
+/** `network` with room for so many rows in each of its Sequences. Its parameters stay the same. */
+export function withRowsOf(network: NetworkSpec, rows: readonly number[]): NetworkSpec {
+  if (rows.length === 0 || sequencesOf(network).length !== rows.length) return network
+  const resized = (parts: readonly PartSpec[] = []) => {
+    const left = [...rows]
+    const all = parts.map((part) => (part.table?.isSequence ? { ...part, shape: [left.shift()!, part.shape[1]!] } : part))
+    return { input: [all.reduce((sum, { shape }) => sum + product(shape), 0)], parts: all }
+  }
+  const { parts, critics } = network
+  return { ...network, ...resized(parts), ...(critics && { critics: { ...critics, ...resized(critics.parts) } }) }
+}
+
+/** Whether `actions` line up with the rows of a Box that has so many. */
+export function linesUp(actions: Space, rows: number): boolean {
+  return [...amongChoices(actions, rows), ...amongNumbers(actions, rows)].length > 0
+}
+
+/** `head` with the outputs that the tables among `parts` add to it. */
+export function withRows(head: HeadSpec, parts: readonly PartSpec[] | undefined, actions: Space): HeadSpec {
+  if (head.name === 'value') return head
+  const among = head.name === 'logits' || head.name === 'advantage' ? amongChoices : amongNumbers
+  const rows = (parts ?? []).flatMap((part) =>
+    part.table ? among(actions, rowsOf(part)).map((range) => ({ table: part.name, ...range })) : [],
+  )
+  return rows.length === 0 ? head : { ...head, rows: rows.slice(0, MAX_ROW_OUTPUTS) }
+}
+
+/** `part` as a critic reads it: each row of a table also gets the actions that line up with it. */
+export function withActions(part: PartSpec, actions: Space): PartSpec {
+  const [range] = part.table ? amongNumbers(actions, rowsOf(part)) : []
+  return part.table && range ? { ...part, table: { ...part.table, actions: range } } : part
+}
+
+/** Null for a Sequence, whose padding says nothing about the actions. */
+function rowsOf({ shape, table }: PartSpec): number | null {
+  return table?.isSequence ? null : shape[0]!
+}
+
+/** The ranges of the logits that line up with `rows` rows, or with those of a Sequence. */
+function amongChoices(actions: Space, rows: number | null): RowRange[] {
+  const choices = actions.kind === 'discrete' ? [actions.n] : actions.kind === 'composite' ? actions.choices : []
+  const ranges: RowRange[] = []
+  // Each run of components of one size is either one action for each row, or so many choices of a row.
+  for (let first = 0, start = 0, end = 0; first < choices.length; start += (end - first) * choices[first]!, first = end) {
+    const n = choices[first]!
+    while (choices[end] === n) end++
+    const components = end - first
+    const ofEach = rows === null ? components > MOST_CHOSEN_ROWS && evenly(start, components, n) : forEachRow(start, components, n, rows)
+    if (ofEach) ranges.push(ofEach)
+    else for (let k = 0; k < Math.min(components, MAX_ROW_OUTPUTS); k++) ranges.push(...choiceOfRow(start + k * n, n, rows))
+  }
+  return ranges
+}
+
+/** The ranges of the continuous actions that line up with `rows` rows, or with those of a Sequence. */
+function amongNumbers(actions: Space, rows: number | null): RowRange[] {
+  const size = actions.kind === 'discrete' ? 0 : actions.low.length
+  if (size === 0) return []
+  if (rows !== null) return choiceOfRow(0, size, rows)
+  const count = actions.kind === 'box' && actions.shape.length > 1 ? actions.shape[0]! : size
+  return [evenly(0, count, size / count)]
+}
+
+/** `components` of `n` logits each, as the same number of components for each row, or as one for each with a few more. */
+function forEachRow(start: number, components: number, n: number, rows: number): RowRange | null {
+  const [range] = choiceOfRow(0, components, rows)
+  if (range === undefined || range.size * n > MOST_FOR_A_ROW) return null
+  return { start, count: rows, stride: range.stride * n, size: range.size * n }
+}
+
+/**
+ * `n` outputs with one for each row, or equally many for each. Nothing tells whether a few extra ones come first or last, so each row then
+ * gives an output for every place that its own could have.
+ */
+function choiceOfRow(start: number, n: number, rows: number | null): RowRange[] {
+  if (rows === null) return [evenly(start, n, 1)]
+  if (n % rows === 0) return n / rows <= MOST_FOR_A_ROW ? [evenly(start, rows, n / rows)] : []
+  return n > rows && n - rows <= MOST_EXTRA ? [{ start, count: rows, stride: 1, size: n - rows + 1 }] : []
+}
+
+function evenly(start: number, count: number, size: number): RowRange {
+  return { start, count, stride: size, size }
+}
