@@ -143,3 +143,17 @@ export const INFO_NAMES_MAX = 32
 
 /** The longest name of a metric from `info`, in characters: what fits above a chart. A longer name loses its middle. */
 export const INFO_NAME_CHARACTERS_MAX = 64
+
+/**
+ * The rows of a Sequence while `maxRows` is not set, as in the survey that chooses it. Fewer if they would take more than
+ * UNSET_ROWS_NUMBERS floats, which leaves room for the other parts of an observation.
+ */
+export const UNSET_ROWS = 4096
+export const UNSET_ROWS_NUMBERS = 1_048_576
+
+/**
+ * The default `maxRows` is at least LEAST_MAX_ROWS, and at least SPARE_ROWS_TIMES the most rows seen. Padding costs memory but almost no
+ * compute, while too few rows end the run.
+ */
+export const LEAST_MAX_ROWS = 32
+export const SPARE_ROWS_TIMES = 4

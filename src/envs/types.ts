@@ -45,6 +45,8 @@ export interface ObservationPart {
    * is 1 in each row that is there, and those rows come first.
    */
   readonly isSequence?: true
+  /** For a Sequence whose rows are dictionaries or tuples: the name of each column but the last, such as `size` or `position[1]`. */
+  readonly columns?: readonly string[]
   /**
    * Set by the wrapper `table` for a vector whose `axes` are [rows, columns]. It says what the statistics of the part are kept for. A
    * Sequence is a table without that wrapper, and has statistics for each column.

@@ -3,7 +3,7 @@
  * environment's action mask, nested like its action space or flat, to one flag per discrete action.
  */
 import type { CompositeSpace, Space } from '../types.ts'
-import { type DeclaredSpace, leavesOf } from './declared.ts'
+import { type ChoicesLeaf, type DeclaredSpace, leavesOf } from './declared.ts'
 import { allowedFlags, type MaskLayout, maskLayout } from './masks.ts'
 import { joined } from './values.ts'
 
@@ -70,7 +70,7 @@ function buildOf(space: DeclaredSpace, next: { choice: number; number: number })
     const to = next.number
     return (row) => Float32Array.from({ length: to - from }, (_, i) => row[from + i]!)
   }
-  const { starts, form } = leaf
+  const { starts, form } = leaf as ChoicesLeaf
   const from = next.choice
   next.choice += starts.length
   return form === 'one' ? (row) => row[from]! + starts[0]! : (row) => starts.map((start, i) => row[from + i]! + start)

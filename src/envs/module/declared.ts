@@ -1,5 +1,6 @@
 /**
- * The spaces that users declare: Gymnasium's spaces in TypeScript. A nested space is flattened into leaves, each either discrete or a box.
+ * The spaces that users declare: Gymnasium's spaces in TypeScript. A nested space is flattened into leaves, each discrete, a box or a
+ * sequence.
  * An invalid space throws the GrapevineError `space`, whose message names the faulty part.
  */
 import { GrapevineError } from '../../util/errors.ts'
@@ -24,6 +25,8 @@ export type DeclaredSpace =
   | { readonly kind: 'dict'; readonly spaces: Readonly<Record<string, DeclaredSpace>> }
   /** An array of spaces. */
   | { readonly kind: 'tuple'; readonly spaces: readonly DeclaredSpace[] }
+  /** For observations only: an array of any number of rows, each a value of `space`, which may hold no image and no further sequence. */
+  | { readonly kind: 'sequence'; readonly space: DeclaredSpace }
   /** For actions only: the flat form that learners use. `step` receives the flat row unchanged. */
   | CompositeSpace
 
@@ -92,7 +95,14 @@ export interface NumbersLeaf {
   readonly picture?: boolean
 }
 
-export type Leaf = ChoicesLeaf | NumbersLeaf
+interface SequenceLeaf {
+  readonly kind: 'sequence'
+  readonly path: Path
+  /** The leaves of a row, with their paths within the row. */
+  readonly row: readonly (ChoicesLeaf | NumbersLeaf)[]
+}
+
+export type Leaf = ChoicesLeaf | NumbersLeaf | SequenceLeaf
 
 /** The leaves of `space`, in the order in which a value is flattened. `where` is the name of the space in error messages. */
 export function leavesOf(space: unknown, where: string, path: Path = []): readonly Leaf[] {
@@ -125,6 +135,17 @@ export function leavesOf(space: unknown, where: string, path: Path = []): readon
     }
     case 'box':
       return [numbers(path, declared, where)]
+    case 'sequence': {
+      if (where.startsWith('actionSpace'))
+        throw refused(
+          `${where} is a sequence, which only observations may be; use a discrete space to choose a row, or a multiDiscrete or a box with an action for each row.`,
+        )
+      const leaves = leavesOf(declared.space, `${where}.space`)
+      const row = leaves.filter((leaf) => leaf.kind !== 'sequence')
+      if (row.length < leaves.length)
+        throw refused(`${where} has a sequence within a sequence; give the inner rows as a sequence of their own, beside it in a dict.`)
+      return [{ kind: 'sequence', path, row }]
+    }
     case 'dict':
     case 'tuple': {
       const { spaces } = declared
@@ -142,7 +163,7 @@ export function leavesOf(space: unknown, where: string, path: Path = []): readon
 
 const EXAMPLES = "{ kind: 'discrete', n: 4 } or { kind: 'box', shape: [2], low: 0, high: 1 }"
 const LISTS = '; a list of spaces is for an environment with agents: N, and has one for each'
-const KINDS = 'discrete, multiDiscrete, multiBinary, box, dict or tuple'
+const KINDS = 'discrete, multiDiscrete, multiBinary, box, dict, tuple or sequence'
 
 function choices(path: Path, counts: readonly number[], starts: readonly number[], form: ChoicesLeaf['form'], where: string): ChoicesLeaf {
   const wrong = counts.findIndex((n) => !isCount(n))

@@ -1,44 +1,42 @@
 /**
  * Flattens a custom environment's observations into one float32 row, with a table of its parts. Discrete values are one-hot encoded. Images
- * are laid out as [height, width, channels], even if the environment gives them channels-first.
+ * are laid out as [height, width, channels], even if the environment gives them channels-first. A sequence is a padded table (sequences.ts).
  */
+import { assignedName } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { NUMBER_MAX, OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN } from '../limits.ts'
+import { MAX_ROWS } from '../max-rows.ts'
 import type { BoxSpace, ObservationPart } from '../types.ts'
-import { type Leaf, leavesOf, type NumbersLeaf } from './declared.ts'
+import { type ChoicesLeaf, type Leaf, leavesOf, type NumbersLeaf } from './declared.ts'
+import { type Cell, type Piece, sequencePiece, unsetRows, widthOf } from './sequences.ts'
 import { copyNumbers, joined, valueAt } from './values.ts'
 
 export interface ObservationForm {
   readonly space: BoxSpace
   /**
    * Flattens an observation. A Float32Array that needs no conversion is returned without a copy. Throws `observation` if the observation
-   * does not fit the space, or has a value that is non-finite or too large.
+   * does not fit the space, or has a value that is non-finite or too large. Throws `too_many_rows` if a sequence exceeds `maxRows`.
    */
   row(observation: unknown): Float32Array
 }
 
-/** Writes one leaf's value into `out` from `at` on. */
-type Write = (value: unknown, out: Float32Array, at: number) => void
-
-interface Piece {
-  readonly part: ObservationPart
-  readonly size: number
-  readonly low: Float32Array
-  readonly high: Float32Array
-  readonly write: Write
-  /** True if `write` would copy a Float32Array of `size` values unchanged. */
-  readonly asItIs: boolean
-}
+type Write = Piece['write']
 
 const BYTE_MAX = 255
 
 /** The part name of an observation that is not a dict or a tuple. */
 const WHOLE = 'observation'
 
-/** Throws `space` if `declared` is not a valid observation space. */
-export function observationForm(declared: unknown): ObservationForm {
+/** In messages, the name of a row that is not a dict or a tuple. */
+const ROW = 'row'
+
+/**
+ * `maxRows` is the number of rows that each sequence holds; without it there is room for very many. Throws `space` if `declared` is not a
+ * valid observation space.
+ */
+export function observationForm(declared: unknown, maxRows?: number): ObservationForm {
   const leaves = leavesOf(declared, 'observationSpace')
-  const pieces = leaves.map(pieceOf)
+  const pieces = piecesOf(leaves, maxRows)
   const size = pieces.reduce((sum, piece) => sum + piece.size, 0)
   if (size > OBSERVATION_NUMBERS_MAX)
     throw new GrapevineError(
@@ -53,7 +51,9 @@ export function observationForm(declared: unknown): ObservationForm {
     shape: alone ? shapeAlone(leaves[0]!, only) : [size],
     low: joined(pieces.map(({ low }) => low)),
     high: joined(pieces.map(({ high }) => high)),
-    ...(alone && only.part.kind === 'vector' ? axesAlone(leaves[0]!, only) : { parts: pieces.map(({ part }) => part) }),
+    ...(alone && only.part.kind === 'vector' && !only.part.isSequence
+      ? axesAlone(leaves[0]!, only)
+      : { parts: pieces.map(({ part }) => part) }),
   }
   const simple = alone && only.asItIs && leaves[0]!.path.length === 0
   return {
@@ -91,8 +91,29 @@ function axesAlone(leaf: Leaf, piece: Piece): Pick<BoxSpace, 'axes'> {
   return axes.length === shapeAlone(leaf, piece).length ? {} : { axes }
 }
 
-function pieceOf(leaf: Leaf): Piece {
-  const name = leaf.path.length === 0 ? WHOLE : leaf.path.join('.')
+function piecesOf(leaves: readonly Leaf[], maxRows: number | undefined): readonly Piece[] {
+  const cells = leaves.map((leaf) => (leaf.kind === 'sequence' ? leaf.row.map(cellOf) : []))
+  const width = cells.reduce((sum, row) => sum + (row.length > 0 ? widthOf(row) : 0), 0)
+  const rows = maxRows ?? unsetRows(width)
+  if (rows * width > OBSERVATION_NUMBERS_MAX) {
+    const message = `observationSpace has ${rows} rows of ${width} numbers, over the limit of ${OBSERVATION_NUMBERS_MAX} numbers; lower ${assignedName(MAX_ROWS)}.`
+    throw new GrapevineError('space', 'local', message)
+  }
+  return leaves.map((leaf, i) => {
+    const name = leaf.path.join('.') || WHOLE
+    return leaf.kind === 'sequence' ? sequencePiece(name, cells[i]!, rows) : pieceOf(name, leaf)
+  })
+}
+
+function cellOf(leaf: ChoicesLeaf | NumbersLeaf): Cell {
+  const piece = pieceOf(leaf.path.join('.') || ROW, leaf)
+  if (piece.part.kind === 'vector') return { ...piece, path: leaf.path }
+  const message =
+    'A sequence in observationSpace has an image in each row, and rows must be numbers; give features of each image, or set "picture" to false.'
+  throw new GrapevineError('space', 'local', message)
+}
+
+function pieceOf(name: string, leaf: ChoicesLeaf | NumbersLeaf): Piece {
   if (leaf.kind === 'numbers') return numbersPiece(name, leaf)
   const { counts, starts, form } = leaf
   const size = form === 'bits' ? counts.length : counts.reduce((sum, n) => sum + n, 0)
@@ -183,7 +204,7 @@ function pictureOf({ shape, low, high, picture }: NumbersLeaf): ReturnType<typeo
 function writeNumbers(value: unknown, out: Float32Array, at: number, size: number, name: string): void {
   const count = copyNumbers(value, out, at, at + size) - at
   if (count === size) return
-  const what = name === WHOLE ? 'an observation' : `"${name}"`
+  const what = name === WHOLE ? 'an observation' : name === ROW ? 'a row' : `"${name}"`
   const returned = Number.isNaN(count) ? `${what} that is not made of numbers` : `${what} of ${count} numbers`
   const message = `The environment returned ${returned}, but its space has ${size}; correct one of them.`
   throw new GrapevineError('observation', 'local', message)

@@ -1,7 +1,7 @@
 """Observations of any space as one row of numbers with a table of its parts, written straight into the frame.
 
 Discrete values are one-hot. A picture is two or three-dimensional with byte bounds and a smallest side of at least 8; it is written as height,
-width, channels, whichever way round the environment has it.
+width, channels, whichever way round the environment has it. A Sequence is a padded table (sequences.py).
 """
 
 import itertools
@@ -11,6 +11,7 @@ import numpy
 from gymnasium import spaces
 
 from .refusal import Refusal, Trouble
+from .sequences import SequencePart, unset_rows
 
 # As OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN and NUMBER_MAX in envs/limits.ts, which say why.
 NUMBERS_MAX = 4_194_304
@@ -79,6 +80,11 @@ def require_numbers(numbers):
         raise Trouble(f"returned an observation whose element {wrong[0]} is {numbers[wrong[0]]}")
 
 
+def rows_without(flags):
+    """The rows in which any flag is false."""
+    return () if flags.all() else numpy.flatnonzero(~flags.reshape(len(flags), -1).all(axis=1)).tolist()
+
+
 class BoxPart:
     """A box as numbers, or as a picture."""
 
@@ -120,6 +126,14 @@ class BoxPart:
                 raise wrong(space, value)
 
         return write
+
+    def write_all(self, values, out):
+        """Writes `values` [rows, *shape] to `out` [rows, size]. Returns the rows whose value is not in the space."""
+        if self.axes is not None:
+            values = values.transpose(0, *(axis + 1 for axis in self.axes))
+        view = out.reshape(values.shape)
+        view[...] = values
+        return rows_without(view == values) if out.dtype.kind == "u" and values.dtype != self.native else ()
 
 
 class OneHotPart:
@@ -164,6 +178,14 @@ class OneHotPart:
 
         return write_one
 
+    def write_all(self, values, out):
+        """As of BoxPart."""
+        chosen = values.reshape(len(out), -1) - self.start
+        inside = (chosen >= 0) & (chosen < self.counts)
+        out[:] = 0
+        out[numpy.arange(len(out))[:, None], self.counts.cumsum() - self.counts + numpy.where(inside, chosen, 0).astype(int)] = 1
+        return rows_without(inside)
+
 
 def says_nothing(space):
     """A text that is the same in every episode, as the missions of most MiniGrid tasks are; those of BabyAI differ, and have a class of their own."""
@@ -184,27 +206,44 @@ def parts_of(space, name=()):
         inner = [(name, BoxPart(spaces.Box(0, 1, space.shape, numpy.uint8), space.dtype))]
     elif isinstance(space, spaces.Box):
         inner = [(name, BoxPart(space))]
+    elif isinstance(space, spaces.Sequence):
+        inner = [(name, SequencePart(space, name, row_parts(space)))]
     else:
-        raise refuse("observation", space)
+        raise refuse("observation", space, "graph" if isinstance(space, spaces.Graph) else "kind")
     return inner
 
 
-class Observations:
-    """How a space is written. Raises Refusal where it cannot be."""
+def row_parts(space):
+    """The leaves of a row of a Sequence."""
+    leaves = [(name, part) for name, part in parts_of(space.feature_space) if part.size > 0]
+    if any(isinstance(part, SequencePart) for _, part in leaves):
+        raise refuse("observation", space, "nested")
+    if any(isinstance(part, BoxPart) and part.axes is not None for _, part in leaves):
+        raise refuse("observation", space, "images")
+    if not leaves:
+        raise refuse("observation", space, "empty")
+    return leaves
 
-    def __init__(self, space):
+
+class Observations:
+    """How a space is written. Raises Refusal where it cannot be. `max_rows`: the rows that each Sequence holds; None leaves room for very many."""
+
+    def __init__(self, space, max_rows=None):
         self.parts = [(name, part) for name, part in parts_of(space) if part.size > 0]
+        self.sequences = [part for _, part in self.parts if isinstance(part, SequencePart)]
+        for part in self.sequences:
+            part.max_rows = max_rows or unset_rows(sum(one.width for one in self.sequences))
         self.width = sum(part.size for _, part in self.parts)
         if self.width == 0:
             raise refuse("observation", space, "empty")
         if self.width > NUMBERS_MAX:
-            raise refuse("observation", space, "large", size=self.width, limit=NUMBERS_MAX)
+            raise refuse("observation", space, "rows" if self.sequences else "large", size=self.width, limit=NUMBERS_MAX)
         self.is_byte = all(part.is_byte for _, part in self.parts)
 
     def described(self):
         parts = [{"name": ".".join(map(str, name)) or "observation", **part.described()} for name, part in self.parts]
         # Networks take a plain vector, or three dimensions as they are.
-        native = list(self.parts[0][1].space.shape) if len(parts) == 1 and parts[0]["kind"] == "vector" else []
+        native = list(self.parts[0][1].space.shape or ()) if len(parts) == 1 and parts[0]["kind"] == "vector" else []
         return {"type": "u8" if self.is_byte else "f32", "shape": native if len(native) == 3 else None, "parts": parts}
 
     def writer(self, array, places=None):

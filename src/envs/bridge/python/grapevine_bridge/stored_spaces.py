@@ -32,6 +32,8 @@ def stored(space: Any, bounded: bool) -> dict[str, Any]:
         return {"kind": "Dict", "keys": list(parts), "parts": [stored(part, bounded) for part in parts.values()]}
     if isinstance(space, spaces.Tuple):
         return {"kind": "Tuple", "parts": [stored(part, bounded) for part in space]}
+    if isinstance(space, spaces.Sequence):
+        return {"kind": "Sequence", "stack": bool(space.stack), "parts": [stored(space.feature_space, bounded)]}
     if isinstance(space, spaces.Discrete):
         return {"kind": "Discrete", "n": int(space.n), "start": int(space.start), "dtype": str(space.dtype)}
     if isinstance(space, spaces.MultiDiscrete):
@@ -53,6 +55,8 @@ def restored(said: Mapping[str, Any]) -> Any:
         return spaces.Dict(list(zip(said["keys"], parts)))
     if kind == "Tuple":
         return spaces.Tuple(parts)
+    if kind == "Sequence":
+        return spaces.Sequence(parts[0], stack=said["stack"])
     if kind == "MultiBinary":
         return spaces.MultiBinary(said["shape"])
     dtype = numpy.dtype(said["dtype"]).type

@@ -12,8 +12,9 @@ import numpy
 from numpy.typing import NDArray
 
 from ..masks import BadMask, MaskLayout
-from ..observations import NUMBER_MAX, OneHotPart, surely_numbers, wrong
+from ..observations import NUMBER_MAX, rows_without, surely_numbers, wrong
 from ..refusal import Trouble
+from ..sequences import SequencePart
 
 Array = NDArray[Any]
 # By row: what was wrong with it, in words that follow the environment's name.
@@ -57,43 +58,37 @@ def write_observations(observations: Any, batch: Any, out: Array) -> Reasons:
                 value = value[key]
         except (KeyError, IndexError, TypeError):
             raise Misshapen(f"returned observations without {name}") from None
-        values = array_of(value, (len(out), *part.space.shape), f"observations ({name})" if name else "observations")
-        write = _write_one_hot if isinstance(part, OneHotPart) else _write_box
-        for row in write(part, values, out[:, at : at + part.size]):
-            reasons[row] = str(wrong(part.space, values[row]))
+        if isinstance(part, SequencePart):
+            reasons.update(_write_sequences(part, value, out[:, at : at + part.size]))
+        else:
+            values = array_of(value, (len(out), *part.space.shape), f"observations ({name})" if name else "observations")
+            for row in part.write_all(values, out[:, at : at + part.size]):
+                reasons[row] = str(wrong(part.space, values[row]))
         at += part.size
     if out.dtype.kind == "f" and not surely_numbers(out.reshape(-1)):
         usable = numpy.abs(out) <= NUMBER_MAX
-        for row in _rows_without(usable):
+        for row in rows_without(usable):
             element = usable[row].argmin()
             reasons[row] = f"returned an observation whose element {element} is {out[row, element]}"
     return reasons
 
 
-def _write_box(part: Any, values: Array, out: Array) -> Sequence[int]:
-    if part.axes is not None:
-        values = values.transpose(0, *(axis + 1 for axis in part.axes))
-    view = out.reshape(values.shape)
-    view[...] = values
-    return _rows_without(view == values) if out.dtype.kind == "u" and values.dtype != part.native else ()
-
-
-def _write_one_hot(part: Any, values: Array, out: Array) -> Sequence[int]:
-    chosen = values.reshape(len(out), -1) - part.start
-    inside = (chosen >= 0) & (chosen < part.counts)
-    out[:] = 0
-    out[numpy.arange(len(out))[:, None], part.counts.cumsum() - part.counts + numpy.where(inside, chosen, 0).astype(int)] = 1
-    return _rows_without(inside)
-
-
-def _rows_without(flags: Array) -> Sequence[int]:
-    """The rows in which any flag is false."""
-    return () if flags.all() else numpy.flatnonzero(~flags.reshape(len(flags), -1).all(axis=1)).tolist()
+def _write_sequences(part: SequencePart, batch: Any, out: Array) -> Reasons:
+    """The batch of a Sequence has one entry for each environment."""
+    if isinstance(batch, Mapping) or not numpy.iterable(batch) or len(batch) != len(out):
+        raise Misshapen(f'returned observations in which "{part.name}" is not one sequence for each of the {len(out)} environments')
+    write, reasons = part.writer(out), {}
+    for row, value in enumerate(batch):
+        try:
+            write(row, value)
+        except Trouble as trouble:
+            reasons[row] = str(trouble)
+    return reasons
 
 
 def write_rewards(batch: Any, out: Array) -> Reasons:
     out[:] = array_of(batch, out.shape, "rewards")
-    return {row: f"returned the reward {out[row]}" for row in _rows_without(numpy.abs(out) <= NUMBER_MAX)}
+    return {row: f"returned the reward {out[row]}" for row in rows_without(numpy.abs(out) <= NUMBER_MAX)}
 
 
 def write_masks(layout: MaskLayout, masks: Any, over: Array, out: Array) -> Reasons:
@@ -109,7 +104,7 @@ def write_masks(layout: MaskLayout, masks: Any, over: Array, out: Array) -> Reas
         masks = numpy.array(masks)
     if isinstance(masks, numpy.ndarray) and masks.dtype.kind in "buif" and masks.size == out.size:
         out[:] = masks.reshape(out.shape) != 0
-        rows = _rows_without(numpy.maximum.reduceat(out, numpy.cumsum([0, *layout.counts[:-1]]), axis=1))
+        rows = rows_without(numpy.maximum.reduceat(out, numpy.cumsum([0, *layout.counts[:-1]]), axis=1))
     reasons: Reasons = {}
     for row in rows:
         try:

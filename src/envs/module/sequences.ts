@@ -1,0 +1,71 @@
+/**
+ * A sequence as a table of a fixed size, as the Python bridge's sequences.py writes it. Each row that is there is its values followed by
+ * a 1. Those rows come first, and the rest is zeros. No row is ever dropped.
+ */
+import { GrapevineError } from '../../util/errors.ts'
+import { UNSET_ROWS, UNSET_ROWS_NUMBERS } from '../limits.ts'
+import { tooManyRows } from '../max-rows.ts'
+import type { ObservationPart } from '../types.ts'
+import { isList, joined, valueAt } from './values.ts'
+
+/** How one leaf of an observation is flattened. */
+export interface Piece {
+  readonly part: ObservationPart
+  readonly size: number
+  readonly low: Float32Array
+  readonly high: Float32Array
+  /** Writes the leaf's value into `out`, which is all zeros there, from `at` on. */
+  readonly write: (value: unknown, out: Float32Array, at: number) => void
+  /** True if `write` would copy a Float32Array of `size` values unchanged. */
+  readonly asItIs: boolean
+}
+
+/** A leaf of a row, with its position in the row. */
+export interface Cell extends Piece {
+  readonly path: readonly (string | number)[]
+}
+
+/** The floats of a row, with its flag. */
+export function widthOf(cells: readonly Cell[]): number {
+  return cells.reduce((sum, { size }) => sum + size, 1)
+}
+
+/** The capacity where none is given. `width` is that of one row of each sequence together. */
+export function unsetRows(width: number): number {
+  return Math.max(1, Math.min(UNSET_ROWS, Math.floor(UNSET_ROWS_NUMBERS / width)))
+}
+
+/** Its `write` throws `too_many_rows`, or `observation` for a row that does not fit. */
+export function sequencePiece(name: string, cells: readonly Cell[], maxRows: number): Piece {
+  const width = widthOf(cells)
+  const size = maxRows * width
+  const bounds = (side: 'low' | 'high', flag: number) =>
+    joined(Array(maxRows).fill(joined([...cells.map((cell) => cell[side]), Float32Array.of(flag)])))
+  const columns = cells.flatMap(({ path, size }) =>
+    path.length === 0 ? [] : Array.from({ length: size }, (_, i) => `${path.join('.')}${size > 1 ? `[${i}]` : ''}`),
+  )
+  const write: Piece['write'] = (rows, out, at) => {
+    if (!isList(rows)) {
+      const message = `The environment returned "${name}" that is no array of rows, but its space is a sequence; correct one of them.`
+      throw new GrapevineError('observation', 'local', message)
+    }
+    if (rows.length > maxRows) throw tooManyRows('The environment', name, rows.length, maxRows)
+    let row = 0
+    try {
+      for (let next = at; row < rows.length; row++) {
+        for (const cell of cells) {
+          cell.write(valueAt(rows[row], cell.path), out, next)
+          next += cell.size
+        }
+        out[next++] = 1
+      }
+    } catch (error) {
+      if (!(error instanceof GrapevineError)) throw error
+      throw new GrapevineError(error.code, error.fault, error.message.replace(/^The/, `In row ${row} of "${name}", the`), { row })
+    }
+  }
+  return {
+    part: { name, kind: 'vector', shape: [size], axes: [maxRows, width], isSequence: true, ...(columns.length > 0 && { columns }) },
+    ...{ size, low: bounds('low', 0), high: bounds('high', 1), write, asItIs: false },
+  }
+}
