@@ -58,7 +58,7 @@ import { Listeners } from './listeners.ts'
 import { shownSettings } from './observed.ts'
 import { Life } from './process/life.ts'
 import { type Opened, type Opener, openFolder, openPorts } from './process/opening.ts'
-import { identityInUse, isFolderLost, learnerIsWell, watchUntil } from './process/reasons-to-leave.ts'
+import { identityInUse, isFolderLost, learnerIsWell, watchUntil, withContinuation } from './process/reasons-to-leave.ts'
 import { meetAtRendezvous } from './process/rendezvous.ts'
 import { RecordKeeper } from './record-keeper.ts'
 import type { Running } from './running.ts'
@@ -348,7 +348,8 @@ class Daemon implements PeerDaemon {
     this.#life.closers.push(() => this.#record.end(this.#life.reason))
   }
 
-  #fail(error: unknown, reason: string): void {
+  #fail(cause: unknown, reason: string): void {
+    const error = withContinuation(cause, this.#settings, this.#peer?.run.manifest, this.#settings.dataDir ?? this.#dataDir ?? '')
     const code = error instanceof GrapevineError ? error.code : 'learner_failed'
     this.#emit({ event: 'error', code, message: messageOf(error) })
     this.#life.fail(error)

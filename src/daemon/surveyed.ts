@@ -1,10 +1,11 @@
 /**
  * Surveys a custom environment before a run is created, so that the run's algorithm and wrappers suit it and the user is warned of
  * problems. The survey plays a few random steps, times them, and looks for observations outside their bounds, instances that interfere with
- * each other, and unseeded randomness.
+ * each other, and unseeded randomness. For a Sequence it also chooses `maxRows`.
  */
 
 import { hasIndex } from '../envs/indexed.ts'
+import { defaultMaxRows, hasSequence, isTooManyRows, MAX_ROWS_OPTION } from '../envs/max-rows.ts'
 import { type Survey, surveyEnvironment } from '../envs/module/survey.ts'
 import { makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
@@ -16,6 +17,7 @@ import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
 import { surveyModule } from '../platform/node/threads/preflight.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
 import { forSlowSteps } from '../settings/alternatives.ts'
+import { ENVIRONMENT_PREFIX } from '../settings/assignments.ts'
 import type { NewRun } from '../settings/new-run.ts'
 import { GrapevineError } from '../util/errors.ts'
 
@@ -47,20 +49,44 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
   const instances = Number(newRun.hyperparameters.environments)
   const how = { instances, depth: settings.deterministic ? 'repeat' : 'brief' } as const
   let survey: Survey | null = null
+  let maxRows: number | undefined
   try {
     // An environment that the user's code registered through the library exists only in this thread, so it is surveyed here.
     if (module === undefined && !bundled) survey = surveyEnvironment(id, options, { ...how, nowMs: () => performance.now() })
     else survey = await surveyModule(module?.file ?? id, options, how)
+    maxRows = survey.maxRows
   } catch (error) {
     // `besideOthers` means that a second instance could not be created. With `--continue` that is not fatal, because the stored run may use
     // fewer instances than this command would give a new one.
     if (error instanceof GrapevineError && error.data.besideOthers === true && !settings.continues) throw error
+    maxRows = unsurveyedMaxRows(newRun, error)
   }
   // A deterministic run ignores the measured time, so that the same command gives the same run however busy the machine is.
   const isCostly = hasIndex(options) || (!settings.deterministic && (survey?.stepMs ?? 0) > COSTLY_STEP_MS)
   const isFree = isCostly && !hasPreset(algorithm, id) && takesTurns(id, options)
-  const surveyed = { ...(isFree ? withFewerInstances(newRun) : newRun), survey }
+  const surveyed = { ...withMaxRows(isFree ? withFewerInstances(newRun) : newRun, maxRows), survey }
   return { ...settings, run: { newRun: withFewerSteps(surveyed, settings) ?? surveyed } }
+}
+
+/** The default `maxRows` of a run whose survey ended in `error`, or undefined if the run needs none. */
+function unsurveyedMaxRows({ environment, environmentOptions }: NewRun, error: unknown): number | undefined {
+  if (MAX_ROWS_OPTION in environmentOptions) return undefined
+  try {
+    const one = makeVectorEnv(environment, 1, environmentOptions)
+    one.close()
+    return hasSequence(one.observationSpace) ? defaultMaxRows(isTooManyRows(error) ? Number(error.data.rows) : 0, one) : undefined
+  } catch {
+    // Planning the run creates the environment again, and reports this.
+    return undefined
+  }
+}
+
+/** The value also joins the user's input, from which other runs may be proposed. */
+function withMaxRows(newRun: NewRun, maxRows: number | undefined): NewRun {
+  if (maxRows === undefined) return newRun
+  const { asked, environmentOptions } = newRun
+  const sets = [...asked.sets.slice(0, -1), { ...asked.sets.at(-1), [ENVIRONMENT_PREFIX + MAX_ROWS_OPTION]: maxRows }]
+  return { ...newRun, asked: { ...asked, sets }, environmentOptions: { ...environmentOptions, [MAX_ROWS_OPTION]: maxRows } }
 }
 
 /** The run with SAC instead of the default algorithm, if steps are slow enough for that to pay and it fits into memory. Otherwise null. */

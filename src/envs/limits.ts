@@ -157,3 +157,6 @@ export const UNSET_ROWS_NUMBERS = 1_048_576
  */
 export const LEAST_MAX_ROWS = 32
 export const SPARE_ROWS_TIMES = 4
+
+/** The most steps that the survey plays to see the rows of a whole episode. That is the time limit of most environments, or more. */
+export const SURVEY_ROWS_STEPS = 1_000

@@ -29,34 +29,50 @@ export function withoutMaxRows({ [MAX_ROWS_OPTION]: _, ...rest }: Options): Opti
   return rest
 }
 
-/** The rows that each Sequence of `space` holds. Empty if it has none. */
-export function capacitiesOf({ parts = [] }: Pick<BoxSpace, 'parts'>): readonly number[] {
-  return parts.flatMap(({ isSequence, axes }) => (isSequence ? axes![0]! : []))
+export function hasSequence({ parts = [] }: Pick<BoxSpace, 'parts'>): boolean {
+  return parts.some(({ isSequence }) => isSequence)
 }
 
-/** Throws `option` if `options` set `maxRows` for an environment that has no use for it. */
-export function requireSequence(id: string, options: Options, space: Pick<BoxSpace, 'parts'>): void {
-  if (maxRowsIn(options) === undefined || capacitiesOf(space).length > 0) return
+/** Throws `option` if `maxRows` is given for an environment that has no use for it. */
+export function requireSequence(id: string, maxRows: number | undefined, space: Pick<BoxSpace, 'parts'>): void {
+  if (maxRows === undefined || hasSequence(space)) return
   const message = `${assignedName(MAX_ROWS)} is for observations with a Sequence, and those of ${id} have none; leave it out.`
   throw new GrapevineError('option', 'local', message, { id, option: MAX_ROWS })
 }
 
+/** Throws `option` if so many rows make an observation too large. `width` is that of one row of each Sequence together. */
+export function requireRoom(maxRows: number, width: number): void {
+  if (maxRows * width <= OBSERVATION_NUMBERS_MAX) return
+  const message = `${maxRows} rows of ${width} numbers are over the limit of ${OBSERVATION_NUMBERS_MAX} numbers in an observation; lower ${assignedName(MAX_ROWS)}.`
+  throw new GrapevineError('option', 'local', message, { option: MAX_ROWS })
+}
+
 /** A capacity with room to spare above `rows`. It is a power of two, so that a few rows more or less seldom change it. */
 export function roomFor(rows: number): number {
-  return 2 ** Math.ceil(Math.log2(Math.max(LEAST_MAX_ROWS, SPARE_ROWS_TIMES * rows)))
+  let room = LEAST_MAX_ROWS
+  while (room < SPARE_ROWS_TIMES * rows) room *= 2
+  return room
 }
 
-/** The default `maxRows`: room above the `seen` rows, and a row for each thing that the actions can address. */
-export function defaultMaxRows(seen: number, actions: Space): number {
-  if (actions.kind === 'discrete') return Math.max(roomFor(seen), actions.n)
-  if (actions.kind === 'box') return Math.max(roomFor(seen), actions.shape[0] ?? 1)
-  return actions.choices.reduce((most, n) => Math.max(most, n), Math.max(roomFor(seen), actions.choices.length, actions.low.length))
+/** The default `maxRows`: room above the `seen` rows, and a row for each thing that the actions can address, as far as these fit. */
+export function defaultMaxRows(seen: number, spaces: { readonly observationSpace: BoxSpace; readonly actionSpace: Space }): number {
+  const { low, parts = [] } = spaces.observationSpace
+  const tables = parts.filter(({ isSequence }) => isSequence)
+  const others = tables.reduce((left, { shape }) => left - shape[0]!, low.length)
+  const fitting = Math.floor((OBSERVATION_NUMBERS_MAX - others) / tables.reduce((sum, { axes }) => sum + axes![1]!, 0))
+  return Math.min(fitting, Math.max(roomFor(seen), addressedRows(spaces.actionSpace)))
 }
 
-/** The error for an observation that does not fit. Nothing may recover from it by losing the episode. */
+function addressedRows(actions: Space): number {
+  if (actions.kind === 'discrete') return actions.n
+  if (actions.kind === 'box') return actions.shape[0] ?? 1
+  return actions.choices.reduce((most, n) => Math.max(most, n), Math.max(actions.choices.length, actions.low.length))
+}
+
+/** The error for an observation that does not fit. Nothing may recover from it by losing the episode. `what` is its text without advice. */
 export function tooManyRows(subject: string, part: string, rows: number, limit: number): GrapevineError {
   const what = `${subject} returned ${rows} rows in "${part}", where ${spelled(MAX_ROWS)} is ${limit}, and no row may be dropped`
-  return new GrapevineError(TOO_MANY_ROWS, 'local', `${what}; give ${assignment(MAX_ROWS, roomFor(rows))}.`, { what, rows, limit })
+  return new GrapevineError(TOO_MANY_ROWS, 'local', `${what}; give ${assignment(MAX_ROWS, roomFor(rows))}.`, { what, part, rows, limit })
 }
 
 export function isTooManyRows(error: unknown): error is GrapevineError {

@@ -9,6 +9,7 @@ import { nearest } from '../util/nearest.ts'
 import { withTeam } from './agents/team-rows.ts'
 import { BUILTIN } from './builtin/catalogue.ts'
 import { VECTOR_ROWS_MAX } from './limits.ts'
+import { maxRowsIn, requireSequence } from './max-rows.ts'
 import type { OwnEnvironment } from './module/declared.ts'
 import { allInstances, anotherOr, ownInstance, ownVector } from './module/instance.ts'
 import { ONE_AGENT } from './module/turns.ts'
@@ -279,6 +280,7 @@ function splitLimit(spec: EnvironmentSpec, options: Options): { limit: number | 
       `Option "maxEpisodeSteps" of ${spec.id} must be an integer of at least 1, or null for none.`,
       { id: spec.id },
     )
+  if (sourceOf(spec.id).kind === 'builtin') requireSequence(spec.id, maxRowsIn(options), {})
   // The option `trialEpisodes` is removed, except for Python, which itself repeats the same variant in all episodes of a trial.
   return { limit, rest: sourceOf(spec.id).inPython ? rest : withoutTrials(rest) }
 }

@@ -2,6 +2,8 @@
 import type { Random } from '../ports/random.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { BoxSpace, Environment, Space } from './types.ts'
+import { presentRows, strideOf } from './wrappers/columns.ts'
+import { spansOf } from './wrappers/spans.ts'
 
 /** A box space. Each bound is either one number for all elements, or a list with one per element. */
 export function boxSpace(shape: readonly number[], low: number | readonly number[], high: number | readonly number[]): BoxSpace {
@@ -88,12 +90,22 @@ function wrongShape(type: string, length: number, actions: Int32Array | Float32A
 export function whyOutside(space: BoxSpace, observation: Float32Array): string | null {
   const size = sizeOf(space)
   if (observation.length !== size) return `it has ${observation.length} numbers where the space has ${size}`
+  const isPadding = paddingIn(space, observation)
   for (let i = 0; i < size; i++) {
     const value = observation[i]!
     if (!Number.isFinite(value)) return `element ${i} is ${value}`
-    if (value < space.low[i]! || value > space.high[i]!) return `element ${i} is ${value}, outside ${space.low[i]} to ${space.high[i]}`
+    if ((value < space.low[i]! || value > space.high[i]!) && !isPadding(i))
+      return `element ${i} is ${value}, outside ${space.low[i]} to ${space.high[i]}`
   }
   return null
+}
+
+/** Tells which elements of `observation` only pad a Sequence. Their zeros need not lie within the bounds of its rows. */
+export function paddingIn(space: BoxSpace, observation: Float32Array): (element: number) => boolean {
+  const ranges = spansOf(space).flatMap(({ from, size, rows }) =>
+    rows?.isSequence ? { from: from + presentRows(observation, from, rows) * strideOf(rows), to: from + size } : [],
+  )
+  return (element) => ranges.some(({ from, to }) => element >= from && element < to)
 }
 
 /**

@@ -7,6 +7,7 @@ import { OTHER_CONSENSUS_LEVELS } from '../average/limits.ts'
 import { consensusLevels } from '../average/period.ts'
 import type { TaskTimes } from '../cooperation/types.ts'
 import { DEFAULT_ENGINE, ENGINES } from '../engines/capabilities.ts'
+import { MAX_ROWS, MAX_ROWS_OPTION } from '../envs/max-rows.ts'
 import { isAtari, newRunOptions } from '../envs/python/tasks/atari.ts'
 import { findEnvironment, makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
@@ -16,6 +17,7 @@ import { algorithmNamed, algorithmsWith, DEFAULT_ALGORITHM } from '../learn/algo
 import type { AlgorithmReason } from '../learn/defaults/algorithm.ts'
 import { entryPreset } from '../learn/defaults/entry.ts'
 import { startingInTime } from '../learn/defaults/first-update.ts'
+import { networkFor } from '../learn/evaluate/more-rows.ts'
 import { DEFAULT_OPPONENT, requireOpponent } from '../learn/evaluate/opponents.ts'
 import { requireRolloutFits } from '../learn/footprint.ts'
 import { gameFaults } from '../learn/games-support.ts'
@@ -95,6 +97,7 @@ export const EXTRA_ASSIGNMENTS = [
   'opponent',
   'hindsight',
   TRIAL_EPISODES,
+  MAX_ROWS,
   ...AVERAGING_ASSIGNMENTS,
   ...TASK_ASSIGNMENTS,
   ...OWN_ASSIGNMENTS,
@@ -191,7 +194,10 @@ function proposeFor(
     const fault = sharingFault(algorithm, hyperparameters, share)
     if (fault !== null) faults.add('usage', fault)
   }
-  const choices = { ...(trials ? { memory: TRIAL_MEMORY_UNITS } : {}), ...taskChoices(assigned, faults) }
+  const chosen = taskChoices(assigned, faults)
+  // A network that `--dry-run` printed has the rows of that run, which `maxRows` may have changed since.
+  const resized = isMade && chosen.network && faults.try(() => ({ network: networkFor(chosen.network!, options) }))
+  const choices = { ...(trials ? { memory: TRIAL_MEMORY_UNITS } : {}), ...chosen, ...resized }
   const unsupported = game ? gameChoiceFaults(algorithm, choices, given) : memoryFaults(algorithm, choices, given, trials)
   for (const fault of unsupported) faults.add('usage', fault)
   const task: Task = {
@@ -319,6 +325,10 @@ function checkOptions(environment: string, options: Readonly<Record<string, unkn
       'usage',
       `Trials (${assignment('trialEpisodes')}) need an environment that Grapevine resets, and agents are driven by your program; leave them out.`,
     )
+    return
+  }
+  if (MAX_ROWS_OPTION in options && kind === 'program') {
+    faults.add('usage', `Agents state "${MAX_ROWS}" beside their spaces; leave ${assignment(MAX_ROWS)} out.`)
     return
   }
   if (Object.keys(options).length === 0 || (inPython && !hasTrials(options))) return

@@ -4,6 +4,7 @@ import * as z from 'zod'
 import { isGraph, nameOfGraph } from '../average/partners/graph.ts'
 import { readGraph } from '../average/partners/graph-text.ts'
 import { PARTNER_RULES } from '../average/partners.ts'
+import { MAX_ROWS, MAX_ROWS_OPTION } from '../envs/max-rows.ts'
 import { readKeywords } from '../envs/python/tasks/literals.ts'
 import { TRIAL_EPISODES } from '../envs/trials/option.ts'
 import { MAX_FOREIGN_SHARE } from '../learn/limits.ts'
@@ -257,8 +258,8 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
       return { fault: `takes finite numbers, text, true, false or null for ${key}, not ${shown(given)}` }
     }
     // `trialEpisodes` (how many episodes are joined into one trial, as in RL²) is stored as an environment option, although the user writes
-    // it without `env.`.
-    assignments.push([key === TRIAL_EPISODES ? `env.${key}` : key, given as HyperValue])
+    // it without `env.`. So is `maxRows`.
+    assignments.push([key === TRIAL_EPISODES ? `env.${key}` : key === MAX_ROWS ? `env.${MAX_ROWS_OPTION}` : key, given as HyperValue])
   }
   return { value: Object.fromEntries(assignments) }
 }

@@ -66,6 +66,7 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   grids: ({ wrappers = [] }) => wrappers.some(({ id }) => id === 'grid'),
   tables: ({ wrappers = [], network }) =>
     wrappers.some(({ id }) => id === 'table') || network?.parts?.some(({ table }) => table !== undefined) === true,
+  sequences: ({ environment: { options = {} } = {} }) => 'sequenceMaxRows' in options,
   trials: ({ environment: { options = {} } = {} }) => 'trialEpisodes' in options,
   search: ({ search }) => search !== undefined,
   'rectangular-kernels': ({ network }) => [network, network?.critics].flatMap(layersIn).some((layer) => 'kernelWidth' in layer),

@@ -1,4 +1,5 @@
 /** The settings file of `grapevine.train(config=)`. Keywords override it, as flags do. */
+import { MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
 import { type Assigned, ENVIRONMENT_PREFIX, earlyAssignments } from '../../settings/assignments.ts'
 import type { Fault } from '../../settings/faults.ts'
 import { flagsOf } from '../../settings/given.ts'
@@ -25,7 +26,8 @@ export async function readTrainConfig(path: string, env: string, beside: Omit<Be
  */
 export function configFaults({ path, flags, set }: TrainConfig, options: readonly string[], hasFolder: boolean): Fault[] {
   const own = earlyAssignments([options])
-  const isMissing = (name: string) => name.startsWith(ENVIRONMENT_PREFIX) && name !== 'env.trialEpisodes' && !(name in own)
+  const isMissing = (name: string) =>
+    name.startsWith(ENVIRONMENT_PREFIX) && !['env.trialEpisodes', `env.${MAX_ROWS_OPTION}`].includes(name) && !(name in own)
   const refused = [
     ...NOT_IN_TRAIN.filter((name) => flags[name]).map((name) => [name, 'leave it out']),
     ...(flags['data-dir'] && !hasFolder ? [['data-dir', 'give data_dir=']] : []),

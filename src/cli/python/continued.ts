@@ -1,6 +1,7 @@
 /** Finds the run in the data folder that a call of `grapevine.train` continues, and checks that the call's settings match that run. */
 
 import { isDeepStrictEqual } from 'node:util'
+import { MAX_ROWS_OPTION, maxRowsIn } from '../../envs/max-rows.ts'
 import { DEFAULT_OPPONENT } from '../../learn/evaluate/opponents.ts'
 import { resolveHyperparameters } from '../../learn/hyperparameters.ts'
 import { schedulePosition } from '../../learn/maths/schedules.ts'
@@ -91,14 +92,22 @@ function differencesOf(manifest: Manifest, newRun: NewRun, settings: PeerSetting
   // The default ranges of a hyperparameter search depend on settings that a later call need not repeat, so `search=True` matches any stored
   // space.
   const isAsStored = asked.given.search === undefined || (asked.given.search === true && manifest.search !== undefined)
+  const maxRows = maxRowsIn(environment.options)
   const values = differing([
     ['search', searchText(manifest.search), searchText(isAsStored ? manifest.search : newRun.search)],
+    ['max_rows', maxRows ?? 'not set', settings.environmentOptions[MAX_ROWS_OPTION] ?? maxRows ?? 'not set'],
     ['seed', seed, asked.given.seed === undefined ? seed : newRun.seed],
     ...given.filter(([name]) => Object.hasOwn(theirs, name)).map(([name, value]) => [snakeCase(name), theirs[name], value] as const),
   ])
   if (!given.some(([name]) => TASK_ASSIGNMENTS.includes(name))) return values
   // Settings that the call leaves open take their stored values, not today's defaults.
-  const planned = planRun({ ...newRun, source: manifest }, seededRandom(0, 'nonce'), manifest.averaging.partner, settings)
+  const environmentOptions = { ...newRun.environmentOptions, ...(maxRows && { [MAX_ROWS_OPTION]: maxRows }) }
+  const planned = planRun(
+    { ...newRun, environmentOptions, source: manifest },
+    seededRandom(0, 'nonce'),
+    manifest.averaging.partner,
+    settings,
+  )
   const [here, there] = [planned, manifest].map(({ network, wrappers }) => JSON.parse(JSON.stringify([network, wrappers])))
   return isDeepStrictEqual(here, there) ? values : [...values, 'the network or its wrappers differ']
 }

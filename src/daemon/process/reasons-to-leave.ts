@@ -1,14 +1,17 @@
 /** The reasons why a daemon stops by itself: it has reached its goal or limit, or it cannot continue although its learner is healthy. */
 
+import { isTooManyRows, roomFor } from '../../envs/max-rows.ts'
 import { isEnvironmentGivenUp } from '../../envs/singles/patience.ts'
 import type { Keeper } from '../../peer/keeper.ts'
 import type { Peer } from '../../peer/peer.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { secondsOf } from '../../settings/horizon.ts'
+import { type CommandSettings, continueWithRows } from '../../settings/machines/commands.ts'
 import type { Until } from '../../settings/settings.ts'
 import type { Deadline } from '../../store/deadline.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import type { RunManifest } from '../../wire/manifest.ts'
 import { type Ends, successWatch } from './success-goal.ts'
 
 const GIB = 1_073_741_824
@@ -29,6 +32,18 @@ export function outOfMemory(usedBytes: number, limitBytes: number): GrapevineErr
 export function identityInUse(): GrapevineError {
   const message = `Another peer began later with the identity of this one, from a copy of its data folder: others hear only that one, and this one exits; give each a separate folder (${flag('data-dir')}).`
   return new GrapevineError('identity_in_use', 'local', message)
+}
+
+/** For too many rows, the error with the command that continues the run in `folder` with more. Any other error is returned as it is. */
+export function withContinuation(error: unknown, settings: CommandSettings, manifest: RunManifest | undefined, folder: string): unknown {
+  if (!isTooManyRows(error) || manifest === undefined || manifest.program) return error
+  const advice = continueWithRows(settings, manifest, folder, roomFor(Number(error.data.rows)))
+  return new GrapevineError(
+    error.code,
+    error.fault,
+    `${error.data.what}. To continue from this run's policy with more rows, ${advice}`,
+    error.data,
+  )
 }
 
 /** Whether the failure left the policy intact, so that a last checkpoint is written. */

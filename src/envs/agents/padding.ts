@@ -10,6 +10,7 @@
  */
 import type { Role } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { hasSequence } from '../max-rows.ts'
 import { type ActionForm, actionForm, spaceOf } from '../module/acting.ts'
 import type { OwnEnvironment } from '../module/declared.ts'
 import { type ObservationForm, observationForm } from '../module/observing.ts'
@@ -31,8 +32,8 @@ export interface AgentForms {
 }
 
 /** The conversions for an environment that declares either one space for all `agents` or a list with one each. Throws `space`. */
-export function agentForms({ observationSpace, actionSpace }: OwnEnvironment, agents: number): AgentForms {
-  const seen = formOfEach('observationSpace', observationSpace, agents, observationForm)
+export function agentForms({ observationSpace, actionSpace }: OwnEnvironment, agents: number, maxRows?: number): AgentForms {
+  const seen = formOfEach('observationSpace', observationSpace, agents, (declared) => observationForm(declared, maxRows))
   const acted = formOfEach('actionSpace', actionSpace, agents, actionForm)
   const own = seen.map((form, i) => ({ seen: form, acted: acted[i]! }))
   if (!Array.isArray(observationSpace) && !Array.isArray(actionSpace)) return { each: own, needsMasks: false }
@@ -43,6 +44,11 @@ export function agentForms({ observationSpace, actionSpace }: OwnEnvironment, ag
   )
   const kinds = [...new Set(keys)]
   if (kinds.length === 1) return { each: own, needsMasks: false }
+  if (seen.some(({ space }) => hasSequence(space))) {
+    const message =
+      'Agents whose spaces differ cannot observe a sequence; give all of them the same spaces, or use a box with a fixed number of rows.'
+    throw new GrapevineError('space', 'local', message)
+  }
 
   const firsts = kinds.map((key) => own[keys.indexOf(key)]!)
   const observations = paddedObservations(firsts.map((form) => form.seen.space))

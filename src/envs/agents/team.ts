@@ -33,9 +33,9 @@ export class Team implements Environment {
   /** The last observation of every agent. An agent that gets no new observation keeps its row. */
   #last: Float32Array
 
-  constructor(own: OwnEnvironment, agents: number) {
+  constructor(own: OwnEnvironment, agents: number, maxRows?: number) {
     this.#own = own
-    this.#forms = agentForms(own, agents)
+    this.#forms = agentForms(own, agents, maxRows)
     const { seen, acted } = this.#forms.each[0]!
     this.observationSpace = seen.space
     this.actionSpace = acted.space

@@ -5,6 +5,7 @@
 import type { ListedFiles, StatedEnvironment } from '../../ports/files.ts'
 import { byCaller } from '../../util/advice.ts'
 import { sortedJson } from '../../util/sorted-json.ts'
+import { MAX_ROWS_OPTION } from '../max-rows.ts'
 import { SHOWN_NAMES_MAX } from './limits.ts'
 
 export interface FileDifference {
@@ -48,7 +49,8 @@ export function fileClauses({ changed, missing, extra }: FileDifference): string
  */
 export function trainingDifferences(trained: StatedEnvironment, here: StatedEnvironment): string[] {
   const options = [...new Set([...Object.keys(trained.options), ...Object.keys(here.options)])]
-    .filter((name) => sortedJson(trained.options[name]) !== sortedJson(here.options[name]))
+    // The padding of a Sequence changes nothing that a policy sees.
+    .filter((name) => name !== MAX_ROWS_OPTION && sortedJson(trained.options[name]) !== sortedJson(here.options[name]))
     .map((name) => optionClause(name, trained.options[name], here.options[name]))
   if (trained.id !== here.id) return [`the environment is ${here.id} here and was ${trained.id} in training`, ...options]
   if (trained.files !== undefined && here.files !== undefined)

@@ -69,7 +69,7 @@ export function rewardFailure(reason: string): GrapevineError {
 
 /** Converts a flat goal back to the form of its declared space: one-hot values become integers again. */
 function unflattened(leaf: Leaf, values: Float32Array): number | ArrayLike<number> {
-  if (leaf.kind === 'numbers' || leaf.form === 'bits') return values
+  if (leaf.kind !== 'choices' || leaf.form === 'bits') return values
   let end = 0
   const chosen = leaf.counts.map((count, i) => {
     const first = end

@@ -9,6 +9,7 @@ import { noteThrown } from '../../util/thrown.ts'
 import { Team } from '../agents/team.ts'
 import { encodeGoalInfo } from '../goals/infos.ts'
 import { rewardsOf } from '../goals/module.ts'
+import { requireSequence } from '../max-rows.ts'
 import { packArrays } from '../memory.ts'
 import type { BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
 import { type ActionForm, actionForm } from './acting.ts'
@@ -21,13 +22,16 @@ type Info = Readonly<Record<string, unknown>>
 
 /**
  * `made` is whatever the user's factory returned. `players` is the number of players that the registry entry states (2 for a turn-based
- * game); null forces a single-player environment. Throws `environment` if `made` is not an environment, and `space` for an invalid space.
+ * game); null forces a single-player environment. `maxRows` is that of `observationForm`.
+ * Throws `environment` if `made` is not an environment, and `space` for an invalid space.
  */
-export function adaptEnvironment(made: unknown, id: string, players?: number | null): Environment {
+export function adaptEnvironment(made: unknown, id: string, players?: number | null, maxRows?: number): Environment {
   const own = requireEnvironment(made, id)
   const { agents = 1, saveState, restoreState, render } = own
   const declared = players === null || (players ?? 1) > 1 ? players : own.players
-  const adapted = agents === 1 ? new Adapted(own, declared === 2 && !namesMovers(own, id) ? 1 : declared) : new Team(own, agents)
+  const adapted =
+    agents === 1 ? new Adapted(own, declared === 2 && !namesMovers(own, id) ? 1 : declared, maxRows) : new Team(own, agents, maxRows)
+  requireSequence(id, maxRows, adapted.observationSpace)
   return Object.assign(
     adapted,
     saveState === undefined ? {} : { saveState: () => adapted.save(saveState.call(own)) },
@@ -66,8 +70,8 @@ class Adapted implements Environment {
   /** The player to move in a game. */
   #mover = 0
 
-  constructor(own: OwnEnvironment, players: unknown) {
-    const [seen, acted] = [observationForm(own.observationSpace), actionForm(own.actionSpace)]
+  constructor(own: OwnEnvironment, players: unknown, maxRows: number | undefined) {
+    const [seen, acted] = [observationForm(own.observationSpace, maxRows), actionForm(own.actionSpace)]
     this.players = players === 2 ? 2 : 1
     this.#players = players
     this.#own = own

@@ -3,6 +3,7 @@
  * the observations' scale.
  */
 import { FAR_OUTSIDE_WIDTHS } from '../limits.ts'
+import { paddingIn } from '../spaces.ts'
 import type { BoxSpace, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { normalisedSpans } from '../wrappers/spans.ts'
 
@@ -20,9 +21,10 @@ export interface Outside {
 /** The element farthest outside its bounds: either one of `observation`, or the earlier record `worst`. */
 export function worstOutside(space: BoxSpace, observation: Float32Array, worst: Outside | null = null): Outside | null {
   let [element, most] = [-1, worst?.excess ?? 0]
+  const isPadding = paddingIn(space, observation)
   for (let i = 0; i < observation.length; i++) {
     const [value, low, high] = [observation[i]!, space.low[i]!, space.high[i]!]
-    if (!(value < low || value > high)) continue
+    if (!(value < low || value > high) || isPadding(i)) continue
     const bound = value < low ? low : high
     const width = high > low && Number.isFinite(high - low) ? high - low : Math.max(1, Math.abs(bound))
     const excess = Math.abs(value - bound) / width

@@ -4,6 +4,7 @@
  */
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { besideOthers } from '../indexed.ts'
+import { maxRowsIn, withoutMaxRows } from '../max-rows.ts'
 import { callInstance, openInstance } from '../python/life/instances.ts'
 import type { Environment, VectorEnvironment } from '../types.ts'
 import { adaptEnvironment } from './adapt.ts'
@@ -13,9 +14,10 @@ type Options = Readonly<Record<string, unknown>>
 
 /** Throws what `make` and `adaptEnvironment` throw. */
 export function ownInstance(id: string, options: Options, make: (options: Options) => unknown, players?: number): Environment {
-  const { [ONE_AGENT]: isOneAgent, ...own } = options
+  const { [ONE_AGENT]: isOneAgent, ...own } = withoutMaxRows(options)
+  const maxRows = maxRowsIn(options)
   const { made, close } = openInstance(own, make)
-  const environment = orClosing([{ close }], () => adaptEnvironment(made, id, isOneAgent === true ? null : players))
+  const environment = orClosing([{ close }], () => adaptEnvironment(made, id, isOneAgent === true ? null : players, maxRows))
   const [reset, step] = [environment.reset.bind(environment), environment.step.bind(environment)]
   return Object.assign(environment, {
     reset: (how) => callInstance(() => reset(how), 'reset'),
@@ -26,7 +28,7 @@ export function ownInstance(id: string, options: Options, make: (options: Option
 
 /** Opens the user's own vector environment, which counts as one instance. The user's object is wrapped in a proxy and never modified. */
 export function ownVector(options: Options, make: (options: Options) => VectorEnvironment): VectorEnvironment {
-  const { [ONE_AGENT]: _, ...own } = options
+  const { [ONE_AGENT]: _, ...own } = withoutMaxRows(options)
   const { made, close } = openInstance(own, make)
   if (typeof made !== 'object' || made === null) return made
   const methods = new Map<PropertyKey, unknown>([['close', close]])

@@ -40,6 +40,7 @@ export function maskLayout(space: DeclaredSpace): MaskLayout {
     case 'multiBinary':
       return leaf('bits', Array(space.n).fill(2))
     case 'box':
+    case 'sequence':
       return leaf('choice', [])
     case 'multiDiscrete':
       return choicesLayout('list', Array.from(space.n))

@@ -2,10 +2,9 @@
  * Flattens a custom environment's observations into one float32 row, with a table of its parts. Discrete values are one-hot encoded. Images
  * are laid out as [height, width, channels], even if the environment gives them channels-first. A sequence is a padded table (sequences.ts).
  */
-import { assignedName } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { NUMBER_MAX, OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN } from '../limits.ts'
-import { MAX_ROWS } from '../max-rows.ts'
+import { requireRoom } from '../max-rows.ts'
 import type { BoxSpace, ObservationPart } from '../types.ts'
 import { type ChoicesLeaf, type Leaf, leavesOf, type NumbersLeaf } from './declared.ts'
 import { type Cell, type Piece, sequencePiece, unsetRows, widthOf } from './sequences.ts'
@@ -95,10 +94,7 @@ function piecesOf(leaves: readonly Leaf[], maxRows: number | undefined): readonl
   const cells = leaves.map((leaf) => (leaf.kind === 'sequence' ? leaf.row.map(cellOf) : []))
   const width = cells.reduce((sum, row) => sum + (row.length > 0 ? widthOf(row) : 0), 0)
   const rows = maxRows ?? unsetRows(width)
-  if (rows * width > OBSERVATION_NUMBERS_MAX) {
-    const message = `observationSpace has ${rows} rows of ${width} numbers, over the limit of ${OBSERVATION_NUMBERS_MAX} numbers; lower ${assignedName(MAX_ROWS)}.`
-    throw new GrapevineError('space', 'local', message)
-  }
+  requireRoom(rows, width)
   return leaves.map((leaf, i) => {
     const name = leaf.path.join('.') || WHOLE
     return leaf.kind === 'sequence' ? sequencePiece(name, cells[i]!, rows) : pieceOf(name, leaf)

@@ -6,6 +6,7 @@
 import { digestOf } from '../../util/digest.ts'
 import { seededRandom } from '../../util/random.ts'
 import { PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS, SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN, TWIN_EPISODE_MAX_MS } from '../limits.ts'
+import { hasSequence, MAX_ROWS_OPTION, maxRowsIn } from '../max-rows.ts'
 import { SEPARATE_RANDOM } from '../python/tasks/options.ts'
 import { findEnvironment, makeVectorEnv } from '../registry.ts'
 import { sourceOf } from '../source.ts'
@@ -14,6 +15,7 @@ import { openVectors, spansOf } from '../wrappers/spans.ts'
 import { BoundsWatch, type Outside } from './bounds.ts'
 import { type Contents, ContentsWatch, WATCHED_OBSERVATIONS } from './contents.ts'
 import { forMs, sampleVector } from './sample.ts'
+import { surveyedMaxRows } from './survey-rows.ts'
 import { areTwins, halvesAgree } from './twins.ts'
 
 type Options = Readonly<Record<string, unknown>>
@@ -31,6 +33,8 @@ export interface Survey {
   readonly identical?: boolean
   /** One entry per observation part; null for a one-dimensional part. */
   readonly contents?: readonly (Contents | null)[]
+  /** The default `maxRows`, with which the other findings were made. Set if the observation has a Sequence and the options gave none. */
+  readonly maxRows?: number
   /** Milliseconds of one step. */
   readonly stepMs: number
 }
@@ -51,7 +55,16 @@ const SEED = 7
 /** Passes on the environment's errors. If only a second instance fails, the error's data has `besideOthers`. */
 export function surveyEnvironment(id: string, options: Options, { instances, depth, nowMs }: Surveying): Survey {
   const beganMs = nowMs()
-  const alone = play(makeVectorEnv(id, 1, options, QUIET), { nowMs, depth }, null)
+  const first = makeVectorEnv(id, 1, options, QUIET)
+  if (hasSequence(first.observationSpace) && maxRowsIn(options) === undefined) {
+    const maxRows = surveyedMaxRows(first, {
+      seed: SEED,
+      nowMs,
+      continues: depth === 'repeat' ? () => true : forMs(SURVEY_REPEAT_MS, nowMs),
+    })
+    return { ...surveyEnvironment(id, { ...options, [MAX_ROWS_OPTION]: maxRows }, { instances, depth, nowMs }), maxRows }
+  }
+  const alone = play(first, { nowMs, depth }, null)
   const found = { outside: alone.outside, contents: alone.contents, stepMs: alone.stepMs, identical: false }
   const repeats = (count: number, more: Options = {}, begun?: Begun) => {
     const { digests } = play(makeVectorEnv(id, count, { ...options, ...more }, QUIET), { nowMs, depth }, alone, begun)

@@ -15,7 +15,7 @@ import { bridgedOpponents } from './opponents.ts'
 import { type BridgePlan, planBridge } from './plan.ts'
 import { BridgeSingle } from './single.ts'
 import { isGame } from './tasks/atari.ts'
-import { type Description, describe, isDescribed, measuredCost } from './tasks/description.ts'
+import { type Description, describePadded, isDescribed, measuredCost } from './tasks/description.ts'
 import { GYMNASIUM_VERSION, taskOf } from './tasks/names.ts'
 import { type BridgeOptions, DRAWING, readBridgeOptions } from './tasks/options.ts'
 import { pythonSources } from './tasks/sources.ts'
@@ -41,11 +41,11 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
   // may already be cached, is tried first. Some environments cannot be created without a render mode, and are described with it.
   const described = (own: BridgeOptions): Description => {
     const { render_mode: mode, ...others } = own.arguments
-    if (mode !== DRAWING || isDescribed(known.task, own)) return describe(known.task, own)
+    if (mode !== DRAWING || isDescribed(known.task, own)) return describePadded(known.task, own)
     try {
-      return describe(known.task, { ...own, arguments: others })
+      return describePadded(known.task, { ...own, arguments: others })
     } catch {
-      return describe(known.task, own)
+      return describePadded(known.task, own)
     }
   }
   const facts = (): Description => described(readBridgeOptions(id, rest))

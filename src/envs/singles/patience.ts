@@ -2,6 +2,7 @@
 import { checking } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../limits.ts'
+import { isTooManyRows, TOO_MANY_ROWS } from '../max-rows.ts'
 
 /** The seed offset per fault. It is odd and large, so that the seeds after faults do not coincide with those of neighbouring rows. */
 const SEED_STRIDE = 0x9e3779b1
@@ -27,8 +28,9 @@ export class Patience {
     if (++this.#goodSteps === ENVIRONMENT_RECOVERED_STEPS || over) this.#inARow = 0
   }
 
-  /** Counts a fault, and returns a message that describes it. Throws `environment_failed` after too many faults. */
+  /** Counts a fault, and returns a message that describes it. Throws `environment_failed` after too many faults, and `too_many_rows` at once. */
   failed(error: unknown): string {
+    if (isTooManyRows(error)) throw error
     const reason = messageOf(error).replace(/\.$/, '')
     this.#faults++
     this.#goodSteps = 0
@@ -44,7 +46,7 @@ export class Patience {
   }
 }
 
-/** Whether `error` says that an environment failed or hung too often in a row. */
+/** Whether `error` says that an environment failed or hung too often in a row, or returned too many rows. */
 export function isEnvironmentGivenUp(error: unknown): boolean {
-  return error instanceof GrapevineError && (error.code === 'environment_failed' || error.code === 'environment_hung')
+  return error instanceof GrapevineError && ['environment_failed', 'environment_hung', TOO_MANY_ROWS].includes(error.code)
 }

@@ -4,6 +4,7 @@
  * a secret, because the messages that quote them are also recorded as events. A launcher is a peer that starts other peers with `--hosts`.
  */
 
+import { MAX_ROWS, MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
 import { setsOfOptions } from '../../envs/python/tasks/arguments.ts'
 import { gymnasiumId, namedSource, sourceOf } from '../../envs/source.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
@@ -87,6 +88,16 @@ export function takingAdvice(settings: CommandSettings, folder: string, environm
 export function successorCommand(settings: CommandSettings, manifest: Manifest, folder: string, more: Flags = {}): string {
   const folders = { 'init-from': folder, demonstrations: undefined, 'data-dir': nextFolder(settings, folder) }
   return caller() === 'train' ? flagsText({ ...more, ...folders }) : similarRun(settings, manifest, { ...more, ...folders })
+}
+
+/** Advice to continue from the weights in `folder` with room for `maxRows` rows in each Sequence. */
+export function continueWithRows(settings: CommandSettings, manifest: Manifest, folder: string, maxRows: number): string {
+  const set = [`${MAX_ROWS}=${maxRows}`]
+  if (caller() === 'train') return `call train with \`${successorCommand(settings, manifest, folder, { set })}\``
+  if ('join' in settings.run) return `create a new run with \`${flagWords({ set, 'init-from': folder }).join(' ')}\``
+  const all = withSets(settings, setsOfOptions(manifest.environment.options, !('newRun' in settings.run)))
+  const kept = all.filter((given) => ![MAX_ROWS, `env.${MAX_ROWS_OPTION}`].includes(given.split('=')[0]!))
+  return `run \`${successorCommand(settings, manifest, folder, { set: [...kept, ...set] })}\``
 }
 
 /** Advice to create a run like the one in `folder`, without its weights, and with `values` in place of what was given for them. */

@@ -7,10 +7,12 @@
  * participant, and is only compared with the manifest.
  */
 import { statSync } from 'node:fs'
+import { spelled } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { EARLIER_FORMS } from '../../files/limits.ts'
 import { argumentDigest } from '../../files/listing.ts'
 import { indexedOptions, isIndex, sameButOffsets } from '../../indexed.ts'
+import { MAX_ROWS, MAX_ROWS_OPTION } from '../../max-rows.ts'
 import { rangesOf } from '../../singles/varying.ts'
 import { sourceOf } from '../../source.ts'
 import { TRIAL_EPISODES } from '../../trials/option.ts'
@@ -25,7 +27,7 @@ type Options = Readonly<Record<string, unknown>>
 export const LOCAL_OPTIONS: readonly string[] = ['python', 'processes', 'startTimeoutMs', 'stepTimeoutMs']
 
 /** Options that Grapevine handles itself, and never passes to the environment. */
-const OURS = ['maxEpisodeSteps', TRIAL_EPISODES]
+const OURS = ['maxEpisodeSteps', TRIAL_EPISODES, MAX_ROWS_OPTION]
 
 /** Parses the typed option values as Python literals. */
 export function readArguments(options: Options): Options {
@@ -124,7 +126,8 @@ export function optionsForNamed({ id, version, options }: Stated): Options | nul
 }
 
 function differs(id: string, name: string, how: string): GrapevineError {
-  return new GrapevineError('option', 'local', `Option "${name}" of ${id} ${how}.`, { id, option: name })
+  const subject = name === MAX_ROWS_OPTION ? spelled(MAX_ROWS) : `Option "${name}"`
+  return new GrapevineError('option', 'local', `${subject} of ${id} ${how}.`, { id, option: name })
 }
 
 /** Replaces each file path in `value` with the digest of the file's contents. */

@@ -12,6 +12,7 @@ import { GrapevineError } from '../../../util/errors.ts'
 import type { UsedFiles } from '../../files/used.ts'
 import { withIndex } from '../../indexed.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../../limits.ts'
+import { isTooManyRows, maxRowsIn, requireRoom, requireSequence, withoutMaxRows } from '../../max-rows.ts'
 import { type CallTimes, stepCostOf } from '../../step-cost.ts'
 import type { BoxSpace, ObservationPart, OwnVector, Space } from '../../types.ts'
 import { runDescribe } from '../interpreter.ts'
@@ -90,7 +91,7 @@ interface Bounds {
   readonly high: Bound
 }
 
-/** One bound for all elements, or one per element. Infinite bounds are the strings "Infinity" and "-Infinity". */
+/** One bound for all elements, or one per element (of a row, in a Sequence). Infinite bounds are the strings "Infinity" and "-Infinity". */
 type Bound = number | string | readonly (number | string)[]
 
 /** The key under which descriptions are cached. A new thread inherits those that are known when it starts. */
@@ -163,6 +164,32 @@ export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(
   return description
 }
 
+/**
+ * Like `describe`, for options that may have `maxRows`. That only pads the observations, so the description without it, which is usually
+ * cached, is resized.
+ */
+export function describePadded(task: PythonTask, options: BridgeOptions): Description {
+  const maxRows = maxRowsIn(options.arguments)
+  if (maxRows === undefined) return describe(task, options)
+  let found: Description
+  try {
+    found = describe(task, { ...options, arguments: withoutMaxRows(options.arguments) as BridgeOptions['arguments'] })
+  } catch (error) {
+    if (isTooManyRows(error)) return describe(task, options)
+    throw error
+  }
+  const { observation } = found
+  requireSequence(wordsOf(task), maxRows, observation)
+  requireRoom(
+    maxRows,
+    observation.parts.reduce((sum, { isSequence, axes }) => sum + (isSequence ? axes![1]! : 0), 0),
+  )
+  const parts = observation.parts.map((part) =>
+    part.isSequence ? { ...part, shape: [maxRows * part.axes![1]!], axes: [maxRows, part.axes![1]!] } : part,
+  )
+  return { ...found, observation: { ...observation, parts } }
+}
+
 /** The cost of a step, or null if the task was not timed or timing failed. */
 export function measuredCost({ times, maxEpisodeSteps }: Description): StepCost | null {
   return times ? stepCostOf(times, maxEpisodeSteps, process.platform) : null
@@ -171,7 +198,7 @@ export function measuredCost({ times, maxEpisodeSteps }: Description): StepCost 
 export function observationSpaceOf({ observation: { shape: native, parts }, roles }: Form): BoxSpace {
   const [first, ...others] = parts
   const bounds = { low: joined(parts, 'low'), high: joined(parts, 'high') }
-  if (others.length === 0 && first!.kind === 'vector')
+  if (others.length === 0 && first!.kind === 'vector' && !first!.isSequence)
     return { kind: 'box', shape: native ?? first!.shape, ...bounds, ...(native === null && first!.axes && { axes: first!.axes }) }
   const shape = others.length === 0 ? first!.shape : [bounds.low.length]
   return { kind: 'box', shape, ...bounds, parts: parts.map(({ low: _, high: __, ...part }) => part), ...(roles && { roles }) }
@@ -195,8 +222,9 @@ function joined(parts: readonly (Bounds & { readonly shape: readonly number[] })
   let at = 0
   for (const { shape, [side]: bound } of parts) {
     const end = at + numbersOf(shape)
-    if (typeof bound === 'object') all.set(bound.map(Number), at)
-    else all.fill(Number(bound), at, end)
+    const each = [bound].flat().map(Number)
+    if (each.length === 1) all.fill(each[0]!, at, end)
+    else for (let from = at; from < end; from += each.length) all.set(each, from)
     at = end
   }
   return all
@@ -249,12 +277,12 @@ function isNumbers(action: Description['action'] | undefined): boolean {
 }
 
 function isBox(value: unknown): boolean {
-  const { shape, low, high } = (value ?? {}) as { shape?: unknown; low?: Bound; high?: Bound }
+  const { shape, low, high, isSequence, axes } = (value ?? {}) as Partial<ObservationPart & Bounds>
   if (!Array.isArray(shape) || shape.length === 0 || !shape.every((length) => isCount(length, OBSERVATION_NUMBERS_MAX))) return false
   const size = numbersOf(shape)
   const isBound = (bound: Bound | undefined) =>
     bound !== undefined &&
-    (typeof bound === 'object' ? bound.length === size : true) &&
+    (typeof bound === 'object' ? bound.length === (isSequence ? axes?.[1] : size) : true) &&
     [bound].flat().every((element) => !Number.isNaN(Number(element)))
   return size <= OBSERVATION_NUMBERS_MAX && isBound(low) && isBound(high)
 }

@@ -5,6 +5,7 @@ import { nearest } from '../../../util/nearest.ts'
 import { quotedProgram } from '../../../util/shell/quoted.ts'
 import { userShell } from '../../../util/shell/user-shell.ts'
 import { ONE_INSTANCE_HINT } from '../../indexed.ts'
+import { tooManyRows } from '../../max-rows.ts'
 import { pettingZooMeant } from '../../pettingzoo-names.ts'
 import { gymnasiumId, namedSource } from '../../source.ts'
 
@@ -152,6 +153,8 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
         'environment_failed',
         `${words} is given up because it failed ${said.times} times in a row without a whole episode, at last because it ${said.reason}; ${IN_USE.test(String(said.reason)) ? `its instances need the same address, so ${ONE_INSTANCE_HINT}` : 'correct the environment'}.`,
       )
+    case 'rows':
+      return tooManyRows(words, String(said.part), Number(said.rows), Number(said.limit))
     case 'space':
       return fail('unsupported_space', `${words} has the ${said.which} space ${said.space}, ${sizeOver(said)}${SPACES[String(said.why)]}`, {
         space: said.space,
@@ -197,6 +200,14 @@ const SPACES: Readonly<Record<string, string>> = {
   long: 'which is too long to learn from; put a wrapper around the environment that says the same in fewer numbers, such as coordinates.',
   large:
     'which is too large to learn from; put a wrapper around the environment that makes it smaller, such as gymnasium.wrappers.ResizeObservation.',
+  graph:
+    'whose edges cannot be learned from; put a wrapper around the environment that gives its nodes as a table: a Sequence, or a Box with a row for each.',
+  nested: 'which has a Sequence within a Sequence; give the inner rows as a Sequence of their own, beside it in a Dict.',
+  images: 'whose rows hold images, and rows must be numbers; give features of each image.',
+  rows: 'which is too large to learn from; give its Sequences fewer rows, or fewer columns.',
+  roles:
+    'and agents whose spaces differ cannot observe a Sequence; give all of them the same spaces, or use a Box with a fixed number of rows.',
+  sequence: 'and only observations may be a Sequence; use Discrete to choose a row, or MultiDiscrete or Box with an action for each row.',
   empty: 'which is empty; correct the environment.',
 }
 

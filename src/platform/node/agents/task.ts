@@ -7,6 +7,7 @@ import { resolve } from 'node:path'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { type Line, WORDS } from '../../../envs/agents/channel.ts'
 import { DrivenVector, notPlayable } from '../../../envs/agents/driven-vector.ts'
+import { hasSequence, isTooManyRows, MAX_ROWS, MAX_ROWS_OPTION, maxRowsIn } from '../../../envs/max-rows.ts'
 import { type ActionForm, actionForm } from '../../../envs/module/acting.ts'
 import type { DeclaredSpace } from '../../../envs/module/declared.ts'
 import { registerModule } from '../../../envs/module/module.ts'
@@ -26,6 +27,8 @@ export interface AgentSpaces<Observed extends DeclaredSpace = DeclaredSpace, Act
   readonly name?: string
   /** Whether `act` accepts an action mask (default: false). */
   readonly masked?: boolean
+  /** The most rows of each sequence in an observation. Required if there is one, because agents are not tried before they train. */
+  readonly maxRows?: number
 }
 
 export interface AgentTask {
@@ -41,7 +44,7 @@ export interface AgentTask {
 /** The part of a task that is passed to other threads. */
 interface Declared {
   readonly id: string
-  readonly spaces: Pick<AgentSpaces, 'observationSpace' | 'actionSpace'>
+  readonly spaces: Pick<AgentSpaces, 'observationSpace' | 'actionSpace' | 'maxRows'>
   readonly line: Line
 }
 
@@ -53,9 +56,9 @@ let count = 0
  * `file` is the file that the spaces were read from; a program that passes them directly omits it. Throws `space` or `environment_module`.
  */
 export function declareAgent(agent: AgentSpaces, file = `agent-${count++}.json`): AgentTask {
-  const { observationSpace, actionSpace, masked = false } = agent
-  const spaces = { observationSpace, actionSpace }
-  const [seen, acted] = [observationForm(observationSpace), actionForm(actionSpace)]
+  const { observationSpace, actionSpace, masked = false, maxRows } = agent
+  const spaces = { observationSpace, actionSpace, ...(maxRows !== undefined && { maxRows }) }
+  const [seen, acted] = [observedForm(spaces), actionForm(actionSpace)]
   const line = { name: file, words: new Int32Array(new SharedArrayBuffer(WORDS * Int32Array.BYTES_PER_ELEMENT)) }
   const { id, version } = identify(agent)
   const module = { file, version, masked }
@@ -66,9 +69,29 @@ export function declareAgent(agent: AgentSpaces, file = `agent-${count++}.json`)
   return task
 }
 
+/** An agent with too many rows gets the error `observation`, since the run does not depend on any one agent. */
+function observedForm({ observationSpace, maxRows }: Declared['spaces']): ObservationForm {
+  const { space, row } = observationForm(observationSpace, maxRowsIn({ [MAX_ROWS_OPTION]: maxRows }))
+  if (hasSequence(space) !== (maxRows !== undefined)) {
+    const message = `Agents state "${MAX_ROWS}" beside their spaces if, and only if, observationSpace has a sequence; give the most rows that it can have, or leave it out.`
+    throw new GrapevineError('space', 'local', message)
+  }
+  return {
+    space,
+    row(observation) {
+      try {
+        return row(observation)
+      } catch (error) {
+        if (!isTooManyRows(error)) throw error
+        throw new GrapevineError('observation', 'local', `${error.data.what}; raise "${MAX_ROWS}" beside the agents' spaces.`, error.data)
+      }
+    },
+  }
+}
+
 /** The environment id and version, on which peers must agree to train together. */
-function identify({ observationSpace, actionSpace, name = 'agent-v0', masked = false }: AgentSpaces) {
-  const told = JSON.stringify({ observationSpace, actionSpace, ...(masked ? { masked } : {}) }, plain)
+function identify({ observationSpace, actionSpace, name = 'agent-v0', masked = false, maxRows }: AgentSpaces) {
+  const told = JSON.stringify({ observationSpace, actionSpace, ...(maxRows && { maxRows }), ...(masked ? { masked } : {}) }, plain)
   return { id: programId(String(name)), version: moduleVersion(sha256Hex(new TextEncoder().encode(told)), []) }
 }
 
@@ -96,7 +119,7 @@ export function registerAgent({ file, version, masked = false }: OwnModule): str
     throw notPlayable()
   }
   const make = () => ({ ...spaces, reset: refuse, step: refuse })
-  const [{ space: seen }, { space: acted }] = [observationForm(spaces.observationSpace), actionForm(spaces.actionSpace)]
+  const [{ space: seen }, { space: acted }] = [observedForm(spaces), actionForm(spaces.actionSpace)]
   const makeVector = (rows: number) => new DrivenVector(rows, seen, acted, masked, source)
   return registerModule(file, { id, make, makeVector }, version, masked)
 }

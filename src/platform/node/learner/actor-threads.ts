@@ -5,6 +5,7 @@
  */
 
 import type { Worker } from 'node:worker_threads'
+import { TOO_MANY_ROWS } from '../../../envs/max-rows.ts'
 import { endThread } from '../../../envs/python/life/threads.ts'
 import { stepPatienceMs } from '../../../envs/source.ts'
 import type { ActorJob, ActorThreads, RunningActors } from '../../../learn/collect/actors.ts'
@@ -103,7 +104,7 @@ class Pool implements RunningActors {
 
   #hear(index: number, fault: ActorFault): void {
     if ('error' in fault) {
-      if (fault.error.code === 'environment_failed') this.#failure ??= restoredError(fault.error)
+      if (['environment_failed', TOO_MANY_ROWS].includes(fault.error.code ?? '')) this.#failure ??= restoredError(fault.error)
       this.#count(index, fault.error.message)
       return
     }

@@ -22,6 +22,7 @@ from .goals import check_goals
 from .mask_sources import MASK, PROBE_STEPS, may_give_masks, says_mask
 from .observations import require_numbers
 from .refusal import Refusal, Trouble, reason_of
+from .sequences import MAX_ROWS, TooManyRows
 from .stored_spaces import stored_spaces
 from .tasks import release_of
 from .worlds import world_of
@@ -38,6 +39,7 @@ def make_world(task, arguments, limit, in_turns=False):
     """Where pictures are wanted, they are, whether or not the environment has an argument for them."""
     arguments, make = dict(arguments), task.make
     arguments.pop(ONE_AGENT, None)
+    max_rows = arguments.pop(MAX_ROWS, None)
     if arguments.pop(ATARI, False):
         from . import atari
 
@@ -71,7 +73,7 @@ def make_world(task, arguments, limit, in_turns=False):
         world = world_of(env, limit, in_turns)
     except AttributeError as error:
         raise Refusal("make", reason=reason_of(error)) from None
-    world.lives = episodic
+    world.lives, world.max_rows = episodic, max_rows
     return world
 
 
@@ -110,7 +112,7 @@ class Form:
 
     def __init__(self, world, mask):
         # By seat, and each once.
-        self.role_of = roles_of(world.names, world.spaces, mask)
+        self.role_of = roles_of(world.names, world.spaces, mask, getattr(world, "max_rows", None))
         self.roles = roles = list(dict.fromkeys(self.role_of))
         self.is_padded = len(roles) > 1
         self.observations = PaddedObservations(roles) if self.is_padded else roles[0].observations
@@ -164,6 +166,8 @@ def found_mask(world, form):
             writers[world.seats[first]](0, observations[first])
             require_numbers(row[0])
             break
+        except TooManyRows:
+            raise
         except Exception as error:
             if attempt == BEGINNINGS_MAX - 1:
                 raise Refusal("begin", reason=reason_of(error)) from None
@@ -210,6 +214,7 @@ def as_played(world):
     if not isinstance(world.env, Cycles):
         return world, False
     game = GameWorld(world.env.aec_env, None)
+    game.max_rows = world.max_rows
     try:
         trial = TurnTrial(game, Form(game, found_mask(game, Form(game, None))))
     except Refusal:

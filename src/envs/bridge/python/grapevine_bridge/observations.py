@@ -27,6 +27,8 @@ SPACE_SHOWN = 200
 
 
 def refuse(which, space, why="kind", **sizes):
+    if why == "kind" and isinstance(space, spaces.Sequence):
+        why = "sequence"
     return Refusal("space", which=which, space=str(space)[:SPACE_SHOWN], why=why, **sizes)
 
 

@@ -24,6 +24,7 @@ from .observations import require_numbers, surely_numbers
 from .plain_steps import STEP_VALUES, PlainSteps
 from .refusal import Refusal, Trouble, reason_of
 from .rewards import reward_of
+from .sequences import TooManyRows
 from .worlds import SharedWorld, SoloWorld
 
 # Odd and far from every small multiple: seeds after a fault do not meet those of neighbours.
@@ -322,6 +323,8 @@ class Rows:
                 self.require_numbers(at)
                 self.admit(at)
                 return
+            except TooManyRows:
+                raise
             except Exception as error:
                 self.replace(at, reason_of(error))
                 seed = self.faults[at].seed

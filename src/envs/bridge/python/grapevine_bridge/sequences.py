@@ -1,7 +1,7 @@
 """A Gymnasium Sequence as a table of a fixed size, as envs/module/sequences.ts writes it.
 
 Each row that is there is its values followed by a 1. Those rows come first, and the rest is zeros. No row is ever dropped: more rows than the
-table holds raise the Refusal "rows". Rows that do not fit their space raise Trouble.
+table holds raise TooManyRows. Rows that do not fit their space raise Trouble.
 """
 
 from __future__ import annotations
@@ -18,9 +18,15 @@ from .refusal import Refusal, Trouble
 Array = NDArray[Any]
 Path = tuple[Any, ...]
 
+# As MAX_ROWS_OPTION in envs/max-rows.ts: an argument that is Grapevine's own.
+MAX_ROWS = "sequenceMaxRows"
 # As UNSET_ROWS and UNSET_ROWS_NUMBERS in envs/limits.ts, which say why.
 UNSET_ROWS = 4096
 UNSET_ROWS_NUMBERS = 1_048_576
+
+
+class TooManyRows(Refusal):
+    """Ends the run, where a Trouble would cost only the episode."""
 
 
 def unset_rows(width: int) -> int:
@@ -66,19 +72,29 @@ class SequencePart:
 
         def write(at: int, value: Any) -> None:
             leaves = self.leaves_of(value)
-            count, table, column = len(leaves[0]), tables[at], 0
+            count = len(leaves[0])
             if count > self.max_rows:
-                raise Refusal("rows", part=self.name, rows=count, limit=self.max_rows)
-            table[count:] = 0
-            if count == 0:
-                return
-            table[:count, -1] = 1
-            for (path, part), values in zip(self.leaves, leaves):
-                for row in part.write_all(values, table[:count, column : column + part.size]):
-                    raise Trouble(f"returned {values[row]} as {self._place(path, row)}, which is not in {part.space}")
-                column += part.size
+                raise TooManyRows("rows", part=self.name, rows=count, limit=self.max_rows)
+            tables[at, count:] = 0
+            self._fill(tables[at, :count], leaves)
 
         return write
+
+    def table_of(self, value: Any) -> Array:
+        """[rows, width], without padding."""
+        leaves = self.leaves_of(value)
+        table = numpy.empty((len(leaves[0]), self.width), numpy.float32)
+        self._fill(table, leaves)
+        return table
+
+    def _fill(self, table: Array, leaves: Sequence[Array]) -> None:
+        if len(table) == 0:
+            return
+        table[:, -1], column = 1, 0
+        for (path, part), values in zip(self.leaves, leaves):
+            for row in part.write_all(values, table[:, column : column + part.size]):
+                raise Trouble(f"returned {values[row]} as {self._place(path, row)}, which is not in {part.space}")
+            column += part.size
 
     def leaves_of(self, value: Any) -> list[Array]:
         """One array [rows, *shape] for each leaf of a row."""

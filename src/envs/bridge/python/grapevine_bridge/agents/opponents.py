@@ -14,7 +14,7 @@ from numpy.typing import NDArray
 
 from ..actions import Numbers
 from ..mask_sources import MASK
-from ..refusal import reason_of
+from ..refusal import Trouble, reason_of
 from .roles import Role
 
 
@@ -47,6 +47,8 @@ def move(task: Any, world: Any, form: Any, request: Mapping[str, Any]) -> dict[s
 
 def _observation(role: Role, row: NDArray[numpy.float32], flags: NDArray[numpy.int8]) -> Any:
     """Gymnasium flattens as the bridge does, except that it leaves the channels of an image where they are."""
+    if role.observations.sequences:
+        raise Trouble("cannot be given observations with a Sequence; choose the opponent random")
     at = 0
     for _, part in role.observations.parts:
         if getattr(part, "axes", None) == (1, 2, 0):

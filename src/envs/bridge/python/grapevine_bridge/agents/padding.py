@@ -22,6 +22,9 @@ class PaddedObservations:
 
     def __init__(self, roles: Sequence[Role]) -> None:
         self._roles = roles
+        for role in roles:
+            if role.observations.sequences:
+                raise refuse("observation", role.observation_space, "roles")
         own = [role.observations.described()["parts"] for role in roles]
         slots: dict[tuple[Any, ...], list[Part]] = {}
         for part in itertools.chain(*own):

@@ -27,6 +27,7 @@ from ..form import ATARI, Form, found_mask
 from ..lives import SWITCHES
 from ..records.hooks import discard_appends
 from ..refusal import reason_of
+from ..sequences import MAX_ROWS
 from ..timing import queued_s
 from ..vectors.description import begun
 from ..vectors.drivers import Driver
@@ -54,8 +55,8 @@ class Played(NamedTuple):
 
 
 def of_constructor(arguments: Mapping[str, Any]) -> dict[str, Any]:
-    """Without the options of Atari's preprocessing, which the bridge applies around the environment."""
-    return {name: value for name, value in arguments.items() if name not in (ATARI, *SWITCHES)}
+    """Without the options of Atari's preprocessing and of padding, which the bridge applies around the environment."""
+    return {name: value for name, value in arguments.items() if name not in (ATARI, MAX_ROWS, *SWITCHES)}
 
 
 def answer_caller(create: Callable[[], Any]) -> None:

@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 import numpy
+from gymnasium import spaces
 from numpy.typing import NDArray
 
 from ..masks import BadMask, MaskLayout
@@ -37,14 +38,23 @@ def array_of(value: Any, shape: tuple[int, ...], what: str) -> Array:
     return array
 
 
-def taken(batch: Any, rows: Array | int) -> Any:
-    """Rows of an array, or of each array in nested dictionaries and tuples."""
+def taken(batch: Any, rows: Array | int, space: Any = None) -> Any:
+    """Rows of an array, or of each array in nested dictionaries and tuples. Only its `space` tells the batch of a Sequence from that of a Tuple."""
+    if isinstance(space, spaces.Sequence):
+        return [batch[row] for row in numpy.arange(len(batch))[rows].reshape(-1)]
     if isinstance(batch, Mapping):
-        return {key: taken(part, rows) for key, part in batch.items()}
+        return {key: taken(part, rows, _inner(space, key)) for key, part in batch.items()}
     # A tuple of texts is the batch of a Text space.
     if isinstance(batch, tuple) and not any(isinstance(part, str) for part in batch):
-        return tuple(taken(part, rows) for part in batch)
+        return tuple(taken(part, rows, _inner(space, key)) for key, part in enumerate(batch))
     return numpy.asarray(batch)[rows]
+
+
+def _inner(space: Any, key: Any) -> Any:
+    try:
+        return space[key] if isinstance(space, (spaces.Dict, spaces.Tuple)) else None
+    except (KeyError, IndexError, TypeError):
+        return None
 
 
 def write_observations(observations: Any, batch: Any, out: Array) -> Reasons:
@@ -75,7 +85,7 @@ def write_observations(observations: Any, batch: Any, out: Array) -> Reasons:
 
 def _write_sequences(part: SequencePart, batch: Any, out: Array) -> Reasons:
     """The batch of a Sequence has one entry for each environment."""
-    if isinstance(batch, Mapping) or not numpy.iterable(batch) or len(batch) != len(out):
+    if not isinstance(batch, (tuple, list, numpy.ndarray)) or len(batch) != len(out):
         raise Misshapen(f'returned observations in which "{part.name}" is not one sequence for each of the {len(out)} environments')
     write, reasons = part.writer(out), {}
     for row, value in enumerate(batch):

@@ -108,7 +108,7 @@ class Driver:
     def reset_rows(self, flags: Array) -> tuple[Any, Any]:
         """The observations of the flagged rows alone, and infos for `masks_in`."""
         observations, infos = self.reset(None, {"reset_mask": flags.copy()})
-        return taken(observations, flags), {key: taken(infos[key], flags) for key in (MASK, f"_{MASK}") if infos.get(key) is not None}
+        return taken(observations, flags, self.observation_space), {key: taken(infos[key], flags) for key in (MASK, f"_{MASK}") if infos.get(key) is not None}
 
     def autoreset_rows(self, flags: Array) -> tuple[Any, Any]:
         """As `reset_rows`, for rows that the vector's next step would reset."""

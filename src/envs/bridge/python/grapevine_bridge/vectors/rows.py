@@ -20,6 +20,7 @@ from ..life.chance import seed_globals
 from ..life.instances import instances
 from ..refusal import Refusal, reason_of
 from ..rows import LOST
+from ..sequences import TooManyRows
 from .batch import Batch, action_type
 from .description import vector_world
 
@@ -136,6 +137,8 @@ class Rows(single.Rows):
             try:
                 self.attributes.give(at, batch.driver, batch.driver.set_attr)
                 return batch.reset(seed, options) if chosen is None else batch.restart(chosen)
+            except TooManyRows:
+                raise
             except Exception as error:
                 # The answer to a reset cannot say that the other rows lost their episodes, but the end of this process does.
                 if chosen is not None:

@@ -1,0 +1,34 @@
+/** Chooses `maxRows` from the rows that random actions lead to. A whole episode is played where that is cheap, because a queue may grow. */
+import { seededRandom } from '../../util/random.ts'
+import { SURVEY_ROWS_STEPS, SURVEY_STEPS } from '../limits.ts'
+import { defaultMaxRows } from '../max-rows.ts'
+import type { VectorBuffers, VectorEnvironment } from '../types.ts'
+import { presentRows } from '../wrappers/columns.ts'
+import { spansOf } from '../wrappers/spans.ts'
+import { type Sampling, sampleVector } from './sample.ts'
+
+/** Closes `vector`, which holds one instance. `continues` can end the steps early. */
+export function surveyedMaxRows(
+  vector: VectorEnvironment,
+  { seed, nowMs, continues }: Pick<Sampling, 'seed' | 'nowMs' | 'continues'>,
+): number {
+  const { observationSpace: space, count, team } = vector
+  const sequences = spansOf(space).filter(({ rows }) => rows?.isSequence)
+  let [most, heard, hasEnded] = [0, 0, false]
+  const hear = (out: VectorBuffers) => {
+    heard++
+    for (let row = 0; row < count; row++) {
+      const isOver = (out.terminated[row]! | out.truncated[row]!) !== 0
+      hasEnded ||= team === undefined ? isOver : team.over[row] === 1
+      for (const values of [...(team?.present[row] === 0 ? [] : [out.observations]), ...(isOver ? [out.finalObservations] : [])])
+        for (const { from, rows } of sequences) most = Math.max(most, presentRows(values, row * space.low.length + from, rows!))
+    }
+  }
+  try {
+    const wantsMore = () => (heard <= SURVEY_STEPS || !hasEnded) && continues()
+    sampleVector(vector, { seed, random: seededRandom(seed, 'survey', count), steps: SURVEY_ROWS_STEPS, nowMs, continues: wantsMore, hear })
+    return defaultMaxRows(most, vector)
+  } finally {
+    vector.close()
+  }
+}
