@@ -6,6 +6,7 @@ import { instancesWithin, withAllAgents } from '../learn/collect/instances.ts'
 import type { ActingReplica } from '../learn/evaluate/episode-runner.ts'
 import type { Evaluation, EvaluationOptions } from '../learn/evaluate/evaluate.ts'
 import { Exploitability } from '../learn/evaluate/exploitability.ts'
+import { withMoreRows } from '../learn/evaluate/more-rows.ts'
 import type { OpponentChoice } from '../learn/evaluate/opponents.ts'
 import { keptLimitWarnings } from '../learn/evaluate/warnings.ts'
 import { MAX_EVALUATION_ROWS } from '../learn/limits.ts'
@@ -14,6 +15,7 @@ import type { Importance } from '../ports/play.ts'
 import type { PolicyFile } from '../ports/policy.ts'
 import type { Normaliser } from '../ports/replica.ts'
 import { Explainer } from './explain.ts'
+import { statisticsIn } from './saved-statistics.ts'
 
 export interface PolicyPlay extends EvaluationOptions {
   /** The opponent in a two-player game. Defaults to the opponent of the policy's run. */
@@ -65,19 +67,23 @@ export function evaluatePolicy(policy: PlayedPolicy, engine: Engine, options: Po
 /** The permutation importance of each observation part, most important first (see explain.ts). Throws like `evaluatePolicy`. */
 export function explainPolicy(policy: PolicyFile, engine: Engine, options: PolicyPlay): readonly Importance[] {
   const explainer = new Explainer(policy.facts, engine, copiesFor(policy, options), options.opponent)
+  let facts: PolicyFile['facts']
   try {
     const explaining = explainer.explain(replicaOf(policy), options)
     for (;;) {
       const { done, value } = explaining.next()
       if (done === true) return value
     }
+  } catch (error) {
+    facts = withMoreRows(policy.facts, error)
   } finally {
     explainer.dispose()
   }
+  return explainPolicy({ ...policy, facts }, engine, options)
 }
 
 export function replicaOf({ facts: { observe, wrappers }, parameters }: PolicyFile): ActingReplica {
-  const normalisers = observe.flatMap((stage) => (stage.kind === 'normalise' ? [momentsOf(stage.mean, stage.variance)] : []))
+  const normalisers = statisticsIn(observe).map(({ mean, variance }) => momentsOf(mean, variance))
   return { parameters, normalisers: placed(normalisers, wrappers) }
 }
 

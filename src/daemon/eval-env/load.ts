@@ -1,8 +1,9 @@
 /** Loads the environment of `--eval-env` beside the training environment, and works out the options with which it is created. */
 
+import { MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
 import { newRunOptions } from '../../envs/python/tasks/atari.ts'
 import { EVAL_ID_SUFFIX, namedSource, sourceOf } from '../../envs/source.ts'
-import { hasTrials, TRIAL_EPISODES, withoutTrials } from '../../envs/trials/option.ts'
+import { TRIAL_EPISODES, withoutTrials } from '../../envs/trials/option.ts'
 import { ownEnvironment } from '../../platform/node/modules/own-environment.ts'
 import type { LearnerSettings, OwnModule } from '../../ports/learner-settings.ts'
 import { parsedOptions } from '../../settings/assignments.ts'
@@ -35,8 +36,9 @@ export function evalEnvBeside(trained: Environment, named: LoadedEnvironment | n
     const own = parsedOptions(settings.evalEnvOptions ?? {}, sourceOf(id).inPython)
     return { ...trained, options: { ...options, ...own }, module: settings.modules[0] }
   }
-  // A network that was trained on trials needs their inputs in any environment.
-  return { ...trained, ...named, options: { ...(hasTrials(options) && { [TRIAL_EPISODES]: options[TRIAL_EPISODES] }), ...named.options } }
+  // A network that was trained on trials needs their inputs in any environment, and one for a Sequence its padding.
+  const kept = Object.entries(options).filter(([name]) => name === TRIAL_EPISODES || name === MAX_ROWS_OPTION)
+  return { ...trained, ...named, options: { ...Object.fromEntries(kept), ...named.options } }
 }
 
 /** The id that the environment would have as `--env`. */

@@ -91,8 +91,10 @@ export class EpisodeRunner {
       this.network.write(this.#snapshot.parameters, snapshot)
     }
     this.network.write(this.#parameters, parameters.subarray(0, this.network.parameterCount))
+    // Only training reads these statistics, whose size depends on the rows to which a Sequence is padded.
+    const [, , ofHorizon] = this.environment.values?.moments ?? []
     for (const [i, moments] of this.environment.moments.entries())
-      moments.setOwn(normalisers[i]?.count ? normalisers[i] : noMoments(moments.size))
+      moments.setOwn(normalisers[i]?.count && moments !== ofHorizon ? normalisers[i] : noMoments(moments.size))
   }
 
   /** Begins new episodes in all rows. Environment i is seeded with `seed` + i. */

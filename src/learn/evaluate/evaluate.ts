@@ -20,7 +20,8 @@ import type { Random } from '../../ports/random.ts'
 import { seededRandom } from '../../util/random.ts'
 import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
 import { type ActingReplica, EpisodeRunner } from './episode-runner.ts'
-import type { PlayedVector } from './match.ts'
+import type { Played, PlayedVector } from './match.ts'
+import { withMoreRows } from './more-rows.ts'
 import { type GameResults, gameResults } from './results.ts'
 import { cutWarning, repeatsWarning } from './warnings.ts'
 
@@ -66,7 +67,10 @@ export interface Evaluation extends InfoMetrics {
 }
 
 export class Evaluator {
-  readonly #runner: EpisodeRunner
+  readonly #engine: Engine
+  #runner: EpisodeRunner
+  /** Returns other environments and their network after an error of these, or throws that error. */
+  #regrow: ((error: unknown) => readonly [PlayedVector, NetworkSpec]) | null = null
   /** [rows] 1 once a row has played all its episodes. */
   readonly #played: Uint8Array
   /** The end-of-episode handler of the evaluation in progress. */
@@ -77,10 +81,29 @@ export class Evaluator {
    * actions.
    */
   constructor(environment: PlayedVector, network: NetworkSpec, engine: Engine) {
-    this.#runner = new EpisodeRunner(environment, network, engine, (...episode) => this.#finish?.(...episode))
+    this.#engine = engine
     this.#played = new Uint8Array(environment.count)
+    this.#runner = this.#runnerOf(environment, network)
+  }
+
+  /** An evaluator in the environments that `open` creates. If a Sequence has too many rows, it begins again in new ones with more room. */
+  static growing<P extends Played>(played: P, open: (played: P) => PlayedVector, engine: Engine): Evaluator {
+    const evaluator = new Evaluator(open(played), played.network, engine)
+    let current = played
+    evaluator.#regrow = (error) => {
+      current = withMoreRows(current, error)
+      // A simulator may allow no further instances beside the old ones.
+      evaluator.dispose()
+      return [open(current), current.network]
+    }
+    return evaluator
+  }
+
+  #runnerOf(environment: PlayedVector, network: NetworkSpec): EpisodeRunner {
+    const runner = new EpisodeRunner(environment, network, this.#engine, (...episode) => this.#finish?.(...episode))
     environment.ignore?.(this.#played)
     if (environment.match !== undefined) environment.match.idle = this.#played
+    return runner
   }
 
   describe(): EvaluatorFacts {
@@ -108,7 +131,18 @@ export class Evaluator {
   }
 
   /** Like `evaluate`, but yields after each vector step, so that the caller can do other work. Only one evaluation may run at a time. */
-  *play(
+  *play(replica: ActingReplica, options: EvaluationOptions): Generator<undefined, Evaluation> {
+    for (;;) {
+      try {
+        return yield* this.#playOnce(replica, options)
+      } catch (error) {
+        if (this.#regrow === null) throw error
+        this.#runner = this.#runnerOf(...this.#regrow(error))
+      }
+    }
+  }
+
+  *#playOnce(
     replica: ActingReplica,
     {
       episodes,

@@ -16,8 +16,8 @@ import { Evaluator } from './evaluate.ts'
 
 /** Creates an evaluator for the replicas of a learner with these settings. Passes on the errors of its environments and engine. */
 export async function evaluatorFor(settings: LearnerSettings): Promise<Evaluator> {
-  const { network, engine, backend, deterministic } = settings
-  return new Evaluator(environmentsInWorkers(settings), network, await createEngine(engine, { backend, deterministic, threads: 1 }))
+  const { engine, backend, deterministic } = settings
+  return Evaluator.growing(settings, environmentsInWorkers, await createEngine(engine, { backend, deterministic, threads: 1 }))
 }
 
 /** Runs the greedy and the sampled evaluation, or only the one that `plan` describes, yielding after each vector step. */

@@ -11,7 +11,7 @@ import { sourceOf } from '../../envs/source.ts'
 import { USUAL_WORKER_BYTES } from '../../envs/step-cost.ts'
 import type { ActingReplica } from '../../learn/evaluate/episode-runner.ts'
 import { type Evaluation, type EvaluationOptions, type EvaluationProgress, Evaluator } from '../../learn/evaluate/evaluate.ts'
-import { playedVector } from '../../learn/evaluate/match.ts'
+import { type PlayedVector, playedVector } from '../../learn/evaluate/match.ts'
 import type { OpponentChoice } from '../../learn/evaluate/opponents.ts'
 import { LEAST_STEP_MS, workersFor } from '../../learn/evaluate/workers.ts'
 import type { StepCost } from '../../ports/machine.ts'
@@ -99,7 +99,12 @@ export class SavedEvaluator {
 
   #opened(): Evaluator {
     if (this.#evaluator !== null) return this.#evaluator
-    const { id, options } = this.#facts.environment
+    this.#evaluator = Evaluator.growing(this.#facts, (facts) => this.#environments(facts), this.#engine)
+    return this.#evaluator
+  }
+
+  #environments(facts: PolicyFacts): PlayedVector {
+    const { id, options } = facts.environment
     const [{ inPython, kind }, workers] = [sourceOf(id), chosenWorkers.get(this.#key) ?? 1]
     const placed = {
       ...options,
@@ -108,8 +113,7 @@ export class SavedEvaluator {
       ...(kind === 'python-file' && this.#canSpread() && { [SEPARATE_RANDOM]: true }),
     }
     const vector = makeVectorEnv(id, this.#copies, placed, undefined, workers)
-    this.#evaluator = new Evaluator(playedVector(this.#facts, vector, this.#opponent), this.#facts.network, this.#engine)
-    return this.#evaluator
+    return playedVector(facts, vector, this.#opponent)
   }
 }
 

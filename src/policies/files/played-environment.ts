@@ -6,6 +6,7 @@
 import { trainingDifferences } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
 import { withCurrentDigest } from '../../envs/files/pickled.ts'
+import { MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import { ONE_AGENT } from '../../envs/module/turns.ts'
 import { hasVersion } from '../../envs/module/version.ts'
@@ -13,8 +14,9 @@ import { manifestOptions, optionsForNamed, optionsHere, readArguments, requireNa
 import { keepingRecords } from '../../envs/python/tasks/records.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
-import { hasTrials, TRIAL_EPISODES } from '../../envs/trials/option.ts'
+import { TRIAL_EPISODES } from '../../envs/trials/option.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
+import { networkFor } from '../../learn/evaluate/more-rows.ts'
 import { spacesFault } from '../../learn/networks/fit.ts'
 import type { StatedEnvironment } from '../../ports/files.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
@@ -33,6 +35,12 @@ export interface EnvironmentChoice {
   readonly hasAllOptions?: true
 }
 
+/**
+ * The options that shape the network's input, and so apply in any environment. In a meta-learning trial, which is a series of episodes,
+ * the network also sees its last action and reward. A Sequence is padded.
+ */
+const ALWAYS_KEPT = [TRIAL_EPISODES, MAX_ROWS_OPTION]
+
 type Trained = Pick<PolicyFacts, 'environment' | 'wrappers' | 'network'>
 
 /**
@@ -44,18 +52,16 @@ export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, s
   const { environment, wrappers, network } = trained
   const { id = environment.id, options: given = {} } = choice
   const typed = sourceOf(id).inPython ? readArguments(given) : given
-  const isInherited = (name: string) => !Object.hasOwn(typed, name) && (!choice.hasAllOptions || name === TRIAL_EPISODES)
+  const isInherited = (name: string) => !Object.hasOwn(typed, name) && (!choice.hasAllOptions || ALWAYS_KEPT.includes(name))
   const untyped = Object.fromEntries(Object.entries(environment.options).filter(([name]) => isInherited(name)))
   const kept = { ...environment, options: untyped }
   const named = choice.id === undefined || stored ? null : optionsForNamed(kept)
   if (id === environment.id && named === null) requireNamed(kept, {}, stored)
-  // In meta-learning, a trial is a series of episodes in which the network also sees its last action and reward. A network that was trained
-  // that way needs those inputs in any environment, so this option is always kept.
-  const trials = hasTrials(untyped) ? { [TRIAL_EPISODES]: untyped[TRIAL_EPISODES] } : {}
+  const always = Object.fromEntries(Object.entries(untyped).filter(([name]) => ALWAYS_KEPT.includes(name)))
   const options =
-    id === environment.id ? asTrained(environment, { ...(named ?? optionsHere(kept, {})), ...typed }) : { ...trials, ...typed }
+    id === environment.id ? asTrained(environment, { ...(named ?? optionsHere(kept, {})), ...typed }) : { ...always, ...typed }
   const probe = wrapFor(network.input, makeVectorEnv(id, 1, options), wrappers)
-  const fault = spacesFault(network, probe)
+  const fault = spacesFault(networkFor(network, options), probe)
   probe.close()
   if (fault === null) return { id, options }
   const message = `This policy does not fit the spaces of ${id}: ${fault}; use the environment and the options that it was trained with.`
@@ -78,7 +84,11 @@ export function playedHere<Policy extends PolicyFile>(
   const isKept = differences.length > 0 && typeof keptLimit === 'number' && choice.options?.maxEpisodeSteps === undefined
   const options = keepingRecords(played.id, played.options, differences.length > 0 ? 'new files' : 'new folders')
   return {
-    played: { ...policy, ...(isKept && { keptLimit }), facts: { ...policy.facts, environment: { ...environment, ...played, options } } },
+    played: {
+      ...policy,
+      ...(isKept && { keptLimit }),
+      facts: { ...policy.facts, network: networkFor(policy.facts.network, options), environment: { ...environment, ...played, options } },
+    },
     differences,
   }
 }

@@ -7,6 +7,7 @@ import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { layout } from '../../engines/layout/layout.ts'
 import { trainedInstances } from '../../learn/collect/instances.ts'
+import { networkFor } from '../../learn/evaluate/more-rows.ts'
 import { savedCriticStatistics } from '../../learn/networks/critic-statistics.ts'
 import { savedCandidates } from '../../learn/search/saved.ts'
 import { withinSpace } from '../../learn/search/space.ts'
@@ -205,12 +206,13 @@ export function fromCheckpoint({ facts, manifestBytes, state }: Checkpoint, from
   const normalisers = normalisersOf(state)
   const parameters = state.parameters as Float32Array
   const { run, version, steps, evaluation, returnMean } = facts
+  const played = playedEnvironment(manifest, choice, true)
   const described = policyFacts({
-    environment: playedEnvironment(manifest, choice, true),
+    environment: played,
     wrappers,
     algorithm: algorithm.id,
     ...trainedInstances(environment.id, algorithm),
-    network,
+    network: networkFor(network, played.options),
     normalisers,
     run,
     version,
