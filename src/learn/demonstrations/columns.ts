@@ -11,6 +11,8 @@ export interface Column {
   readonly choices?: { readonly counts: readonly number[]; readonly starts: readonly number[] }
   /** An image whose channels come first in the file. */
   readonly channelsFirst?: boolean
+  /** A Sequence as [rows, values + 1], with a flag at the end of each row. A file may be padded to any number of rows. */
+  readonly isSequence?: true
 }
 
 /** A Gymnasium space, as the Python bridge's stored_spaces.py serialises it. */
@@ -37,8 +39,9 @@ export function fitsColumn(column: Column, found: readonly number[]): boolean {
   return [shape, [elementsOf(shape)]].some((axes) => squeezed(axes) === squeezed(found))
 }
 
-/** Stable-Baselines3 stores images with their channels first, also where the environment has them last. */
+/** Stable-Baselines3 stores images with their channels first, also where the environment has them last. A Sequence gets the file's rows. */
 export function asFound(column: Column, found: readonly number[]): Column {
+  if (column.isSequence) return found.length === 2 && found[1] === column.shape[1] ? { ...column, shape: found } : column
   const [height, width, channels] = column.shape
   if (column.shape.length !== 3 || column.channelsFirst || squeezed(found) === squeezed(column.shape)) return column
   const shape = [channels!, height!, width!]
@@ -49,8 +52,11 @@ const squeezed = (axes: readonly number[]) => String(axes.filter((size) => size 
 
 /** `stored` is the Gymnasium space. It is undefined for a non-Python environment, whose observations are one array. */
 export function observationColumns(space: BoxSpace, stored: unknown): Column[] {
-  if (stored === undefined) return [{ path: '', shape: space.axes ?? space.shape }]
-  const all = leavesOf(stored as Stored).map(([path, leaf]) => columnOf(path, leaf))
+  const sequences = (space.parts ?? []).filter(({ isSequence }) => isSequence)
+  const nextSequence = (path: string): Column => ({ path, shape: sequences.shift()!.axes!, isSequence: true })
+  if (stored === undefined)
+    return [sequences.length === 1 && space.parts!.length === 1 ? nextSequence('') : { path: '', shape: space.axes ?? space.shape }]
+  const all = leavesOf(stored as Stored).map(([path, leaf]) => (leaf.kind === 'Sequence' ? nextSequence(path) : columnOf(path, leaf)))
   const width = all.reduce((sum, { shape, choices }) => sum + (choices?.counts.reduce((a, b) => a + b, 0) ?? elementsOf(shape)), 0)
   const seen = all.filter(({ path, shape }) => elementsOf(shape) > 0 && (path !== '/action_mask' || width === sizeOf(space)))
   return seen.map((column, i) => {
@@ -74,6 +80,7 @@ export function actionColumns(space: Space, stored: unknown): Column[] {
 }
 
 function leavesOf(space: Stored, path = ''): [string, Stored][] {
+  if (space.kind === 'Sequence') return [[path, space]]
   return space.parts?.flatMap((part, i) => leavesOf(part, `${path}/${space.keys?.[i] ?? i}`)) ?? [[path, space]]
 }
 

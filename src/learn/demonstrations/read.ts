@@ -3,10 +3,12 @@
  * the episode and step, both counted from 0, and their messages continue "Cannot learn from ...: ".
  */
 import { NUMBER_MAX } from '../../envs/limits.ts'
+import { MAX_ROWS, roomFor } from '../../envs/max-rows.ts'
 import { choicesOf, sizeOf } from '../../envs/spaces.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
 import type { Demonstration, NamedArrays, NumericArray } from '../../ports/demonstrations.ts'
 import type { StoredSpaces } from '../../ports/policy.ts'
+import { assignment } from '../../util/advice.ts'
 import { byteSize } from '../../util/byte-size.ts'
 import { actionColumns, asFound, type Column, elementsOf, fitsColumn, observationColumns } from './columns.ts'
 import { MAX_EPISODES, MAX_INPUT_BYTES } from './limits.ts'
@@ -113,15 +115,21 @@ class Table {
   writer(name: string, columns: readonly Column[], of: 'state' | 'step'): Writer {
     const sources = columns.map((wanted) => {
       const column = asFound(wanted, this.#arrays.get(name + wanted.path).shape.slice(1))
-      return { column, locate: this.#locator(name + column.path, column, of) }
+      return { column, room: elementsOf(wanted.shape), locate: this.#locator(name + column.path, column, of) }
     })
     return (span, step, row) => {
       let to = 0
-      for (const { column, locate } of sources) {
+      for (const { column, room, locate } of sources) {
         const [data, index] = locate(span, step)
         const { path, shape, choices } = column
         const size = elementsOf(shape)
-        for (let i = 0; i < size; i++) {
+        if (size > room && data[index * size + room + shape[1]! - 1] !== 0)
+          throw badStep(
+            span,
+            step,
+            `${this.#arrays.quoted(name + path)} has more than ${room / shape[1]!} rows; give ${assignment(MAX_ROWS, roomFor(shape[0]!))}`,
+          )
+        for (let i = 0; i < Math.min(size, room); i++) {
           const value = data[index * size + placeOf(column, i, size)]!
           const problem = valueProblem(value, choices, i)
           if (problem !== null) throw badStep(span, step, `${this.#arrays.quoted(name + path)} has ${value}, ${problem}`)
@@ -132,6 +140,7 @@ class Table {
             to += choices.counts[i]!
           }
         }
+        to += Math.max(0, room - size)
       }
     }
   }

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import inspect
 import itertools
 import numbers
+import operator
 import os
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
@@ -138,6 +140,11 @@ class _Recorder:
     def _observe(self, observation: Any, info: Any, over: bool) -> Any:
         for name, space, value in self._format.leaves("observations", self._env.observation_space, observation):
             self._add(name, space.shape, value)
+        for path, part in self._form.observations.parts:
+            if part in self._form.observations.sequences:
+                table = part.table_of(functools.reduce(operator.getitem, path, observation))
+                bridge("observations").require_numbers(table.reshape(-1))
+                self.arrays.add_table("/".join(map(str, ("observations", *path))), table)
         mask = self._form.allowed(self._world, 0, observation, info, over)
         if self._form.mask is not None:
             self.arrays.add("action_masks", [mask])

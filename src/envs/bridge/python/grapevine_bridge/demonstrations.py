@@ -26,6 +26,7 @@ class Arrays:
     def __init__(self) -> None:
         self._rows: dict[str, list[NDArray[Any]]] = defaultdict(list)
         self._bytes = 0
+        self._tables: set[str] = set()
 
     def add(self, name: str, rows: Any) -> None:
         """Keeps a copy, since environments write into what they have returned."""
@@ -34,15 +35,30 @@ class Arrays:
         if self._bytes > BYTES_MAX:
             raise ValueError(TOO_LARGE)
 
+    def add_table(self, name: str, table: NDArray[Any]) -> None:
+        """One step's rows of a Sequence, each with its flag. All steps are padded with zeros to the longest."""
+        self._tables.add(name)
+        self.add(name, [table])
+
     def joined(self) -> dict[str, Any]:
-        return {name: numpy.concatenate(rows) for name, rows in self._rows.items()}
+        return {name: _padded(rows) if name in self._tables else numpy.concatenate(rows) for name, rows in self._rows.items()}
 
     def save(self, path: str | os.PathLike[str]) -> None:
         numpy.savez(path, **self.joined())
 
 
+def _padded(tables: list[NDArray[Any]]) -> NDArray[Any]:
+    shape = (len(tables), max(1, *(table.shape[1] for table in tables)), tables[0].shape[2])
+    if numpy.prod(shape) * tables[0].itemsize > BYTES_MAX:
+        raise ValueError(TOO_LARGE)
+    padded = numpy.zeros(shape, tables[0].dtype)
+    for step, (table,) in enumerate(tables):
+        padded[step, : len(table)] = table
+    return padded
+
+
 def leaves(name: str, space: Any, value: Any) -> Iterator[tuple[str, Any, Any]]:
-    """The name, space and value of each array in a value of `space`. Text is left out."""
+    """The name, space and value of each array in a value of `space`. Text and Sequences are left out."""
     if not isinstance(space, (spaces.Dict, spaces.Tuple)):
         if space.shape is not None:
             yield name, space, value
