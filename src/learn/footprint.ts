@@ -6,18 +6,24 @@
 import { ENGINES } from '../engines/capabilities.ts'
 import { outputSize } from '../engines/layout/layers.ts'
 import { layout, type NetworkLayout } from '../engines/layout/layout.ts'
+import { MAX_ROWS } from '../envs/max-rows.ts'
 import type { HyperValue, LearnerSettings } from '../ports/learner-settings.ts'
-import { assignedName, flag } from '../util/advice.ts'
+import { assignedName, assignment, flag } from '../util/advice.ts'
 import { byteSize } from '../util/byte-size.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { momentsOf, resolveHyperparameters } from './hyperparameters.ts'
 import { MAX_ROLLOUT_STEPS } from './limits.ts'
+import { sequencesOf } from './networks/tables.ts'
 import { replayBytes, requireReplayFits } from './replay/size.ts'
 
 const FLOAT_BYTES = Float32Array.BYTES_PER_ELEMENT
 
 /** The floats per rollout step besides the observation: action, reward, log-probability, value, advantage and return. */
 const STEP_FLOATS = 6
+
+/** The matrices of a table's units that the engine keeps for each of its rows, and the fewest samples whose rows it holds at once. */
+const ROW_MATRICES = 6
+const LEAST_ROW_SAMPLES = 4
 
 type Sized = Pick<LearnerSettings, 'network'> & { readonly algorithm: Pick<LearnerSettings['algorithm'], 'id' | 'hyperparameters'> }
 
@@ -33,6 +39,8 @@ export interface Holder extends Pick<LearnerSettings, 'engine' | 'actors'> {
 interface Use {
   readonly what: string
   readonly smaller: string
+  /** Advice that replaces "lower `smaller`", if no setting reduces it. */
+  readonly advice?: string
   readonly bytes: number
 }
 
@@ -48,7 +56,7 @@ interface Sizes {
   readonly inlineLag?: number
 }
 
-interface Misfit {
+interface Misfit extends Pick<Use, 'advice'> {
   /** Text that continues "This run", with the size and the limit. */
   readonly reason: string
   /** The settings that reduce the size. */
@@ -72,8 +80,9 @@ export function requireRolloutFits(algorithm: Sized['algorithm']): void {
 
 function refuse(misfit: Misfit | null): void {
   if (misfit === null) return
+  const { advice = `lower ${assignedName(misfit.smaller)}` } = misfit
   const instead = misfit.isOfPeer ? `, or raise ${flag('max-memory')} if the machine has more` : ''
-  throw new GrapevineError('too_much_memory', 'local', `This run ${misfit.reason}; lower ${assignedName(misfit.smaller)}${instead}.`)
+  throw new GrapevineError('too_much_memory', 'local', `This run ${misfit.reason}; ${advice}${instead}.`)
 }
 
 /**
@@ -123,7 +132,10 @@ export function footprint(
   const laggingPolicies = inlineLag === undefined || actors > 0 ? 0 : inlineLag + 1
   // Parameters and gradient, the optimiser's moments, and a target network.
   const copies = 2 + momentsOf(learner.algorithm.id, learner.algorithm.hyperparameters).length + Number(isOffPolicy) + laggingPolicies
-  const inEngine = [
+  const isWhole = learner.network.critics?.heads.some(({ layers }) => layers.some((layer) => 'batchNorm' in layer)) === true
+  // The padding of a Sequence is part of every observation that is kept.
+  const orRows = (names: string) => (sequencesOf(learner.network).length > 0 ? `${MAX_ROWS}, ${names}` : names)
+  const inEngine: Use[] = [
     {
       what: `${copies} copies of ${counted(parameterCount)} parameters`,
       smaller: laggingPolicies > 2 ? 'inlineLag or layers' : 'layers',
@@ -131,13 +143,17 @@ export function footprint(
     },
     {
       what: `the activations of a batch of ${counted(rows)}`,
-      smaller: `${batchSize === undefined ? 'environments, rolloutLength' : rows === minibatch ? 'batchSize' : 'environments'} or layers`,
+      smaller: orRows(
+        `${batchSize === undefined ? 'environments, rolloutLength' : rows === minibatch ? 'batchSize' : 'environments'} or layers`,
+      ),
       bytes: rows * (inputSize + activationsOf(network)) * FLOAT_BYTES,
     },
+    ...rowLayers(network, Math.min(rows, LEAST_ROW_SAMPLES), false),
+    ...(network.critics === null ? [] : rowLayers(network.critics, isWhole ? rows : Math.min(rows, LEAST_ROW_SAMPLES), isWhole)),
   ]
   const rollout = {
     what: `${rollouts === 1 ? 'a rollout' : `${rollouts} rollouts`} of ${counted(steps)} steps`,
-    smaller: 'environments or rolloutLength',
+    smaller: orRows('environments or rolloutLength'),
     bytes: rollouts * ((steps + 2 * environments) * inputSize + steps * STEP_FLOATS) * FLOAT_BYTES,
   }
   if (!isOffPolicy) return { inEngine, beside: [rollout] }
@@ -151,10 +167,26 @@ export function footprint(
   const capacity = Math.min(replayCapacity, until.steps ?? until.total ?? replayCapacity)
   const replay = {
     what: `a replay buffer of ${counted(capacity)} steps`,
-    smaller: 'replayCapacity',
+    smaller: sequencesOf(learner.network).length > 0 ? `${MAX_ROWS} or replayCapacity` : 'replayCapacity',
     bytes: replayBytes({ ...stored, capacity }),
   }
   return { inEngine, beside: [rollout, replay] }
+}
+
+/** The layers that the rows of each table share. `isWhole` is true for batch normalisation, which needs all `samples` of a batch at once. */
+function rowLayers({ parts }: Pick<NetworkLayout, 'parts'>, samples: number, isWhole: boolean): Use[] {
+  return parts.flatMap(({ table }) => {
+    if (table === null) return []
+    const smaller = [...(table.isSequence ? [MAX_ROWS] : []), ...(isWhole ? ['batchSize'] : [])].join(' or ')
+    return {
+      what: `the layers of a table of ${counted(table.rows)} rows`,
+      smaller: smaller || 'the rows of the observation',
+      ...(smaller === '' && {
+        advice: `give the observation fewer rows, or read it with dense layers (${assignment('observationLayout', 'flat')})`,
+      }),
+      bytes: samples * table.rows * ROW_MATRICES * table.units * FLOAT_BYTES,
+    }
+  })
 }
 
 function sizesOf({ algorithm: { id, hyperparameters } }: Pick<Sized, 'algorithm'>): Sizes & Readonly<Record<string, HyperValue>> {
@@ -173,7 +205,12 @@ function over(uses: readonly Use[], limit: number, isOfPeer: boolean): Misfit | 
   const largest = uses.reduce((most, use) => (use.bytes > most.bytes ? use : most))
   const size = `${byteSize(bytes)} of memory (${byteSize(largest.bytes)} for ${largest.what})`
   const whose = isOfPeer ? 'for this peer' : 'that the engine wasm can address'
-  return { reason: `needs at least ${size}, over the limit of ${byteSize(limit)} ${whose}`, smaller: largest.smaller, isOfPeer }
+  return {
+    reason: `needs at least ${size}, over the limit of ${byteSize(limit)} ${whose}`,
+    smaller: largest.smaller,
+    ...(largest.advice && { advice: largest.advice }),
+    isOfPeer,
+  }
 }
 
 function counted(count: number): string {
