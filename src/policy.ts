@@ -20,6 +20,7 @@ import { sealIn } from './store/formats/seal.ts'
 import { decodePolicy, requireDigest } from './store/policy-file.ts'
 import { GrapevineError, messageOf } from './util/errors.ts'
 
+export type { Observation } from './policies/sequences.ts'
 export type { ActOptions, Policy } from './policies/trained-policy.ts'
 export type { ActionStage, ObservationStage, PolicyFacts } from './ports/policy.ts'
 export { GrapevineError } from './util/errors.ts'

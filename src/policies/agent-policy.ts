@@ -8,6 +8,7 @@ import { allowedFlags, maskLayout } from '../envs/module/masks.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { requireLength } from '../util/shapes.ts'
 import { batched, requireChoices, requireContinuous } from './inside.ts'
+import type { Observation } from './sequences.ts'
 import { type ActOptions, type LookOptions, type Policy, warnOfMask } from './trained-policy.ts'
 
 /**
@@ -28,9 +29,9 @@ export function forAgent(policy: Policy, agent: string | number): Policy {
   const size = role.inputs.reduce((sum, part) => sum + part.size, 0)
   const shared = action.kind === 'discrete' ? [action.n] : action.kind === 'box' ? [] : action.choices
   const layout = maskLayout({ kind: 'multiDiscrete', n: role.choices })
-  const padded = (observation: ArrayLike<number>, options: ActOptions, warns = true) => {
+  const padded = (observation: Observation, options: ActOptions, warns = true) => {
     requireLength('observation', observation, size)
-    const own = Float32Array.from(observation, (value) => value ?? Number.NaN)
+    const own = Float32Array.from(observation as ArrayLike<number>, (value) => value ?? Number.NaN)
     if (warns && options.actionMask === undefined && facts.spaces?.[index]?.masked) warnOfMask(policy)
     const actionMask = paddedMask(role, shared, allowedFlags(layout, options.actionMask))
     return [paddedObservation(roles, index, own, observationShape[0]!), { ...options, actionMask }] as const

@@ -5,6 +5,7 @@ import { GrapevineError } from '../util/errors.ts'
 import { exp, pow, tanh } from '../util/maths.ts'
 import { requireLength } from '../util/shapes.ts'
 import { choicesIn } from './observing.ts'
+import type { Flattened, Observation } from './sequences.ts'
 
 /** The inputs and outputs of one forward pass. */
 export interface Seen {
@@ -15,6 +16,8 @@ export interface Seen {
   readonly observation: ArrayLike<number>
   /** The network's input, after normalising and stacking. */
   readonly input: Float32Array
+  /** The rows of each Sequence that `input` has no room for, normalised. */
+  readonly beyond?: Flattened['beyond']
   /** SAC's critics, if the policy file holds them. */
   readonly critics: ForwardPass | undefined
   output(name: string): Float32Array | null
@@ -26,17 +29,17 @@ export interface MeanAndStd {
   readonly std: Float32Array
 }
 
-/** A function of one observation, or of an array of them with an array of masks. */
+/** A function of one observation, or of an array of them with an array of masks. An array of arrays is always such a batch. */
 export interface Batched<Options extends { readonly actionMask?: unknown }, Result> {
   (observation: ArrayLike<number>, options?: Options): Result
   (
-    observations: readonly ArrayLike<number>[],
+    observations: readonly Observation[],
     options?: Omit<Options, 'actionMask'> & { readonly actionMask?: readonly Options['actionMask'][] },
   ): Result[]
 }
 
 export function batched<Options extends { readonly actionMask?: unknown }, Result>(
-  one: (observation: ArrayLike<number>, options: Options) => Result,
+  one: (observation: Observation, options: Options) => Result,
 ): Batched<Options, Result> {
   const any = (given: ArrayLike<number>, options = {} as Options) => {
     if (!Array.isArray(given) || (given.length > 0 && Object(given[0]) !== given[0])) return one(given, options)
@@ -116,13 +119,13 @@ function learnedQ({ mask, output }: Seen): number[] | null {
 }
 
 /** SAC's value: the smaller of the two critics' Q values for the deterministic action. */
-function softValue({ input, critics, output }: Seen): number {
+function softValue({ input, beyond, critics, output }: Seen): number {
   if (critics === undefined) {
     const message =
       'This policy was saved without its critics, so it has no value. Take it from a checkpoint of the peer that trained it; a run of version 0.3 or earlier must first train a little further.'
     throw new GrapevineError('usage', 'local', message)
   }
-  critics.run(Float32Array.from([...input, ...output('mean')!.map(tanh)]))
+  critics.run(Float32Array.from([...input, ...output('mean')!.map(tanh)]), beyond)
   return Math.min(critics.output('q1')![0]!, critics.output('q2')![0]!)
 }
 

@@ -2,13 +2,16 @@
 
 import { product } from '../engines/layout/slices.ts'
 import { OUTCOME_SIZE } from '../envs/trials/feedback.ts'
+import { presentRows } from '../envs/wrappers/columns.ts'
 import { interleave } from '../envs/wrappers/grid.ts'
 import type { ObservationStage, PolicyFacts } from '../ports/policy.ts'
 import { requireLength } from '../util/shapes.ts'
+import type { Flattened } from './sequences.ts'
 
 export interface Stage {
   readonly width: number
-  apply(x: Float32Array): Float32Array
+  /** `beyond` has the rows of each Sequence that `x` has no room for. They are changed in place. */
+  apply(x: Float32Array, beyond?: Flattened['beyond']): Float32Array
   /** The stage's state within an episode. All zeros at the start of an episode. */
   readonly state?: Float32Array
 }
@@ -34,6 +37,7 @@ export function stagesOf(observe: readonly ObservationStage[], width: number): r
   let wide = width
   return observe.map((stage) => {
     if (stage.kind === 'transpose') return copying(wide, (values, source) => interleave(stage, source, values))
+    if (stage.kind === 'normaliseRows') return rowNormalisation(stage, wide)
     const made = stage.kind === 'stack' ? stack(stage, wide) : stage.kind === 'scale' ? scaling(stage, wide) : normalisation(stage, wide)
     wide = made.width
     return made
@@ -41,13 +45,13 @@ export function stagesOf(observe: readonly ObservationStage[], width: number): r
 }
 
 /** A stage that copies its input and lets `change` modify the copy. */
-function copying(width: number, change: (values: Float32Array, source: Float32Array) => void): Stage {
+function copying(width: number, change: (values: Float32Array, source: Float32Array, beyond?: Flattened['beyond']) => void): Stage {
   const out = new Float32Array(width)
   return {
     width,
-    apply(x) {
+    apply(x, beyond) {
       out.set(x)
-      change(out, x)
+      change(out, x, beyond)
       return out
     },
   }
@@ -65,6 +69,18 @@ function normalisation({ mean, variance, clip, epsilon, runs }: StageOf<'normali
     for (const { from, size } of spans) {
       for (let i = from; i < from + size; i++, k++) values[i] = Math.min(Math.max((values[i]! - mean[k]!) * scale[k]!, -clip), clip)
     }
+  })
+}
+
+function rowNormalisation({ sequence, from, rows, mean, variance, clip, epsilon }: StageOf<'normaliseRows'>, width: number): Stage {
+  const columns = mean.length
+  const scale = variance.map((value) => 1 / Math.sqrt(value + epsilon))
+  const normalised = (value: number, k: number) => Math.fround(Math.min(Math.max((value - mean[k]!) * scale[k]!, -clip), clip))
+  return copying(width, (values, _, beyond) => {
+    const end = from + presentRows(values, from, { most: rows, columns, isSequence: true }) * (columns + 1)
+    for (let at = from; at < end; at += columns + 1) for (let k = 0; k < columns; k++) values[at + k] = normalised(values[at + k]!, k)
+    const more = beyond?.[sequence] ?? []
+    for (let i = 0; i < more.length; i++) more[i] = normalised(more[i]!, i % columns)
   })
 }
 

@@ -21,7 +21,7 @@ import { readValueOptions } from '../envs/wrappers/values/wrapper.ts'
 import { normalisersByWrapper, type WrapperUse } from '../envs/wrappers/wrap.ts'
 import { LOG_STD_BOUNDS } from '../learn/maths/squashed.ts'
 import type { NetworkSpec } from '../ports/model.ts'
-import type { ActionStage, ObservationStage, PolicyFacts } from '../ports/policy.ts'
+import type { ActionStage, ObservationStage, PolicyFacts, SequenceFacts } from '../ports/policy.ts'
 import type { Normaliser } from '../ports/replica.ts'
 
 export interface TrainedReplica {
@@ -65,6 +65,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
   const { actionSpace } = whole
   const inner = hasTrials(options) ? spacesWith(id, withoutTrials(options), [], input) : (spaces[0] ?? whole)
   const channelsFirst = turnedImages((spaces[0] ?? whole).observationSpace)
+  const sequences = sequencesIn(inner.observationSpace)
   const { version, storedSpaces } = findEnvironment(id, options)
   return {
     environment: { id, version, options, ...(whole.isGame ? { players: 2 } : {}) },
@@ -72,6 +73,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     algorithm: replica.algorithm,
     network: actingPart(replica.network),
     observationShape: inner.observationSpace.shape,
+    ...(sequences.length > 0 && { sequences }),
     ...(channelsFirst.length > 0 && { channelsFirst }),
     ...(hasTrials(options) ? { trialEpisodes: Number(options[TRIAL_EPISODES]) } : {}),
     observe,
@@ -100,6 +102,12 @@ function turnedImages(space: BoxSpace): Planes[] {
   return spansOf(space).flatMap(({ from, size, shape }, i) => (space.parts?.[i]?.channelsFirst ? { from, size, channels: shape[2]! } : []))
 }
 
+function sequencesIn(space: BoxSpace): SequenceFacts[] {
+  return spansOf(space).flatMap(({ from, rows }, i) =>
+    rows?.isSequence ? { name: space.parts![i]!.name, from, rows: rows.most, columns: rows.columns } : [],
+  )
+}
+
 /** One stage for all that has a fixed size, in which a table repeats the statistics of its columns, and one for each Sequence. */
 function normalisations({ options }: WrapperUse, space: BoxSpace, moments: Moments | undefined): ObservationStage[] {
   const { clip = 10, epsilon = 1e-8 } = options as { clip?: number; epsilon?: number }
@@ -118,10 +126,12 @@ function normalisations({ options }: WrapperUse, space: BoxSpace, moments: Momen
     ...{ mean: of.flatMap((span) => statisticsOf(span, mean)), variance: of.flatMap((span) => statisticsOf(span, variance)) },
   })
   const fixed = spans.filter(({ rows }) => !rows?.isSequence)
-  const runs = fixed[0]?.size === space.low.length ? {} : { runs: fixed.map(({ from, size }) => ({ from, size })) }
-  const ofSequences = spans.flatMap((span): ObservationStage[] =>
-    span.rows?.isSequence ? [{ kind: 'normaliseRows', from: span.from, rows: span.rows.most, ...statistics([span]) }] : [],
-  )
+  const isWhole = fixed[0]?.size === space.low.length && fixed[0].rows === undefined
+  const runs = isWhole ? {} : { runs: fixed.map(({ from, size, rows }) => ({ from, size, ...(rows && { columns: rows.columns }) })) }
+  const ofSequences = sequencesIn(space).flatMap(({ from, rows }, sequence): ObservationStage[] => {
+    const own = spans.filter((span) => span.from === from)
+    return own.length === 0 ? [] : [{ kind: 'normaliseRows', sequence, from, rows, ...statistics(own) }]
+  })
   return fixed.length === 0 ? ofSequences : [{ kind: 'normalise', ...runs, ...statistics(fixed) }, ...ofSequences]
 }
 

@@ -1,6 +1,5 @@
 /** Converts the critics of a SAC replica to a network of plain layers, which both policy loaders can run on one observation. */
 
-import type { Layer } from '../engines/layout/layers.ts'
 import { layout } from '../engines/layout/layout.ts'
 import type { LayerSpec, NetworkSpec, Slice } from '../ports/model.ts'
 import type { PolicyFile } from '../ports/policy.ts'
@@ -29,16 +28,12 @@ export function criticsOf(spec: NetworkSpec, parameters: Float32Array, statistic
   const heads = spec.critics.heads.map((head) => ({ ...head, layers: head.layers.map(withoutBatchNorm) }))
   const network = { ...spec.critics, heads, vectors: [] }
   const { slices, parameterCount } = layout(network)
+  const byName = new Map(trained.slices.map((slice) => [slice.name, slice]))
   const plain = new Float32Array(parameterCount)
-  for (const [i, slice] of layers.flatMap(plainSlices).entries()) plain.set(view(slice), slices[i]!.offset)
+  for (const { name, offset } of slices) plain.set(view(byName.get(`critics/${name}`)!), offset)
   return { critics: { network, slices, parameters: plain } }
 }
 
 function withoutBatchNorm(layer: LayerSpec): LayerSpec {
   return layer.kind === 'dense' ? { kind: 'dense', units: layer.units, activation: layer.activation } : layer
-}
-
-/** A layer's parameter slices in canonical order, without the gain of batch normalisation. */
-function plainSlices(layer: Layer): Slice[] {
-  return [layer.kind === 'layerNorm' ? layer.gain : layer.kernel, layer.bias]
 }

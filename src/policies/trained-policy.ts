@@ -15,6 +15,7 @@ import { type SeededRandom, seededRandom } from '../util/random.ts'
 import { requireLength } from '../util/shapes.ts'
 import { type Batched, batched, gaussianIn, type MeanAndStd, probabilitiesIn, qValuesIn, type Seen, valueIn } from './inside.ts'
 import { choicesIn, observedWidth, type Stage, stagesOf } from './observing.ts'
+import { flattened, type Observation } from './sequences.ts'
 
 /** How an action is chosen. */
 export interface ActOptions {
@@ -47,8 +48,8 @@ export type LookOptions = Pick<ActOptions, 'actionMask' | 'episodeStart' | 'rewa
 export interface Policy {
   /** The environment, spaces and settings that the policy was trained with. */
   readonly facts: PolicyFacts
-  /** Chooses an action. `observation` is the environment's observation, flattened. */
-  act(observation: ArrayLike<number>, options?: ActOptions): number | Float32Array
+  /** Chooses an action. `observation` is the environment's observation, flattened; a Sequence may also be a list of rows. */
+  act(observation: Observation, options?: ActOptions): number | Float32Array
   /**
    * The probability that the next `act` takes each discrete action, in the order of a flat action mask. Stacked frames and recurrent state
    * do not advance.
@@ -165,7 +166,7 @@ class NetworkPolicy implements TrainedPolicy {
     this.#mask = new Uint8Array(this.#choices.reduce((sum, n) => sum + n, 0))
   }
 
-  act(observation: ArrayLike<number>, options: ActOptions = {}): number | Float32Array {
+  act(observation: Observation, options: ActOptions = {}): number | Float32Array {
     const { deterministic = false, seed } = options
     const { action, trialEpisodes = 0 } = this.facts
     if (seed !== undefined && !Number.isSafeInteger(seed))
@@ -186,7 +187,7 @@ class NetworkPolicy implements TrainedPolicy {
     for (const [i, { state }] of this.#stages.entries()) state?.set(other.#stages[i]!.state!)
   }
 
-  #look(observation: ArrayLike<number>, options: LookOptions): Seen {
+  #look(observation: Observation, options: LookOptions): Seen {
     const { facts, parameters, critics } = this.#file
     this.#critics ??= critics && new ForwardPass(critics, critics.parameters)
     this.#probe ??= new NetworkPolicy({ facts, parameters }, new ForwardPass(facts, parameters), this.#random)
@@ -195,15 +196,16 @@ class NetworkPolicy implements TrainedPolicy {
     probe.#observed.set(this.#observed)
     probe.#episodes = this.#episodes
     probe.#mask.fill(1)
-    const input = probe.#see(observation, options)
-    return { facts, observation, input, critics: this.#critics, mask: probe.#mask, output: (name) => probe.#forward.output(name) }
+    const seen = probe.#see(observation, options)
+    return { facts, ...seen, critics: this.#critics, mask: probe.#mask, output: (name) => probe.#forward.output(name) }
   }
 
-  /** Runs the network on the next observation, and returns the network's input. */
-  #see(observation: ArrayLike<number>, { actionMask, episodeStart = false, reward }: LookOptions): Float32Array {
-    if (typeof observation !== 'object' || observation === null) {
-      throw new GrapevineError('shape', 'local', `act takes an observation of ${this.#width} numbers, not ${observation}.`)
+  /** Runs the network on the next observation, and returns what the network read. */
+  #see(given: Observation, { actionMask, episodeStart = false, reward }: LookOptions): Pick<Seen, 'observation' | 'input' | 'beyond'> {
+    if (typeof given !== 'object' || given === null) {
+      throw new GrapevineError('shape', 'local', `act takes an observation of ${this.#width} numbers, not ${given}.`)
     }
+    const { flat: observation, beyond } = flattened(this.facts, given)
     requireLength('observation', observation, this.#width)
     this.#observed.set(observation)
     for (let i = 0; i < this.#width; i++) {
@@ -221,9 +223,9 @@ class NetworkPolicy implements TrainedPolicy {
     }
     if (episodeStart || this.#episodes === 0) this.#episodes++
     let x = this.#observed
-    for (const stage of this.#stages) x = stage.apply(x)
-    this.#forward.run(x)
-    return x
+    for (const stage of this.#stages) x = stage.apply(x, beyond)
+    this.#forward.run(x, beyond)
+    return { observation, input: x, beyond }
   }
 
   get sampled(): Float32Array {

@@ -30,11 +30,11 @@ export interface EpisodeClock {
 export type ObservationStage =
   /**
    * Computes (x - mean) / sqrt(variance + epsilon), clipped to ±`clip`. If `runs` is given, only those index ranges are normalised, and the
-   * statistics cover them in order.
+   * statistics cover them in order. A run with `columns` is a table, each of whose rows repeats the same statistics.
    */
   | {
       readonly kind: 'normalise'
-      readonly runs?: readonly { readonly from: number; readonly size: number }[]
+      readonly runs?: readonly { readonly from: number; readonly size: number; readonly columns?: number }[]
       readonly clip: number
       readonly epsilon: number
       readonly mean: readonly number[]
@@ -42,10 +42,11 @@ export type ObservationStage =
     }
   /**
    * Like `normalise`, for the Sequence whose `rows` rows begin at `from`. A row has one value for each element of `mean`, and then its flag.
-   * Flags and padding stay as they are.
+   * Flags and padding stay as they are. `sequence` is its index in `PolicyFacts.sequences`.
    */
   | {
       readonly kind: 'normaliseRows'
+      readonly sequence: number
       readonly from: number
       readonly rows: number
       readonly clip: number
@@ -157,6 +158,14 @@ export interface StoredSpaces {
   readonly masked: boolean
 }
 
+/** A Sequence in a flat observation: from `from` on there is room for `rows` rows, each of `columns` values and then a flag. */
+export interface SequenceFacts {
+  readonly name: string
+  readonly from: number
+  readonly rows: number
+  readonly columns: number
+}
+
 /** The metadata in a policy file: what the policy was trained for, and how it acts. */
 export interface PolicyFacts {
   readonly environment: StatedEnvironment
@@ -170,6 +179,8 @@ export interface PolicyFacts {
   readonly graph?: NetworkGraph
   /** The shape of one observation as the environment returns it. */
   readonly observationShape: readonly number[]
+  /** The Sequences of an observation, in order. Absent if it has none. */
+  readonly sequences?: readonly SequenceFacts[]
   /**
    * The image parts of a multi-part observation that the environment returns channels-first. `observe` expects them channels-last; an ONNX
    * export transposes them itself.

@@ -14,10 +14,35 @@ export function malformedField(facts: unknown): string | null {
   if (facts.environment !== undefined && !isEnvironment(facts.environment)) return 'environment'
   if (!isListOf(observationShape, isSize) || observationShape.reduce((total, size) => total * size, 1) > MAX_VALUES)
     return 'observationShape'
-  if (!isListOf(observe, isObservationStage)) return 'observe'
+  const { sequences } = facts
+  const width = observationShape.reduce((total, size) => total * size, 1)
+  if (!areSequences(sequences, width, network.parts)) return 'sequences'
+  if (!isListOf(observe, isObservationStage) || !observe.every((stage) => fitsItsSequence(stage, sequences))) return 'observe'
   if (!isListOf(facts.channelsFirst ?? [], (planes) => isObservationStage({ ...Object(planes), kind: 'transpose' }))) return 'channelsFirst'
   if (!isObject(action)) return 'action'
   return isAction(action) ? null : 'action'
+}
+
+/** Whether `sequences` follow each other within `width` values, and are those among the network's `parts` if it has any. */
+function areSequences(sequences: unknown, width: number, parts: unknown): boolean {
+  const tables = Array.isArray(parts) ? parts.filter((part) => part?.table?.isSequence) : []
+  const shapes = tables.map(({ shape, table }) => table.isSequence === true && shape)
+  if (sequences === undefined) return shapes.length === 0
+  if (!isListOf(sequences, isObject) || sequences.length === 0) return false
+  let end = 0
+  for (const [i, { name, from, rows, columns }] of sequences.entries()) {
+    if (typeof name !== 'string' || !(from === 0 || isSize(from)) || from < end || !isSize(rows) || !isSize(columns)) return false
+    if (shapes.length > 0 && (shapes.length !== sequences.length || String(shapes[i]) !== String([rows, columns + 1]))) return false
+    end = from + rows * (columns + 1)
+  }
+  return end <= width
+}
+
+function fitsItsSequence(stage: object, sequences: unknown): boolean {
+  const { kind, sequence, rows, mean, variance } = stage as Readonly<Record<string, unknown> & Record<'mean' | 'variance', number[]>>
+  if (kind !== 'normaliseRows') return true
+  const own = Number.isSafeInteger(sequence) ? Object(sequences)[sequence as number] : undefined
+  return own !== undefined && own.rows === rows && own.columns === mean.length && own.columns === variance.length
 }
 
 function isEnvironment(environment: unknown): boolean {
@@ -48,9 +73,10 @@ function isObservationStage(stage: unknown): stage is object {
   if (kind === 'transpose') return isRun(stage) && isSize(stage.channels) && Number(stage.size) % stage.channels === 0
   if (kind === 'scale')
     return isListOf(pictures, (each) => isRun(each) && isObject(each) && isNumber(each.low) && isNumber(each.high) && each.low < each.high)
-  if (runs !== undefined && !isListOf(runs, isRun)) return false
+  if (runs !== undefined && !isListOf(runs, (run) => isRun(run) && isSize(Object(run).columns ?? 1))) return false
   const positive = (value: unknown) => isNumber(value) && value >= 0
-  return kind === 'normalise' && positive(clip) && positive(epsilon) && isListOf(mean, isNumber) && isListOf(variance, positive)
+  const isKnown = kind === 'normalise' || (kind === 'normaliseRows' && isRun({ from: stage.from, size: stage.rows }))
+  return isKnown && positive(clip) && positive(epsilon) && isListOf(mean, isNumber) && isListOf(variance, positive)
 }
 
 function isActionStage(stage: unknown, size: number): stage is object {

@@ -7,11 +7,13 @@
 import { GATES, gruStep } from '../../engines/gru.ts'
 import { layout } from '../../engines/layout/layout.ts'
 import { product } from '../../engines/layout/slices.ts'
+import type { Table } from '../../engines/layout/tables.ts'
 import type { Slice } from '../../ports/model.ts'
 import type { GraphActivation, GraphLayer, PolicyFacts } from '../../ports/policy.ts'
 import { exp, log, tanh } from '../../util/maths.ts'
 import { requireLength } from '../../util/shapes.ts'
-import { graphOf, type ResolvedLayer, resolveGraph, type Shape, span } from './graph.ts'
+import { graphOf, POOLED_ROWS, type ResolvedLayer, ROW_OUTPUTS, resolveGraph, type Shape, span } from './graph.ts'
+import { TableRows, type Weights } from './row-steps.ts'
 
 /** Computes one layer: reads its input arrays and fills its output array. */
 type Step = () => void
@@ -24,6 +26,7 @@ export class ForwardPass {
   readonly #steps: readonly Step[]
   readonly #heads: readonly { readonly name: string; readonly value: Float64Array; readonly output: Float32Array }[]
   readonly #vectors = new Map<string, Float32Array>()
+  readonly #sequences: readonly TableRows[]
 
   /**
    * `parameters` [parameterCount] are in canonical (engine-independent) order. `needed` names the outputs to compute; null means all.
@@ -41,23 +44,26 @@ export class ForwardPass {
     this.#input = new Float64Array(inputSize)
     const values = [this.#input]
     const steps: Step[] = []
+    const tables = new Map(layers.flatMap(({ layer }) => (layer.kind === POOLED_ROWS ? [[layer.table, new TableRows()] as const] : [])))
+    this.#sequences = [...tables].flatMap(([{ isSequence }, rows]) => (isSequence ? rows : []))
     for (const [i, resolved] of layers.entries()) {
       const inputs = resolved.layer.inputs.map((value) => values[value]!)
       const out = resolved.layer.kind === 'reshape' ? inputs[0]! : new Float64Array(read.has(i + 1) ? product(resolved.shape) : 0)
       values.push(out)
       const state = this.memory.subarray(remembered, remembered + (resolved.layer.kind === 'memory' ? out.length : 0))
       remembered += state.length
-      if (read.has(i + 1) && out !== inputs[0]) steps.push(stepOf(resolved, inputs, out, parameters, state))
+      if (read.has(i + 1) && out !== inputs[0]) steps.push(stepOf(resolved, inputs, out, parameters, state, tables))
     }
     this.#steps = steps
     this.#heads = wanted.map(({ name, value }) => ({ name, value: values[value]!, output: new Float32Array(values[value]!.length) }))
     for (const { name, slice } of vectors) this.#vectors.set(name, parameters.subarray(slice.offset, slice.offset + slice.length))
   }
 
-  /** Computes all outputs for `observation` [input]. */
-  run(observation: Float32Array): void {
+  /** Computes all outputs for `observation` [input]. `beyond` has, for each Sequence, the rows [rows, columns] that did not fit into it. */
+  run(observation: Float32Array, beyond?: readonly (readonly number[])[]): void {
     requireLength('observation', observation, this.#input.length)
     this.#input.set(observation)
+    for (let i = 0; i < this.#sequences.length; i++) this.#sequences[i]!.beyond = beyond?.[i] ?? []
     for (const step of this.#steps) step()
     for (const { value, output } of this.#heads) output.set(value)
   }
@@ -82,13 +88,19 @@ function stepOf(
   out: Float64Array,
   parameters: Float32Array,
   state: Float64Array,
+  tables: ReadonlyMap<Table, TableRows>,
 ): Step {
   const of = ({ offset, length }: Slice) => Float64Array.from(parameters.subarray(offset, offset + length))
   const optional = (slice: Slice | null, length: number, otherwise: number) =>
     slice === null ? new Float64Array(length).fill(otherwise) : of(slice)
   const x = inputs[0]!
   const last = shape.at(-1)!
+  const weights: Weights = { of, dense: (own, row, to) => dense(own.inputs, own.units, of(own.kernel), of(own.bias), row, to) }
   switch (layer.kind) {
+    case POOLED_ROWS:
+      return tables.get(layer.table)!.pooling(layer.table, weights, inputs, out)
+    case ROW_OUTPUTS:
+      return tables.get(layer.head.table)!.adding(layer.head, weights, inputs, out)
     case 'dense':
       return activated(layer.activation, out, dense(from[0]!.at(-1)!, last, of(layer.kernel), optional(layer.bias, last, 0), x, out))
     case 'conv':

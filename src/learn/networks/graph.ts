@@ -8,8 +8,9 @@
  */
 
 import type { Layer, MemoryCell } from '../../engines/layout/layers.ts'
-import { LAYER_NORM_EPSILON, layout } from '../../engines/layout/layout.ts'
+import { type Head, LAYER_NORM_EPSILON, layout, type Part } from '../../engines/layout/layout.ts'
 import { product } from '../../engines/layout/slices.ts'
+import type { RowHead, Table } from '../../engines/layout/tables.ts'
 import type { NetworkSpec, Slice } from '../../ports/model.ts'
 import type { GraphActivation, GraphLayer, NetworkGraph, PolicyFacts } from '../../ports/policy.ts'
 import { flag } from '../../util/advice.ts'
@@ -18,25 +19,43 @@ import { MAX_GRAPH_FLOATS } from '../limits.ts'
 
 export type Shape = readonly number[]
 
-export interface ResolvedLayer {
-  readonly layer: GraphLayer<Slice>
+/** The kinds of TableLayer. They are symbols so that no file can name them: such layers come only from a layout, which has checked them. */
+export const POOLED_ROWS = Symbol('pooled rows')
+export const ROW_OUTPUTS = Symbol('row outputs')
+
+export type TableLayer = { readonly name: string; readonly inputs: readonly number[] } & (
+  | {
+      /** Reads the table's flat values and, in a critic, the action. */
+      readonly kind: typeof POOLED_ROWS
+      readonly table: Table
+    }
+  /** Reads the table's pooled rows, the context, and the outputs to which the rows add their own. */
+  | { readonly kind: typeof ROW_OUTPUTS; readonly head: RowHead }
+)
+
+interface Graph extends Pick<NetworkGraph, 'outputs'> {
+  readonly layers: readonly (GraphLayer | TableLayer)[]
+}
+
+export interface ResolvedLayer<Layer = GraphLayer<Slice> | TableLayer> {
+  readonly layer: Layer
   /** The shapes of the layer's inputs. */
   readonly from: readonly Shape[]
   readonly shape: Shape
 }
 
 /** Throws `bad_network` for a custom model whose layers were not described. */
-export function graphOf({ network, graph }: Pick<PolicyFacts, 'network' | 'graph'>): NetworkGraph {
+export function graphOf({ network, graph }: Pick<PolicyFacts, 'network' | 'graph'>): Graph {
   if (network.own === undefined) return layerGraph(network)
   if (graph !== undefined) return graph
   const message = `The network is a custom model (${network.own.id}), and the file holds its weights alone; export it again with ${flag('network', 'MODULE')}, or with ${flag('format', 'tfjs')} for TensorFlow.js.`
   throw new GrapevineError('bad_network', 'local', message)
 }
 
-function layerGraph(network: NetworkSpec): NetworkGraph {
+function layerGraph(network: NetworkSpec): Graph {
   const { parts, torso, memory, heads } = layout(network)
-  const layers: GraphLayer[] = []
-  const add = (layer: GraphLayer) => layers.push(layer)
+  const layers: (GraphLayer | TableLayer)[] = []
+  const add = (layer: GraphLayer | TableLayer) => layers.push(layer)
   const flattened = (value: number, size: number) => add({ name: 'flatten', inputs: [value], kind: 'reshape', shape: [size] })
   /** Appends the layers `chained` after the value `from`. Returns the last value's index, and whether that value is flat. */
   const chain = (chained: readonly Layer[], from: { readonly value: number; readonly flat: boolean }) => {
@@ -48,9 +67,11 @@ function layerGraph(network: NetworkSpec): NetworkGraph {
     }
     return { value, flat }
   }
+  const sliced = ({ name, offset, size }: Part) => add({ name, inputs: [0], kind: 'slice', start: offset, size })
   const made = parts.map((part): number => {
-    const { name, offset, size, shape } = part
-    let value = add({ name, inputs: [0], kind: 'slice', start: offset, size })
+    const { name, shape, table } = part
+    let value = sliced(part)
+    if (table !== null) return add({ name, inputs: table.actions ? [value, sliced(parts.at(-1)!)] : [value], kind: POOLED_ROWS, table })
     if (shape.length > 1) value = add({ name, inputs: [value], kind: 'reshape', shape })
     const end = chain(part.layers, { value, flat: shape.length === 1 })
     return end.flat ? end.value : flattened(end.value, part.outputSize)
@@ -61,7 +82,17 @@ function layerGraph(network: NetworkSpec): NetworkGraph {
     memory === null
       ? seen
       : { value: add(remembering(memory, seen.flat ? seen.value : flattened(seen.value, memory.input.inputs))), flat: true }
-  return { layers, outputs: heads.map((head) => ({ name: head.name, value: chain(head.layers, start).value })) }
+  const outputOf = ({ name, layers: own, rows }: Head) => {
+    const hidden = chain(own.slice(0, -1), start)
+    const context = memory === null ? hidden.value : seen.value
+    let { value } = chain(own.slice(-1), hidden)
+    for (const head of rows) {
+      const pooled = made[parts.findIndex(({ table }) => table === head.table)]!
+      value = add({ name, inputs: [pooled, context, value], kind: ROW_OUTPUTS, head })
+    }
+    return { name, value }
+  }
+  return { layers, outputs: heads.map(outputOf) }
 }
 
 function remembering({ input, state }: MemoryCell, value: number): GraphLayer {
@@ -78,15 +109,15 @@ function described(layer: Layer, value: number): GraphLayer {
 }
 
 /** `input` is the observation's shape, and `slices` are the network's parameter slices. All outputs must be flat. */
-export function resolveGraph({ layers, outputs }: NetworkGraph, input: Shape, slices: readonly Slice[]): readonly ResolvedLayer[] {
+export function resolveGraph({ layers, outputs }: Graph, input: Shape, slices: readonly Slice[]): readonly ResolvedLayer[] {
   if (!Array.isArray(layers) || !Array.isArray(outputs)) throw bad('its description is no list of layers and outputs')
   const shapes: Shape[] = [input]
   const weights = new Map(slices.map((slice) => [slice.name, slice]))
   let floats = 0
-  const resolved = layers.map((layer: GraphLayer): ResolvedLayer => {
+  const resolved = layers.map((layer: GraphLayer | TableLayer): ResolvedLayer => {
     const from = valuesAt(layer, shapes)
     const made = resolveLayer(layer, from, weights)
-    floats += product(made.shape)
+    floats += product(made.shape) + (layer.kind === POOLED_ROWS ? layer.table.rows * layer.table.units : 0)
     if (floats > MAX_GRAPH_FLOATS) throw bad(`its layers make more than ${MAX_GRAPH_FLOATS} values of one observation up to ${layer.name}`)
     shapes.push(made.shape)
     return { ...made, from }
@@ -97,10 +128,10 @@ export function resolveGraph({ layers, outputs }: NetworkGraph, input: Shape, sl
   return resolved
 }
 
-function valuesAt(layer: GraphLayer, shapes: readonly Shape[]): readonly Shape[] {
+function valuesAt(layer: GraphLayer | TableLayer, shapes: readonly Shape[]): readonly Shape[] {
   if (typeof layer !== 'object' || layer === null) throw bad('one of its layers is none')
   const { name, inputs, kind } = layer
-  const many = kind === 'concatenate' || kind === 'add'
+  const many = kind === 'concatenate' || kind === 'add' || kind === POOLED_ROWS || kind === ROW_OUTPUTS
   const found = Array.isArray(inputs) ? inputs.map((value: number) => shapes[value]) : []
   if (found.length === 0 || (!many && found.length > 1) || found.includes(undefined)) {
     throw bad(`its layer ${name} does not say which values before it are its inputs`)
@@ -108,7 +139,11 @@ function valuesAt(layer: GraphLayer, shapes: readonly Shape[]): readonly Shape[]
   return found as Shape[]
 }
 
-function resolveLayer(layer: GraphLayer, from: readonly Shape[], weights: ReadonlyMap<string, Slice>): Omit<ResolvedLayer, 'from'> {
+function resolveLayer(
+  layer: GraphLayer | TableLayer,
+  from: readonly Shape[],
+  weights: ReadonlyMap<string, Slice>,
+): Omit<ResolvedLayer, 'from'> {
   const amiss = (what: string) => bad(`its layer ${layer.name} ${what}`)
   const x = from[0]!
   const last = x.at(-1)!
@@ -178,6 +213,10 @@ function resolveLayer(layer: GraphLayer, from: readonly Shape[], weights: Readon
     case 'add':
       if (from.some((shape) => String(shape) !== String(x))) throw amiss(`cannot add ${from.map(spoken).join(' and ')}`)
       return { layer, shape: x }
+    case POOLED_ROWS:
+      return { layer, shape: [layer.table.pooledSize] }
+    case ROW_OUTPUTS:
+      return { layer, shape: from[2]! }
     default:
       throw amiss(`is of the kind ${(layer as GraphLayer).kind}, which is not known here`)
   }

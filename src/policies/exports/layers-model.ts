@@ -12,6 +12,7 @@ import type { Layer } from '../../engines/layout/layers.ts'
 import { type FreeVector, LAYER_NORM_EPSILON, layout } from '../../engines/layout/layout.ts'
 import { findOwnModel } from '../../engines/own-models.ts'
 import type { Tfjs } from '../../engines/tfjs/backend.ts'
+import { hasTables } from '../../learn/networks/tables.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -31,8 +32,9 @@ export interface LayersModelFiles {
 export async function encodeLayersModel(policy: PolicyFile, tf: Tfjs): Promise<LayersModelFiles> {
   const { facts, parameters } = policy
   if (facts.network.own !== undefined) return encodeOwnModel(policy, tf)
-  if (facts.network.memory !== undefined) {
-    const message = `A recurrent network (GRU) cannot be exported for TensorFlow.js; use ${flag('format', 'onnx')} or safetensors.`
+  if (facts.network.memory !== undefined || hasTables(facts.network)) {
+    const what = hasTables(facts.network) ? 'A network that reads a table row by row' : 'A recurrent network (GRU)'
+    const message = `${what} cannot be exported for TensorFlow.js; use ${flag('format', 'onnx')} or safetensors.`
     throw new GrapevineError('bad_network', 'local', message)
   }
   const { parts, torso, heads, vectors, inputSize } = layout(facts.network)

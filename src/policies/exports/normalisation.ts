@@ -1,7 +1,7 @@
 /** The normalisation of a policy's input, laid out like the network's input, for export formats that hold only a graph. */
 import { interleave, type Planes } from '../../envs/wrappers/grid.ts'
 import type { StackedRun } from '../../envs/wrappers/time.ts'
-import type { ObservationStage, PolicyFacts } from '../../ports/policy.ts'
+import type { ObservationStage, PolicyFacts, SequenceFacts } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { observedWidth } from '../observing.ts'
 
@@ -12,7 +12,10 @@ export interface InputNormalisation {
   readonly clip: readonly number[]
 }
 
-/** The normalisations in the order in which they are applied. Those that precede frame stacking are repeated for each frame. */
+/**
+ * The normalisations in the order in which they are applied. Those that precede frame stacking are repeated for each frame. Those of
+ * Sequences are left out (`rowNormalisations`).
+ */
 export function inputNormalisations(facts: PolicyFacts): InputNormalisation[] {
   let width = observedWidth(facts)
   let found: InputNormalisation[] = []
@@ -21,9 +24,23 @@ export function inputNormalisations(facts: PolicyFacts): InputNormalisation[] {
       const each = (values: readonly number[]) => (stage.kind === 'stack' ? repeated(values, stage) : transposed(values, stage))
       found = found.map(({ mean, scale, clip }) => ({ mean: each(mean), scale: each(scale), clip: each(clip) }))
       width = each(new Array<number>(width).fill(0)).length
-    } else found.push(stage.kind === 'scale' ? scaling(stage, width) : normalisation(stage, width))
+    } else if (stage.kind !== 'normaliseRows') found.push(stage.kind === 'scale' ? scaling(stage, width) : normalisation(stage, width))
   }
   return found
+}
+
+/** The normalisations of each row of the Sequence with the index `sequence`. */
+export function rowNormalisations({ observe }: PolicyFacts, sequence: number): InputNormalisation[] {
+  return observe.flatMap((stage) =>
+    stage.kind === 'normaliseRows' && stage.sequence === sequence ? normalisation({ ...stage, kind: 'normalise' }, 0) : [],
+  )
+}
+
+/** The Sequences with their offsets in the network's input, where stacked images may precede them. */
+export function inputSequences({ sequences = [], observe }: PolicyFacts): readonly SequenceFacts[] {
+  const stacks = observe.flatMap((stage) => (stage.kind === 'stack' && 'runs' in stage ? [stage.runs] : []))
+  const moved = (from: number, runs: readonly StackedRun[]) => stackedPlanes({ from, size: 0, channels: 0 }, runs).from
+  return sequences.map((sequence) => ({ ...sequence, from: stacks.reduce(moved, sequence.from) }))
 }
 
 /**

@@ -5,23 +5,24 @@
  * SAC adds `action` [batch, action size], the deterministic action in [-1, 1]. With action masks, `action_mask` [batch, actions] is a
  * second input, and a forbidden action's output is minus infinity.
  *
+ * A Sequence is left out of `observation`, and is an input [batch, rows, columns] without flags or padding. That input is named
+ * `observation` if there is no other part, and otherwise `observation.NAME`.
+ *
  * The graph normalises the observation and transposes the images in a flat input to channels-last. The caller stacks frames, samples,
  * rescales actions to their bounds, and carries the recurrent state from the output `next_memory` to the input `memory` (both [batch,
  * units], zeros at the start of an episode).
  */
 
 import { layout } from '../../engines/layout/layout.ts'
-import type { Planes } from '../../envs/wrappers/grid.ts'
-import { graphOf, type ResolvedLayer, resolveGraph, type Shape, span, type WindowedLayer } from '../../learn/networks/graph.ts'
-import type { Slice } from '../../ports/model.ts'
-import type { GraphActivation, GraphLayer, PolicyFile } from '../../ports/policy.ts'
-import { inputNormalisations, inputPlanes } from './normalisation.ts'
+import { graphOf, POOLED_ROWS, type ResolvedLayer, ROW_OUTPUTS, resolveGraph, type Shape } from '../../learn/networks/graph.ts'
+import { sequencesOf } from '../../learn/networks/tables.ts'
+import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
+import { type InputNormalisation, inputNormalisations, inputPlanes, inputSequences, rowNormalisations } from './normalisation.ts'
+import { BOOL, FLOAT, Graph, int, ints } from './onnx-graph.ts'
+import { OnnxTables, padded, paddedSize, withoutSequences } from './onnx-tables.ts'
 import { Message } from './protobuf.ts'
 
-const FLOAT = 1
 const LARGEST_FLOAT = 3.4028234663852886e38
-const INT64 = 7
-const BOOL = 9
 const OPSET = 17
 /** The ONNX file format version that was released with opset 17. */
 const IR_VERSION = 8
@@ -33,27 +34,7 @@ export function encodeOnnx({ facts, parameters }: PolicyFile): Uint8Array {
   const described = graphOf(facts)
   const layers = resolveGraph(described, network.input, slices)
   const graph = new Graph(parameters)
-  graph.input('observation', FLOAT, network.input)
-  let start = graph.withChannelsLast('observation', network.input[0]!, inputPlanes(facts))
-  for (const { mean, scale, clip } of inputNormalisations(facts)) {
-    // A scalar replaces a constant whose values are all equal, as they are for images.
-    const isSame = (values: readonly number[]) => values.every((value) => value === values[0])
-    const like = (values: readonly number[]) =>
-      isSame(values) ? graph.scalar(values[0]!) : graph.constant(Float32Array.from(values), network.input)
-    const centred = graph.node('Sub', [start, like(mean)])
-    start = graph.node('Mul', [centred, like(scale)])
-    const most = clip.map((value) => Math.min(value, LARGEST_FLOAT))
-    if (isSame(clip) && clip[0] === Number.POSITIVE_INFINITY) continue
-    start = graph.node('Max', [graph.node('Min', [start, like(most)]), like(most.map((value) => -value))])
-  }
-  const values = [start]
-  for (const layer of layers)
-    values.push(
-      graph.layer(
-        layer,
-        layer.layer.inputs.map((value) => values[value]!),
-      ),
-    )
+  const values = valuesOf(graph, facts, layers)
   const sizes = new Map<string, number>()
   const ends = new Map<string, string>()
   const isMasked = facts.masked === true
@@ -90,206 +71,50 @@ export function encodeOnnx({ facts, parameters }: PolicyFile): Uint8Array {
 /** The outputs that have one value per discrete action. A network has at most one of them. */
 const OF_CHOICES: readonly string[] = ['logits', 'advantage', 'q']
 
-class Graph {
-  readonly #parameters: Float32Array
-  readonly #nodes: Message[] = []
-  readonly #initialisers: Message[] = []
-  readonly #inputs: Message[] = []
-  readonly #outputs: Message[] = []
-  #count = 0
-
-  constructor(parameters: Float32Array) {
-    this.#parameters = parameters
+/** Adds the inputs and `layers`. Returns the name of each value of the network's graph. */
+function valuesOf(graph: Graph, facts: PolicyFacts, layers: readonly ResolvedLayer[]): readonly string[] {
+  const { network } = facts
+  const sequences = inputSequences(facts)
+  const width = network.input[0]!
+  const shape = [withoutSequences(width, sequences), ...network.input.slice(1)]
+  let rest = ''
+  if (shape[0]! > 0) {
+    graph.input('observation', FLOAT, shape)
+    const planes = inputPlanes(facts).map((each) => ({ ...each, from: withoutSequences(each.from, sequences) }))
+    const kept = (all: readonly number[]) =>
+      all.filter((_, i) => !sequences.some((each) => i >= each.from && i < each.from + paddedSize(each)))
+    const all = inputNormalisations(facts).map(({ mean, scale, clip }) => ({ mean: kept(mean), scale: kept(scale), clip: kept(clip) }))
+    rest = normalised(graph, graph.withChannelsLast('observation', shape[0]!, planes), shape, all)
   }
-
-  input(name: string, type: number, shape: Shape): void {
-    this.#inputs.push(valueInfo(name, ['batch', ...shape], type))
+  const rows = sequences.map(({ name, columns }, i) => {
+    const suffix = rest === '' && sequences.length === 1 ? '' : `.${name}`
+    graph.input(`observation${suffix}`, FLOAT, [`rows${suffix}`, columns])
+    return normalised(graph, `observation${suffix}`, [columns], rowNormalisations(facts, i))
+  })
+  const isPadded = sequences.length > 0 && sequencesOf(network).length === 0
+  const values = [isPadded ? padded(graph, width, rest, sequences, rows) : rest]
+  const tables = new OnnxTables(graph)
+  const added = ({ layer, ...shapes }: ResolvedLayer): string => {
+    const inputs = layer.inputs.map((value) => values[value]!)
+    if (layer.kind === POOLED_ROWS) return tables.pooled(layer.table, inputs[0]!)
+    if (layer.kind === ROW_OUTPUTS) return tables.added(layer.head, inputs[1]!, inputs[2]!, shapes.shape[0]!)
+    if (layer.kind !== 'slice' || layer.inputs[0] !== 0 || isPadded) return graph.layer({ layer, ...shapes }, inputs)
+    const start = withoutSequences(layer.start, sequences)
+    return rows[sequences.findIndex(({ from }) => from === layer.start)] ?? graph.cut(rest, start, start + layer.size)
   }
-
-  /** Declares `value` as an output of the model, under `name`. */
-  output(name: string, value: string, shape: readonly (number | string)[]): void {
-    this.#nodes.push(node('Identity', [value], name))
-    this.#outputs.push(valueInfo(name, shape))
-  }
-
-  /** Adds a node with one output, and returns that output's name. */
-  node(operator: string, inputs: readonly string[], attributes: readonly Message[] = []): string {
-    const name = `t${this.#count++}`
-    this.#nodes.push(node(operator, inputs, name, attributes))
-    return name
-  }
-
-  constant(values: Float32Array | BigInt64Array, shape: Shape): string {
-    const name = `c${this.#count++}`
-    const tensor = new Message()
-    for (const size of shape) tensor.varint(1, size)
-    tensor.varint(2, values instanceof Float32Array ? FLOAT : INT64).text(8, name)
-    this.#initialisers.push(tensor.bytes(9, new Uint8Array(values.buffer, values.byteOffset, values.byteLength)))
-    return name
-  }
-
-  scalar(value: number): string {
-    return this.constant(Float32Array.of(value), [])
-  }
-
-  slice({ offset, length, shape }: Slice): string {
-    return this.constant(this.#parameters.slice(offset, offset + length), shape)
-  }
-
-  /** Transposes the images `all`, sorted by offset, to channels-last within `x`, which has flat rows of `width` values. */
-  withChannelsLast(x: string, width: number, all: readonly Planes[]): string {
-    if (all.length === 0) return x
-    const pieces: string[] = []
-    let end = 0
-    for (const { from, size, channels } of all) {
-      if (from > end) pieces.push(this.#columns(x, end, from))
-      end = from + size
-      const planes = this.#reshaped(this.#columns(x, from, end), [channels, size / channels])
-      pieces.push(this.#reshaped(this.node('Transpose', [planes], [ints('perm', [0, 2, 1])]), [size]))
-    }
-    if (end < width) pieces.push(this.#columns(x, end, width))
-    return this.node('Concat', pieces, [int('axis', 1)])
-  }
-
-  /** Adds the nodes of one layer. Takes the names of its inputs and returns the name of its output. */
-  layer({ layer, from, shape }: ResolvedLayer, inputs: readonly string[]): string {
-    const [x] = inputs as [string]
-    switch (layer.kind) {
-      case 'dense': {
-        const product = this.node('MatMul', [x, this.slice(layer.kernel)])
-        return this.#activate(layer.activation, layer.bias === null ? product : this.node('Add', [product, this.slice(layer.bias)]))
-      }
-      case 'conv': {
-        const { kernel, bias } = layer
-        const weights = [this.#channelsFirst(kernel), ...(bias === null ? [] : [this.slice(bias)])]
-        const window = this.#window(layer, from[0]!, kernel.shape)
-        return this.#asPictures(x, (first) => this.#activate(layer.activation, this.node('Conv', [first, ...weights], window)))
-      }
-      case 'pool': {
-        const window = [ints('kernel_shape', layer.size), ...this.#window(layer, from[0]!, layer.size)]
-        return this.#asPictures(x, (first) => this.node(layer.of === 'max' ? 'MaxPool' : 'AveragePool', [first], window))
-      }
-      case 'layerNorm': {
-        const width = shape.at(-1)!
-        const gain = layer.gain === null ? this.constant(new Float32Array(width).fill(1), [width]) : this.slice(layer.gain)
-        const bias = layer.bias === null ? [] : [this.slice(layer.bias)]
-        return this.node('LayerNormalization', [x, gain, ...bias], [int('axis', -1), float('epsilon', layer.epsilon)])
-      }
-      case 'memory':
-        return this.#remember(layer, x, shape[0]!)
-      case 'activation':
-        return this.#activate(layer.activation, x)
-      case 'reshape':
-        return this.#reshaped(x, shape)
-      case 'slice':
-        return this.#columns(x, layer.start, layer.start + layer.size)
-      case 'concatenate':
-        return this.node('Concat', inputs, [int('axis', layer.axis + 1)])
-      case 'add':
-        return this.node('Sum', inputs)
-    }
-  }
-
-  encode(name: string): Message {
-    const graph = new Message()
-    for (const each of this.#nodes) graph.message(1, each)
-    graph.text(2, name)
-    for (const each of this.#initialisers) graph.message(5, each)
-    for (const each of this.#inputs) graph.message(11, each)
-    for (const each of this.#outputs) graph.message(12, each)
-    return graph
-  }
-
-  #columns(x: string, start: number, end: number): string {
-    return this.node('Slice', [x, ...[start, end, 1].map((value) => this.constant(BigInt64Array.of(BigInt(value)), [1]))])
-  }
-
-  #reshaped(x: string, shape: Shape): string {
-    // A length of 0 keeps the batch size.
-    return this.node('Reshape', [x, this.constant(BigInt64Array.from([0, ...shape], BigInt), [shape.length + 1])])
-  }
-
-  /** One GRU step, with the same equations as engines/gru.ts. */
-  #remember({ kernel, bias, stateKernel, stateBias }: Extract<GraphLayer<Slice>, { kind: 'memory' }>, x: string, units: number): string {
-    this.input('memory', FLOAT, [units])
-    const seen = this.node('Add', [this.node('MatMul', [x, this.slice(kernel)]), this.slice(bias)])
-    const recalled = this.node('Add', [this.node('MatMul', ['memory', this.slice(stateKernel)]), this.slice(stateBias)])
-    const gate = (value: string, i: number) => this.#columns(value, i * units, (i + 1) * units)
-    const [reset, keep] = [0, 1].map((i) => this.node('Sigmoid', [this.node('Add', [gate(seen, i), gate(recalled, i)])])) as [
-      string,
-      string,
-    ]
-    const fresh = this.node('Tanh', [this.node('Add', [gate(seen, 2), this.node('Mul', [reset, gate(recalled, 2)])])])
-    const kept = this.node('Mul', [keep, this.node('Sub', ['memory', fresh])])
-    const next = this.node('Add', [fresh, kept])
-    this.output('next_memory', next, ['batch', units])
-    return next
-  }
-
-  /** Applies `work` to `x` transposed to channels-first, which ONNX's image operators need, and transposes the result back. */
-  #asPictures(x: string, work: (first: string) => string): string {
-    const first = this.node('Transpose', [x], [ints('perm', [0, 3, 1, 2])])
-    return this.node('Transpose', [work(first)], [ints('perm', [0, 2, 3, 1])])
-  }
-
-  /** The kernel of a convolution as [filters, channels, height, width]. */
-  #channelsFirst({ offset, length, shape }: Slice): string {
-    const [height, width, channels, filters] = shape as [number, number, number, number]
-    const kernel = this.#parameters.subarray(offset, offset + length)
-    const turned = new Float32Array(length)
-    for (let place = 0, from = 0; place < height * width; place++) {
-      for (let channel = 0; channel < channels; channel++) {
-        for (let filter = 0; filter < filters; filter++) turned[(filter * channels + channel) * height * width + place] = kernel[from++]!
-      }
-    }
-    return this.constant(turned, [filters, channels, height, width])
-  }
-
-  #window({ strides, padding }: Pick<WindowedLayer, 'strides' | 'padding'>, input: Shape, size: Shape): readonly Message[] {
-    const [rows, columns] = [0, 1].map((axis) => span(input[axis]!, size[axis]!, strides[axis]!, padding))
-    return [ints('strides', strides), ints('pads', [rows!.before, columns!.before, rows!.after, columns!.after])]
-  }
-
-  #activate(activation: GraphActivation, x: string): string {
-    if (activation === 'linear') return x
-    if (activation === 'silu') return this.node('Mul', [x, this.node('Sigmoid', [x])])
-    if (activation === 'relu6') return this.node('Clip', [x, this.scalar(0), this.scalar(6)])
-    return this.node(OPERATORS[activation], [x])
-  }
+  for (const layer of layers) values.push(added(layer))
+  return values
 }
 
-const OPERATORS = { tanh: 'Tanh', relu: 'Relu', elu: 'Elu', sigmoid: 'Sigmoid', softplus: 'Softplus' } as const
-
-function node(operator: string, inputs: readonly string[], output: string, attributes: readonly Message[] = []): Message {
-  const message = new Message()
-  for (const input of inputs) message.text(1, input)
-  message.text(2, output).text(3, `${operator} ${output}`).text(4, operator)
-  for (const attribute of attributes) message.message(5, attribute)
-  return message
-}
-
-function int(name: string, value: number): Message {
-  // Negative numbers are 64-bit two's complement; -1 is the only one here.
-  const message = new Message().text(1, name)
-  const signed = value >= 0 ? message.varint(3, value) : message.minusOne(3)
-  return signed.varint(20, 2)
-}
-
-function float(name: string, value: number): Message {
-  return new Message().text(1, name).float(2, value).varint(20, 1)
-}
-
-function ints(name: string, values: readonly number[]): Message {
-  const message = new Message().text(1, name)
-  for (const value of values) message.varint(8, value)
-  return message.varint(20, 7)
-}
-
-function valueInfo(name: string, shape: readonly (number | string)[], type = FLOAT): Message {
-  const dimensions = new Message()
-  for (const size of shape) {
-    dimensions.message(1, typeof size === 'string' ? new Message().text(2, size) : new Message().varint(1, size))
-  }
-  const tensor = new Message().varint(1, type).message(2, dimensions)
-  return new Message().text(1, name).message(2, new Message().message(1, tensor))
+/** `shape` is that of the last axes of `x`, which the normalisations cover. */
+function normalised(graph: Graph, x: string, shape: Shape, normalisations: readonly InputNormalisation[]): string {
+  // A scalar replaces a constant whose values are all equal, as they are for images.
+  const isSame = (values: readonly number[]) => values.every((value) => value === values[0])
+  const like = (values: readonly number[]) => (isSame(values) ? graph.scalar(values[0]!) : graph.constant(Float32Array.from(values), shape))
+  return normalisations.reduce((value, { mean, scale, clip }) => {
+    const scaled = graph.node('Mul', [graph.node('Sub', [value, like(mean)]), like(scale)])
+    if (isSame(clip) && clip[0] === Number.POSITIVE_INFINITY) return scaled
+    const most = clip.map((each) => Math.min(each, LARGEST_FLOAT))
+    return graph.node('Max', [graph.node('Min', [scaled, like(most)]), like(most.map((each) => -each))])
+  }, x)
 }

@@ -20,6 +20,7 @@ import { CRITICS_PREFIX, decodePolicy, isPolicy } from '../../store/policy-file.
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, requireOwn } from '../../wire/manifest.ts'
+import { statisticsIn } from '../saved-statistics.ts'
 import { type RunCheckpoint, runCheckpoints } from './run-checkpoints.ts'
 import { checkpointAt, requireWhole } from './saved-policy.ts'
 
@@ -60,7 +61,7 @@ function ofCheckpoint({ manifestBytes, state }: Checkpoint): InitialWeights {
 
 /** An export holds observation statistics, which are weighted here by its step count. Reward statistics start empty. */
 function exportedNormalisers({ observe, wrappers, steps }: PolicyFacts): Normaliser[] {
-  const stages = observe.filter((stage) => stage.kind === 'normalise')
+  const stages = statisticsIn(observe)
   if (stages.length === 0 || !(steps > 0)) return []
   return wrappers.flatMap(({ id }) => {
     const stage = id === 'normaliseObservations' ? stages.shift() : undefined

@@ -1,0 +1,102 @@
+/**
+ * Tables in an ONNX model (onnx.ts), by the formulas of engines/layout/tables.ts. Each Sequence is an input of its own, [batch, rows,
+ * columns] with any number of rows, and the flat input `observation` holds the other parts.
+ */
+import type { DenseLayer } from '../../engines/layout/layers.ts'
+import { bad } from '../../engines/layout/slices.ts'
+import type { RowHead, Table } from '../../engines/layout/tables.ts'
+import type { SequenceFacts } from '../../ports/policy.ts'
+import { FLOAT, type Graph, int, ints } from './onnx-graph.ts'
+
+/** The values that a Sequence takes in a padded observation. */
+export function paddedSize({ rows, columns }: SequenceFacts): number {
+  return rows * (columns + 1)
+}
+
+/** Where the value at `offset` of a padded observation is, once `sequences` are taken out. */
+export function withoutSequences(offset: number, sequences: readonly SequenceFacts[]): number {
+  return sequences.reduce((left, sequence) => left - (sequence.from < offset ? paddedSize(sequence) : 0), offset)
+}
+
+/** The padded observation [batch, width] that dense layers read. `rest` has the other parts, and `values` the rows of each Sequence. */
+export function padded(graph: Graph, width: number, rest: string, sequences: readonly SequenceFacts[], values: readonly string[]): string {
+  const pieces: string[] = []
+  let end = 0
+  const addRest = (to: number) => {
+    if (to > end) pieces.push(graph.cut(rest, withoutSequences(end, sequences), withoutSequences(to, sequences)))
+  }
+  for (const [i, sequence] of sequences.entries()) {
+    addRest(sequence.from)
+    const flagged = graph.node('Pad', [values[i]!, graph.integers(0, 0, 0, 0, 0, 1), graph.scalar(1)])
+    const missing = graph.node('Max', [graph.node('Sub', [graph.integers(sequence.rows), rowCount(graph, flagged)]), graph.integers(0)])
+    const pads = graph.node('Concat', [graph.integers(0, 0, 0, 0), missing, graph.integers(0)], [int('axis', 0)])
+    // Too many rows fail here, and a runtime's error shows the name of the node.
+    const name = `the dense layers of this policy read at most ${sequence.rows} rows of ${sequence.name}`
+    pieces.push(graph.node('Reshape', [graph.node('Pad', [flagged, pads]), graph.integers(0, paddedSize(sequence))], [], name))
+    end = sequence.from + paddedSize(sequence)
+  }
+  addRest(width)
+  return graph.node('Concat', pieces, [int('axis', 1)])
+}
+
+export class OnnxTables {
+  readonly #graph: Graph
+  /** The output [batch, rows, units] of each table's second layer. */
+  readonly #hidden = new Map<Table, string>()
+
+  constructor(graph: Graph) {
+    this.#graph = graph
+  }
+
+  /** `x` is a Sequence's rows, or the flat values of a Box. */
+  pooled(table: Table, x: string): string {
+    const graph = this.#graph
+    if (table.actions !== null) throw bad('the rows of a table read actions, which only those of a critic do')
+    const first = this.#dense(table.first, table.isSequence ? x : graph.reshaped(x, [table.rows, table.columns]))
+    const placed = table.places === null ? first : graph.node('Add', [first, graph.slice(table.places)])
+    const hidden = this.#dense(table.second, graph.node('Relu', [placed]))
+    this.#hidden.set(table, hidden)
+    // A row of zeros changes neither the sum nor the maximum, and defines both for an empty Sequence.
+    const active = graph.node('Pad', [graph.node('Relu', [hidden]), graph.integers(0, 0, 0, 0, 1, 0)])
+    const count = graph.node('Cast', [rowCount(graph, hidden)], [int('to', FLOAT)])
+    const sum = graph.node('ReduceSum', [active, graph.integers(1)], [int('keepdims', 0)])
+    const mean = graph.node('Div', [sum, graph.node('Max', [count, graph.scalar(1)])])
+    const pooled = graph.node(
+      'Concat',
+      [mean, graph.node('ReduceMax', [active], [ints('axes', [1]), int('keepdims', 0)])],
+      [int('axis', 1)],
+    )
+    if (!table.isSequence) return pooled
+    const size = graph.node('Mul', [graph.node('Log', [graph.node('Add', [count, graph.scalar(1)])]), graph.scalar(0.5)])
+    return graph.node('Pad', [pooled, graph.integers(0, 0, 0, 1), graph.node('Squeeze', [size])])
+  }
+
+  /** The outputs `before` [batch, length] plus those of the rows. */
+  added({ table, context, output, start, count, stride, size }: RowHead, from: string, before: string, length: number): string {
+    const graph = this.#graph
+    const shared = graph.reshaped(this.#dense(context, from), [1, table.units])
+    const rows = graph.node('Add', [graph.cut(this.#hidden.get(table)!, 0, count), shared])
+    const own = this.#shifted(this.#dense(output, graph.node('Relu', [rows])), 3, 1, 0, count)
+    // The outputs of neighbouring rows may overlap, so they are added in pieces of `stride`, which do not.
+    const pieces = Array.from({ length: Math.ceil(size / stride) }, (_, i) => {
+      const piece = this.#shifted(graph.cut(own, i * stride, (i + 1) * stride, 2), 3, 2, 0, stride)
+      return this.#shifted(graph.reshaped(piece, [count * stride]), 2, 1, start + i * stride, length)
+    })
+    return graph.node('Sum', [before, ...pieces])
+  }
+
+  #dense({ kernel, bias }: DenseLayer, x: string): string {
+    return this.#graph.node('Add', [this.#graph.node('MatMul', [x, this.#graph.slice(kernel)]), this.#graph.slice(bias)])
+  }
+
+  /** `x`, which has `rank` axes, after `by` zeros along `axis`, and cut or filled with zeros to `length`. */
+  #shifted(x: string, rank: number, axis: number, by: number, length: number): string {
+    const pads = [by, length].flatMap((zeros) => Array.from({ length: rank }, (_, i) => (i === axis ? zeros : 0)))
+    return this.#graph.cut(this.#graph.node('Pad', [x, this.#graph.integers(...pads)]), 0, length, axis)
+  }
+}
+
+/** The length of axis 1, as [1] of int64. */
+function rowCount(graph: Graph, x: string): string {
+  return graph.node('Shape', [x], [int('start', 1), int('end', 2)])
+}
