@@ -12,6 +12,8 @@ import numpy as np
 def without_tables(value: Any, space: Any) -> Any:
     """`value` with arrays for its DataFrames and Series, which are indexed by label. The parts of a Dict are columns by name, those of a Tuple in order."""
     parts, is_table = getattr(space, "spaces", None), hasattr(value, "to_numpy")
+    if is_table and hasattr(space, "feature_space"):
+        return without_tables(value, space.feature_space)
     if isinstance(parts, Mapping) and (is_table or isinstance(value, Mapping)):
         return {key: (_column if is_table else without_tables)(value[key], part) for key, part in parts.items() if key in value}
     if isinstance(parts, tuple) and is_table:
@@ -39,6 +41,8 @@ def is_plain(value: Any, space: Any, shape: tuple[int, ...]) -> bool:
     """Whether `value` is one or several plain arrays of `shape`, or flat ones, and no observation of `space`."""
     if isinstance(value, Mapping) or (isinstance(value, tuple) and isinstance(getattr(space, "spaces", None), tuple)):
         return False
+    if hasattr(space, "feature_space") and (isinstance(value, tuple) or space.feature_space.shape == ()):
+        return False
     if hasattr(value, "to_numpy") and hasattr(space, "keys") and all(key in value for key in space):
         return False
     try:
@@ -46,7 +50,7 @@ def is_plain(value: Any, space: Any, shape: tuple[int, ...]) -> bool:
     except ValueError:
         return False
     shapes = {array.shape, array.shape[1:]}
-    if not shapes & {shape, (math.prod(shape),)}:
+    if (array.dtype == object and hasattr(space, "feature_space")) or not shapes & {shape, (math.prod(shape),)}:
         return False
     # Of a Discrete, whole numbers are a batch.
     is_one_hot = space.shape == () and array.size > 1 and array.dtype.kind in "fb" and np.count_nonzero(array) == array.sum() <= 1

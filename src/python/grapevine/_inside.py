@@ -11,12 +11,14 @@ from numpy.typing import NDArray
 from ._network import Network
 from ._roles import counts_of
 
-Outputs = Mapping[str, NDArray[Any]]
+Outputs = Mapping[str, Any]
 
 #: The key, among the outputs, of the rows that the network read. No output can have this name.
 INPUT = "(input)"
 #: The key of the flattened observations, as the environment gave them.
 OBSERVED = "(observed)"
+#: The key of the further rows of each Sequence (_tables.py), normalised.
+BEYOND = "(beyond)"
 
 
 def probabilities_of(facts: Mapping[str, Any], outputs: Outputs, allowed: NDArray[np.bool_] | None) -> NDArray[Any]:
@@ -75,7 +77,7 @@ def _soft_values(outputs: Outputs, critics: Network | None) -> NDArray[Any]:
             "This policy was saved without its critics, so it has no value. Take it from a checkpoint of the peer that trained it; "
             "a run of version 0.3 or earlier must first train a little further."
         )
-    q = critics(np.concatenate([outputs[INPUT], np.tanh(outputs["mean"])], axis=1))
+    q = critics(np.concatenate([outputs[INPUT], np.tanh(outputs["mean"])], axis=1), None, outputs[BEYOND])
     smaller: NDArray[Any] = np.minimum(q["q1"], q["q2"])[:, 0]
     return smaller
 

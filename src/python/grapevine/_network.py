@@ -12,6 +12,8 @@ from typing import Any, Callable, Mapping, Sequence
 
 import numpy as np
 
+from ._tables import TableRows
+
 # Added to the variance by layer normalisation, as in learn/networks/layout.ts.
 LAYER_NORM_EPSILON = 1e-5
 
@@ -55,17 +57,20 @@ class Network:
         self.memory = int(spec.get("memory", 0))
         self._vectors = {vector["name"]: self._tensors[vector["name"]] for vector in spec["vectors"]}
 
-    def __call__(self, observations: np.ndarray, remembered: np.ndarray | None = None) -> dict[str, np.ndarray]:
+    def __call__(self, observations: np.ndarray, remembered: np.ndarray | None = None, beyond: Sequence[np.ndarray] = ()) -> dict[str, np.ndarray]:
         """
         `observations`: [batch, ...]. Outputs are float32 [batch, size]; free vectors [size]. With a memory, `remembered` [batch, units] becomes what is
-        remembered next.
+        remembered next. `beyond`: the further rows of each Sequence (_tables.py).
         """
         values = [observations.astype(np.float64).reshape(-1, *self._input)]
+        tables = TableRows(self._tensors, beyond)
         for layer in self._layers:
             inputs = [values[value] for value in layer["inputs"]]
             if layer["kind"] == "memory" and remembered is not None:
                 values.append(_remember(layer, inputs[0], remembered, self._tensors))
                 remembered[:] = values[-1]
+            elif layer["kind"] in ("pooledRows", "rowOutputs"):
+                values.append((tables.pooled if layer["kind"] == "pooledRows" else tables.added)(layer, *inputs))
             else:
                 values.append(_run(layer, inputs, self._tensors))
         outputs = {output["name"]: values[output["value"]] for output in self._outputs}
@@ -108,10 +113,16 @@ def described(spec: Mapping[str, Any]) -> tuple[list[Layer], list[Mapping[str, A
         size = math.prod(part["shape"])
         value = add({"kind": "slice", "name": part["name"], "inputs": [0], "start": start, "size": size})
         value = add({"kind": "reshape", "name": part["name"], "inputs": [value], "shape": part["shape"]})
+        if "table" in part:
+            inputs = [value]
+            if "actions" in part["table"]:
+                actions = math.prod(spec["parts"][-1]["shape"])
+                inputs.append(add({"kind": "slice", "name": "action", "inputs": [0], "start": spec["input"][0] - actions, "size": actions}))
+            value = add({"kind": "pooledRows", "name": part["name"], "inputs": inputs, "table": part["table"]})
         made.append(flat(chain(part["layers"], value, f"part/{part['name']}/")))
         start += size
     joined = add({"kind": "concatenate", "name": "parts", "inputs": made, "axis": 0}) if made else 0
-    torso = chain(spec["torso"], joined, "")
+    seen = torso = chain(spec["torso"], joined, "")
     if "memory" in spec:
         torso = add({"kind": "memory", "name": "memory", "inputs": [flat(torso)]})
     outputs: list[Mapping[str, Any]] = []
@@ -119,7 +130,10 @@ def described(spec: Mapping[str, Any]) -> tuple[list[Layer], list[Mapping[str, A
         name = head["name"]
         hidden = flat(chain(head["layers"], torso, f"{name}/"))
         output = {"kind": "dense", "name": name, "inputs": [hidden], "kernel": f"{name}/kernel", "bias": f"{name}/bias", "activation": "linear"}
-        outputs.append({"name": name, "value": add(output)})
+        value = add(output)
+        for i, rows in enumerate(head.get("rows", ()), 1):
+            value = add({"kind": "rowOutputs", "name": f"{name}/rows{i}", "inputs": [seen if "memory" in spec else hidden, value], "rows": rows})
+        outputs.append({"name": name, "value": value})
     return layers, outputs
 
 

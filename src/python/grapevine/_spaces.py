@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import logging
 import operator
 import sys
 import types
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
@@ -24,7 +26,7 @@ def find_bridge() -> None:
         sys.path.append(folder)
 
 
-def spaces_in_file(stored: Any) -> Spaces | None:
+def spaces_in_file(stored: Any, max_rows: int | None = None) -> Spaces | None:
     """Of an entry of a policy's `spaces`. None where plain arrays are the same, which need no Gymnasium, and with a warning where that is missing."""
     seen, done = stored["observation"], stored["action"]
     is_vector = [space["kind"] == "Box" and len(space["shape"]) == 1 for space in (seen, done)]
@@ -39,11 +41,11 @@ def spaces_in_file(stored: Any) -> Spaces | None:
             "for the spaces of its environment, install it with: pip install gymnasium"
         )
         return None
-    return Spaces(types.SimpleNamespace(observation_space=restored(seen), action_space=restored(done)))
+    return Spaces(types.SimpleNamespace(observation_space=restored(seen), action_space=restored(done)), None, max_rows)
 
 
 class Spaces:
-    def __init__(self, env: Any, agent: Any = None) -> None:
+    def __init__(self, env: Any, agent: Any = None, max_rows: int | None = None) -> None:
         """`env`: one environment (of PettingZoo: the spaces of `agent`, by default of the first), or a vector of Gymnasium's or Stable-Baselines3's. Raises ValueError for spaces that Grapevine cannot learn with."""
         find_bridge()
         from grapevine_bridge.actions import Actions
@@ -60,7 +62,8 @@ class Spaces:
         try:
             self._actions = Actions(actions)
             self.mask_layout = self._actions.masks
-            self._observations = Observations(without_flat_mask(space, self.mask_layout))
+            self._read = without_flat_mask(space, self.mask_layout)
+            self._observations = Observations(self._read, max_rows)
         except Refusal as refusal:
             raise ValueError(f"Grapevine has no policies for the space {refusal.json['space']}.") from refusal
         self.width: int = self._observations.width
@@ -74,26 +77,45 @@ class Spaces:
         return [_row(masks, i) for i in range(_length(masks))] if self._is_batch(observation) else [masks]
 
     def rows(self, observation: Any) -> tuple[np.ndarray, bool]:
-        """Observations [batch, width], and whether it was one alone. Raises ValueError."""
+        """Observations [batch, width], and whether it was one alone. They are wider than `width` if a Sequence needs more room. Raises ValueError."""
+        from grapevine_bridge.observations import Observations
+        from grapevine_bridge.refusal import Refusal
+
+        is_batch, space = self._is_batch(observation), self.observation_space
+        several = [observation] if not is_batch else [_row(observation, i, space) for i in range(_length(observation, space))]
+        observations = self._observations
+        while True:
+            try:
+                return self._written(observations, several, is_batch), not is_batch
+            except Refusal as refusal:
+                needed = refusal.json["rows"]
+            try:
+                observations = Observations(self._read, needed)
+            except Refusal as refusal:
+                raise ValueError(f"With {needed} rows, the observation has more than the {refusal.json['limit']} numbers allowed; give fewer.") from None
+
+    @staticmethod
+    def _written(observations: Any, several: list[Any], is_batch: bool) -> np.ndarray:
         from grapevine_bridge.refusal import Trouble
 
-        is_batch = self._is_batch(observation)
-        several = [observation] if not is_batch else [_row(observation, i) for i in range(_length(observation))]
-        rows = np.zeros((len(several), self.width), np.float32)
-        write = self._observations.writer(rows)
+        rows = np.zeros((len(several), observations.width), np.float32)
+        write = observations.writer(rows)
         for i, each in enumerate(several):
             try:
                 write(i, each)
             except (Trouble, TypeError, ValueError, IndexError, OverflowError) as error:
                 why = str(error).replace("returned", "it got", 1) if isinstance(error, Trouble) else f"{each!r:.200} is not in its space ({error})"
                 raise ValueError(f"This policy cannot read {f'row {i} of the batch' if is_batch else 'the observation'}: {why}.") from None
-        return rows, not is_batch
+        return rows
 
     def _is_batch(self, observation: Any) -> bool:
         """By its shape, as Stable-Baselines3 decides it; by the environment where that fits neither."""
-        name, part = self._observations.parts[0]
+        name, part = min(self._observations.parts, key=lambda each: _is_sequence(each[1].space))
         try:
-            shape = np.shape(functools.reduce(operator.getitem, name, observation))
+            value = functools.reduce(operator.getitem, name, observation)
+            if _is_sequence(part.space):
+                return _is_batch_of_sequences(value, part, self._several)
+            shape = np.shape(value)
         except (KeyError, IndexError, TypeError, ValueError):
             return self._several
         return shape != part.space.shape and (shape[1:] == part.space.shape or self._several)
@@ -103,13 +125,45 @@ class Spaces:
         return self._actions.read(actions.astype("<i4" if self._actions.is_discrete else "<f4").tobytes(), len(actions))
 
 
-def _row(observation: Any, i: int) -> Any:
+def _is_sequence(space: Any) -> bool:
+    return hasattr(space, "feature_space")
+
+
+def _is_batch_of_sequences(value: Any, part: Any, if_both: bool) -> bool:
+    """Whether `value` holds several Sequences, as a vector of Gymnasium gives them, and not the rows of one. `part`: a SequencePart."""
+    from grapevine_bridge.refusal import Trouble
+
+    def fits(rows: Any) -> bool:
+        with contextlib.suppress(Trouble):
+            return bool(part.leaves_of(rows))
+        return False
+
+    if isinstance(value, Mapping):
+        return False
+    row = part.space.feature_space.shape
+    # Sequences of different lengths have no shape.
+    with contextlib.suppress(ValueError):
+        if row is not None and (array := np.asarray(value)).dtype != object:
+            return array.ndim > 1 + len(row) or 0 in array.shape[1:2]
+    if_both = if_both or (part.space.stack and isinstance(part.space.feature_space, Mapping))
+    return any(map(fits, value)) and (if_both or not fits(value))
+
+
+def _part(space: Any, key: Any) -> Any:
+    with contextlib.suppress(AttributeError, LookupError, TypeError):
+        return space.spaces[key]
+
+
+def _row(observation: Any, i: int, space: Any = None) -> Any:
+    if _is_sequence(space) or not isinstance(observation, (dict, tuple)):
+        return observation[i]
     if isinstance(observation, dict):
-        return {key: _row(part, i) for key, part in observation.items()}
-    return tuple(_row(part, i) for part in observation) if isinstance(observation, tuple) else observation[i]
+        return {key: _row(part, i, _part(space, key)) for key, part in observation.items()}
+    return tuple(_row(part, i, _part(space, key)) for key, part in enumerate(observation))
 
 
-def _length(observation: Any) -> int:
-    while isinstance(observation, (dict, tuple)):
-        observation = next(iter(observation.values() if isinstance(observation, dict) else observation))
+def _length(observation: Any, space: Any = None) -> int:
+    while isinstance(observation, (dict, tuple)) and not _is_sequence(space):
+        key = next(iter(observation)) if isinstance(observation, dict) else 0
+        observation, space = observation[key], _part(space, key)
     return len(observation)

@@ -20,11 +20,12 @@ from typing import Any, Mapping, Sequence
 import numpy as np
 
 from ._inputs import is_plain, without_tables
-from ._inside import INPUT, OBSERVED, gaussian_of, probabilities_of, q_values_of, values_of
+from ._inside import BEYOND, INPUT, OBSERVED, gaussian_of, probabilities_of, q_values_of, values_of
 from ._masks import allowed_flags
 from ._network import BadPolicy, Network
 from ._roles import Role, counts_of, roles_by_agent
 from ._spaces import Spaces, spaces_in_file
+from ._tables import NormaliseRows, cut_to_capacity
 from ._tensors import read
 from ._training import saved
 from ._training.environment import Environment, EnvLike
@@ -120,8 +121,12 @@ class Policy:
 
     def _read_spaces(self) -> None:
         stored = dict(zip(dict.fromkeys(self._roles.values()) or [None], self.facts.get("spaces", ())))
-        self._file_spaces = {role: spaces_in_file(own) for role, own in stored.items()}
+        self._file_spaces = {role: spaces_in_file(own, self._max_rows()) for role, own in stored.items()}
         self._masked = [None, *(role for role, own in stored.items() if own["masked"])] if self.facts.get("masked") else ()
+
+    def _max_rows(self) -> int | None:
+        """The rows that each Sequence had room for in training."""
+        return self.facts["sequences"][0]["rows"] if "sequences" in self.facts else None
 
     def play_in(self, env: Any) -> None:
         """From now on takes observations and gives actions as `env` has them."""
@@ -129,7 +134,7 @@ class Policy:
         agents = {self._roles.get(str(agent)): agent for agent in getattr(env, "possible_agents", ())}
         if self._roles and (not agents or None in agents):
             raise ValueError(f"This policy plays the agents {', '.join(self._roles)}, and this environment has others; it was trained in {trained}.")
-        found = {role: Spaces(env, agent) for role, agent in agents.items()} if self._roles else {None: Spaces(env)}
+        found = {role: Spaces(env, agent, self._max_rows()) for role, agent in (agents if self._roles else {None: None}).items()}
         for role, spaces in found.items():
             width = math.prod(self._shape) if role is None else role.width
             if spaces.width != width:
@@ -224,6 +229,7 @@ class Policy:
         if not np.isfinite(x).all():
             row, i = np.argwhere(~np.isfinite(x))[0]
             raise ValueError(f"Element {i} of the observation{'' if single else f' in row {row}'} is {x[row, i]}, not a finite number.")
+        x, beyond = cut_to_capacity(x, self.facts) if role is None else (x, [])
         allowed = self._flags(observation, action_masks, len(x), single, role, spaces, warns)
         if role is not None:
             x, allowed = role.padded(x), role.allowed(allowed, len(x))
@@ -245,12 +251,12 @@ class Policy:
                 x = stage(x, None if state is None else state[len(frames)], fresh)
                 frames.append(x)
             else:
-                x = stage(x)
+                x = stage(x, beyond) if isinstance(stage, NormaliseRows) else stage(x)
         remembered = None
         if self._network.memory > 0:
             remembered = np.zeros((len(x), self._network.memory)) if state is None else np.where(fresh[:, None], 0, state[-1])
             frames.append(remembered)
-        outputs = {**self._network(x, remembered), INPUT: x, OBSERVED: observed}
+        outputs = {**self._network(x, remembered, beyond), INPUT: x, BEYOND: beyond, OBSERVED: observed}
         return outputs, allowed, single, role, spaces, trial, frames
 
     def evaluate(
@@ -446,7 +452,7 @@ class _Stack:
         return np.concatenate(stacked, axis=1)
 
 
-_STAGES: Mapping[str, Any] = {"normalise": _Normalise, "scale": _Scale, "stack": _Stack, "transpose": _Transpose}
+_STAGES: Mapping[str, Any] = {"normalise": _Normalise, "normaliseRows": NormaliseRows, "scale": _Scale, "stack": _Stack, "transpose": _Transpose}
 
 
 def _bad(problem: str) -> BadPolicy:
