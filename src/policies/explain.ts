@@ -1,14 +1,16 @@
 /**
  * Measures which parts of the observation a policy relies on: the return that is lost when one part at a time is shuffled (permutation
  * importance, Breiman 2001, https://doi.org/10.1023/A:1010933404324). At each step, the shuffled part takes its values from a random step
- * of an undisturbed evaluation.
+ * of an undisturbed evaluation. Each column of a table is a part. In a Sequence, each row that is there takes that column from a random
+ * row of that evaluation, and flags and padding stay as they are.
  */
 
 import type { Engine } from '../engines/engine.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
 import type { BoxSpace, VectorEnvironment } from '../envs/types.ts'
+import { presentRows, strideOf } from '../envs/wrappers/columns.ts'
 import { changingObservations, overlay } from '../envs/wrappers/layer.ts'
-import { spansOf } from '../envs/wrappers/spans.ts'
+import { axesOf, type Span, spansOf } from '../envs/wrappers/spans.ts'
 import type { ActingReplica } from '../learn/evaluate/episode-runner.ts'
 import { type EvaluationOptions, Evaluator } from '../learn/evaluate/evaluate.ts'
 import { type Played, playedVector } from '../learn/evaluate/match.ts'
@@ -19,27 +21,60 @@ import { seededRandom } from '../util/random.ts'
 
 interface Part {
   readonly name: string
-  /** The indices of the part's values in a flat observation. */
+  /** The indices of the part's values in a flat observation or, if `sequence` is set, in each of its rows. */
   readonly columns: readonly number[]
+  readonly sequence?: Span
 }
 
 /**
  * Splits an observation into the parts to shuffle: its declared parts if it has several, otherwise its single values or an image's
- * channels. If there are more than MAX_EXPLAINED_PARTS values or channels, neighbours are grouped.
+ * channels. A Sequence, and a part whose index is among `tables`, is split into its columns. `names` are those of a single part's values,
+ * channels or columns.
  */
-export function partsOf(space: BoxSpace, names: readonly string[] = []): readonly Part[] {
+export function partsOf(space: BoxSpace, names: readonly string[] = [], tables: readonly number[] = []): readonly Part[] {
   const spans = spansOf(space)
-  const range = (from: number, size: number, step = 1) => Array.from({ length: Math.ceil(size / step) }, (_, i) => from + i * step)
-  if (spans.length > 1) return spans.map(({ from, size }, i) => ({ name: space.parts![i]!.name, columns: range(from, size) }))
-  const { low, shape } = space
-  const last = shape.at(-1) ?? 1
-  const together = Math.ceil(last / MAX_EXPLAINED_PARTS)
-  return range(0, last, together).map((from) => {
-    const members = range(from, Math.min(together, last - from))
-    const called = (i: number) => names[i] ?? `${shape.length > 1 ? 'channel' : 'value'} ${i}`
-    const name = members.length === 1 ? called(from) : `${called(from)} to ${called(members.at(-1)!)}`
-    return { name, columns: members.flatMap((member) => range(member, low.length - member, last)) }
+  const isAlone = spans.length === 1
+  return spans.flatMap((span, i): Part[] => {
+    const { from, size, rows } = span
+    const { name = '', columns: own } = space.parts?.[i] ?? {}
+    const split = (count: number, called: (index: number) => string) =>
+      grouped(count, called).map((part) => ({ ...part, name: isAlone ? part.name : `${name}: ${part.name}` }))
+    const everyRow =
+      (count: number) =>
+      (part: Part): Part => ({
+        ...part,
+        columns: part.columns.flatMap((k) => range(from + k, size - k, count)),
+      })
+    if (rows?.isSequence || tables.includes(i)) {
+      const count = rows?.columns ?? axesOf(space, i)[1]!
+      const given = own ?? (isAlone && names.length === count ? names : [])
+      return split(count, (k) => given[k] ?? `column ${k}`).map(
+        rows?.isSequence ? (part) => ({ ...part, sequence: span }) : everyRow(count),
+      )
+    }
+    if (!isAlone) return [{ name, columns: range(from, size) }]
+    const last = space.shape.at(-1) ?? 1
+    return split(last, (k) => names[k] ?? `${space.shape.length > 1 ? 'channel' : 'value'} ${k}`).map(everyRow(last))
   })
+}
+
+/** One part for each of `count` indices. If there are more than MAX_EXPLAINED_PARTS, neighbours are grouped. */
+function grouped(count: number, called: (index: number) => string): Part[] {
+  const together = Math.ceil(count / MAX_EXPLAINED_PARTS)
+  return range(0, count, together).map((from) => {
+    const columns = range(from, Math.min(together, count - from))
+    return { name: columns.length === 1 ? called(from) : `${called(from)} to ${called(columns.at(-1)!)}`, columns }
+  })
+}
+
+function range(from: number, size: number, step = 1): number[] {
+  return Array.from({ length: Math.ceil(size / step) }, (_, i) => from + i * step)
+}
+
+/** Where the rows of a Sequence begin, in the observation at `values[at]`. */
+function rowStarts(values: Float32Array, at: number, { from, rows }: Span): number[] {
+  const stride = strideOf(rows!)
+  return range(at + from, presentRows(values, at + from, rows!) * stride, stride)
 }
 
 export class Explainer {
@@ -52,7 +87,8 @@ export class Explainer {
   constructor(played: Played, engine: Engine, episodes: number, opponent?: OpponentChoice) {
     const { id, options } = played.environment
     const inner = makeVectorEnv(id, Math.min(episodes, MAX_EVALUATION_ROWS), options)
-    this.#parts = partsOf(inner.observationSpace, findEnvironment(id, options).observationNames)
+    const tables = played.wrappers.flatMap((wrapper) => (wrapper.id === 'table' ? Number(wrapper.options.part ?? 0) : []))
+    this.#parts = partsOf(inner.observationSpace, findEnvironment(id, options).observationNames, tables)
     this.#evaluator = new Evaluator(
       playedVector(played, inner, opponent, (seen) => this.#over(seen)),
       played.network,
@@ -84,13 +120,30 @@ export class Explainer {
     const remembered = new Float32Array(room * width)
     const random = seededRandom('explain')
     let seen = 0
+    /** For each Sequence, where its rows begin in `remembered`. */
+    const known = new Map<Span, readonly number[]>()
+    const shuffleRows = (observations: Float32Array, at: number, sequence: Span, columns: readonly number[]) => {
+      if (!known.has(sequence))
+        known.set(
+          sequence,
+          range(0, Math.min(seen, room)).flatMap((place) => rowStarts(remembered, place * width, sequence)),
+        )
+      const starts = known.get(sequence)!
+      for (const to of starts.length === 0 ? [] : rowStarts(observations, at, sequence)) {
+        const from = starts[Math.floor(random.uniform() * starts.length)]!
+        for (const column of columns) observations[to + column] = remembered[from + column]!
+      }
+    }
     const pass = (observations: Float32Array, row: number) => {
       const at = row * width
       if (this.#hidden === null) {
         // Reservoir sampling: every observation so far has the same chance of being kept.
         const place = seen < room ? seen : Math.floor(random.uniform() * (seen + 1))
         seen++
+        known.clear()
         if (place < room) remembered.set(observations.subarray(at, at + width), place * width)
+      } else if (this.#hidden.sequence !== undefined) {
+        shuffleRows(observations, at, this.#hidden.sequence, this.#hidden.columns)
       } else {
         const from = Math.floor(random.uniform() * Math.min(seen, room)) * width
         for (const column of this.#hidden.columns) observations[at + column] = remembered[from + column]!

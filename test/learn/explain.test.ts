@@ -56,6 +56,26 @@ test('a policy looks at what it cannot do without, and at nothing else', async (
   assert.equal(first.lost, STEPS - first.mean)
 })
 
+test('a table is split into its columns, without the flags of a Sequence', () => {
+  const names = (...given: Parameters<typeof partsOf>) => partsOf(...given).map(({ name, columns }) => [name, columns])
+  assert.deepEqual(names({ ...boxOf([6]), axes: [3, 2] }, ['x', 'speed'], [0]), [
+    ['x', [0, 2, 4]],
+    ['speed', [1, 3, 5]],
+  ])
+  const parts = [
+    { name: 'clock', kind: 'vector', shape: [1] },
+    { name: 'servers', kind: 'vector', shape: [4], axes: [2, 2] },
+    { name: 'jobs', kind: 'vector', shape: [6], axes: [2, 3], isSequence: true, columns: ['size', 'due'] },
+  ] as const
+  assert.deepEqual(names(boxOf([11], parts), [], [1]), [
+    ['clock', [0]],
+    ['servers: column 0', [1, 3]],
+    ['servers: column 1', [2, 4]],
+    ['jobs: size', [0]],
+    ['jobs: due', [1]],
+  ])
+})
+
 test('parts are those of the observation, its values, or the channels of a picture', () => {
   const names = (space: BoxSpace, called?: readonly string[]) => partsOf(space, called).map(({ name, columns }) => [name, columns])
   assert.deepEqual(names(boxOf([2]), ['speed']), [
