@@ -2,10 +2,23 @@
 import { layout } from '../../src/engines/layout/layout.ts'
 import { loadPolicy } from '../../src/policy.ts'
 import type { NetworkSpec } from '../../src/ports/model.ts'
-import type { NetworkGraph, ObservationStage, PolicyFacts } from '../../src/ports/policy.ts'
+import type { NetworkGraph, ObservationStage, PolicyFacts, StoredSpaces } from '../../src/ports/policy.ts'
 import { sealTensors } from '../../src/store/formats/sealed-tensors.ts'
 import { policyTensors } from '../../src/store/policy-file.ts'
-import { facts, head, NETWORKS } from '../support/exported.ts'
+import {
+  BOX_TABLES,
+  CLOCK,
+  facts,
+  head,
+  JOBS,
+  NETWORKS,
+  ofRows,
+  rowStages,
+  SEQUENCES,
+  SERVERS,
+  someParts,
+  withParts,
+} from '../support/exported.ts'
 import { someParameters, someValues } from '../support/networks.ts'
 
 interface Case {
@@ -17,6 +30,8 @@ interface Case {
   readonly critics?: NetworkSpec
   readonly masked?: boolean
   readonly trialEpisodes?: number
+  /** Set where Python gets observations of Gymnasium's spaces, with Sequences. */
+  readonly spaces?: readonly StoredSpaces[]
 }
 
 const discrete = (n: number): PolicyFacts['action'] => ({ kind: 'discrete', n })
@@ -147,16 +162,55 @@ const CASES: Readonly<Record<string, Case>> = {
     ...{ observationShape: [3], trialEpisodes: 3 },
   },
   'a model of somebody': OWN,
+  'a choice of a row': { network: BOX_TABLES['a choice of a row with two extra actions']!, action: discrete(6) },
+  'the best row': { network: BOX_TABLES['dueling heads on a table beside a vector']!, observe: [normalise(14)], action: discrete(10) },
+}
+
+const box = (size: number) => ({ kind: 'Box', shape: [size], dtype: 'float32', image: false })
+
+/** The observation is a Tuple of the network's parts, or its only part. */
+function ofSequences(network: NetworkSpec, action: PolicyFacts['action'], more: Partial<Case> = {}): Case {
+  const parts = network.parts!.map(({ shape: [rows = 0, width = 1], table }) =>
+    table?.isSequence ? { kind: 'Sequence', stack: false, parts: [box(width - 1)] } : box(rows * width),
+  )
+  const observation = parts.length === 1 ? parts[0] : { kind: 'Tuple', parts }
+  const own = action.kind === 'discrete' ? { kind: 'Discrete', n: action.n, start: 0, dtype: 'int64' } : box(action.size)
+  return { network, action, observe: rowStages(network), spaces: [{ observation, action: own, masked: false }], ...more }
+}
+
+const reading = (part: typeof JOBS, ...range: [number, number, number?]) => ({
+  ...part,
+  table: { ...part.table!, actions: ofRows('', ...range) },
+})
+
+/** They need Gymnasium. */
+export const WITH_SEQUENCES: Readonly<Record<string, Case>> = {
+  'a Sequence': ofSequences(SEQUENCES['a Sequence']!, discrete(7)),
+  'a Sequence with a mask': ofSequences(withParts([JOBS], { ...head('logits', 5), rows: [ofRows('jobs', 0, 5)] }), discrete(5), {
+    masked: true,
+  }),
+  'a Sequence and a memory': ofSequences(SEQUENCES['a Sequence and a memory']!, discrete(7)),
+  'critics whose rows read their actions': ofSequences(
+    withParts([JOBS, CLOCK, { ...JOBS, name: 'cars' }, SERVERS], { ...head('mean', 8), rows: [ofRows('cars', 0, 8)] }, head('logStd', 8)),
+    { kind: 'box', size: 8, stages: [{ kind: 'squash', logStd: [-20, 2] }] },
+    {
+      critics: withParts(
+        [reading(JOBS, 1, 7), CLOCK, { ...JOBS, name: 'cars' }, reading(SERVERS, 0, 4, 2), { name: 'action', shape: [8], layers: [] }],
+        head('q1', 1),
+        head('q2', 1),
+      ),
+    },
+  ),
 }
 
 /** Steps of each of two episodes, or trials. */
 const STEPS = 12
 
 /** For each case its file, and two episodes with what was seen, allowed and done. */
-export async function recorded() {
+export async function recorded(all = CASES) {
   const cases = []
   const valueOffset = { mean: 3, centre: 0.1, gamma: 0.9, length: 10, clock: { index: 0, start: -1, tick: 0.5 } }
-  for (const [name, { network, observe = [], masked, critics, ...rest }] of Object.entries(CASES)) {
+  for (const [name, { network, observe = [], masked, critics, ...rest }] of Object.entries(all)) {
     const policy = { facts: { ...facts(network, observe), ...rest, rewardScale: 2, valueOffset }, parameters: someParameters(network, 3) }
     const ofSac = critics && { critics: { network: critics, slices: layout(critics).slices, parameters: someParameters(critics, 4) } }
     const bytes = sealTensors(policyTensors({ ...policy, ...ofSac }, layout(network).slices))
@@ -165,20 +219,23 @@ export async function recorded() {
     const episodes = [1, 2].map((seed) => {
       loaded.reset()
       return Array.from({ length: STEPS }, (_, step) => {
-        const observation = someValues(width, -2, 2, 100 * seed + step)
+        // A Sequence has from no rows to more than twice as many as in training.
+        const parts = rest.spaces && someParts(network, (seed * step) % STEPS, 100 * seed + step)
+        const observation = parts === undefined ? [...someValues(width, -2, 2, 100 * seed + step)] : parts.length > 1 ? parts : parts[0]!
         // Another choice is forbidden at each step.
         const mask = masked ? [step % 2, 1, step % 3, (step + 1) % 3, 1].map((flag) => Number(flag > 0)) : undefined
         const trial =
           rest.trialEpisodes === undefined ? {} : { episodeStart: step % (STEPS / rest.trialEpisodes) === 0, reward: seed - (step % 3) }
         const options = { actionMask: mask, ...trial }
-        const probabilities = rest.action.kind === 'box' ? undefined : [...loaded.probabilities(observation, options)]
+        const [batch, ofBatch] = [[observation], { ...options, actionMask: [mask] }]
+        const probabilities = rest.action.kind === 'box' ? undefined : [...loaded.probabilities(batch, ofBatch)[0]!]
         const has = (...names: string[]) => network.heads.some((one) => names.includes(one.name))
-        const value = has('value', 'q') || critics ? loaded.value(observation, options) : undefined
-        const qValues = has('advantage', 'q') ? [...loaded.qValues(observation, options)] : undefined
-        const gaussian = has('mean') ? loaded.meanAndStd(observation, options) : undefined
+        const value = has('value', 'q') || critics ? loaded.value(batch, ofBatch)[0] : undefined
+        const qValues = has('advantage', 'q') ? [...loaded.qValues(batch, ofBatch)[0]!] : undefined
+        const gaussian = has('mean') ? loaded.meanAndStd(batch, ofBatch)[0] : undefined
         const action = loaded.act(observation, { deterministic: true, ...options })
         return {
-          observation: [...observation],
+          observation,
           mask,
           ...trial,
           probabilities,

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import numpy as np
 
-from grapevine.policy import BadPolicy, load_policy
+from grapevine.policy import BadPolicy, Policy, load_policy
 
 FOLDER = Path(os.environ["GRAPEVINE_POLICIES"])
 CASES = json.loads((FOLDER / "cases.json").read_text())
@@ -18,6 +18,16 @@ LOOKS = {"probabilities", "mean_and_std", "value", "q_values"}
 
 def column(steps, name):
     return np.array([step[name] for step in steps]) if name in steps[0] else None
+
+
+def side_by_side(steps, facts):
+    """The observations as a batch. A vector of Gymnasium gives a tuple with one Sequence for each environment."""
+    if "sequences" not in facts:
+        return column(steps, "observation").reshape(2, *facts["observationShape"])
+    space, both = facts["spaces"][0]["observation"], tuple(step["observation"] for step in steps)
+    if space["kind"] == "Sequence":
+        return both
+    return tuple(values if part["kind"] == "Sequence" else np.array(values) for part, values in zip(space["parts"], zip(*both)))
 
 
 def case(name, env=None):
@@ -42,7 +52,7 @@ class SameActions(unittest.TestCase):
             policy = load_policy(FOLDER / each["file"])
             state, starts = None, np.ones(2, bool)
             for steps in [*zip(*each["episodes"]), *zip(*each["episodes"])]:
-                observations = column(steps, "observation").reshape(2, *policy.facts["observationShape"])
+                observations = side_by_side(steps, policy.facts)
                 starts = column(steps, "episodeStart") if "reward" in steps[0] else starts
                 for name in steps[0].keys() & LOOKS:
                     found = getattr(policy, name)(observations, column(steps, "mask"), state=state, episode_start=starts, reward=column(steps, "reward"))
@@ -122,6 +132,48 @@ class InItsEnvironment(unittest.TestCase):
     def test_another_environment_is_refused(self):
         with self.assertRaisesRegex(ValueError, "sees 4 numbers, and this environment shows 5"):
             case("a choice", self.env)
+
+
+@unittest.skipIf(importlib.util.find_spec("gymnasium") is None, "python3 cannot import gymnasium")
+class Sequences(unittest.TestCase):
+    """The case "a Sequence" has room for five rows of two numbers."""
+
+    def test_every_form_of_the_rows_gives_the_same(self):
+        from gymnasium import spaces
+        from gymnasium.vector.utils import concatenate, create_empty_array
+
+        number, pair = spaces.Box(-2, 2, ()), spaces.Box(-2, 2, (2,))
+        named = spaces.Dict(a=number, b=number)
+        forms = [
+            (spaces.Sequence(pair), tuple),
+            (spaces.Sequence(pair, stack=True), np.array),
+            (spaces.Sequence(named), lambda rows: tuple({"a": a, "b": b} for a, b in rows)),
+            (spaces.Sequence(named, stack=True), lambda rows: {"a": rows[:, 0], "b": rows[:, 1]}),
+            (spaces.Dict(jobs=spaces.Sequence(pair)), lambda rows: {"jobs": tuple(rows)}),
+        ]
+        plain, random = case("a Sequence"), np.random.default_rng(1)
+        for space, form in forms:
+            policy = case("a Sequence", types.SimpleNamespace(observation_space=space, action_space=spaces.Discrete(7)))
+            for counts in [(0, 0), (1, 1), (2, 2), (0, 3), (15, 40)]:
+                tables = [random.uniform(-2, 2, (count, 2)) for count in counts]
+                expected = [plain.value(rows) for rows in tables]
+                np.testing.assert_allclose([policy.value(form(rows)) for rows in tables], expected, rtol=1e-6, err_msg=str(space))
+                batch = concatenate(space, [form(rows) for rows in tables], create_empty_array(space, 2))
+                self.assertEqual(policy.predict(batch)[0].shape, (2,), (space, counts))
+                np.testing.assert_allclose(policy.value(batch), expected, rtol=1e-6, err_msg=str(space))
+
+    def test_bad_rows_are_named(self):
+        for rows, message in [([[1, 2], [3]], r"row 1 of .observation. with shape \[1\]"), ([[1, 2]] * 6 + [[np.nan, 0]], "is nan")]:
+            with self.assertRaisesRegex(ValueError, message):
+                case("a Sequence").predict(rows)
+
+    def test_dense_layers_refuse_more_rows_than_in_training(self):
+        facts = {**case("a Sequence").facts, "network": {"input": [15], "torso": [], "heads": [{"name": "logits", "layers": []}], "vectors": []}}
+        policy = Policy(facts, {"logits/kernel": np.ones((15, 7)), "logits/bias": np.zeros(7)})
+        policy._read_spaces()
+        policy.predict(np.ones((5, 2)))
+        with self.assertRaisesRegex(ValueError, "has 6 rows, and the dense layers of this policy read at most 5"):
+            policy.predict(np.ones((6, 2)))
 
 
 class Refusals(unittest.TestCase):

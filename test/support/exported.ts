@@ -2,11 +2,13 @@
 
 import { createEngine } from '../../src/engines/create.ts'
 import type { EngineNetwork } from '../../src/engines/engine.ts'
+import { layout } from '../../src/engines/layout/layout.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
+import { withRowsOf } from '../../src/learn/networks/tables.ts'
 import { preset } from '../../src/learn/presets.ts'
-import type { NetworkSpec } from '../../src/ports/model.ts'
-import type { ObservationStage, PolicyFacts } from '../../src/ports/policy.ts'
+import type { NetworkSpec, PartSpec } from '../../src/ports/model.ts'
+import type { ObservationStage, PolicyFacts, SequenceFacts } from '../../src/ports/policy.ts'
 import { someParameters, someValues } from './networks.ts'
 
 const dense = (units: number, activation: 'tanh' | 'relu' | 'silu' | 'linear') => ({ kind: 'dense', units, activation }) as const
@@ -66,6 +68,83 @@ export const NETWORKS: Readonly<Record<string, NetworkSpec>> = {
   },
 }
 
+export const SERVERS: PartSpec = { name: 'servers', shape: [4, 3], layers: [], table: { units: 16 } }
+export const JOBS: PartSpec = { name: 'jobs', shape: [5, 3], layers: [], table: { units: 8, isSequence: true } }
+export const CLOCK: PartSpec = { name: 'clock', shape: [2], layers: [] }
+
+export function withParts(parts: readonly PartSpec[], ...heads: NetworkSpec['heads']): NetworkSpec {
+  const input = [parts.reduce((sum, { shape }) => sum + shape.reduce((a, b) => a * b), 0)]
+  return { input, parts, torso: [dense(10, 'tanh')], heads, vectors: [] }
+}
+
+export const ofRows = (table: string, start: number, count: number, stride = 1, size = stride) => ({ table, start, count, stride, size })
+
+export const BOX_TABLES: Readonly<Record<string, NetworkSpec>> = {
+  'a choice of a row with two extra actions': withParts(
+    [SERVERS],
+    { ...head('logits', 6, dense(7, 'tanh')), rows: [ofRows('servers', 0, 4, 1, 3)] },
+    head('value', 1),
+  ),
+  'dueling heads on a table beside a vector': withParts([CLOCK, SERVERS], head('value', 1), {
+    ...head('advantage', 10),
+    rows: [ofRows('servers', 1, 4, 2, 3)],
+  }),
+}
+
+/** Their actions line up with 7 rows of `jobs`, which has room for 5. */
+export const SEQUENCES: Readonly<Record<string, NetworkSpec>> = {
+  'a Sequence': withParts([JOBS], { ...head('logits', 7, dense(7, 'tanh')), rows: [ofRows('jobs', 0, 7)] }, head('value', 1)),
+  'two Sequences, a Box and a vector, with an action for each row': withParts(
+    [JOBS, CLOCK, { ...JOBS, name: 'cars', shape: [5, 2] }, SERVERS],
+    { ...head('logits', 15), rows: [ofRows('jobs', 0, 7), ofRows('servers', 7, 4, 2)] },
+    { ...head('mean', 9, dense(5, 'relu')), rows: [ofRows('cars', 0, 3, 3)] },
+    head('value', 1),
+  ),
+  'a Sequence and a memory': {
+    ...withParts([CLOCK, JOBS], { ...head('logits', 7, dense(4, 'tanh')), rows: [ofRows('jobs', 0, 7)] }, head('value', 1)),
+    memory: 6,
+  },
+}
+
+/** From no rows to more than SEQUENCES have room or actions for. */
+export const ROW_COUNTS = [0, 1, 5, 6, 12]
+
+function sequencesIn(network: NetworkSpec): { sequences?: SequenceFacts[] } {
+  const sequences = layout(network).parts.flatMap(({ name, offset, table }) =>
+    table?.isSequence ? { name, from: offset, rows: table.rows, columns: table.columns } : [],
+  )
+  return sequences.length === 0 ? {} : { sequences }
+}
+
+/** A stage for each Sequence of `network`. */
+export function rowStages(network: NetworkSpec): ObservationStage[] {
+  return (sequencesIn(network).sequences ?? []).map(({ from, rows, columns }, sequence) => ({
+    ...{ kind: 'normaliseRows', sequence, from, rows, clip: 1.5, epsilon: 0 },
+    ...{ mean: [0.5, -1].slice(0, columns), variance: [4, 0.25].slice(0, columns) },
+  }))
+}
+
+/** One entry for each part. Each Sequence is `count` rows, less its index among them. */
+export function someParts({ parts }: NetworkSpec, count: number, seed: number): (number[] | number[][])[] {
+  let left = count
+  return parts!.map(({ shape: [rows = 0, width = 1], table }, i) =>
+    table?.isSequence
+      ? Array.from({ length: Math.max(0, left--) }, (_, row) => [...someValues(width - 1, -2, 2, 1_000 * seed + 50 * i + row)])
+      : [...someValues(rows * width, -2, 2, 1_000 * seed + 50 * i)],
+  )
+}
+
+/** `network` with room for `rows` rows in each Sequence, and the observation `given` padded to them. */
+export function paddedTo(network: NetworkSpec, given: ReturnType<typeof someParts>, rows: number) {
+  const roomy = withRowsOf(network, Array(sequencesIn(network).sequences!.length).fill(rows))
+  const flat = roomy.parts!.flatMap(({ shape, table }, i) => {
+    if (!table?.isSequence) return given[i] as number[]
+    const own = given[i] as number[][]
+    return Array.from({ length: rows }, (_, row) => (row < own.length ? [...own[row]!, 1] : Array<number>(shape[1]!).fill(0))).flat()
+  })
+  return { roomy, flat: Float32Array.from(flat) }
+}
+
 export function facts(network: NetworkSpec, observe: readonly ObservationStage[] = []): PolicyFacts {
   return {
     environment: { id: 'Test-v0', version: '1', options: {} },
@@ -73,6 +152,7 @@ export function facts(network: NetworkSpec, observe: readonly ObservationStage[]
     algorithm: 'a2c',
     network,
     observationShape: network.input,
+    ...(network.parts && sequencesIn(network)),
     observe,
     action: { kind: 'discrete', n: 2 },
     run: '',

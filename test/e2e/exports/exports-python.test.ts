@@ -10,10 +10,11 @@ import { sealTensors } from '../../../src/store/formats/sealed-tensors.ts'
 import { policyTensors } from '../../../src/store/policy-file.ts'
 import { imports } from '../../envs/bridge/support.ts'
 import { packaged } from '../../python/support.ts'
-import { facts, NETWORKS, reference } from '../../support/exported.ts'
+import { BOX_TABLES, facts, NETWORKS, reference } from '../../support/exported.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 
 const TOLERANCE = 1e-5
+const ALL = { ...NETWORKS, ...BOX_TABLES }
 
 function withoutLibraries(): string | false {
   if (process.env.CI === 'true' || imports('numpy, onnxruntime, safetensors')) return false
@@ -23,7 +24,7 @@ function withoutLibraries(): string | false {
 test('ONNX Runtime and safetensors in Python give our outputs within 1e-5', { skip: withoutLibraries() }, async (context) => {
   const folder = scratchFolder()
   const cases = []
-  for (const [name, spec] of Object.entries(NETWORKS)) {
+  for (const [name, spec] of Object.entries(ALL)) {
     const { parameters, observations, outputs } = await reference(spec)
     const policy = { facts: facts(spec), parameters }
     writeFileSync(join(folder, `${name}.onnx`), encodeOnnx(policy))
@@ -36,7 +37,7 @@ test('ONNX Runtime and safetensors in Python give our outputs within 1e-5', { sk
   const report = JSON.parse(
     execFileSync('python3', [join(import.meta.dirname, '../../learn/exports.py'), folder], { encoding: 'utf8', env: packaged() }),
   ) as Readonly<Record<string, Readonly<Record<'onnx' | 'safetensors', Readonly<Record<string, number>>>>>>
-  assert.deepEqual(Object.keys(report), Object.keys(NETWORKS))
+  assert.deepEqual(Object.keys(report), Object.keys(ALL))
   for (const { name, outputs } of cases) {
     for (const format of ['onnx', 'safetensors'] as const) {
       const differences = report[name]![format]
