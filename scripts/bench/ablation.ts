@@ -7,7 +7,7 @@ import { ABLATIONS } from './small/ablations.ts'
 import { measureIn } from './small/measure.ts'
 import { patchedSources } from './small/patched.ts'
 import { worthTable } from './small/tables.ts'
-import { studyTasks } from './small/tasks.ts'
+import { studyTasks, TASKS } from './small/tasks.ts'
 
 export const study: Study<Run<'flags' | 'steps'> & { readonly task: string; readonly ablation?: string }> = {
   setup: { flags: {} },
@@ -20,7 +20,7 @@ export const study: Study<Run<'flags' | 'steps'> & { readonly task: string; read
   isLight: true,
   measure({ ablation = '', task, seed, steps, flags }) {
     const { patch, set } = ABLATIONS[ablation] ?? {}
-    return measureIn(patchedSources(patch), task, seed, steps, { ...set, ...flags })
+    return measureIn(patchedSources(patch), TASKS[task]!, seed, steps, { ...set, ...flags })
   },
   overall: (rows) => ({ text: worthTable(rows) }),
 }

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { Run, Study } from './runner/study.ts'
 import { measureIn } from './small/measure.ts'
 import { scoreTable } from './small/tables.ts'
-import { SMALL, studyTasks } from './small/tasks.ts'
+import { SMALL, studyTasks, TASKS } from './small/tasks.ts'
 
 export const study: Study<Run<'flags' | 'steps'> & { readonly task: string; readonly before?: string }> = {
   setup: { flags: {} },
@@ -16,6 +16,6 @@ export const study: Study<Run<'flags' | 'steps'> & { readonly task: string; read
   seeds: { first: 1, count: 10 },
   figure: { name: 'score', better: 'higher' },
   isLight: true,
-  measure: ({ before = join(import.meta.dirname, '../..'), task, seed, steps, flags }) => measureIn(before, task, seed, steps, flags),
+  measure: ({ before = join(import.meta.dirname, '../..'), task, seed, steps, flags }) => measureIn(before, TASKS[task]!, seed, steps, flags),
   overall: (rows) => ({ text: scoreTable(rows) }),
 }

@@ -4,11 +4,11 @@ import { pathToFileURL } from 'node:url'
 import type { Environment } from '../../../src/envs/types.ts'
 import type { NewRun } from '../../../src/settings/new-run.ts'
 import { seededRandom } from '../../../src/util/random.ts'
+import { CpuWatch } from '../measures/cpu.ts'
 import { replicaOf } from '../measures/learner.ts'
 import type { Flags, Result } from '../runner/study.ts'
 import { chance } from '../tasks/chance.ts'
 import { between, changed, clip, type Rule, type SmallTask } from './task.ts'
-import { TASKS } from './tasks.ts'
 
 const MODULES = [
   'daemon/surveyed',
@@ -36,13 +36,12 @@ type Sources = typeof import('../../../src/daemon/surveyed.ts') &
 const EVALUATION_SEED = 1_000_000
 const EVALUATED_SIDE_BY_SIDE = 8
 
-/** The returns that score 0 and 1, by folder and task. */
-const spans = new Map<string, readonly [number, number]>()
+/** The returns that score 0 and 1, for each task. A process measures only one folder. */
+const spans = new Map<SmallTask, readonly [number, number]>()
 
-export async function measureIn(root: string, name: string, seed: number, steps: number, flags: Flags): Promise<Result> {
+export async function measureIn(root: string, task: SmallTask, seed: number, steps: number, flags: Flags): Promise<Result> {
   const modules = await Promise.all(MODULES.map((path) => import(pathToFileURL(join(root, 'src', `${path}.ts`)).href)))
   const sources: Sources = Object.assign({}, ...modules)
-  const task = TASKS[name]!
   const { make, makeEvaluated = make, maxEpisodeSteps = null, episodes, reference } = task
   sources.registerEnv('Small', { make, maxEpisodeSteps })
   const set = [`horizonSteps=${steps}`, ...Object.entries({ ...task.set, ...flags }).map((pair) => pair.join('=').replace(/^set\./, ''))]
@@ -53,7 +52,9 @@ export async function measureIn(root: string, name: string, seed: number, steps:
   const { experience: _, ...plan } = sources.planRun((peer.run as { newRun: NewRun }).newRun, seededRandom(seed), 'suite')
   const settings = sources.learnerSettings(plan, peer, 'suite', false)
   const learner = await sources.createLearner(settings)
+  const watch = new CpuWatch()
   while (learner.steps < steps) learner.update()
+  const cpuSeconds = watch.seconds
   const replica = replicaOf(learner)
   const { 'train/gae_lambda': lambda = Number.NaN } = learner.progress(false, null).statistics
   learner.dispose()
@@ -71,15 +72,17 @@ export async function measureIn(root: string, name: string, seed: number, steps:
       seed: EVALUATION_SEED,
     }).mean
   }
-  const [zero, one] = spans.get(root + name) ?? [play(baseline(task)), typeof reference === 'number' ? reference : play(reference)]
-  spans.set(root + name, [zero, one])
+  const [zero, one] = spans.get(task) ?? [play(baseline(task)), typeof reference === 'number' ? reference : play(reference)]
+  spans.set(task, [zero, one])
   const greedy = play()
-  return { figures: { score: (greedy - zero) / (one - zero), greedy, lambda } }
+  return { figures: { score: (greedy - zero) / (one - zero), greedy, lambda, cpuSeconds } }
 }
 
 function baseline({ idle, make }: SmallTask): Rule {
   const [random, space] = [chance(0), make().actionSpace]
-  return () => idle ?? (space.kind === 'discrete' ? Math.floor(space.n * random()) : space.low.map((low) => between(random, low, -low)))
+  if (idle !== undefined) return () => idle
+  if (space.kind === 'composite') return () => space.choices.map((n) => Math.floor(n * random()))
+  return () => (space.kind === 'discrete' ? Math.floor(space.n * random()) : space.low.map((low) => between(random, low, -low)))
 }
 
 /** An environment that ignores its actions, and takes those of `rule`. */
@@ -90,7 +93,10 @@ function ruled(inner: Environment, rule: Rule): Environment {
     next = rule(result.observation)
     return result
   }
-  const action = (): number | Float32Array =>
-    space.kind === 'discrete' ? Number(next) : space.low.map((low, i) => clip(typeof next === 'number' ? next : next[i]!, low, -low))
+  const each = (i: number): number => (typeof next === 'number' ? next : next[i]!)
+  const action = (): number | Float32Array => {
+    if (space.kind === 'composite') return Float32Array.from(space.choices, (_, i) => each(i))
+    return space.kind === 'discrete' ? each(0) : space.low.map((low, i) => clip(each(i), low, -low))
+  }
   return changed(inner, { reset: (how) => seen(inner.reset(how)), step: () => seen(inner.step(action())) })
 }

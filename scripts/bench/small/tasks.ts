@@ -12,6 +12,6 @@ export const SMALL = { ...IMMEDIATE, ...NOISY, ...DELAYED, ...COSTLY, ...CYCLIC,
 
 export const TASKS: Readonly<Record<string, SmallTask>> = { ...SMALL, ...PROBES }
 
-export function studyTasks(): Record<string, { readonly task: string; readonly steps: number }> {
-  return Object.fromEntries(Object.entries(TASKS).map(([task, { thousands }]) => [task, { task, steps: 1_000 * thousands }]))
+export function studyTasks(tasks = TASKS): Record<string, { readonly task: string; readonly steps: number }> {
+  return Object.fromEntries(Object.entries(tasks).map(([task, { thousands }]) => [task, { task, steps: 1_000 * thousands }]))
 }
