@@ -1,10 +1,11 @@
 /** Tasks for the ablation alone: each triggers a heuristic that none of the suite does. */
 import { boxSpace } from '../../../src/envs/spaces.ts'
 import type { BoxSpace } from '../../../src/envs/types.ts'
+import { chance } from '../tasks/chance.ts'
 import { CONTROL } from './control.ts'
 import { dispatch } from './immediate.ts'
-import { maze } from './sparse.ts'
-import { changed, clip, discrete, episodic, readings, type SmallTask, shares } from './task.ts'
+import { maze, SPARSE } from './sparse.ts'
+import { changed, discrete, episodic, readings, type SmallTask } from './task.ts'
 
 /** Dispatch, in which every instance gives one absurd value at its step 600, which no evaluation reaches. */
 function spiked(kind: 'reward' | 'observation'): SmallTask {
@@ -37,29 +38,20 @@ export const PROBES: Readonly<Record<string, SmallTask>> = {
       0,
     ),
   },
-  /** Gymnasium's CliffWalking: one-hot cells, and no time limit in training. */
-  EndlessCliff: {
-    ...{ thousands: 100, episodes: 1, evaluatedSteps: 200, reference: -13, idle: 3 },
-    make: episodic(shares(48), discrete(4), () => {
-      const seen = new Float32Array(48)
-      let cell = 36
-      return {
-        look: () => seen.fill(0).fill(1, cell, cell + 1),
-        act(move) {
-          cell = 12 * clip(Math.floor(cell / 12) + [-1, 0, 1, 0][move]!, 0, 3) + clip((cell % 12) + [0, 1, 0, -1][move]!, 0, 11)
-          if (cell <= 36 || cell === 47) return -1
-          cell = 36
-          return -100
-        },
-        isOver: () => cell === 47,
-      }
-    }),
+  /** Key, in which a third of the actions are random, so that rewards stay rare long after the first. */
+  SlipperyKey: {
+    ...{ thousands: 60, episodes: 64, maxEpisodeSteps: 50, reference: 1, idle: 2 },
+    make() {
+      const [inner, random] = [SPARSE.Key!.make(), chance(1)]
+      return changed(inner, { step: (action) => inner.step(random() < 1 / 3 ? Math.floor(4 * random()) : action) })
+    },
   },
   BadReward: spiked('reward'),
   BadObservation: spiked('observation'),
   LowRate: { ...dispatch(10, 40), set: { learningRate: '0.0003' } },
+  LowRatePendulum: { ...CONTROL.Pendulum!, set: { learningRate: '0.0003' } },
   Lagged: { ...CONTROL.Arm!, set: { policyLag: '1' } },
-  /** Every step earns 1, and the action that does not name the sign throws. */
+  /** Every step costs 1 on average, and the action that does not name the sign throws. */
   Illegal: {
     ...{ thousands: 8, episodes: 8, maxEpisodeSteps: 20, reference: ([sign]) => Number(sign! > 0) },
     make: () => illegal(true),
@@ -101,7 +93,7 @@ export const PROBES: Readonly<Record<string, SmallTask>> = {
   },
 }
 
-/** Without `throws`, the illegal action earns nothing. */
+/** Without `throws`, the illegal action costs 1 more. */
 function illegal(throws: boolean): ReturnType<SmallTask['make']> {
   return episodic(readings(1), discrete(2), (random) => {
     let sign = 0
@@ -111,7 +103,7 @@ function illegal(throws: boolean): ReturnType<SmallTask['make']> {
         const isIllegal = sign !== 0 && action !== Number(sign > 0)
         if (isIllegal && throws) throw new Error('an illegal move')
         sign = random() < 0.1 ? Math.sign(random() - 0.5) : 0
-        return 1 - Number(isIllegal)
+        return -2 * random() - Number(isIllegal)
       },
     }
   })()

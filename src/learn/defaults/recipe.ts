@@ -9,7 +9,7 @@ import { log, pow } from '../../util/maths.ts'
 import type { Preset } from '../algorithms/definition.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import { hasPicture } from '../networks/pictures.ts'
-import { fragmentInMemory, MOST_STEPS, nearestPowerOfTwo, ROLLOUT_PER_ROOT, sizesByRule } from '../sizes/sizes.ts'
+import { fragmentInMemory, MOST_STEPS, ROLLOUT_PER_ROOT, sizesByRule } from '../sizes/sizes.ts'
 
 type Values = Readonly<Record<string, HyperValue>>
 
@@ -32,7 +32,7 @@ export interface Situation {
   readonly searched: readonly string[]
 }
 
-/** The minibatches of a rollout at the usual learning rate. Few, large updates are fast on a CPU and over a network. */
+/** The minibatches of a rollout. Few, large updates are fast on a CPU and over a network. */
 const MINIBATCHES = 2
 /** The largest minibatch that a manifest states, in samples. Whether a larger one fits into memory depends on the network. */
 const MOST_STATED_BATCH = 8_192
@@ -53,9 +53,6 @@ const CORRELATED_START = { correlation: 0.5, share: 0.15, mostSteps: 100_000 }
  * A discrete policy's entropy stays above a falling floor (`explorationSteps`) for this share of the budget, but at most `mostSteps` steps.
  */
 const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
-
-/** Dense layers are twice as wide if the budget and the observation's size both reach these values. */
-const WIDE_FROM = { budget: 5_000_000, values: 16 }
 
 /** GAE's lambda falls as far as this while the rollouts show that rewards are immediate. */
 const LEAST_LAMBDA = 0.7
@@ -106,7 +103,7 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset & { r
   }
   const isChosen = (name: string) => searched.includes(name) || (name in given && given[name] !== usual[name])
   const unadapted = Object.entries(ADAPTED_BY).flatMap(([name, off]) => (isChosen(name) ? Object.entries(off) : []))
-  const sizing = sizingOf(usual, situation)
+  const sizing = sizingOf(situation)
   return {
     ...preset,
     sizing,
@@ -134,13 +131,11 @@ function byObservation({ observationSpace: space, isFlags }: Situation): Values 
   return isGrid && high.length <= GRID_VALUES ? GRID : IMAGE
 }
 
-function sizingOf(usual: Values, { observationSpace, given }: Situation): Sizing {
-  // A learning rate below the usual one needs proportionally more updates, and so smaller minibatches.
-  const slower = Math.min(MOST_STEPS, Number(usual.learningRate) / Number(given.learningRate ?? usual.learningRate))
+function sizingOf({ observationSpace, given }: Situation): Sizing {
   return {
     rule: 'root',
     perRoot: ROLLOUT_PER_ROOT[hasPicture(observationSpace) ? 'convolutional' : 'dense'],
-    minibatches: MINIBATCHES * nearestPowerOfTwo(slower),
+    minibatches: MINIBATCHES,
     given: (['environments', 'batchSize'] as const).filter((name) => name in given),
   }
 }
@@ -153,12 +148,9 @@ function statedSizes(sizing: Sizing, usual: Values, { observationSpace, agents, 
   return { rolloutLength: fragment, batchSize: minibatch }
 }
 
-function layers(plan: NetworkPlan, { observationSpace, budget }: Situation): NetworkPlan {
-  // The dense layer behind the convolutions serves both heads, unless other parts of the observation join it there.
-  if (hasPicture(observationSpace)) return (observationSpace.parts?.length ?? 1) > 1 ? plan : { ...plan, head: [] }
-  const times = budget < WIDE_FROM.budget || observationSpace.low.length < WIDE_FROM.values ? 1 : 2
-  const head = plan.head.map((layer) => (layer.kind === 'dense' ? { ...layer, units: times * layer.units } : layer))
-  return { ...plan, head }
+/** The dense layer behind convolutions serves both heads, unless other parts of the observation join it there. */
+function layers(plan: NetworkPlan, { observationSpace: space }: Situation): NetworkPlan {
+  return hasPicture(space) && (space.parts?.length ?? 1) === 1 ? { ...plan, head: [] } : plan
 }
 
 function rounded(value: number): number {

@@ -111,7 +111,8 @@ export const HYPERPARAMETERS = {
     kind: 'boolean',
     initial: true,
     added: true,
-    about: 'steps in which all episodes have the same return, or rewards are rare, do not count towards explorationSteps',
+    about:
+      'steps in which all episodes have the same return, or rewards are rare, do not count towards explorationSteps, and rare rewards slow the value statistics',
   },
   noveltyBonus: {
     kind: 'number',
