@@ -2,6 +2,7 @@
 
 import { DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { isConvolutional } from '../learn/networks/pictures.ts'
+import { hasTables } from '../learn/networks/tables.ts'
 import { DEFAULT_PRESET, hasPreset } from '../learn/presets.ts'
 import { presetSubject } from '../learn/trial-plan.ts'
 import type { Horizon } from '../ports/learner-settings.ts'
@@ -21,10 +22,12 @@ export interface ChoiceText {
 export function choiceText(newRun: NewRun, network: NetworkSpec): ChoiceText {
   const isTimed = newRun.asked.given.until?.minutes !== undefined || newRun.horizonSeconds !== undefined
   const hasRows = newRun.survey?.contents?.some((part) => part !== null) === true
-  const isFlattened = newRun.lacksTables && hasRows && network.own === undefined && !isConvolutional(network)
+  const isDense = network.own === undefined && !isConvolutional(network) && !hasTables(network)
+  const isWindow = isDense && newRun.survey?.contents?.some((part) => part?.isWindow) === true
+  const isFlattened = newRun.lacksTables && hasRows && isDense && !isWindow
   return {
     algorithm: `${newRun.algorithm}, ${reasonText(newRun)}`,
-    settings: `${settingsText(newRun)}; ${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}`,
+    settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}`,
     ...(isTimed && { schedule: scheduleText(newRun) }),
   }
 }

@@ -3,18 +3,16 @@
  * three-dimensional part of the observation, it finds properties that the part's shape and bounds do not reveal.
  */
 import type { BoxSpace, VectorBuffers } from '../types.ts'
-import { RunningMoments } from '../wrappers/moments.ts'
 import { axesOf, spansOf } from '../wrappers/spans.ts'
+import { type RowFindings, RowWatch } from './rows.ts'
 
-export interface Contents {
+export interface Contents extends RowFindings {
   /** True if the part has at most FEW_VALUES distinct values, like the cells of a board. */
   readonly hasFewValues: boolean
   /** The largest magnitude. */
   readonly largest: number
   /** For an image: true if consecutive frames of an episode are no more alike than any two frames. */
   readonly hasUnrelatedFrames: boolean
-  /** For two axes: true if the values of some column differ between the rows far more than they change within one of them. */
-  readonly hasUnlikeRows?: boolean
 }
 
 /** The number of observations examined. It is fixed so that the result does not depend on the machine's speed. */
@@ -29,9 +27,6 @@ const RELATED_FROM = 0.35
 /** The fewest pairs of consecutive frames from which a correlation is meaningful. */
 const LEAST_PAIRS = 16
 
-/** Rows are unlike if a column's standard deviation over all rows is this many times that within a row whose value keeps changing. */
-const UNLIKE_FROM = 100
-
 /** Watches the first row of a vector environment. */
 export class ContentsWatch {
   readonly #parts
@@ -40,8 +35,8 @@ export class ContentsWatch {
   constructor(space: BoxSpace) {
     this.#parts = spansOf(space).map((span, i) => {
       const axes = axesOf(space, i)
-      const scales = axes.length === 2 && span.kind === 'vector' && !span.rows?.isSequence ? new RowScales(span.size, axes[1]!) : null
-      return axes.length < 2 ? null : { ...span, values: new Set<number>(), largest: 0, series: [] as Series[], scales }
+      const rowWatch = axes.length === 2 && span.kind === 'vector' && !span.rows?.isSequence ? new RowWatch(span.size, axes[1]!) : null
+      return axes.length < 2 ? null : { ...span, values: new Set<number>(), largest: 0, series: [] as Series[], rowWatch }
     })
   }
 
@@ -55,8 +50,7 @@ export class ContentsWatch {
       if (part === null) return null
       const varying = part.series.filter((series) => series.varies)
       const hasUnrelatedFrames = !this.wantsMore && varying.length > 0 && varying.every((series) => series.isUnrelated)
-      const unlike = part.scales?.areUnlike && { hasUnlikeRows: true }
-      return { hasFewValues: part.values.size <= FEW_VALUES, largest: part.largest, hasUnrelatedFrames, ...unlike }
+      return { hasFewValues: part.values.size <= FEW_VALUES, largest: part.largest, hasUnrelatedFrames, ...part.rowWatch?.findings }
     })
   }
 
@@ -69,7 +63,7 @@ export class ContentsWatch {
         if (part.values.size <= FEW_VALUES) part.values.add(value)
         part.largest = Math.max(part.largest, Math.abs(value))
       }
-      part.scales?.add(frame)
+      part.rowWatch?.add(frame, continues)
       if (part.kind !== 'picture') continue
       // A small, fast object shares no pixel with itself a step later but is still nearby, so the image's first moments are tracked too.
       for (const [i, values] of [frame, ...firstMoments(frame, part.shape)].entries()) {
@@ -77,45 +71,6 @@ export class ContentsWatch {
         part.series[i].add(values, continues)
       }
     }
-  }
-}
-
-/** The spread of each element of a table, and how often the element changed. */
-class RowScales {
-  readonly #columns: number
-  readonly #moments: RunningMoments
-  readonly #last: Float32Array
-  readonly #changes: Int32Array
-  #count = 0
-
-  constructor(size: number, columns: number) {
-    this.#columns = columns
-    this.#moments = new RunningMoments(size)
-    this.#last = new Float32Array(size)
-    this.#changes = new Int32Array(size)
-  }
-
-  get areUnlike(): boolean {
-    const [columns, { mean, m2 }] = [this.#columns, this.#moments.own()]
-    const rows = mean.length / columns
-    for (let column = 0; column < columns && this.#count >= LEAST_PAIRS; column++) {
-      let [middle, overall, least] = [0, 0, Number.POSITIVE_INFINITY]
-      for (let at = column; at < mean.length; at += columns) middle += mean[at]! / rows
-      for (let at = column; at < mean.length; at += columns) {
-        const variance = m2[at]! / this.#count
-        overall += (variance + (mean[at]! - middle) * (mean[at]! - middle)) / rows
-        if (2 * this.#changes[at]! > this.#count) least = Math.min(least, variance)
-      }
-      if (overall > UNLIKE_FROM * UNLIKE_FROM * least) return true
-    }
-    return false
-  }
-
-  add(values: Float32Array): void {
-    this.#count++
-    this.#moments.add(values, 1)
-    for (let i = 0; i < values.length; i++) this.#changes[i]! += Number(values[i] !== this.#last[i])
-    this.#last.set(values)
   }
 }
 

@@ -9,6 +9,7 @@ import { log, pow } from '../../util/maths.ts'
 import type { Preset } from '../algorithms/definition.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import { hasPicture } from '../networks/pictures.ts'
+import { isTable, numbersOfRow } from '../networks/tables.ts'
 import { fragmentInMemory, MOST_STEPS, ROLLOUT_PER_ROOT, sizesByRule } from '../sizes/sizes.ts'
 
 type Values = Readonly<Record<string, HyperValue>>
@@ -39,7 +40,8 @@ const MOST_STATED_BATCH = 8_192
 
 /**
  * The noise of many continuous actions adds up, so they share the initial standard deviation `inAll`, within these bounds for each. A wider
- * start puts most actions at their bounds, where the standard deviation has little gradient.
+ * start puts most actions at their bounds, where the standard deviation has little gradient. Where each row of a table has actions of its
+ * own, those of one row count.
  */
 const FIRST_STD = { inAll: 2, least: 0.25, most: 0.8 }
 
@@ -71,6 +73,9 @@ const GRID = {
   optimiserMomentum: 0.9,
 }
 const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, maxGradientNorm: 0.5, optimiserMomentum: 0.9 }
+
+/** Policy and critic share the layers of a table, and at the usual weight the critic's gradient would decide what they learn. */
+const TABLE = { valueCoefficient: 0.05 }
 
 /**
  * The exploration bonus for the first visit of an observation in an episode. It needs observations that can repeat exactly, which
@@ -108,7 +113,10 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset & { r
     ...preset,
     sizing,
     hyperparameters: { ...usual, ...statedSizes(sizing, usual, situation), ...Object.fromEntries(unadapted) },
-    network: { ...layers(preset.network, situation), logStd: firstLogStd(actions) },
+    network: {
+      ...layers(preset.network, situation),
+      logStd: firstLogStd(numbersOfRow(situation.observationSpace, actionSpace) ?? actions),
+    },
   }
 }
 
@@ -123,11 +131,11 @@ function firstLogStd(actions: number): number {
   return rounded(log(Math.min(FIRST_STD.most, Math.max(FIRST_STD.least, FIRST_STD.inAll / actions))))
 }
 
-/** What differs between vectors, grids and images. */
+/** What differs between vectors, tables, grids and images. */
 function byObservation({ observationSpace: space, isFlags }: Situation): Values {
   const { parts = [], high } = space
   const isGrid = isFlags && parts.every((part) => part.kind !== 'picture' || part.isGrid)
-  if (!hasPicture(space)) return { leastLambda: LEAST_LAMBDA }
+  if (!hasPicture(space)) return { leastLambda: LEAST_LAMBDA, ...(parts.some(isTable) && TABLE) }
   return isGrid && high.length <= GRID_VALUES ? GRID : IMAGE
 }
 

@@ -42,11 +42,11 @@ export interface Grids {
   readonly normalised: readonly WrapperUse[]
 }
 
-/** The `table` wrappers for the two-dimensional parts that are no boards or maps, or with the layout `table` for all of them. */
+/** The `table` wrappers for the two-dimensional parts that are no boards, maps or time windows, or with the layout `table` for all of them. */
 export function tablesIn(space: BoxSpace, actions: Space, seen: Seen, layout?: ObservationLayout): readonly WrapperUse[] {
   if (layout !== undefined && layout !== 'table') return []
   return candidatesIn(space, seen).flatMap((array) => {
-    if (array.isImage || array.hasChannels || (layout === undefined && !isLikeTable(array, actions))) return []
+    if (array.isImage || array.hasChannels || (layout === undefined && !isLikeTable(array, actions, seen[array.part]?.isWindow))) return []
     return [{ id: 'table', options: { part: array.part, ...(seen[array.part]?.hasUnlikeRows && { byElement: 1 }) } }]
   })
 }
@@ -109,12 +109,12 @@ function candidatesIn(space: BoxSpace, seen: Seen): readonly Candidate[] {
 
 /**
  * A board has few values with common bounds and is nearly square, even if it is too small for convolutions. Whatever else could be a grid
- * is a table only if the actions line up with its rows.
+ * is a table only if the actions line up with its rows. So is a time window, in which each step may need weights of its own.
  */
-function isLikeTable(array: Candidate, actions: Space): boolean {
+function isLikeTable(array: Candidate, actions: Space, isWindow = false): boolean {
   const { height, width, low, high, hasFewValues } = array
   const isBoard = hasFewValues && !Number.isNaN(high - low) && Math.max(height, width) <= Math.min(height, width) * MOST_ASPECT.narrow
-  return height > 1 && !isBoard && (!isSpatial(array) || linesUp(actions, height))
+  return height > 1 && !isBoard && (!(isSpatial(array) || isWindow) || linesUp(actions, height))
 }
 
 /** Whether both axes look like spatial directions. Time series windows and tables are elongated, or have columns with different units. */

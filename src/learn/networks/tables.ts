@@ -54,6 +54,11 @@ export function linesUp(actions: Space, rows: number): boolean {
   return [...amongChoices(actions, rows), ...amongNumbers(actions, rows)].length > 0
 }
 
+/** The continuous actions of one row, if they line up with a table of `space`. */
+export function numbersOfRow({ parts = [] }: BoxSpace, actions: Space): number | undefined {
+  return parts.filter(isTable).flatMap(({ isSequence, axes }) => amongNumbers(actions, isSequence ? null : axes![0]!))[0]?.stride
+}
+
 /** `head` with the outputs that the tables among `parts` add to it. */
 export function withRows(head: HeadSpec, parts: readonly PartSpec[] | undefined, actions: Space): HeadSpec {
   if (head.name === 'value') return head

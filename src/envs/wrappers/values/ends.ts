@@ -7,6 +7,7 @@ import type { StateArray } from '../../memory.ts'
 import type { VectorBuffers, VectorEnvironment } from '../../types.ts'
 import type { Training } from '../layer.ts'
 import type { RunningMoments } from '../moments.ts'
+import { spansOf } from '../spans.ts'
 import { LastObservations } from './last-observations.ts'
 import { watchedElements, writeSample } from './steps-left.ts'
 
@@ -49,7 +50,9 @@ export class ReportedEnds implements EpisodeEnds {
     this.#width = inner.observationSpace.low.length
     this.#watched = watchedElements(this.#width)
     this.#sample = new Float64Array(horizon.size)
-    this.#last = new LastObservations(this.#watched)
+    // An element of a Sequence belongs to another row at each step, so its range says nothing.
+    const sequences = spansOf(inner.observationSpace).filter(({ rows }) => rows?.isSequence)
+    this.#last = new LastObservations(this.#watched.filter((at) => !sequences.some(({ from, size }) => at >= from && at < from + size)))
   }
 
   measure({ terminated, truncated, finalObservations }: VectorBuffers, elapsed: Int32Array): boolean {

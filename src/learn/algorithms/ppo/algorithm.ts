@@ -22,6 +22,7 @@ import { explainedVariance } from '../../maths/returns.ts'
 import { linearSchedule } from '../../maths/schedules.ts'
 import type { PolicyHead } from '../../networks/heads/head.ts'
 import { createPolicyHead, forbidChoices, requireOutput } from '../../networks/policy-head.ts'
+import { hasTables } from '../../networks/tables.ts'
 import { SharedRollouts } from '../../sharing/shared-rollouts.ts'
 import type { Sizer } from '../../sizes/sizer.ts'
 import type { IterationSizes } from '../../sizes/sizes.ts'
@@ -131,8 +132,8 @@ export class PPO implements Algorithm {
     this.#loss = new PpoLoss(this.network, this.#policy, batchRows)
     const trace = own.adaptiveLambda ? new TraceLength(own, this.network, this.#policy, batchRows) : null
     this.#adaptation = new Adaptation(own, actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length, trace)
-    this.#policyRate =
-      own.adaptiveKl === null && own.criticWarmupSteps === 0 ? null : new PolicyRate(this.network, this.parameters, own.logStdRate)
+    const hasOneRate = own.adaptiveKl === null && own.criticWarmupSteps === 0 && !hasTables(settings.network)
+    this.#policyRate = hasOneRate ? null : new PolicyRate(this.network, this.parameters, own.logStdRate)
     const popArt = environment.values && new PopArt(environment.values, this.network, this.parameters)
     this.#advantages = new Advantages(own, this.#adaptation, this.episodes, popArt, count)
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own

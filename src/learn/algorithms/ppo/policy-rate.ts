@@ -1,16 +1,28 @@
-/** Gives the policy a different learning rate from the value head's within one optimiser step. Shared layers count as the policy's. */
+/**
+ * Gives the policy a different learning rate from the value head's within one optimiser step. Shared layers count as the policy's. Where
+ * the rows of a table give outputs of their own, the ordinary head learns those outputs more slowly.
+ */
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
+import type { DenseLayer } from '../../../engines/layout/layers.ts'
+import { layout } from '../../../engines/layout/layout.ts'
 
 /**
  * The part of the network to which a parameter belongs. VALUE is 0 because the padding between parameters in the engine's buffer (arena)
  * reads as 0, and must stay unscaled like the value head.
  */
-const [VALUE, POLICY, LOG_STD] = [0, 1, 2]
+const [VALUE, POLICY, LOG_STD, BESIDE_ROWS] = [0, 1, 2, 3]
+
+/**
+ * Beside n rows, the ordinary head learns at this number over n of the policy's rate, if that is less. It has weights for each row, which
+ * each get an n-th of the evidence, and at the full rate their noise drowns what the rows' shared weights learn.
+ */
+const FULL_RATE_ROWS = 2
 
 export class PolicyRate {
   readonly #parameters: Arena
   readonly #before: Arena
   readonly #logStdRate: number
+  readonly #besideRowsRate: number
   /** The owner (VALUE, POLICY or LOG_STD) of each parameter slice. */
   readonly #owners: readonly number[]
   readonly #rateFactors: Float64Array | undefined
@@ -23,6 +35,7 @@ export class PolicyRate {
     this.#owners = network.slices.map(({ name }) => (name === 'logStd' ? LOG_STD : name.startsWith('value/') ? VALUE : POLICY))
     this.#rateFactors = network.rateFactors
     for (const [i, { offset, length }] of network.slices.entries()) owners.fill(this.#owners[i]!, offset, offset + length)
+    this.#besideRowsRate = Math.min(1, FULL_RATE_ROWS / markBesideRows(network, owners))
     this.#parameters = parameters
     this.#before = network.allocate()
     network.write(this.#before, owners)
@@ -38,8 +51,11 @@ export class PolicyRate {
    * change is also scaled by that factor, or by `logStdRate` for the log standard deviation. Returns the result of `step`.
    */
   scaled(adapted: number | null, warmth: number, step: () => boolean): boolean {
-    const factorOf = (owner: number) =>
-      owner === VALUE ? 1 : warmth * (adapted === null ? 1 : owner === LOG_STD ? this.#logStdRate : adapted)
+    const factorOf = (owner: number) => {
+      if (owner === VALUE) return 1
+      const usual = warmth * (adapted === null ? 1 : owner === LOG_STD ? this.#logStdRate : adapted)
+      return owner === BESIDE_ROWS ? usual * this.#besideRowsRate : usual
+    }
     if (this.#rateFactors !== undefined) {
       this.#rateFactors.set(this.#owners.map(factorOf))
       const isTaken = step()
@@ -52,6 +68,20 @@ export class PolicyRate {
     for (const { owner, from, to } of this.#ranges) scaleChange(now, before, from, to, factorOf(owner))
     return true
   }
+}
+
+/** Marks the weights of the outputs to which rows add their own as BESIDE_ROWS, and returns the most rows that line up. */
+function markBesideRows({ spec }: EngineNetwork, owners: Float32Array): number {
+  let most = 0
+  for (const { layers, size: width, rows } of layout(spec).heads) {
+    const { kernel, bias } = layers.at(-1) as DenseLayer
+    for (const { start, count, stride, size } of rows) {
+      most = Math.max(most, count)
+      for (const { offset, length } of [kernel, bias])
+        for (let at = offset + start; at < offset + length; at += width) owners.fill(BESIDE_ROWS, at, at + (count - 1) * stride + size)
+    }
+  }
+  return most
 }
 
 function scaleChange(now: Float32Array, before: Float32Array, from: number, to: number, factor: number): void {
