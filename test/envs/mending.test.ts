@@ -111,6 +111,28 @@ test('one that keeps failing is given up in one sentence; good steps in between 
   assert.equal(rare.told.length, 20)
 })
 
+test('where episodes cost and never terminate, a fault is penalised but is no way out', () => {
+  // The first three episodes cost 4 until they are truncated; every later one breaks in its second step.
+  let [episodes, at] = [0, 0]
+  registerEnv('Test/Costs-v0', () => ({
+    observationSpace: { kind: 'box', shape: [1], low: 0, high: 9 },
+    actionSpace: { kind: 'discrete', n: 2 },
+    reset() {
+      ;[episodes, at] = [episodes + 1, 0]
+      return { observation: [at] }
+    },
+    step() {
+      if (++at === 2 && episodes > 3) throw new Error('illegal')
+      return { observation: [at], reward: -1, terminated: false, truncated: at === 4 }
+    },
+  }))
+  const vector = makeVectorEnv('Test/Costs-v0', 1, {}, { first: 0, tell: () => undefined })
+  const out = allocateBuffers(vector)
+  vector.reset(0, out.observations)
+  for (let step = 0; step < 3 * 4 + 3 * 2; step++) vector.step(Int32Array.of(0), out)
+  assert.deepEqual([out.terminated[0], out.truncated[0], out.rewards[0]], [0, 1, -3])
+})
+
 test('where many episodes end by a fault, they are over and worth as little as the worst whole one', () => {
   // Whole episodes are four steps long and worth 4, or -6 in the second one; every later one breaks in its second step.
   let episodes = 0

@@ -6,8 +6,9 @@
  * real observation, and the fault is not mistaken for a terminal state.
  *
  * If many episodes end in faults, the actions are assumed to cause them, like illegal moves in a game. Such an episode then terminates with
- * a return as low as the worst complete episode's, so that the policy unlearns those actions. In a two-player game, the player who moved
- * instead gets minus the largest reward magnitude seen so far. An environment that keeps failing is given up.
+ * a return as low as the worst complete episode's, so that the policy unlearns those actions. Where episodes cost and never terminate, it
+ * stays truncated, because a termination would escape all later costs. In a two-player game, the player who moved instead gets minus the
+ * largest reward magnitude seen so far. An environment that keeps failing is given up.
  */
 import { BROKEN_MEMORY_EPISODES, BROKEN_SHARE_OF_TASK } from '../limits.ts'
 import type { Picture } from '../picture.ts'
@@ -53,6 +54,7 @@ class Mended implements Environment {
    */
   #return = 0
   #lowestReturn = 0
+  #hasTerminated = false
   /** Whether `inner` was made after a fault and never reset. */
   #unseeded = false
 
@@ -92,6 +94,7 @@ class Mended implements Environment {
       else this.#return += result.reward
       const over = result.terminated || result.truncated
       if (over) {
+        this.#hasTerminated ||= result.terminated
         this.#lowestReturn = Math.min(this.#lowestReturn, this.#return)
         this.#countEpisode(0)
       }
@@ -100,8 +103,9 @@ class Mended implements Environment {
     } catch (error) {
       this.#countEpisode(1)
       this.#mend(error)
-      const terminated = this.#brokenShare > BROKEN_SHARE_OF_TASK
-      const reward = terminated ? Math.min(0, this.#lowestReturn - this.#return) : 0
+      const isPenalised = this.#brokenShare > BROKEN_SHARE_OF_TASK
+      const terminated = isPenalised && (this.#hasTerminated || this.#lowestReturn === 0 || this.players === 2)
+      const reward = isPenalised ? Math.min(0, this.#lowestReturn - this.#return) : 0
       const info = { ...(this.#mask !== undefined && { actionMask: this.#mask }), ...(this.players === 2 && { player: this.#player }) }
       return { observation: this.#seen, reward, terminated, truncated: !terminated, info }
     }

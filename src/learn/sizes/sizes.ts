@@ -255,7 +255,7 @@ function dealing(run: RunSizes, rollout: number, sizes: Sizes): Pick<IterationSi
 }
 
 /** The nearest power of two on a logarithmic scale, and at least 1. */
-export function nearestPowerOfTwo(value: number): number {
+function nearestPowerOfTwo(value: number): number {
   let power = 1
   while (power * Math.SQRT2 < value) power *= 2
   return power

@@ -50,8 +50,10 @@ class Faults:
         # Of the last episodes, how many a fault ended; the newest count most.
         self.broken_share = 0.0
         self.lowest = 0.0
+        self.has_terminated = False
 
-    def whole(self, total):
+    def whole(self, total, terminated):
+        self.has_terminated |= bool(terminated)
         self.lowest = min(self.lowest, total)
         self.in_a_row = 0
         self.count_episode(0)
@@ -71,6 +73,11 @@ class Faults:
     @property
     def of_task(self):
         return self.broken_share > self.limits["shareOfTask"]
+
+    @property
+    def terminates(self):
+        """Whether a lost episode terminates. Where episodes cost and never terminate, a termination would escape all later costs."""
+        return self.of_task and (self.has_terminated or self.lowest == 0)
 
 
 class Rows:
@@ -293,7 +300,7 @@ class Rows:
         rows = slice(at * self.agents, (at + 1) * self.agents)
         self.over[rows] = 1
         total = float(self.returns[rows].sum() + self.rewards[rows].sum())
-        self.faults[at].whole(-abs(total) if self.is_game else total)
+        self.faults[at].whole(-abs(total) if self.is_game else total, self.is_game or self.terminated[rows].any())
         self.returns[rows] = -self.rewards[rows]
         if self.autoreset:
             self.report(at)
@@ -337,9 +344,9 @@ class Rows:
             self.goal_infos[at] = ""
         faults.count_episode(1)
         self.replace(at, reason)
-        over = faults.of_task
+        over = faults.terminates
         share = self.present[rows] / max(1, self.present[rows].sum())
-        self.rewards[rows] = min(0, faults.lowest - self.returns[rows].sum()) * share if over else 0
+        self.rewards[rows] = min(0, faults.lowest - self.returns[rows].sum()) * share if faults.of_task else 0
         self.returns[rows] = -self.rewards[rows]
         self.terminated[rows] = LOST if over else 0
         self.truncated[rows] = 0 if over else LOST

@@ -105,7 +105,7 @@ class Rows(single.Rows):
         self.returns[rows] += self.rewards[rows]
         for row, info in batch.final_infos.items():
             if row not in batch.lost:
-                self.faults[at + row].whole(float(self.returns[at + row]))
+                self.faults[at + row].whole(float(self.returns[at + row]), self.terminated[at + row])
                 self._report(at + row, info)
         ended = numpy.flatnonzero(self.terminated[rows] | self.truncated[rows])
         self.over[at + ended], self.returns[at + ended] = 1, 0
@@ -149,7 +149,7 @@ class Rows(single.Rows):
         faults.count_episode(1)
         self._count_fault(row, reason)
         self.rewards[row] = min(0, faults.lowest - self.returns[row]) if faults.of_task else 0
-        self.terminated[row], self.truncated[row] = (LOST, 0) if faults.of_task else (0, LOST)
+        self.terminated[row], self.truncated[row] = (LOST, 0) if faults.terminates else (0, LOST)
 
     def _lose_all(self, at: int, reason: str) -> int:
         """Returns how many episodes were cut. None is penalised, because an exception does not say which row's action caused it."""
