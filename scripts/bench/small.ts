@@ -16,6 +16,7 @@ export const study: Study<Run<'flags' | 'steps'> & { readonly task: string; read
   seeds: { first: 1, count: 10 },
   figure: { name: 'score', better: 'higher' },
   isLight: true,
-  measure: ({ before = join(import.meta.dirname, '../..'), task, seed, steps, flags }) => measureIn(before, TASKS[task]!, seed, steps, flags),
+  measure: ({ before = join(import.meta.dirname, '../..'), task, seed, steps, flags }) =>
+    measureIn(before, TASKS[task]!, seed, steps, flags),
   overall: (rows) => ({ text: scoreTable(rows) }),
 }

@@ -7,14 +7,17 @@ import type { Run, Study } from './runner/study.ts'
 import { measureIn } from './small/measure.ts'
 import { scoreTable } from './small/tables.ts'
 import { studyTasks } from './small/tasks.ts'
+import { SEQUENCES } from './tables/sequences.ts'
 import { DESIGNED } from './tables/tasks.ts'
+import { UNSEEN_TABLES } from './tables/unseen.ts'
 
-const TASKS = { ...DESIGNED }
+const TASKS = { ...DESIGNED, ...UNSEEN_TABLES, ...SEQUENCES }
 
 export const study: Study<Run<'flags' | 'steps'> & { readonly task: string }> = {
   setup: { flags: {} },
   tasks: studyTasks(TASKS),
   sides: { default: {}, flat: { flags: { 'set.observationLayout': 'flat' } } },
+  applies: (task, side) => side === 'default' || !(task in SEQUENCES),
   seeds: { first: 1, count: 5 },
   figure: { name: 'score', better: 'higher' },
   isLight: true,

@@ -17,6 +17,8 @@ NETWORKS = {
     'mlp256': dict(input=(17,), actions=6, hidden=256),
     'minatar': dict(input=(4, 10, 10), actions=6),
     'nature': dict(input=(4, 84, 84), actions=6),
+    'table30': dict(input=(30, 4), actions=30),
+    'table300': dict(input=(300, 4), actions=300),
 }
 
 
@@ -49,9 +51,29 @@ class ActorCritic(nn.Module):
         return self.policy(h), self.value(h)[:, 0]
 
 
+class Table(nn.Module):
+    """The formulas of src/engines/layout/tables.ts. `indexed`: whether the maximum keeps its indices for the backward pass."""
+
+    def __init__(self, rows, columns, indexed):
+        super().__init__()
+        self.indexed = indexed
+        self.first, self.second, self.places = nn.Linear(columns, 32), nn.Linear(32, 32), nn.Parameter(torch.zeros(rows, 32))
+        self.actor, self.critic = (
+            nn.Sequential(nn.Linear(64, 64), nn.SiLU(), nn.LayerNorm(64), nn.Linear(64, 64), nn.SiLU(), nn.LayerNorm(64)) for _ in range(2))
+        self.policy, self.value, self.context, self.output = nn.Linear(64, rows), nn.Linear(64, 1), nn.Linear(64, 32), nn.Linear(32, 1)
+
+    def forward(self, x):
+        h = self.second((self.first(x) + self.places).relu_())
+        active = h.relu()
+        pooled = torch.cat([active.mean(1), active.max(1).values if self.indexed else active.amax(1)], 1)
+        hidden = self.actor(pooled)
+        of_rows = self.output((h + self.context(hidden)[:, None]).relu_())[..., 0]
+        return self.policy(hidden) + of_rows, self.value(self.critic(pooled))[:, 0]
+
+
 def variants(network, kind):
     """Every combination of what makes PyTorch faster on some of the tasks."""
-    heads = ['joint', 'separate']
+    heads = ['max', 'amax'] if network.startswith('table') else ['joint', 'separate']
     formats = ['channels_last', 'contiguous'] if network in ('minatar', 'nature') else ['contiguous']
     optimisers = ['fused', 'foreach'] if kind == 'update' else ['-']
     return [f'{h},{f},{o}' for h in heads for f in formats for o in optimisers]
@@ -59,9 +81,9 @@ def variants(network, kind):
 
 def prepare(network, kind, batch, variant):
     head, layout, optimiser = variant.split(',')
-    net = ActorCritic(network, head == 'joint')
     shape = NETWORKS[network]['input']
-    x = torch.rand(batch, *shape) * 4 - 2 if len(shape) == 1 else (torch.rand(batch, *shape) < 0.2).float()
+    net = Table(*shape, head == 'max') if len(shape) == 2 else ActorCritic(network, head == 'joint')
+    x = torch.rand(batch, *shape) * 4 - 2 if len(shape) < 3 else (torch.rand(batch, *shape) < 0.2).float()
     if layout == 'channels_last':
         net, x = net.to(memory_format=torch.channels_last), x.contiguous(memory_format=torch.channels_last)
     if kind == 'inference':

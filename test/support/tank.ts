@@ -83,7 +83,7 @@ export function defaultSettings(
 ): LearnerSettings {
   const plan = planTask({
     ...{ algorithm, environment: environment.id, environmentOptions: environment.options, preset: 'modern', horizonSteps: steps },
-    hyperparameters: { ...preset(algorithm, environment.id, 'modern').hyperparameters, ...hyperparameters },
+    hyperparameters: { ...preset(algorithm, environment.id, choices.preset ?? 'modern').hyperparameters, ...hyperparameters },
     given: Object.keys(hyperparameters),
     ...choices,
   })

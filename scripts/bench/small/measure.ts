@@ -65,7 +65,8 @@ export async function measureIn(root: string, task: SmallTask, seed: number, ste
       make: () => (rule ? ruled(makeEvaluated(), rule) : makeEvaluated()),
       maxEpisodeSteps: task.evaluatedSteps ?? maxEpisodeSteps,
     })
-    const vector = sources.wrapVector(sources.makeVectorEnv('Played', Math.min(episodes, EVALUATED_SIDE_BY_SIDE)), settings.wrappers)
+    const played = sources.makeVectorEnv('Played', Math.min(episodes, EVALUATED_SIDE_BY_SIDE), settings.environment.options)
+    const vector = sources.wrapVector(played, settings.wrappers)
     return new sources.Evaluator(vector, settings.network, engine).evaluate(replica, {
       episodes,
       deterministic: true,
@@ -78,8 +79,9 @@ export async function measureIn(root: string, task: SmallTask, seed: number, ste
   return { figures: { score: (greedy - zero) / (one - zero), greedy, lambda, cpuSeconds } }
 }
 
-function baseline({ idle, make }: SmallTask): Rule {
+function baseline({ idle, make, baseline: own }: SmallTask): Rule {
   const [random, space] = [chance(0), make().actionSpace]
+  if (own !== undefined) return (observation) => own(observation, random)
   if (idle !== undefined) return () => idle
   if (space.kind === 'composite') return () => space.choices.map((n) => Math.floor(n * random()))
   return () => (space.kind === 'discrete' ? Math.floor(space.n * random()) : space.low.map((low) => between(random, low, -low)))

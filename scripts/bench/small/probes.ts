@@ -29,7 +29,6 @@ const SIDE = 8
 const IMAGE: BoxSpace = { ...boxSpace([SIDE, SIDE, 1], 0, 255), parts: [{ name: 'image', kind: 'picture', shape: [SIDE, SIDE, 1] }] }
 
 export const PROBES: Readonly<Record<string, SmallTask>> = {
-  Dispatch24: dispatch(24, 200),
   /** Key, with a goal that even a curious policy seldom finds. */
   FarKey: {
     ...{ thousands: 60, episodes: 1, maxEpisodeSteps: 70, reference: 1, idle: 2 },

@@ -24,6 +24,8 @@ export interface SmallTask {
   readonly reference: Rule | number
   /** The constant action that scores 0. If absent, random actions score 0. */
   readonly idle?: number
+  /** What scores 0 where random actions must keep to a mask. */
+  baseline?(observation: Float32Array, random: Random): number
   /** Set if the task was first run after the recipe was fixed. */
   readonly isUnseen?: true
 }

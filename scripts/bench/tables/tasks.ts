@@ -2,7 +2,19 @@
 import { boxSpace } from '../../../src/envs/spaces.ts'
 import type { BoxSpace } from '../../../src/envs/types.ts'
 import { dispatch } from '../small/immediate.ts'
-import { argmax, between, builtIn, changed, continuous, discrete, episodic, normal, type Random, type SmallTask, times } from '../small/task.ts'
+import {
+  argmax,
+  between,
+  builtIn,
+  changed,
+  continuous,
+  discrete,
+  episodic,
+  normal,
+  type Random,
+  type SmallTask,
+  times,
+} from '../small/task.ts'
 
 export const USUAL = { thousands: 200, episodes: 64, maxEpisodeSteps: 50 } as const
 
@@ -20,6 +32,7 @@ export function shuffle(rows: unknown[], random: Random): void {
 }
 
 const servers = dispatch(24, 200)
+const dispatch24: SmallTask = { ...servers, ...USUAL, make: () => changed(servers.make(), { observationSpace: table(24, 3) }) }
 
 /** Twelve cars: distance ahead, lane relative to ours, and closing speed. The actions are left, stay and right, and each hit costs 1. */
 function traffic(isShuffled: boolean): SmallTask {
@@ -71,7 +84,9 @@ function window(days: number, signal: (values: ArrayLike<number>) => number): Sm
 
 /** The tasks on which the layers were designed. */
 export const DESIGNED: Readonly<Record<string, SmallTask>> = {
-  Dispatch24: { ...servers, ...USUAL, make: () => changed(servers.make(), { observationSpace: table(24, 3) }) },
+  Dispatch24: dispatch24,
+  /** Dispatch24, evaluated on episodes of 600 steps. */
+  LongDispatch: { ...dispatch24, evaluatedSteps: 600 },
   Traffic: traffic(true),
   /** Traffic, in which a car keeps its row. */
   OrderedTraffic: traffic(false),
@@ -104,7 +119,9 @@ export const DESIGNED: Readonly<Record<string, SmallTask>> = {
   /** Two particular days predict the next. */
   Window: window(16, (values) => values[45]! - values[34]!),
   /** Every one of 40 days predicts the next a little, with a weight of its own. */
-  Filter: window(40, (values) => times(40, (day) => (Math.cos(day / 2) * values[3 * day + (day % 3)]!) / 4).reduce((sum, each) => sum + each)),
+  Filter: window(40, (values) =>
+    times(40, (day) => (Math.cos(day / 2) * values[3 * day + (day % 3)]!) / 4).reduce((sum, each) => sum + each),
+  ),
   /** Pendulum's last four observations. */
   Frames: frames('Pendulum-v1', { thousands: 60, episodes: 24, maxEpisodeSteps: 200, reference: -150 }),
   /** Acrobot's last four observations. */

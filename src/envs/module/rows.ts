@@ -17,6 +17,9 @@ const LEAST_OBSERVATIONS = 16
 /** A line has moved if the one before it, shifted by a place, is this many times nearer to it than unshifted, in squared distance. */
 const MOVED_FROM = 10
 
+/** The fewest values in a line that is compared. Shorter ones match by chance. */
+const LEAST_LINE = 6
+
 export class RowWatch {
   readonly #columns: number
   readonly #moments: RunningMoments
@@ -57,6 +60,7 @@ export class RowWatch {
    * window of prices counts even if it is relative to the newest.
    */
   #compare(values: Float32Array, first: number, step: number, length: number, counts: { changed: number; moved: number }): void {
+    if (length < LEAST_LINE) return
     const rise = (of: Float32Array, i: number): number => of[first + (i + 1) * step]! - of[first + i * step]!
     const distance = (now: number, before: number): number => {
       let sum = 0
