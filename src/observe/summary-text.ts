@@ -89,7 +89,7 @@ function samplingText({ greedy, sampled }: NonNullable<ResultNotes['sampling']>)
 
 function nextStep(figures: SummaryFigures, taking: string): string {
   const { mean: known, learned, improving, reason, randomMean } = figures
-  if (reason === 'failed') return 'fix the cause of the error, and resume the run.'
+  if (reason === 'failed') return 'follow the advice of the error, or fix its cause and resume the run.'
   if (known === null) return 'train for longer, or give the episodes a time limit.'
   if (improving && reason !== 'solved' && reason !== 'success') return 'train for longer.'
   if (learned === null && randomMean !== null) return 'train for longer, which also leaves time for more episodes.'
