@@ -21,10 +21,10 @@ export const USUAL = { thousands: 200, episodes: 64, maxEpisodeSteps: 50 } as co
 export const table = (rows: number, columns: number): BoxSpace => boxSpace([rows, columns], -Infinity, Infinity)
 
 export function rowsOf(values: Float32Array, columns: number): number[][] {
-  return times(values.length / columns, (i) => [...values.subarray(i * columns, (i + 1) * columns)])
+  return Array.from({ length: values.length / columns }, (_, i) => [...values.subarray(i * columns, (i + 1) * columns)])
 }
 
-export function shuffle(rows: unknown[], random: Random): void {
+function shuffle(rows: unknown[], random: Random): void {
   for (let i = rows.length - 1; i > 0; i--) {
     const other = Math.floor((i + 1) * random())
     ;[rows[i], rows[other]] = [rows[other], rows[i]]
