@@ -48,9 +48,11 @@ export function partsOf(space: BoxSpace, names: readonly string[] = [], tables: 
     if (rows?.isSequence || tables.includes(i)) {
       const count = rows?.columns ?? axesOf(space, i)[1]!
       const given = own ?? (isAlone && names.length === count ? names : [])
-      return split(count, (k) => given[k] ?? `column ${k}`).map(
-        rows?.isSequence ? (part) => ({ ...part, sequence: span }) : everyRow(count),
-      )
+      // The columns of one field, such as kind[0] and kind[1] of a one-hot value, are shuffled together.
+      const fields = [...Map.groupBy(range(0, count), (k) => given[k]?.replace(/\[\d+\]$/, '') ?? `column ${k}`)]
+      return split(fields.length, (k) => fields[k]![0])
+        .map((part) => ({ ...part, columns: part.columns.flatMap((k) => fields[k]![1]) }))
+        .map(rows?.isSequence ? (part) => ({ ...part, sequence: span }) : everyRow(count))
     }
     if (!isAlone) return [{ name, columns: range(from, size) }]
     const last = space.shape.at(-1) ?? 1

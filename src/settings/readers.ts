@@ -223,6 +223,12 @@ const NESTED = /^(?:net_arch|train_freq|callback|\w+_kwargs|\w+_wrapper)$/
 
 const PYTHON_WORDS: ReadonlyMap<unknown, string> = new Map(Object.entries({ True: 'true', False: 'false', None: 'null' }))
 
+/** The digits of a whole number that is written like 100k or 1.5M. */
+function withoutSuffix(written: unknown): string | undefined {
+  const read = wholeNumber(written, 1, Number.MAX_SAFE_INTEGER)
+  return 'value' in read && /[km]$/i.test(String(written)) ? String(read.value) : undefined
+}
+
 /** A list or a map as its JSON. */
 export function flatValue(value: HyperValue | object): HyperValue {
   return typeof value === 'object' && value !== null ? JSON.stringify(value) : value
@@ -249,7 +255,7 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
     const [key, written] = pair
     const isNested = TASK_ASSIGNMENTS.includes(key) || NESTED.test(key)
     // Python's True, False and None are translated here, except in environment options, which have their own rules.
-    const word = /^(env|evalEnv)\./.test(key) ? undefined : PYTHON_WORDS.get(written)
+    const word = /^(env|evalEnv)\./.test(key) ? undefined : (PYTHON_WORDS.get(written) ?? withoutSuffix(written))
     const given = typeof written === 'string' ? plainValue(word ?? written) : isNested ? flatValue(written) : written
     if (
       (given !== null && !['string', 'number', 'boolean'].includes(typeof given)) ||
@@ -257,6 +263,8 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
     ) {
       return { fault: `takes finite numbers, text, true, false or null for ${key}, not ${shown(given)}` }
     }
+    const rows = key === MAX_ROWS && wholeNumber(given, 1, Number.MAX_SAFE_INTEGER)
+    if (rows && 'fault' in rows) return { fault: `${key} ${rows.fault}` }
     // `trialEpisodes` (how many episodes are joined into one trial, as in RL²) is stored as an environment option, although the user writes
     // it without `env.`. So is `maxRows`.
     assignments.push([key === TRIAL_EPISODES ? `env.${key}` : key === MAX_ROWS ? `env.${MAX_ROWS_OPTION}` : key, given as HyperValue])

@@ -52,6 +52,10 @@ test('bad rows and spaces are named', () => {
 test('maxRows is an option of the run that needs a Sequence and an ability', () => {
   assert.deepEqual(readAssignments(['maxRows=5', 'env.maxRows=6']), { value: { [`env.${MAX_ROWS_OPTION}`]: 5, 'env.maxRows': 6 } })
   assert.deepEqual(makeEnv('Queue-v0', padded(5)).observationSpace.shape, [15])
+  assert.deepEqual(readAssignments(['maxRows=1k', 'horizonSteps=1.5M', 'env.size=1k']), {
+    value: { [`env.${MAX_ROWS_OPTION}`]: 1_000, horizonSteps: 1_500_000, 'env.size': '1k' },
+  })
+  assert.ok('fault' in readAssignments(['maxRows=many']))
   assert.throws(() => makeEnv('Queue-v0', padded(0.5)), /maxRows \(--set\) must be a whole number/)
   assert.throws(() => makeEnv('CartPole-v1', padded(5)), /those of CartPole-v1 have none/)
   assert.deepEqual(Object(withProtocol({ protocol: [1, 0], environment: { options: padded(5) } })).needs, ['sequences'])

@@ -74,6 +74,18 @@ test('a table is split into its columns, without the flags of a Sequence', () =>
     ['jobs: size', [0]],
     ['jobs: due', [1]],
   ])
+  const kinds = {
+    name: 'jobs',
+    kind: 'vector',
+    shape: [8],
+    axes: [2, 4],
+    isSequence: true,
+    columns: ['kind[0]', 'kind[1]', 'due'],
+  } as const
+  assert.deepEqual(names(boxOf([8], [kinds])), [
+    ['kind', [0, 1]],
+    ['due', [2]],
+  ])
 })
 
 test('parts are those of the observation, its values, or the channels of a picture', () => {
