@@ -53,3 +53,8 @@ for (const [algorithm, learn] of Object.entries(LEARNERS)) {
       })
   })
 }
+
+test('ppo learns as much if rewards are paid 100 steps later, and the amount owed is observed', async () => {
+  const { score } = await tankScore('ppo', { delay: 100 }, 60_000)
+  assert.ok(score > GOOD_SCORE, `score ${score}`)
+})
