@@ -14,13 +14,13 @@ test('the fastest build is taken, and the relaxed one only where it gains more t
   assert.deepEqual(order(0.2, 0.27, 0.21), ['wide', 'relaxed', 'deterministic'])
 })
 
-test('AVX2 must gain 1.3 times', () => {
+test('AVX2 must gain 1.1 times', () => {
   const best = (milliseconds: number) =>
     fastestFirst([
       { build: 'avx2', milliseconds },
       { build: 'wide', milliseconds: 1 },
     ])[0]
-  assert.deepEqual([0.7, 0.8].map(best), ['avx2', 'wide'])
+  assert.deepEqual([0.88, 0.94].map(best), ['avx2', 'wide'])
 })
 
 test('a machine measures once', () => {

@@ -32,10 +32,10 @@ const TIMED_RUNS = 10
 /**
  * The factor by which a build must be faster to be preferred, if its results differ from those of other machines. For comparison, on x86
  * the wide build takes 0.75 of the relaxed build's time with AVX2 and 1.7 without. The deterministic build takes 1.3 with fused
- * multiply-add and 1.0 without. The native builds have a larger handicap because the others gain more from skipping the zeros that ReLUs
- * produce, and the timed layers (tanh) have no zeros.
+ * multiply-add and 1.0 without. The native builds' handicap also covers that the others gain more from skipping the zeros that ReLUs
+ * produce, which the timed layers (tanh) lack: where AVX2 gains 1.24 on those, it gains 1.10 on layers with ReLU.
  */
-const HANDICAPS: Readonly<Partial<Record<KernelBuild, number>>> = { relaxed: 1.1, avx2: 1.3, avx512: 1.2 }
+const HANDICAPS: Readonly<Partial<Record<KernelBuild, number>>> = { relaxed: 1.1, avx2: 1.1, avx512: 1.2 }
 
 const fuses = (build: KernelBuild): boolean => build in HANDICAPS
 
