@@ -37,9 +37,10 @@ test('rollouts grow with the budget, and have eight updates', () => {
   assert.equal(fitted({ given: { environments: 2 } }).hyperparameters.rolloutLength, 256)
 })
 
-test('what is given or searched is not adapted, and a low learning rate gets more updates', () => {
+test('what is given or searched is not adapted, and a low learning rate leaves the minibatches as they are', () => {
   const { hyperparameters: h } = fitted({ given: { learningRate: 3e-4, gamma: 0.9, entropyCoefficient: 0.1 }, searched: ['lambda'] })
-  assert.deepEqual([h.adaptiveKl, h.leastLambda, h.explorationSteps, h.adaptiveLambda, h.batchSize], [null, null, 0, false, 64])
+  assert.deepEqual([h.adaptiveKl, h.leastLambda, h.explorationSteps, h.adaptiveLambda], [null, null, 0, false])
+  assert.equal(h.batchSize, fitted().hyperparameters.batchSize)
   assert.deepEqual(fitted({ given: fitted().hyperparameters }), {
     ...fitted(),
     sizing: { ...fitted().sizing, given: ['environments', 'batchSize'] },
