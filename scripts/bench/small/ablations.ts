@@ -13,6 +13,7 @@ const RECIPE = 'learn/defaults/recipe.ts'
 const PPO = 'learn/algorithms/ppo'
 
 const MIXED = ['Dispatch', 'Unicycle', 'Pendulum']
+const RARE = ['FarKey', 'SlipperyKey']
 
 export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-centring': { tasks: ['Dials', 'Pendulum'], patch: ['envs/wrappers/values/units.ts', 'lengthsVary ? 0 : reward', '0'] },
@@ -34,6 +35,8 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-entropy-floor': { tasks: ['Trading', 'Machine'], set: { explorationSteps: '0' } },
   'no-entropy': { tasks: ['Trading', 'Cliff'], patch: [RECIPE, "actionSpace.kind === 'box' && { entropy", 'true && { entropy'] },
   'no-novelty': { tasks: ['Key', 'FarKey'], set: { noveltyBonus: '0' } },
+  'no-variance-floor': { tasks: RARE, patch: [`${PPO}/advantages.ts`, 'rarity * rarity * unit * unit', '0'] },
+  'no-long-memory': { tasks: RARE, patch: [`${PPO}/pop-art.ts`, 'rareRewards: 300', 'rareRewards: 3'] },
   'no-sized-rollout': { tasks: ['Dials', 'Pendulum'], set: { rolloutLength: '256', batchSize: '1024' } },
   'no-grids': { tasks: ['Board'], patch: ['learn/defaults/shapes.ts', 'LEAST_SIDE = 4', 'LEAST_SIDE = Infinity'] },
   'no-image-rates': { tasks: ['Board', 'Wave'], patch: [RECIPE, '...byObservation(situation),', ''] },
@@ -42,7 +45,7 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-weight-cap': { tasks: ['Lagged'], patch: [`${PPO}/samples.ts`, 'MAX_WEIGHT = 100', 'MAX_WEIGHT = Infinity'] },
   'with-guessed-ends': { tasks: ['Hours', 'Truncated'], patch: ['learn/task-plan.ts', 'keepsEnds: true', 'keepsEnds: false'] },
   'with-endless-gamma': { tasks: ['Dispatch', 'Farm', 'Overhaul'], set: { endlessGamma: '0.9999' } },
-  'with-rare-reward-care': { tasks: ['FarKey', 'SlipperyKey'], set: { prolongsExploration: 'true' } },
+  'with-longer-floor': { tasks: ['FarKey'], set: { prolongsExploration: 'true' } },
   'with-continuous-floor': { tasks: ['Pendulum', 'Arm'], set: { explorationSteps: '20000' } },
   'with-fast-log-std': { tasks: ['Unicycle', 'Pendulum'], set: { logStdRate: '2' } },
   'with-more-minibatches': { tasks: ['LowRate', 'LowRatePendulum'], patch: [RECIPE, 'MINIBATCHES = 2', 'MINIBATCHES = 16'] },

@@ -10,7 +10,6 @@ import type { Adaptation, Observed } from './adaptation.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 import { Novelty, rarityOfRewards } from './novelty.ts'
 import type { PopArt } from './pop-art.ts'
-import { cautionOf } from './released.ts'
 import type { PpoSamples } from './samples.ts'
 import { subtractShorter } from './trace-length.ts'
 
@@ -65,9 +64,10 @@ export class Advantages {
     adaptation.weighNovelty(rarity, rateShare)
     trace?.observe(rest)
 
-    const caution = cautionOf(this.#settings, rarity)
-    const unit = popArt?.normalise(samples, steps, caution.rememberedRollouts) || 1
-    const least = caution.leastVariance * unit * unit
+    const unit = popArt?.normalise(samples, steps, rarity > 0) || 1
+    // In a rollout without a reward, the advantages are only the critic's noise. Standardising would scale that noise up until it drowns
+    // the novelty bonus, so the variance gets this lower bound while rewards are rare.
+    const least = rarity * rarity * unit * unit
     let divisor = unit
     if (this.#settings.normaliseAdvantages === 'running')
       divisor = standardiseBy(advantages, spread, (variance) => Math.max(least, adaptation.atLeastRecent(variance)), unit)

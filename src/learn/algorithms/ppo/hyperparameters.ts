@@ -111,8 +111,7 @@ export const HYPERPARAMETERS = {
     kind: 'boolean',
     initial: true,
     added: true,
-    about:
-      'steps in which all episodes have the same return, or rewards are rare, do not count towards explorationSteps, and rare rewards slow the value statistics',
+    about: 'steps in which all episodes have the same return, or rewards are rare, do not count towards explorationSteps',
   },
   noveltyBonus: {
     kind: 'number',

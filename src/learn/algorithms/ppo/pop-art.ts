@@ -4,7 +4,7 @@
  *
  *     popArt.remember()              // then collect, and estimate advantages and targets in popArt.units
  *     popArt.count(targets, absent)  // a group pools its normalisers here
- *     popArt.normalise(samples, steps)
+ *     popArt.normalise(samples, steps, false)
  *
  * The statistics are kept by the environment wrapper normaliseValues. Without its option `popArt`, as for a custom model whose last layer
  * is unknown, the wrapper gathers them from the rewards by itself, and no layer changes.
@@ -17,10 +17,11 @@ import { ofPresent } from '../../maths/absent.ts'
 import type { Samples } from '../minibatches.ts'
 
 /**
- * The rollouts that the statistics remember besides the newest. They are few, because the mean reward is subtracted from each reward, and an
- * outdated mean would leave a growing constant in every value.
+ * The rollouts that the statistics remember besides the newest. Usually they are few: the mean reward is subtracted from each reward, and
+ * an outdated mean would leave a growing constant in every value. While rewards are rare they are many, because a few rollouts may hold no
+ * reward, and normalising by them would scale the critic's own noise up to the size of a reward.
  */
-const REMEMBERED_ROLLOUTS = 3
+const REMEMBERED_ROLLOUTS = { usual: 3, rareRewards: 300 }
 
 export class PopArt {
   readonly #values: ValueNormaliser
@@ -90,7 +91,7 @@ export class PopArt {
    * Converts the critic, and the rollout's values and targets, to the current units, and returns the units' deviation. `steps` is the
    * rollout's size over all group members.
    */
-  normalise({ values, returns }: Samples, steps: number, rememberedRollouts = REMEMBERED_ROLLOUTS): number {
+  normalise({ values, returns }: Samples, steps: number, areRewardsRare: boolean): number {
     const { mean, deviation } = this.#values.units()
     const factor = deviation > 0 ? 1 / deviation : 0
     for (let i = 0; i < returns.length; i++) returns[i] = factor * (returns[i]! - mean)
@@ -103,7 +104,8 @@ export class PopArt {
       if (name === 'value/bias') this.#room[offset] = scale * this.#room[offset]! + shift
     }
     this.#network.write(this.#parameters, this.#room)
-    for (const moments of this.#values.moments.slice(0, 2)) moments.fade(rememberedRollouts * steps)
+    for (const moments of this.#values.moments.slice(0, 2))
+      moments.fade(REMEMBERED_ROLLOUTS[areRewardsRare ? 'rareRewards' : 'usual'] * steps)
     this.#values.shift(this.#returned)
     return deviation
   }

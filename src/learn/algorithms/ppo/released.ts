@@ -28,19 +28,3 @@ export function horizonOf(
 export function continuousBonus(lostPerAction: number, share: number, { gains, isUnrewarded }: ReleasedSigns): number {
   return gains && !isUnrewarded ? 0 : lostPerAction - CONTINUOUS_FALL * share * share
 }
-
-/** While rewards are rare, the value statistics of version 0.4.0 remember this many rollouts. */
-const LONG_MEMORY_ROLLOUTS = 300
-
-/**
- * How a run with `prolongsExploration` keeps its critic's noise from being scaled up while rewards are rare: by a longer memory of the value
- * statistics, and by a floor under the advantages' variance, in the critic's units. `rarity` is from 0 to 1.
- */
-export function cautionOf(
-  { prolongsExploration }: Pick<Hyperparameters, 'prolongsExploration'>,
-  rarity: number,
-): { readonly rememberedRollouts?: number; readonly leastVariance: number } {
-  return prolongsExploration && rarity > 0
-    ? { rememberedRollouts: LONG_MEMORY_ROLLOUTS, leastVariance: rarity * rarity }
-    : { leastVariance: 0 }
-}
