@@ -24,7 +24,7 @@ const SB3 = `## Settings of Stable-Baselines3 and rl-zoo3
 
 \`grapevine start --config ppo.yml --env CartPole-v1\` and \`grapevine.train("CartPole-v1", config="ppo.yml")\` read a file of rl-zoo3, or one entry of it. The algorithm is \`--algo\`, else the one in the file's name, else PPO; the file of an algorithm that Grapevine lacks, such as \`tqc.yml\`, is refused without \`--algo\`. Each setting also works alone, with \`--set\` or as a keyword. Those without an equivalent are refused together in one message, with the lines to delete.
 
-The entry that is taken is printed: that of the environment's id, else that of the nearest other version (\`HalfCheetah-v4\` for \`HalfCheetah-v5\`), else \`atari\` for an Atari game, else \`default\`. \`grapevine.train\` finds the id below the wrappers of an instance, or of one that it creates from a function and closes again. An environment in a file goes by the file's name.
+The entry that is taken is printed: that of the environment's id, else that of the nearest other version (\`HalfCheetah-v4\` for \`HalfCheetah-v5\`), else \`atari\` for an Atari game, else \`default\`. \`grapevine.train\` finds the id below an instance's wrappers. An environment in a file goes by the file's name.
 
 Settings with both \`policy\` and \`n_timesteps\` count as an entry: what they leave out is as in Stable-Baselines3, including the network (NatureCNN for images of at least 36 x 36), the initial weights, and DQN's single environment, exploration schedule and uniform replay. No preset applies unless \`--preset\` names one, actions are not rescaled, and a plain \`learning_rate\` or \`clip_range\` is constant.
 
@@ -55,19 +55,20 @@ const DIFFERENCES = `### Where the meaning differs
 
 export function hyperparameterReference(): string {
   const definitions = ALGORITHMS.map(algorithmNamed)
+  const all = entriesOf(definitions)
   return [
     '# Hyperparameters',
     '',
     'Made by `node scripts/hyperparameters.ts > docs/hyperparameters.md` from the definitions of the algorithms; a test compares.',
     '',
-    "Set a hyperparameter with `--set NAME=VALUE`, or under `set` in a settings file or in the library. Stable-Baselines3's and CleanRL's names, and ours in snake_case, are accepted wherever ours are, so `--set learning_rate=3e-4` is `--set learningRate=3e-4`. The manifest and `--dry-run` show our names.",
+    "Set a hyperparameter with `--set NAME=VALUE`, or under `set` in a settings file or in the library. Stable-Baselines3's and CleanRL's names, and ours in snake_case, are accepted wherever ours are, so `--set learning_rate=3e-4` is `--set learningRate=3e-4`.",
     '',
     '- The base values below apply where nothing else sets one. A preset overrides them, and so do the general defaults of [PPO](algorithms.md#ppo-without-a-preset), [SAC](algorithms.md#sac) and [Ape-X](algorithms.md#ape-x). `grapevine start --env ID --algo NAME --dry-run` prints the values that a run would use.',
     '- `learningRate` and `clipRange` move linearly to their final values over `horizonSteps` steps ([whose steps count](algorithms.md#schedules-and-the-end-of-a-run)). If you set only the first value, the final one keeps its ratio to it. For a constant learning rate, set both.',
     '- Two names of one hyperparameter with different values are an error. A flag overrides a settings file under any name.',
     "- Where the two libraries use one name differently, Stable-Baselines3's meaning holds. In CleanRL's PPO, `batch_size` is the whole rollout, `vf_coef` weighs half the squared error, and `target_kl` has no factor of 1.5.",
     '- Hyperparameters belong to the run: `join` and `--resume` cannot change them.',
-    '- [`--search`](search.md) can vary those that are marked "searched". The range is its default one, widened to hold the given value.',
+    '- [`--search`](search.md) can vary those that are marked "searched", except with A3C and IMPALA. The range is its default one, widened to hold the given value.',
     '',
     ...table(
       [
@@ -90,10 +91,17 @@ export function hyperparameterReference(): string {
       ),
     ),
     SB3,
-    ...converted(COMMON_CONVERSIONS),
+    ...conversionTable(definitions),
     DIFFERENCES,
-    ...sharedSection(definitions),
-    ...definitions.flatMap((definition) => section(definition, sharedNames(definitions))),
+    '## Shared hyperparameters',
+    '',
+    'The base value names the algorithms that have the hyperparameter, unless all have it.',
+    '',
+    ...table(
+      HEADER,
+      all.filter(({ having }) => having.length > 1).map((entry) => sharedRow(entry, definitions)),
+    ),
+    ...definitions.flatMap((definition) => section(definition, all)),
   ].join('\n')
 }
 
@@ -107,46 +115,68 @@ function described(name: string, rule: Rule): readonly [names: string, values: s
   return [[name, ...theirs].map(code).join(', '), [range, ...values].join('; '), rule.about]
 }
 
-/** The hyperparameters that three or more algorithms have, and that all of these describe alike. */
-function sharedNames(definitions: readonly AlgorithmDefinition[]): readonly string[] {
-  const all = definitions.flatMap(({ hyperparameters }) => Object.entries(hyperparameters))
-  return [...Map.groupBy(all, ([name]) => name)]
-    .filter(([name, rules]) => rules.length >= 3 && new Set(rules.map(([, rule]) => described(name, rule).join())).size === 1)
-    .map(([name]) => name)
+/** A hyperparameter, with the algorithms that describe it alike. */
+interface Entry {
+  readonly name: string
+  readonly having: readonly AlgorithmDefinition[]
 }
 
-function sharedSection(definitions: readonly AlgorithmDefinition[]): readonly string[] {
-  const rows = sharedNames(definitions).map((name) => {
+function entriesOf(definitions: readonly AlgorithmDefinition[]): readonly Entry[] {
+  const names = new Set(definitions.flatMap(({ hyperparameters }) => Object.keys(hyperparameters)))
+  return [...names].flatMap((name) => {
     const having = definitions.filter(({ hyperparameters }) => name in hyperparameters)
-    const perAlgorithm = (textOf: (definition: AlgorithmDefinition) => string) => {
-      const groups = [...Map.groupBy(having, textOf)].filter(([text]) => text !== '')
-      return groups.map(([text, some]) => (some.length === definitions.length ? text : `${text} (${some.map(({ id }) => id).join(', ')})`))
-    }
-    const [names, values, about] = described(name, having[0]!.hyperparameters[name]!)
-    const bases = perAlgorithm(({ hyperparameters }) => code(hyperparameters[name]!.initial))
-    return row(names, bases.join(', '), values, [about, ...perAlgorithm((definition) => searched(definition, name))].join('; '))
+    const alike = Map.groupBy(having, ({ hyperparameters }) => described(name, hyperparameters[name]!).join())
+    return [...alike.values()].map((some) => ({ name, having: some }))
   })
-  return ['## Shared hyperparameters', '', ...table(HEADER, rows)]
 }
 
-function section(definition: AlgorithmDefinition, shared: readonly string[]): readonly string[] {
-  const { id, about, hyperparameters, conversions = [] } = definition
-  const rows = Object.entries(hyperparameters)
-    .filter(([name]) => !shared.includes(name))
-    .map(([name, rule]) => {
+const idsOf = (definitions: readonly AlgorithmDefinition[]) => definitions.map(({ id }) => id).join(', ')
+
+function sharedRow({ name, having }: Entry, definitions: readonly AlgorithmDefinition[]): string {
+  const perAlgorithm = (textOf: (definition: AlgorithmDefinition) => string, implied: number) => {
+    const groups = [...Map.groupBy(having, textOf)].filter(([text]) => text !== '')
+    return groups.map(([text, some]) => (some.length === implied ? text : `${text} (${idsOf(some)})`))
+  }
+  const [names, values, about] = described(name, having[0]!.hyperparameters[name]!)
+  const bases = perAlgorithm(({ hyperparameters }) => code(hyperparameters[name]!.initial), definitions.length)
+  const searching = having.filter(({ search }) => search !== undefined)
+  return row(
+    names,
+    bases.join(', '),
+    values,
+    [about, ...perAlgorithm((definition) => searched(definition, name), searching.length)].join('; '),
+  )
+}
+
+function section(definition: AlgorithmDefinition, all: readonly Entry[]): readonly string[] {
+  const rows = all
+    .filter(({ having }) => having.length === 1 && having[0] === definition)
+    .map(({ name }) => {
+      const rule = definition.hyperparameters[name]!
       const [names, values, meaning] = described(name, rule)
       return row(names, code(rule.initial), values, [meaning, searched(definition, name)].filter(Boolean).join('; '))
     })
-  return [`## ${id}`, '', about, '', ...table(HEADER, rows), ...converted(conversions)]
+  return [
+    `## ${definition.id}`,
+    '',
+    definition.about,
+    '',
+    ...(rows.length === 0 ? ['It has only shared hyperparameters.', ''] : table(HEADER, rows)),
+  ]
 }
 
-function converted(conversions: Conversions): readonly string[] {
-  return table(
-    ['their setting', 'here'],
-    conversions.map(({ names, about, convert }) =>
-      row(names.map(code).join(', '), `${convert ? '' : 'refused: '}${about.replaceAll('*', '×')}`),
-    ),
-  )
+/** One row for each conversion, however many algorithms have it. A common one is left out where algorithms have their own. */
+function conversionTable(definitions: readonly AlgorithmDefinition[]): readonly string[] {
+  const cellsOf = ({ names, about, convert }: Conversions[number]) =>
+    [names.map(code).join(', '), `${convert ? '' : 'refused: '}${about.replaceAll('*', '×')}`] as const
+  const own = definitions.flatMap((definition) => (definition.conversions ?? []).map((one) => ({ definition, cells: cellsOf(one) })))
+  const rows = [...Map.groupBy(own, ({ cells }) => cells.join()).values()].map((alike) => {
+    const [names, about] = alike[0]!.cells
+    return row(`${names} (${idsOf(alike.map(({ definition }) => definition))})`, about)
+  })
+  const ownNames = definitions.flatMap(({ conversions = [] }) => conversions.flatMap(({ names }) => names))
+  const common = COMMON_CONVERSIONS.filter(({ names }) => !names.every((name) => ownNames.includes(name)))
+  return table(['their setting (for these algorithms)', 'here'], [...common.map((one) => row(...cellsOf(one))), ...rows])
 }
 
 /** Empty if `--search` cannot vary the hyperparameter. */
