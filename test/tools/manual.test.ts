@@ -1,4 +1,4 @@
-/** The README and docs/: their links lead somewhere, they list every warning, and they use the words of Gymnasium and Stable-Baselines3. */
+/** The README and docs/: their links lead somewhere, they list every warning, stay short, and use the words of Gymnasium and Stable-Baselines3. */
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -93,6 +93,12 @@ test('the README links every page', () => {
     pagesUnder('docs').filter((page) => !read('README.md').includes(`](${page})`)),
     [],
   )
+})
+
+test('the manual has at most 50,000 words', () => {
+  // Counted as by `cat docs/*.md | wc -w`.
+  const words = pagesUnder('docs').flatMap((page) => read(page).match(/\S+/g) ?? []).length
+  assert.ok(words <= 50_000, `docs/*.md has ${words} words; remove what is repeated or no longer true`)
 })
 
 test('every source file and folder that the architecture names exists', () => {
