@@ -1,7 +1,7 @@
 /** The keywords of `grapevine.train` as flags. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { callOf, type TrainRequest } from '../../src/cli/python/request.ts'
+import { callOf, type TrainRequest } from '../../src/cli/train/request.ts'
 import { preset } from '../../src/learn/presets.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import type { Manifest } from '../../src/wire/manifest.ts'

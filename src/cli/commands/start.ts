@@ -12,7 +12,7 @@ export const addStart: AddCommand = (program, context, finish) => {
     examples('grapevine start', 'grapevine start --lan --until solved', 'grapevine start --env ./my_env.py --hosts "a,b"'),
   )
   command.action(async ({ attached }: { attached?: boolean }) => {
-    if (attached === true) return finish(await (await import('../python/attached.ts')).trainAttached(context))
+    if (attached === true) return finish(await (await import('../train/attached.ts')).trainAttached(context))
     const { launch } = await import('../launch.ts')
     finish(await launch('start', peerFlags(command), context))
   })

@@ -1,4 +1,4 @@
-"""`grapevine.train`: one daemon for one call. cli/python/attached.ts says what both sides say."""
+"""`grapevine.train`: one daemon for one call. cli/train/attached.ts says what both sides say."""
 
 from __future__ import annotations
 
