@@ -1,20 +1,10 @@
 /**
  * The library's agents, for a Node program that runs its own environment loop. Their calls block only if the learner has fallen far behind.
  */
-import type { DeclaredSpace } from '../envs/module/declared.ts'
 import { type Ending, TellingAgent } from '../platform/node/agents/agent.ts'
 import type { Episodes } from '../platform/node/agents/episodes.ts'
 import type { AgentTask } from '../platform/node/agents/task.ts'
 import { GrapevineError } from '../util/errors.ts'
-
-/** The type of an action for a given action space. */
-export type ActionOf<Space extends DeclaredSpace> = Space extends { readonly kind: 'discrete' }
-  ? number
-  : Space extends { readonly kind: 'box' }
-    ? Float32Array
-    : Space extends { readonly kind: 'multiDiscrete' | 'multiBinary' }
-      ? number[]
-      : unknown
 
 export interface Agent<Action> {
   /**

@@ -21,8 +21,8 @@ import { chosenOpponent } from '../policies/files/chosen-opponent.ts'
 import { type ExportFormat, exportPolicy, formatOf } from '../policies/files/export-policy.ts'
 import { type EnvironmentChoice, playedHere } from '../policies/files/played-environment.ts'
 import type { SavedPolicy } from '../policies/files/saved-policy.ts'
-import { policyOf } from '../policies/trained-policy.ts'
-import type { Policy } from '../policy.ts'
+import { usersPolicy } from '../policies/forms/own-policy.ts'
+import type { ActionOf, FormsChoice, PolicyOf } from '../policy.ts'
 import type { EvaluationWarning } from '../ports/evaluator.ts'
 import type { InfoMetrics } from '../ports/info.ts'
 import type { BackendName } from '../ports/learner-settings.ts'
@@ -31,7 +31,7 @@ import { readAssignments } from '../settings/readers.ts'
 import { wholeNumber } from '../settings/values.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { Manifest } from '../wire/manifest.ts'
-import { type ActionOf, type Agent, ProgramAgent } from './agent.ts'
+import { type Agent, ProgramAgent } from './agent.ts'
 import { type ReplicaChoice, savedPolicy } from './saved.ts'
 
 export type EventNamed<Name extends PeerEvent['event']> = Extract<PeerEvent, { readonly event: Name }>
@@ -107,7 +107,7 @@ export interface Peer extends PeerDaemon {
    * The policy trained so far, for use in this program. In a hyperparameter search, it is the best of all candidates, which are evaluated
    * in this thread to find it.
    */
-  policy(choice?: ReplicaChoice): Promise<Policy>
+  policy<Env = unknown>(choice?: ReplicaChoice & FormsChoice): Promise<PolicyOf<Env>>
   /** Evaluates the policy on whole episodes. This blocks the calling thread. */
   evaluate(choice?: EvaluationChoice): Promise<EvaluatedPolicy>
   /**
@@ -238,8 +238,8 @@ export class ProgramPeer implements Peer {
     await this.#ask('checkpoint')
   }
 
-  async policy(choice: ReplicaChoice = {}): Promise<Policy> {
-    return policyOf(await this.#saved(choice))
+  async policy<Env = unknown>(choice: ReplicaChoice & FormsChoice = {}): Promise<PolicyOf<Env>> {
+    return usersPolicy<Env>(await this.#saved(choice), choice)
   }
 
   async evaluate({

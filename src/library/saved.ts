@@ -6,8 +6,8 @@ import { type RunRequest, runPolicy } from '../daemon/results/run-policy.ts'
 import { usualPolicy } from '../daemon/results/usual-policy.ts'
 import { readTensorFile } from '../platform/node/bounded-file.ts'
 import type { WhichReplica } from '../policies/files/saved-policy.ts'
-import { policyOf } from '../policies/trained-policy.ts'
-import { loadPolicy as loadExport, type Policy } from '../policy.ts'
+import { usersPolicy } from '../policies/forms/own-policy.ts'
+import { type FormsChoice, loadPolicy as loadExport, type PolicyOf } from '../policy.ts'
 import { isCheckpoint } from '../store/checkpoint-file.ts'
 
 /** Which weights to load from a data folder: `best` (the default), the run's last (`self`), or the `mean` of the kept checkpoints. */
@@ -19,9 +19,14 @@ export interface ReplicaChoice {
  * Like `loadPolicy` of `grapevine-rl/policy`, but `source` may also be a checkpoint or a data folder. For those, it throws `no_checkpoint`
  * or `bad_checkpoint`.
  */
-export async function loadPolicy(source: string | URL | Uint8Array | ArrayBuffer, { of }: ReplicaChoice = {}): Promise<Policy> {
+export async function loadPolicy<Env = unknown>(
+  source: string | URL | Uint8Array | ArrayBuffer,
+  { of, forms }: ReplicaChoice & FormsChoice = {},
+): Promise<PolicyOf<Env>> {
   const path = pathOf(source)
-  return path !== null && (await isSaved(path)) ? policyOf(await savedPolicy({ path }, of)) : loadExport(source)
+  return path !== null && (await isSaved(path))
+    ? usersPolicy<Env>(await savedPolicy({ path }, of), { forms })
+    : loadExport<Env>(source, { forms })
 }
 
 /** The policy of a whole run. What the user must know about it becomes a warning of the process. */

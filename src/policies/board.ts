@@ -13,7 +13,7 @@ import type { BoardGame } from '../ports/play.ts'
 import type { Replica } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { policyFacts } from './policy-facts.ts'
-import { type Policy, policyOf } from './trained-policy.ts'
+import { type FlatPolicy, policyOf } from './trained-policy.ts'
 
 const GAME = 'ConnectFour-v0'
 
@@ -34,7 +34,7 @@ export function boardOf(run: Played, replica: () => Promise<Current>): ((moves: 
   const { environment, wrappers, network, algorithm } = run
   const isGame = environment.id === GAME && sourceOf(GAME).kind === 'builtin'
   if (!isGame || network.own !== undefined || layout(network).parameterCount > BOARD_PARAMETERS_MAX) return null
-  let current: { readonly of: Current; readonly policy: Policy } | null = null
+  let current: { readonly of: Current; readonly policy: FlatPolicy } | null = null
   return async (moves) => {
     const { seen, ...before } = replayed(moves)
     if (before.isOver) return { ...before, version: null }

@@ -4,8 +4,8 @@ import type { ActionStage, PolicyFacts, ValueOffset } from '../ports/policy.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { exp, pow, tanh } from '../util/maths.ts'
 import { requireLength } from '../util/shapes.ts'
-import { choicesIn } from './observing.ts'
-import type { Flattened, Observation } from './sequences.ts'
+import type { ActionMask, Batched, LookOptions, MeanAndStd } from './forms/types.ts'
+import { type Beyond, choicesIn } from './observing.ts'
 
 /** The inputs and outputs of one forward pass. */
 export interface Seen {
@@ -17,37 +17,24 @@ export interface Seen {
   /** The network's input, after normalising and stacking. */
   readonly input: Float32Array
   /** The rows of each Sequence that `input` has no room for, normalised. */
-  readonly beyond?: Flattened['beyond']
+  readonly beyond?: Beyond
   /** SAC's critics, if the policy file holds them. */
   readonly critics: ForwardPass | undefined
   output(name: string): Float32Array | null
 }
 
-/** A diagonal Gaussian, with one element for each continuous action. */
-export interface MeanAndStd {
-  readonly mean: Float32Array
-  readonly std: Float32Array
-}
-
-/** A function of one observation, or of an array of them with an array of masks. An array of arrays is always such a batch. */
-export interface Batched<Options extends { readonly actionMask?: unknown }, Result> {
-  (observation: ArrayLike<number>, options?: Options): Result
-  (
-    observations: readonly Observation[],
-    options?: Omit<Options, 'actionMask'> & { readonly actionMask?: readonly Options['actionMask'][] },
-  ): Result[]
-}
-
-export function batched<Options extends { readonly actionMask?: unknown }, Result>(
-  one: (observation: Observation, options: Options) => Result,
-): Batched<Options, Result> {
-  const any = (given: ArrayLike<number>, options = {} as Options) => {
-    if (!Array.isArray(given) || (given.length > 0 && Object(given[0]) !== given[0])) return one(given, options)
-    const masks = options.actionMask as readonly unknown[] | undefined
+/** Extends `one` to batches. `isBatch` tells an array of observations from one observation; by default any array of arrays is a batch. */
+export function batched<Observation, Result>(
+  one: (observation: Observation, options: LookOptions) => Result,
+  isBatch = (given: readonly unknown[]): boolean => given.length === 0 || Object(given[0]) === given[0],
+): Batched<Observation, Result> {
+  const any = (given: Observation, options: LookOptions = {}) => {
+    if (!Array.isArray(given) || !isBatch(given)) return one(given, options)
+    const masks = options.actionMask as readonly ActionMask[] | undefined
     if (masks !== undefined) requireLength('actionMask of a batch', masks, given.length)
     return given.map((observation, i) => one(observation, { ...options, actionMask: masks?.[i] }))
   }
-  return any as Batched<Options, Result>
+  return any as Batched<Observation, Result>
 }
 
 /** Throws `usage` where there are no discrete actions. */

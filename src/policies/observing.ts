@@ -6,12 +6,14 @@ import { presentRows } from '../envs/wrappers/columns.ts'
 import { interleave } from '../envs/wrappers/grid.ts'
 import type { ObservationStage, PolicyFacts } from '../ports/policy.ts'
 import { requireLength } from '../util/shapes.ts'
-import type { Flattened } from './sequences.ts'
+
+/** For each Sequence, the rows that a flat observation has no room for: [rows, columns], without flags. */
+export type Beyond = readonly number[][]
 
 export interface Stage {
   readonly width: number
   /** `beyond` has the rows of each Sequence that `x` has no room for. They are changed in place. */
-  apply(x: Float32Array, beyond?: Flattened['beyond']): Float32Array
+  apply(x: Float32Array, beyond?: Beyond): Float32Array
   /** The stage's state within an episode. All zeros at the start of an episode. */
   readonly state?: Float32Array
 }
@@ -45,7 +47,7 @@ export function stagesOf(observe: readonly ObservationStage[], width: number): r
 }
 
 /** A stage that copies its input and lets `change` modify the copy. */
-function copying(width: number, change: (values: Float32Array, source: Float32Array, beyond?: Flattened['beyond']) => void): Stage {
+function copying(width: number, change: (values: Float32Array, source: Float32Array, beyond?: Beyond) => void): Stage {
   const out = new Float32Array(width)
   return {
     width,

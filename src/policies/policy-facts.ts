@@ -23,6 +23,7 @@ import { LOG_STD_BOUNDS } from '../learn/maths/squashed.ts'
 import type { NetworkSpec } from '../ports/model.ts'
 import type { ActionStage, ObservationStage, PolicyFacts, SequenceFacts } from '../ports/policy.ts'
 import type { Normaliser } from '../ports/replica.ts'
+import { declaredSpacesOf } from './forms/stored-spaces.ts'
 
 export interface TrainedReplica {
   readonly environment: { readonly id: string; readonly options: Readonly<Record<string, unknown>> }
@@ -67,6 +68,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
   const channelsFirst = turnedImages((spaces[0] ?? whole).observationSpace)
   const sequences = sequencesIn(inner.observationSpace)
   const { version, storedSpaces } = findEnvironment(id, options)
+  const declaredSpaces = declaredSpacesOf(id, options, inner)
   return {
     environment: { id, version, options, ...(whole.isGame ? { players: 2 } : {}) },
     wrappers,
@@ -82,6 +84,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     ...(whole.masked ? { masked: true } : {}),
     ...(inner.observationSpace.roles && { roles: inner.observationSpace.roles }),
     ...(storedSpaces && { spaces: storedSpaces }),
+    ...(declaredSpaces && { declaredSpaces }),
     ...(replica.instances === undefined ? {} : { instances: replica.instances }),
     run: replica.run,
     version: replica.version,

@@ -13,66 +13,20 @@ import { GrapevineError } from '../util/errors.ts'
 import { tanh } from '../util/maths.ts'
 import { type SeededRandom, seededRandom } from '../util/random.ts'
 import { requireLength } from '../util/shapes.ts'
-import { type Batched, batched, gaussianIn, type MeanAndStd, probabilitiesIn, qValuesIn, type Seen, valueIn } from './inside.ts'
-import { choicesIn, observedWidth, type Stage, stagesOf } from './observing.ts'
-import { flattened, type Observation } from './sequences.ts'
+import type { ActionMask, ActOptions, Policy } from './forms/types.ts'
+import { batched, gaussianIn, probabilitiesIn, qValuesIn, type Seen, valueIn } from './inside.ts'
+import { type Beyond, choicesIn, observedWidth, type Stage, stagesOf } from './observing.ts'
 
-/** How an action is chosen. */
-export interface ActOptions {
-  /** Takes the most probable action instead of a sample (default false). Value-based policies always act greedily. */
-  readonly deterministic?: boolean
-  /** The same seed and observation give the same action. Without a seed, sampling continues the current random stream. */
-  readonly seed?: number
-  /**
-   * One flag per discrete action, as the environment gives them in `info.actionMask`. A forbidden action is never taken. If the action has
-   * several discrete components, either concatenate their flags or give one list per component (null allows all). A component that allows
-   * nothing takes its first value.
-   */
-  readonly actionMask?: ArrayLike<number | boolean> | readonly (ArrayLike<number | boolean> | null)[] | undefined
-  /**
-   * Marks the first observation of an episode. This acts like `reset`, except that a meta-learning policy keeps its recurrent state
-   * throughout a trial, which is a series of `trialEpisodes` episodes of one task.
-   */
-  readonly episodeStart?: boolean
-  /**
-   * The reward for the last action, even if that action ended an episode. A meta-learning policy (trained with `trialEpisodes`) takes the
-   * reward as an input, and needs it in every call after its first action; other policies ignore it.
-   */
-  readonly reward?: number | undefined
+export interface FlatOptions extends ActOptions {
+  /** The rows of each Sequence that the flat observation has no room for. They are normalised in place. */
+  readonly beyond?: Beyond
 }
 
-/** The options of `probabilities`, `meanAndStd`, `value` and `qValues`. */
-export type LookOptions = Pick<ActOptions, 'actionMask' | 'episodeStart' | 'reward'>
-
-/** A trained policy that plays one episode at a time. */
-export interface Policy {
-  /** The environment, spaces and settings that the policy was trained with. */
-  readonly facts: PolicyFacts
-  /** Chooses an action. `observation` is the environment's observation, flattened; a Sequence may also be a list of rows. */
-  act(observation: Observation, options?: ActOptions): number | Float32Array
-  /**
-   * The probability that the next `act` takes each discrete action, in the order of a flat action mask. Stacked frames and recurrent state
-   * do not advance.
-   */
-  readonly probabilities: Batched<LookOptions, Float32Array>
-  /**
-   * The Gaussian that continuous actions are drawn from: in the environment's units and before clipping, or for SAC before tanh. No state
-   * advances.
-   */
-  readonly meanAndStd: Batched<LookOptions, MeanAndStd>
-  /**
-   * The discounted return that the critic expects, in the units of the rewards. For DQN it is the best allowed Q value, and for SAC the
-   * smaller Q value of the deterministic action. No state advances.
-   */
-  readonly value: Batched<LookOptions, number>
-  /** DQN only: each action's Q value in the units of the rewards, or minus infinity if the action is forbidden. No state advances. */
-  readonly qValues: Batched<LookOptions, Float32Array>
-  /** Clears stacked frames and recurrent state. Call this at the start of an episode or, with `trialEpisodes`, of a trial. */
-  reset(): void
-}
+/** A policy that takes flat observations, and masks that are flat or have one list for each discrete component. */
+export type FlatPolicy = Policy<ArrayLike<number>>
 
 /** A policy that also exposes its last action in the form that learners need. */
-export interface TrainedPolicy extends Policy {
+export interface TrainedPolicy extends FlatPolicy {
   /** The last action as learners store it: discrete components first, then continuous ones before clipping and rescaling. */
   readonly sampled: Float32Array
 }
@@ -106,16 +60,37 @@ export function policyOf(file: PolicyFile, { pass, random, after }: Acting = {})
   return made
 }
 
-const warned = new WeakSet<Policy>()
+const warned = new WeakMap<FlatPolicy, Set<string>>()
 
-/** Warns, once per policy, that the policy was called without an action mask. */
-export function warnOfMask(policy: Policy): void {
-  if (warned.has(policy)) return
-  warned.add(policy)
+/** Prints each warning once per policy. */
+export function warnOnce(policy: FlatPolicy, message: string): void {
+  const given = warned.get(policy) ?? new Set()
+  if (given.has(message)) return
+  warned.set(policy, given.add(message))
   // biome-ignore lint/suspicious/noConsole: a policy that acts alone has no events, and browsers have no other place for a warning
-  console.warn(
-    'Grapevine: This policy was trained with action masks and got none, so it may take forbidden actions; call act(observation, { actionMask }).',
+  console.warn(`Grapevine: ${message}`)
+}
+
+export function warnOfMask(policy: FlatPolicy): void {
+  warnOnce(
+    policy,
+    'This policy was trained with action masks and got none, so it may take forbidden actions; call act(observation, { actionMask }).',
   )
+}
+
+/** Throws `shape` unless `observation` has `width` elements. */
+export function requireFlat(facts: PolicyFacts, observation: ArrayLike<number>, width: number): void {
+  if (observation?.length === width && typeof observation === 'object') return
+  if (typeof observation?.[0] === 'number') requireLength('observation', observation, width)
+  throw new GrapevineError('shape', 'local', `This policy takes an observation as an array of ${width} numbers: ${whyFlat(facts)}.`)
+}
+
+/** Why a policy does not convert the environment's own forms, and what to do about it. */
+export function whyFlat({ forms, declaredSpaces, spaces = [] }: PolicyFacts): string {
+  if (forms === 'flat') return "it was loaded with { forms: 'flat' }"
+  return (declaredSpaces ?? spaces).length > 1
+    ? 'its agents have different spaces, so call forAgent'
+    : "its file does not describe the environment's spaces, so export it again"
 }
 
 class NetworkPolicy implements TrainedPolicy {
@@ -140,16 +115,16 @@ class NetworkPolicy implements TrainedPolicy {
   #probe: NetworkPolicy | undefined
   #critics: ForwardPass | undefined
 
-  readonly probabilities = batched((observation, options: LookOptions) => {
+  readonly probabilities = batched((observation: ArrayLike<number>, options) => {
     if (options.actionMask === undefined && this.facts.masked) warnOfMask(this)
     return probabilitiesIn(this.#look(observation, options))
   })
 
-  readonly value = batched((observation, options: LookOptions) => valueIn(this.#look(observation, options)))
+  readonly value = batched((observation: ArrayLike<number>, options) => valueIn(this.#look(observation, options)))
 
-  readonly qValues = batched((observation, options: LookOptions) => qValuesIn(this.#look(observation, options)))
+  readonly qValues = batched((observation: ArrayLike<number>, options) => qValuesIn(this.#look(observation, options)))
 
-  readonly meanAndStd = batched((observation, options: LookOptions) => gaussianIn(this.#look(observation, options)))
+  readonly meanAndStd = batched((observation: ArrayLike<number>, options) => gaussianIn(this.#look(observation, options)))
 
   constructor(file: PolicyFile, forward: Pass, random: SeededRandom) {
     const { facts } = file
@@ -166,7 +141,7 @@ class NetworkPolicy implements TrainedPolicy {
     this.#mask = new Uint8Array(this.#choices.reduce((sum, n) => sum + n, 0))
   }
 
-  act(observation: Observation, options: ActOptions = {}): number | Float32Array {
+  act(observation: ArrayLike<number>, options: FlatOptions = {}): number | Float32Array {
     const { deterministic = false, seed } = options
     const { action, trialEpisodes = 0 } = this.facts
     if (seed !== undefined && !Number.isSafeInteger(seed))
@@ -187,7 +162,7 @@ class NetworkPolicy implements TrainedPolicy {
     for (const [i, { state }] of this.#stages.entries()) state?.set(other.#stages[i]!.state!)
   }
 
-  #look(observation: Observation, options: LookOptions): Seen {
+  #look(observation: ArrayLike<number>, options: FlatOptions): Seen {
     const { facts, parameters, critics } = this.#file
     this.#critics ??= critics && new ForwardPass(critics, critics.parameters)
     this.#probe ??= new NetworkPolicy({ facts, parameters }, new ForwardPass(facts, parameters), this.#random)
@@ -201,12 +176,9 @@ class NetworkPolicy implements TrainedPolicy {
   }
 
   /** Runs the network on the next observation, and returns what the network read. */
-  #see(given: Observation, { actionMask, episodeStart = false, reward }: LookOptions): Pick<Seen, 'observation' | 'input' | 'beyond'> {
-    if (typeof given !== 'object' || given === null) {
-      throw new GrapevineError('shape', 'local', `act takes an observation of ${this.#width} numbers, not ${given}.`)
-    }
-    const { flat: observation, beyond } = flattened(this.facts, given)
-    requireLength('observation', observation, this.#width)
+  #see(observation: ArrayLike<number>, options: FlatOptions): Pick<Seen, 'observation' | 'input' | 'beyond'> {
+    const { actionMask, episodeStart = false, reward, beyond = [] } = options
+    requireFlat(this.facts, observation, this.#width)
     this.#observed.set(observation)
     for (let i = 0; i < this.#width; i++) {
       // JSON turns NaN into null, which a typed array would store as 0.
@@ -214,7 +186,7 @@ class NetworkPolicy implements TrainedPolicy {
       if (!Number.isFinite(value))
         throw new GrapevineError('observation', 'local', `Element ${i} of the observation is ${value}, not a finite number.`)
     }
-    if (actionMask !== undefined) this.#readMask(actionMask)
+    if (actionMask !== undefined) this.#readMask(actionMask ?? this.#mask.fill(1))
     const { trialEpisodes = 0 } = this.facts
     if (episodeStart && this.#episodes >= trialEpisodes) this.reset()
     if (trialEpisodes > 0 && this.#episodes > 0) {
@@ -240,11 +212,11 @@ class NetworkPolicy implements TrainedPolicy {
   }
 
   /** Throws `shape` if the mask has the wrong length. */
-  #readMask(mask: NonNullable<ActOptions['actionMask']>): void {
+  #readMask(mask: NonNullable<ActionMask>): void {
     const lists = mask as readonly (ArrayLike<unknown> | null)[]
-    const flat = typeof mask[0] === 'object' ? lists.flatMap((own, k) => Array.from(own ?? Array(this.#choices[k]).fill(1))) : mask
+    const flat = typeof lists[0] === 'object' ? lists.flatMap((own, k) => Array.from(own ?? Array(this.#choices[k]).fill(1))) : lists
     requireLength('actionMask', flat, this.#mask.length)
-    this.#mask.set(Array.from(flat, (flag) => (flag ? 1 : 0)))
+    this.#mask.set(Array.from<unknown, number>(flat, (flag) => (flag ? 1 : 0)))
     let first = 0
     for (const n of this.#choices) {
       if (!this.#mask.subarray(first, first + n).includes(1)) this.#mask[first] = 1

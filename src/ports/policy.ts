@@ -150,10 +150,38 @@ export interface Role {
   readonly numbers: readonly number[]
 }
 
-/** The original Gymnasium spaces. Only Python reads them, in grapevine_bridge/stored_spaces.py. */
+/** A space as JSON, as grapevine_bridge/stored_spaces.py writes it. The fields that only Python reads are not listed. */
+export type StoredSpace =
+  | { readonly kind: 'Discrete'; readonly n: number; readonly start: number }
+  /** `n` and `start` are lists of numbers, nested if the space has several dimensions. */
+  | { readonly kind: 'MultiDiscrete'; readonly n: readonly unknown[]; readonly start: readonly unknown[] }
+  | { readonly kind: 'MultiBinary'; readonly shape: readonly number[] }
+  /** Only the actions of a Python environment have bounds, which are text because JSON has no infinity. */
+  | {
+      readonly kind: 'Box'
+      readonly shape: readonly number[]
+      readonly image?: boolean
+      readonly dtype?: string
+      readonly low?: readonly string[]
+      readonly high?: readonly string[]
+    }
+  | { readonly kind: 'Dict'; readonly keys: readonly (string | number)[]; readonly parts: readonly StoredSpace[] }
+  /** The one part of a Sequence is the space of a row. */
+  | { readonly kind: 'Tuple' | 'Sequence'; readonly parts: readonly StoredSpace[] }
+
+/** The spaces that a JavaScript environment declares. */
+export interface DeclaredSpaces {
+  readonly observation: StoredSpace
+  /** Null if the environment takes flat composite actions. */
+  readonly action: StoredSpace | null
+  /** The indices of the agents that have these spaces. Absent if all have them. */
+  readonly agents?: readonly string[]
+}
+
+/** The original Gymnasium spaces of a Python environment. */
 export interface StoredSpaces {
-  readonly observation: unknown
-  readonly action: unknown
+  readonly observation: StoredSpace
+  readonly action: StoredSpace
   /** Whether the environment gives these agents action masks. */
   readonly masked: boolean
 }
@@ -211,6 +239,13 @@ export interface PolicyFacts {
   readonly roles?: readonly Role[]
   /** For a Python environment: one entry, or one for each of `roles`. Absent in files from versions before 0.3. */
   readonly spaces?: readonly StoredSpaces[]
+  /**
+   * For a JavaScript environment: one entry, or one for each group of agents with the same spaces. They are not in `spaces`, because
+   * earlier versions of Python's loader would then return other actions. Absent in files from version 0.4 and earlier.
+   */
+  readonly declaredSpaces?: readonly DeclaredSpaces[]
+  /** The default of the option `forms` of `loadPolicy`. */
+  readonly forms?: 'own' | 'flat'
   /**
    * The number of instances of a custom environment used in training. Evaluation creates no more than this. If absent, there is no limit.
    */

@@ -10,6 +10,8 @@ export function malformedField(facts: unknown): string | null {
   for (const name of ['instances', 'trialEpisodes']) if (facts[name] !== undefined && !isSize(facts[name])) return name
   if (!isNumber(facts.rewardScale ?? 1)) return 'rewardScale'
   if (facts.valueOffset !== undefined && !isValueOffset(facts.valueOffset)) return 'valueOffset'
+  if (![undefined, 'own', 'flat'].includes(facts.forms as string)) return 'forms'
+  if (!isListOf(facts.declaredSpaces ?? [], isObject)) return 'declaredSpaces'
   if (!isObject(network)) return 'network'
   if (facts.environment !== undefined && !isEnvironment(facts.environment)) return 'environment'
   if (!isListOf(observationShape, isSize) || observationShape.reduce((total, size) => total * size, 1) > MAX_VALUES)

@@ -71,7 +71,7 @@ test('forAgent takes the observation and the mask of one agent, and gives its ac
   const set = (name: string, values: readonly number[]) => parameters.set(values, slices.find((slice) => slice.name === name)!.offset)
   set('logits/bias', [0, 1, 2, 0, 1])
   set('mean/bias', [0.5, -0.25])
-  const policy = policyOf({ facts, parameters })
+  const policy = policyOf({ facts: { ...facts, forms: 'flat' }, parameters })
   const deterministic = true
   assert.equal(forAgent(policy, 1).act([1, 2], { deterministic }), 1)
   assert.equal(forAgent(policy, 1).act([1, 2], { deterministic, actionMask: [true, false] }), 0)

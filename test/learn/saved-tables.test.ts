@@ -13,7 +13,6 @@ import { stagesOf } from '../../src/policies/observing.ts'
 import { policyFacts } from '../../src/policies/policy-facts.ts'
 import { criticsOf } from '../../src/policies/saved-critics.ts'
 import { statisticsIn } from '../../src/policies/saved-statistics.ts'
-import { flattened } from '../../src/policies/sequences.ts'
 import { policyOf } from '../../src/policies/trained-policy.ts'
 import { loadPolicy } from '../../src/policy.ts'
 import type { PolicyFacts } from '../../src/ports/policy.ts'
@@ -31,6 +30,7 @@ import {
   SEQUENCES,
   SERVERS,
   someParts,
+  takingParts,
   withParts,
 } from '../support/exported.ts'
 import { someParameters, someValues } from '../support/networks.ts'
@@ -79,7 +79,7 @@ test('a saved policy normalises as the wrapper did, and gives its statistics bac
   const trained = { environment, wrappers, algorithm: 'ppo', network: SHOP, run: '', version: 1, steps: 1, returnMean: null }
   const saved = policyFacts({ ...trained, normalisers: vector.moments.map((each) => each.own()) })
   const stages = stagesOf(saved.observe, SHOP.input[0]!)
-  const seen = stages.reduce<Float32Array>((x, stage) => stage.apply(x), Float32Array.from(flattened(saved, shown(9)).flat))
+  const seen = stages.reduce<Float32Array>((x, stage) => stage.apply(x), paddedTo(SHOP, shown(9), 5).flat)
   assertClose(seen, out.observations, 1e-6, 1e-6)
   const normalisers = statisticsIn(saved.observe).map(({ mean, variance }) => ({
     count: 1,
@@ -123,10 +123,11 @@ test("SAC's saved critics read the actions of their rows as in training", () => 
   const spec = { ...actor, critics }
   const parameters = someValues(layout(spec).parameterCount, -0.5, 0.5, 1)
   const squashed = { kind: 'box', size: 8, stages: [{ kind: 'squash', logStd: [-20, 2] }] } as const
-  const policy = policyOf({
+  const flatPolicy = policyOf({
     ...{ facts: { ...facts(actor), action: squashed }, parameters: parameters.slice(0, layout(actor).parameterCount) },
     ...criticsOf(spec, parameters, null),
   })
+  const policy = takingParts(flatPolicy, actor)
   for (const count of ROW_COUNTS) {
     const given = someParts(actor, count, count)
     const { roomy, flat } = paddedTo(spec, given, 12)
@@ -141,13 +142,13 @@ test("SAC's saved critics read the actions of their rows as in training", () => 
 })
 
 test('rows that do not fit are named', async () => {
-  const policy = await loadPolicy(bytesOf(facts(withParts([CLOCK, JOBS], head('logits', 2)))))
+  const spec = withParts([CLOCK, JOBS], head('logits', 2))
+  const policy = takingParts(await loadPolicy(bytesOf(facts(spec))), spec)
   const refuses = (text: string, code: string, message: RegExp) => assert.throws(() => policy.act(JSON.parse(text)), { code, message })
-  refuses('[[0, 0], [[1, 2], [3]]]', 'shape', /^Row 1 of "jobs" is no list of 2 numbers/)
-  refuses('[[0, 0], [[1, null]]]', 'observation', /has null where a finite number belongs/)
-  refuses('[[0, 0]]', 'shape', /^The parts of the observation do not have the sizes/)
-  refuses('[[0, 0], 3]', 'shape', /^A part of the observation is no list/)
-  refuses('[1, 2]', 'shape', /has 2 numbers. Give a list of its parts, .* or 17 numbers/)
+  refuses('[[0, 0], [[1, 2], [3]]]', 'observation', /^In row 1 of "1", the policy got a row of 1 numbers, but its space has 2; give/)
+  refuses('[[0, 0], [[1, null]]]', 'observation', /a row that is not made of numbers/)
+  refuses('[[0, 0]]', 'shape', /^The policy got "1" that is no array of rows/)
+  refuses('[1, 2]', 'shape', /"0" of 1 numbers, .* or flattened to 17 numbers\.$/)
 })
 
 test('a file whose tables do not fit together is refused', async () => {

@@ -17,6 +17,7 @@ import {
   SEQUENCES,
   SERVERS,
   someParts,
+  spaceOfParts,
   withParts,
 } from '../support/exported.ts'
 import { someParameters, someValues } from '../support/networks.ts'
@@ -166,16 +167,19 @@ const CASES: Readonly<Record<string, Case>> = {
   'the best row': { network: BOX_TABLES['dueling heads on a table beside a vector']!, observe: [normalise(14)], action: discrete(10) },
 }
 
-const box = (size: number) => ({ kind: 'Box', shape: [size], dtype: 'float32', image: false })
-
 /** The observation is a Tuple of the network's parts, or its only part. */
 function ofSequences(network: NetworkSpec, action: PolicyFacts['action'], more: Partial<Case> = {}): Case {
-  const parts = network.parts!.map(({ shape: [rows = 0, width = 1], table }) =>
-    table?.isSequence ? { kind: 'Sequence', stack: false, parts: [box(width - 1)] } : box(rows * width),
-  )
-  const observation = parts.length === 1 ? parts[0] : { kind: 'Tuple', parts }
-  const own = action.kind === 'discrete' ? { kind: 'Discrete', n: action.n, start: 0, dtype: 'int64' } : box(action.size)
-  return { network, action, observe: rowStages(network), spaces: [{ observation, action: own, masked: false }], ...more }
+  const own =
+    action.kind === 'discrete'
+      ? ({ kind: 'Discrete', n: action.n, start: 0, dtype: 'int64' } as const)
+      : ({ kind: 'Box', shape: [action.size], dtype: 'float32', image: false } as const)
+  return {
+    network,
+    action,
+    observe: rowStages(network),
+    spaces: [{ observation: spaceOfParts(network), action: own, masked: false }],
+    ...more,
+  }
 }
 
 const reading = (part: typeof JOBS, ...range: [number, number, number?]) => ({

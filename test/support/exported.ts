@@ -3,12 +3,16 @@
 import { createEngine } from '../../src/engines/create.ts'
 import type { EngineNetwork } from '../../src/engines/engine.ts'
 import { layout } from '../../src/engines/layout/layout.ts'
+import { product } from '../../src/engines/layout/slices.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
 import { withRowsOf } from '../../src/learn/networks/tables.ts'
 import { preset } from '../../src/learn/presets.ts'
+import { flatSizes, inOwnForms } from '../../src/policies/forms/own-policy.ts'
+import type { Policy } from '../../src/policies/forms/types.ts'
+import type { FlatPolicy } from '../../src/policies/trained-policy.ts'
 import type { NetworkSpec, PartSpec } from '../../src/ports/model.ts'
-import type { ObservationStage, PolicyFacts, SequenceFacts } from '../../src/ports/policy.ts'
+import type { ObservationStage, PolicyFacts, SequenceFacts, StoredSpace } from '../../src/ports/policy.ts'
 import { someParameters, someValues } from './networks.ts'
 
 const dense = (units: number, activation: 'tanh' | 'relu' | 'silu' | 'linear') => ({ kind: 'dense', units, activation }) as const
@@ -122,6 +126,20 @@ export function rowStages(network: NetworkSpec): ObservationStage[] {
     ...{ kind: 'normaliseRows', sequence, from, rows, clip: 1.5, epsilon: 0 },
     ...{ mean: [0.5, -1].slice(0, columns), variance: [4, 0.25].slice(0, columns) },
   }))
+}
+
+/** The space of `someParts`, or of its only entry. */
+export function spaceOfParts({ parts }: NetworkSpec): StoredSpace {
+  const box = (shape: readonly number[]) => ({ kind: 'Box', shape, dtype: 'float32', image: false }) as const
+  const each = parts!.map(({ shape, table }) =>
+    table?.isSequence ? ({ kind: 'Sequence', stack: false, parts: [box([shape[1]! - 1])] } as const) : box([product(shape)]),
+  )
+  return each.length === 1 ? each[0]! : { kind: 'Tuple', parts: each }
+}
+
+/** `policy` for observations in the space `spaceOfParts(network)`. */
+export function takingParts(policy: FlatPolicy, network: NetworkSpec): Policy<unknown, unknown> {
+  return inOwnForms(policy, { observation: spaceOfParts(network), action: null }, flatSizes(policy.facts))
 }
 
 /** One entry for each part. Each Sequence is `count` rows, less its index among them. */

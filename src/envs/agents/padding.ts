@@ -12,6 +12,7 @@ import type { Role } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { hasSequence } from '../max-rows.ts'
 import { type ActionForm, actionForm, spaceOf } from '../module/acting.ts'
+import { noteDeclaration } from '../module/declarations.ts'
 import type { OwnEnvironment } from '../module/declared.ts'
 import { type ObservationForm, observationForm } from '../module/observing.ts'
 import { joined } from '../module/values.ts'
@@ -32,7 +33,15 @@ export interface AgentForms {
 }
 
 /** The conversions for an environment that declares either one space for all `agents` or a list with one each. Throws `space`. */
-export function agentForms({ observationSpace, actionSpace }: OwnEnvironment, agents: number, maxRows?: number): AgentForms {
+export function agentForms(own: OwnEnvironment, agents: number, maxRows?: number): AgentForms {
+  const forms = sharedForms(own, agents, maxRows)
+  const { seen, acted } = forms.each[0]!
+  noteDeclaration(seen.space, own.observationSpace)
+  noteDeclaration(acted.space, own.actionSpace)
+  return forms
+}
+
+function sharedForms({ observationSpace, actionSpace }: OwnEnvironment, agents: number, maxRows: number | undefined): AgentForms {
   const seen = formOfEach('observationSpace', observationSpace, agents, (declared) => observationForm(declared, maxRows))
   const acted = formOfEach('actionSpace', actionSpace, agents, actionForm)
   const own = seen.map((form, i) => ({ seen: form, acted: acted[i]! }))

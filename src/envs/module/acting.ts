@@ -3,6 +3,7 @@
  * environment's action mask, nested like its action space or flat, to one flag per discrete action.
  */
 import type { CompositeSpace, Space } from '../types.ts'
+import { noteDeclaration } from './declarations.ts'
 import { type ChoicesLeaf, type DeclaredSpace, leavesOf } from './declared.ts'
 import { allowedFlags, type MaskLayout, maskLayout } from './masks.ts'
 import { joined } from './values.ts'
@@ -25,14 +26,14 @@ type Build = (row: ArrayLike<number>) => unknown
 /** Throws `space` if `declared` is not a valid action space. */
 export function actionForm(declared: unknown): ActionForm {
   // A composite space already has the learners' flat form, so its actions need no conversion.
-  if (isComposite(declared)) return { space: declared, native: (action) => action, ...masksOf(declared) }
+  if (isComposite(declared)) return { space: noteDeclaration({ ...declared }, declared), native: (action) => action, ...masksOf(declared) }
   const leaves = leavesOf(declared, 'actionSpace')
   const choices = leaves.filter((leaf) => leaf.kind === 'choices')
   const boxes = leaves.filter((leaf) => leaf.kind === 'numbers')
   const counts = choices.flatMap((leaf) => leaf.counts)
   const build = buildOf(declared as DeclaredSpace, { choice: 0, number: counts.length })
   return {
-    space: spaceOf(counts, boxes),
+    space: noteDeclaration(spaceOf(counts, boxes), declared),
     native: (action) => build(typeof action === 'number' ? [action] : action),
     ...masksOf(declared as DeclaredSpace),
   }

@@ -6,6 +6,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import { NUMBER_MAX, OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN } from '../limits.ts'
 import { requireRoom } from '../max-rows.ts'
 import type { BoxSpace, ObservationPart } from '../types.ts'
+import { noteDeclaration } from './declarations.ts'
 import { type ChoicesLeaf, type Leaf, leavesOf, type NumbersLeaf } from './declared.ts'
 import { type Cell, type Piece, sequencePiece, unsetRows, widthOf } from './sequences.ts'
 import { copyNumbers, joined, valueAt } from './values.ts'
@@ -14,9 +15,10 @@ export interface ObservationForm {
   readonly space: BoxSpace
   /**
    * Flattens an observation. A Float32Array that needs no conversion is returned without a copy. Throws `observation` if the observation
-   * does not fit the space, or has a value that is non-finite or too large. Throws `too_many_rows` if a sequence exceeds `maxRows`.
+   * does not fit the space, or has a value that is non-finite or too large. Throws `too_many_rows` if a sequence exceeds `maxRows`,
+   * unless `beyond` is given: each sequence then appends one list to it, with the values of its further rows and without their flags.
    */
-  row(observation: unknown): Float32Array
+  row(observation: unknown, beyond?: number[][]): Float32Array
 }
 
 type Write = Piece['write']
@@ -56,17 +58,18 @@ export function observationForm(declared: unknown, maxRows?: number): Observatio
   }
   const simple = alone && only.asItIs && leaves[0]!.path.length === 0
   return {
-    space,
-    row(observation) {
+    space: noteDeclaration(space, declared),
+    row(observation, beyond) {
       const row = simple && observation instanceof Float32Array && observation.length === size ? observation : new Float32Array(size)
       if (row !== observation) {
         let at = 0
         for (const [i, piece] of pieces.entries()) {
-          piece.write(valueAt(observation, leaves[i]!.path), row, at)
+          piece.write(valueAt(observation, leaves[i]!.path), row, at, beyond)
           at += piece.size
         }
       }
       requireNumbers(row)
+      beyond?.forEach(requireNumbers)
       return row
     },
   }
@@ -183,7 +186,7 @@ export function imageShape(axes: readonly number[]): { shape: readonly [number, 
 }
 
 /** The image shape of a box, or null if the box is not an image. */
-function pictureOf({ shape, low, high, picture }: NumbersLeaf): ReturnType<typeof imageShape> | null {
+export function pictureOf({ shape, low, high, picture }: NumbersLeaf): ReturnType<typeof imageShape> | null {
   if (picture === true && (shape.length < 2 || shape.length > 3)) {
     const message = `An image observation has two or three dimensions, and the one in observationSpace has ${shape.length}; leave out "picture", or give it a height and a width.`
     throw new GrapevineError('space', 'local', message)
@@ -206,7 +209,7 @@ function writeNumbers(value: unknown, out: Float32Array, at: number, size: numbe
   throw new GrapevineError('observation', 'local', message)
 }
 
-function requireNumbers(row: Float32Array): void {
+function requireNumbers(row: ArrayLike<number>): void {
   for (let i = 0; i < row.length; i++) {
     const value = row[i]!
     if (value <= NUMBER_MAX && value >= -NUMBER_MAX) continue

@@ -14,8 +14,8 @@ export interface Piece {
   readonly size: number
   readonly low: Float32Array
   readonly high: Float32Array
-  /** Writes the leaf's value into `out`, which is all zeros there, from `at` on. */
-  readonly write: (value: unknown, out: Float32Array, at: number) => void
+  /** Writes the leaf's value into `out`, which is all zeros there, from `at` on. `beyond` is that of `ObservationForm.row`. */
+  readonly write: (value: unknown, out: Float32Array, at: number, beyond?: number[][]) => void
   /** True if `write` would copy a Float32Array of `size` values unchanged. */
   readonly asItIs: boolean
 }
@@ -44,25 +44,29 @@ export function sequencePiece(name: string, cells: readonly Cell[], maxRows: num
   const columns = cells.flatMap(({ path, size }) =>
     path.length === 0 ? [] : Array.from({ length: size }, (_, i) => `${path.join('.')}${size > 1 ? `[${i}]` : ''}`),
   )
-  const write: Piece['write'] = (rows, out, at) => {
+  const write: Piece['write'] = (rows, out, at, beyond) => {
     if (!isList(rows)) {
       const message = `The environment returned "${name}" that is no array of rows, but its space is a sequence; correct one of them.`
       throw new GrapevineError('observation', 'local', message)
     }
-    if (rows.length > maxRows) throw tooManyRows('The environment', name, rows.length, maxRows)
+    const overflows = rows.length > maxRows
+    if (overflows && beyond === undefined) throw tooManyRows('The environment', name, rows.length, maxRows)
+    const table = overflows ? new Float32Array(rows.length * width) : out
     let row = 0
     try {
-      for (let next = at; row < rows.length; row++) {
+      for (let next = overflows ? 0 : at; row < rows.length; row++) {
         for (const cell of cells) {
-          cell.write(valueAt(rows[row], cell.path), out, next)
+          cell.write(valueAt(rows[row], cell.path), table, next)
           next += cell.size
         }
-        out[next++] = 1
+        table[next++] = 1
       }
     } catch (error) {
       if (!(error instanceof GrapevineError)) throw error
       throw new GrapevineError(error.code, error.fault, error.message.replace(/^The/, `In row ${row} of "${name}", the`), { row })
     }
+    if (overflows) out.set(table.subarray(0, size), at)
+    beyond?.push(overflows ? Array.from(table.subarray(size)).filter((_, i) => i % width < width - 1) : [])
   }
   return {
     part: { name, kind: 'vector', shape: [size], axes: [maxRows, width], isSequence: true, ...(columns.length > 0 && { columns }) },

@@ -27,6 +27,7 @@ import {
   SEQUENCES,
   SERVERS,
   someParts,
+  takingParts,
   withParts,
 } from '../../support/exported.ts'
 import { someParameters, someValues } from '../../support/networks.ts'
@@ -126,7 +127,7 @@ for (const [name, spec] of Object.entries(SEQUENCES)) {
     const file = { facts: { ...facts(spec, stagesFor(spec)), action: { kind: 'discrete', n: spec.heads[0]!.size } as const }, parameters }
     const session = await ort.InferenceSession.create(encodeOnnx(file))
     const pass = new ForwardPass(file.facts, parameters)
-    const policy = policyOf(file, { pass })
+    const policy = takingParts(policyOf(file, { pass }), spec)
     const states = new Float32Array(spec.memory ?? 0)
     for (const count of ROW_COUNTS) {
       const given = someParts(spec, count, count)
@@ -156,7 +157,7 @@ test('dense layers get the padding that they were trained with, and refuse more 
   const file = { facts: { ...facts(spec, stagesFor(spec)), network }, parameters: someParameters(network, 3) }
   const session = await ort.InferenceSession.create(encodeOnnx(file))
   const [pass, plain] = [1, 2].map(() => new ForwardPass(file.facts, file.parameters)) as [ForwardPass, ForwardPass]
-  const policy = policyOf(file, { pass })
+  const policy = takingParts(policyOf(file, { pass }), spec)
   for (const count of [0, 2, 5]) {
     const given = someParts(spec, count, count)
     plain.run(paddedTo(spec, normalised(spec, given), 5).flat)

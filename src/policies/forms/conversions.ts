@@ -1,0 +1,109 @@
+/** Converts between the environment's own forms and the flat ones of a policy, with the code that did so in training. */
+import { OBSERVATION_NUMBERS_MAX } from '../../envs/limits.ts'
+import { actionForm } from '../../envs/module/acting.ts'
+import type { DeclaredSpace } from '../../envs/module/declared.ts'
+import { type ObservationForm, observationForm } from '../../envs/module/observing.ts'
+import { maskIn } from '../../envs/module/results.ts'
+import { isList } from '../../envs/module/values.ts'
+import type { DeclaredSpaces, PolicyFacts, StoredSpace, StoredSpaces } from '../../ports/policy.ts'
+import { assignedName, assignment } from '../../util/advice.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { requireLength } from '../../util/shapes.ts'
+import { isNestedLike } from './nesting.ts'
+import { numberCount, restoredActions, restoredObservations, withoutFlatMask } from './restored-spaces.ts'
+
+/** The flat spaces of a policy, or of one of its agents. */
+export interface FlatSizes {
+  /** The numbers in an observation. */
+  readonly width: number
+  /** The number of options in each discrete component of an action. */
+  readonly choices: readonly number[]
+  /** The number of continuous actions. */
+  readonly continuous: number
+}
+
+export interface Conversions {
+  /** Whether flattening can change an observation that the environment gives as an array of `width` numbers. */
+  readonly changesArrays: boolean
+  /** Whether the environment's actions differ from the flat ones. */
+  readonly changesActions: boolean
+  /** `beyond` has the rows of each Sequence that `flat` has no room for. Throws `shape` and `observation`. */
+  flatten(observation: unknown): { readonly flat: Float32Array; readonly beyond: number[][] }
+  /** The mask that an observation holds, or undefined. */
+  maskIn(observation: unknown): unknown
+  /** One flag for each discrete action. Throws `action_mask`. */
+  flags(mask: unknown): Uint8Array
+  action(flat: number | Float32Array): unknown
+}
+
+/** Throws `bad_policy` if the spaces are malformed or do not have these sizes. */
+export function conversionsOf(facts: PolicyFacts, spaces: StoredSpaces | DeclaredSpaces, sizes: FlatSizes): Conversions {
+  try {
+    return conversions(facts, spaces, sizes)
+  } catch (error) {
+    const message = `The spaces in this policy's file cannot be used (${messageOf(error).replace(/\.$/, '')}); load it with { forms: 'flat' }.`
+    throw new GrapevineError('bad_policy', 'local', message)
+  }
+}
+
+function conversions(facts: PolicyFacts, spaces: StoredSpaces | DeclaredSpaces, { width, choices, continuous }: FlatSizes): Conversions {
+  // The file may come from an untrusted source, so the sizes are checked before anything is allocated.
+  if (![spaces.observation, spaces.action].every((space) => space === null || numberCount(space) <= OBSERVATION_NUMBERS_MAX))
+    throw new Error('they are too large')
+  const bounds = new Float32Array(continuous)
+  const { declared, isInteger } =
+    spaces.action === null
+      ? { declared: { kind: 'composite', choices, low: bounds, high: bounds } as const, isInteger: Array(continuous).fill(false) }
+      : restoredActions(spaces.action)
+  const acted = actionForm(declared)
+  const isPythons = 'masked' in spaces
+  const read = isPythons && spaces.masked ? withoutFlatMask(spaces.observation, acted.layout.size) : spaces.observation
+  const seen = observationForm(restoredObservations(read, facts.observationShape), facts.sequences?.[0]?.rows)
+  if (seen.space.low.length !== width || String(acted.layout.counts) !== String(choices) || isInteger.length !== continuous)
+    throw new Error('they do not fit its network')
+  const rounds = isInteger.includes(true)
+  return {
+    changesArrays: hasChoicesOrRows(read) || (seen.space.parts ?? []).some(({ channelsFirst }) => channelsFirst),
+    changesActions: rounds || !isFlatAction(declared),
+    flatten(observation) {
+      if (read.kind === 'Box' && isList(observation) && typeof observation[0] === 'number') requireLength('observation', observation, width)
+      const beyond: number[][] = []
+      const flat = row(seen, read, observation, beyond)
+      requireRoom(facts, beyond)
+      return { flat, beyond }
+    },
+    maskIn: (observation) => (isPythons && !spaces.masked ? undefined : maskIn(observation)),
+    flags: (mask) => acted.mask(mask, false),
+    action: (flat) =>
+      acted.native(rounds ? (flat as Float32Array).map((value, i) => (isInteger[i - choices.length] ? Math.round(value) : value)) : flat),
+  }
+}
+
+/** Flattens as in training. The errors of training blame the environment, so they are reworded for the caller of a policy. */
+function row(seen: ObservationForm, space: StoredSpace, observation: unknown, beyond: number[][]): Float32Array {
+  try {
+    return seen.row(observation, beyond)
+  } catch (error) {
+    if (!(error instanceof GrapevineError)) throw error
+    const advice = `; give an observation as the environment returns it, or flattened to ${seen.space.low.length} numbers.`
+    const message = error.message.replace('environment returned', 'policy got').replace(/; correct .*$/, advice)
+    throw new GrapevineError(isNestedLike(space, observation) ? 'observation' : 'shape', 'local', message, error.data)
+  }
+}
+
+/** Throws `shape` if dense layers would have to read more rows than in training. */
+function requireRoom({ sequences = [], network }: PolicyFacts, beyond: readonly number[][]): void {
+  const index = beyond.findIndex(({ length }) => length > 0)
+  if (index < 0 || network.parts?.some(({ table }) => table?.isSequence)) return
+  const { name, rows, columns } = sequences[index]!
+  const message = `"${name}" has ${rows + beyond[index]!.length / columns} rows, and the dense layers of this policy read at most ${rows}; train with a larger ${assignedName('maxRows')}, or with ${assignment('observationLayout', 'table')}.`
+  throw new GrapevineError('shape', 'local', message)
+}
+
+function hasChoicesOrRows(space: StoredSpace): boolean {
+  return 'n' in space || space.kind === 'Sequence' || ('parts' in space && space.parts.some(hasChoicesOrRows))
+}
+
+function isFlatAction(space: DeclaredSpace): boolean {
+  return space.kind === 'discrete' ? space.start === 0 : space.kind === 'box' || space.kind === 'composite'
+}

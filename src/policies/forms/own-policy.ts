@@ -1,0 +1,119 @@
+/**
+ * The policies that users get. They take observations and masks as the environment gives them, and return actions as its `step` takes
+ * them. `facts.forms` decides what an array with the length of a flat observation means:
+ *
+ * - `own`: the environment's own observation if it can be one, else a flat one. Every action has the environment's form.
+ * - `flat`: only flat observations are taken, and every action is flat.
+ * - absent: a flat observation, which gets a flat action, as programs written for version 0.4 and earlier expect. If `own` would have given
+ *   another result, the policy warns once. Any other observation gets an action in the environment's form.
+ */
+import { product } from '../../engines/layout/slices.ts'
+import { isList } from '../../envs/module/values.ts'
+import type { DeclaredSpaces, PolicyFacts, PolicyFile, StoredSpaces } from '../../ports/policy.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { batched } from '../inside.ts'
+import { choicesIn } from '../observing.ts'
+import { type FlatOptions, type FlatPolicy, policyOf, warnOnce, whyFlat } from '../trained-policy.ts'
+import { type Conversions, conversionsOf, type FlatSizes } from './conversions.ts'
+import { isFlat, isNestedLike } from './nesting.ts'
+import type { ActOptions, FormsChoice, MeanAndStd, Policy, PolicyOf } from './types.ts'
+
+const AMBIGUOUS =
+  "This policy takes arrays as flat observations and returns flat actions, unlike its environment. Load it with { forms: 'own' }, or with { forms: 'flat' } to keep this."
+
+/**
+ * A policy that always returns actions in the environment's own form. A file that is saved with the `facts` of this policy behaves the same
+ * when it is loaded.
+ */
+export function ownPolicy<Env = unknown>(file: PolicyFile): PolicyOf<Env> {
+  return usersPolicy<Env>(file, { forms: 'own' })
+}
+
+/** Throws `usage` for an unknown choice, and `bad_policy` if its spaces are needed and unusable. */
+export function usersPolicy<Env = unknown>(file: PolicyFile, { forms = file.facts.forms }: FormsChoice = {}): PolicyOf<Env> {
+  if (forms !== undefined && forms !== 'own' && forms !== 'flat')
+    throw new GrapevineError('usage', 'local', `forms is 'own' or 'flat', not ${JSON.stringify(forms)}.`)
+  const facts = forms === undefined ? file.facts : { ...file.facts, forms }
+  const flat = policyOf({ ...file, facts })
+  const all = facts.declaredSpaces ?? facts.spaces
+  // If the agents' spaces differ, `forAgent` does the conversions.
+  const spaces = facts.roles === undefined && all?.length === 1 ? all[0] : undefined
+  if (forms === 'own' && !spaces && !facts.roles) warnOnce(flat, `This policy returns flat actions: ${whyFlat(facts)}.`)
+  return inOwnForms(flat, spaces, flatSizes(facts)) as PolicyOf<Env>
+}
+
+export function flatSizes({ observationShape, action }: PolicyFacts): FlatSizes {
+  return { width: product(observationShape), choices: choicesIn(action), continuous: action.kind === 'discrete' ? 0 : action.size }
+}
+
+/** Returns `flat` itself if there are no `spaces` to convert to. */
+export function inOwnForms(
+  flat: FlatPolicy,
+  spaces: StoredSpaces | DeclaredSpaces | undefined,
+  sizes: FlatSizes,
+): Policy<unknown, unknown> {
+  const { forms } = flat.facts
+  if (spaces !== undefined && forms !== 'flat') {
+    try {
+      return converting(flat, spaces, conversionsOf(flat.facts, spaces, sizes), sizes.width)
+    } catch (error) {
+      // Earlier versions did not read the spaces, so flat observations must work whatever they are.
+      if (forms === 'own') throw error
+    }
+  }
+  return flat as Policy<unknown, unknown>
+}
+
+function converting(
+  policy: FlatPolicy,
+  spaces: StoredSpaces | DeclaredSpaces,
+  convert: Conversions,
+  width: number,
+): Policy<unknown, unknown> {
+  const prefersOwn = policy.facts.forms === 'own'
+  const isOwn = (value: unknown) => isNestedLike(spaces.observation, value)
+
+  /** Whether `observation` is read as a flat one. `differs` says whether reading it as the environment's own would change the result. */
+  const readsFlat = (observation: unknown, differs: boolean): boolean => {
+    if (!isFlat(observation, width)) return false
+    if (prefersOwn) return !(convert.changesArrays && isOwn(observation))
+    if (differs && isOwn(observation)) warnOnce(policy, AMBIGUOUS)
+    return true
+  }
+
+  const flatArguments = (observation: unknown, options: ActOptions, isGivenFlat: boolean): [ArrayLike<number>, FlatOptions] => {
+    const { flat, beyond } = isGivenFlat ? { flat: observation as ArrayLike<number>, beyond: [] } : convert.flatten(observation)
+    const mask = options.actionMask === undefined ? convert.maskIn(observation) : options.actionMask
+    const isFlatMask = mask === undefined || (isGivenFlat && !prefersOwn && isList(mask))
+    return [flat, { ...options, beyond, actionMask: isFlatMask ? (mask as FlatOptions['actionMask']) : convert.flags(mask) }]
+  }
+
+  const isBatch = (given: readonly unknown[]): boolean => {
+    const isOwnBatch = !isOwn(given) && (given.length === 0 || isOwn(given[0]) || isFlat(given[0], width))
+    if (prefersOwn) return isOwnBatch
+    const isFlatBatch = isFlat(given[0], width)
+    if (!isFlatBatch && !isFlat(given, width)) return isOwnBatch
+    if (isFlatBatch !== isOwnBatch) warnOnce(policy, AMBIGUOUS)
+    return isFlatBatch
+  }
+
+  const looking = <Result>(one: (observation: ArrayLike<number>, options: FlatOptions) => Result) =>
+    batched<unknown, Result>(
+      (observation, options) => one(...flatArguments(observation, options, readsFlat(observation, convert.changesArrays))),
+      isBatch,
+    )
+
+  return {
+    facts: policy.facts,
+    reset: () => policy.reset(),
+    act(observation, options = {}) {
+      const isGivenFlat = readsFlat(observation, convert.changesArrays || convert.changesActions)
+      const action = policy.act(...flatArguments(observation, options, isGivenFlat))
+      return isGivenFlat && !prefersOwn ? action : convert.action(action)
+    },
+    probabilities: looking<Float32Array>(policy.probabilities),
+    meanAndStd: looking<MeanAndStd>(policy.meanAndStd),
+    value: looking<number>(policy.value),
+    qValues: looking<Float32Array>(policy.qValues),
+  }
+}

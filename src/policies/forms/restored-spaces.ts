@@ -1,0 +1,98 @@
+/**
+ * Turns the spaces in a policy file back into declared spaces, which flatten observations and build actions as training did. For a Python
+ * environment, the rules are those of grapevine_bridge/observations.py, actions.py and mask_sources.py.
+ */
+import { product } from '../../engines/layout/slices.ts'
+import type { DeclaredSpace } from '../../envs/module/declared.ts'
+import type { StoredSpace } from '../../ports/policy.ts'
+
+type StoredBox = Extract<StoredSpace, { kind: 'Box' }>
+
+/** An integer Box of actions with at most this many values per element is discrete. As CHOICES_MAX in actions.py. */
+const CHOICES_MAX = 1_024
+
+const PYTHON_MASK_KEY = 'action_mask'
+
+/**
+ * `inputShape` is the policy's `observationShape`. An image of just that shape is not transposed, because version 0.1.0 trained on
+ * channels-first images as they were.
+ */
+export function restoredObservations(space: StoredSpace, inputShape: readonly number[]): DeclaredSpace {
+  return restored(space, ({ shape, image }) => box(shape, image === true && String(shape) !== String(inputShape)))
+}
+
+/** `isInteger` has a flag for each continuous action, which is true if the environment takes it rounded. */
+export function restoredActions(space: StoredSpace): { readonly declared: DeclaredSpace; readonly isInteger: readonly boolean[] } {
+  const flags: boolean[][] = []
+  const declared = restored(space, ({ shape, dtype = 'float32', low = [], high = [] }) => {
+    const isInteger = !dtype.startsWith('float')
+    const start = low.map(Number)
+    const n = high.map((bound, i) => Number(bound) - start[i]! + 1)
+    if (isInteger && n.every((count) => count <= CHOICES_MAX))
+      return shape.length === 0 ? { kind: 'discrete', n: n[0]!, start: start[0]! } : { kind: 'multiDiscrete', n, start }
+    flags.push(Array(product(shape)).fill(isInteger))
+    return box(shape, false)
+  })
+  return { declared, isInteger: flags.flat() }
+}
+
+/** What the network of a Python environment sees: a part `action_mask` with one flag for each of `flagCount` actions is left out. */
+export function withoutFlatMask(space: StoredSpace, flagCount: number): StoredSpace {
+  if (space.kind !== 'Dict') return space
+  const mask = space.parts[space.keys.indexOf(PYTHON_MASK_KEY)]
+  if (mask === undefined || 'parts' in mask || product(shapeOf(mask)) !== flagCount) return space
+  const keys = space.keys.filter((key) => key !== PYTHON_MASK_KEY)
+  // Python builds a new Dict of the other parts, and Gymnasium sorts its keys if they can be compared.
+  if (keys.every((key) => typeof key === typeof keys[0])) keys.sort((a, b) => (a < b ? -1 : 1))
+  return { kind: 'Dict', keys, parts: keys.map((key) => space.parts[space.keys.indexOf(key)]!) }
+}
+
+/** The shape of a value of a space that has no parts. */
+export function shapeOf(space: Exclude<StoredSpace, { parts: unknown }>): readonly number[] {
+  if ('shape' in space) return space.shape
+  const shape: number[] = []
+  for (let n: unknown = space.n; Array.isArray(n); n = n[0]) shape.push(n.length)
+  return shape
+}
+
+/** How many numbers a value has before discrete ones are one-hot encoded. A Sequence counts as one row. */
+export function numberCount(space: StoredSpace): number {
+  return 'parts' in space ? space.parts.reduce((sum, part) => sum + numberCount(part), 0) : product(shapeOf(space))
+}
+
+function restored(space: StoredSpace, ofBox: (space: StoredBox) => DeclaredSpace): DeclaredSpace {
+  switch (space.kind) {
+    case 'Discrete':
+      return { kind: 'discrete', n: space.n, start: space.start }
+    case 'MultiDiscrete':
+      return { kind: 'multiDiscrete', n: numbersIn(space.n), start: numbersIn(space.start) }
+    case 'MultiBinary':
+      return { kind: 'multiBinary', n: product(space.shape) }
+    case 'Box':
+      return ofBox(space)
+    case 'Sequence':
+      return { kind: 'sequence', space: restored(space.parts[0]!, ofBox) }
+    case 'Tuple': {
+      // A part without numbers, which only Python allows, leaves a hole.
+      const spaces: DeclaredSpace[] = []
+      for (const [i, part] of space.parts.entries()) if (numberCount(part) > 0) spaces[i] = restored(part, ofBox)
+      return { kind: 'tuple', spaces }
+    }
+    case 'Dict': {
+      const entries = space.parts.flatMap((part, i) =>
+        numberCount(part) > 0 ? [[String(space.keys[i]), restored(part, ofBox)] as const] : [],
+      )
+      // A plain object would list keys such as "10" and "2" in numeric order, and not in the order of training.
+      return { kind: 'dict', spaces: new Proxy(Object.fromEntries(entries), { ownKeys: () => entries.map(([key]) => key) }) }
+    }
+  }
+}
+
+/** The bounds take no part in converting values. */
+function box(shape: readonly number[], picture: boolean): DeclaredSpace {
+  return { kind: 'box', shape, low: 0, high: 0, picture }
+}
+
+function numbersIn(nested: unknown): number[] {
+  return Array.isArray(nested) ? nested.flatMap(numbersIn) : [nested as number]
+}

@@ -1,0 +1,58 @@
+/**
+ * The declared spaces of a JavaScript environment as JSON for a policy file, in the format in which Python stores Gymnasium's spaces. Bounds
+ * are left out: those of an image would be large, and those of actions are in the policy's action stages.
+ */
+import { type Declaration, declarationOf } from '../../envs/module/declarations.ts'
+import { type ChoicesLeaf, type DeclaredSpace, leavesOf, type NumbersLeaf } from '../../envs/module/declared.ts'
+import { pictureOf } from '../../envs/module/observing.ts'
+import { makeEnv } from '../../envs/registry.ts'
+import { sourceOf } from '../../envs/source.ts'
+import type { Environment } from '../../envs/types.ts'
+import type { DeclaredSpaces, StoredSpace } from '../../ports/policy.ts'
+
+type FlatSpaces = Pick<Environment, 'observationSpace' | 'actionSpace'>
+
+/**
+ * One entry, or one for each group of agents with the same spaces. `flat` are the spaces of the unwrapped vector environment. Undefined
+ * for a Python environment, which stores its spaces itself.
+ */
+export function declaredSpacesOf(id: string, options: Readonly<Record<string, unknown>>, flat: FlatSpaces): DeclaredSpaces[] | undefined {
+  const { kind, inPython } = sourceOf(id)
+  if (inPython) return undefined
+  if (kind === 'builtin') return entriesOf(flat.observationSpace, flat.actionSpace)
+  // A custom environment's own vector form has only flat spaces, so a single instance is asked.
+  const { observationSpace, actionSpace } = declarationOf(flat.observationSpace) === undefined ? closed(makeEnv(id, options)) : flat
+  const [observed, acted] = [declarationOf(observationSpace), declarationOf(actionSpace)]
+  return observed && acted && entriesOf(observed, acted)
+}
+
+function closed(environment: Environment): FlatSpaces {
+  environment.close()
+  return environment
+}
+
+function entriesOf(observed: Declaration, acted: Declaration): DeclaredSpaces[] {
+  const [observations, actions] = [[observed].flat(), [acted].flat()]
+  const ofAgents = Array.from({ length: Math.max(observations.length, actions.length) }, (_, agent) => {
+    const action = actions[agent] ?? actions[0]!
+    return { observation: stored(observations[agent] ?? observations[0]!), action: action.kind === 'composite' ? null : stored(action) }
+  })
+  const groups = [...Map.groupBy(ofAgents.keys(), (agent) => JSON.stringify(ofAgents[agent])).values()]
+  return groups.map((agents) => ({ ...ofAgents[agents[0]!]!, ...(groups.length > 1 && { agents: agents.map(String) }) }))
+}
+
+function stored(space: DeclaredSpace): StoredSpace {
+  if (space.kind === 'dict') return { kind: 'Dict', keys: Object.keys(space.spaces), parts: Object.values(space.spaces).map(stored) }
+  if (space.kind === 'tuple') return { kind: 'Tuple', parts: space.spaces.map(stored) }
+  if (space.kind === 'sequence') return { kind: 'Sequence', parts: [stored(space.space)] }
+  const leaf = leavesOf(space, 'space')[0]!
+  if (leaf.kind === 'numbers') return { kind: 'Box', shape: leaf.shape, image: isImage(leaf) }
+  const { form, counts, starts } = leaf as ChoicesLeaf
+  if (form === 'bits') return { kind: 'MultiBinary', shape: [counts.length] }
+  return form === 'one' ? { kind: 'Discrete', n: counts[0]!, start: starts[0]! } : { kind: 'MultiDiscrete', n: counts, start: starts }
+}
+
+/** A box of actions is never checked for being an image, so its `picture` may be set although its shape allows none. */
+function isImage(leaf: NumbersLeaf): boolean {
+  return [2, 3].includes(leaf.shape.length) && pictureOf(leaf) !== null
+}
