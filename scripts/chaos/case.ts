@@ -1,5 +1,5 @@
 /** A case of the fault bench: what it injects, and what it checks. Numbers are those of the table of faults in the documentation of the bench. */
-import type { Lab } from './lab.ts'
+import type { Check, Lab } from './lab.ts'
 
 export interface Case {
   readonly number: number
@@ -7,14 +7,6 @@ export interface Case {
   /** Root on Linux: network namespaces. */
   readonly needsRoot?: boolean
   readonly run: (lab: Lab) => Promise<void>
-}
-
-export interface Check {
-  readonly what: string
-  readonly ok: boolean
-  /** The machine was too unsteady to tell; `ok` is false. */
-  readonly inconclusive?: true
-  readonly value?: unknown
 }
 
 export interface CaseResult {

@@ -9,7 +9,6 @@ import type { PeerStatus } from '../../src/observe/events.ts'
 import { askDaemon } from '../../src/platform/node/control.ts'
 import { TestDaemon } from '../../test/support/daemon.ts'
 import { parsePrometheus } from '../../test/support/prometheus.ts'
-import type { Check } from './case.ts'
 import { Gauge, judgeRate, speedBetween } from './gauge.ts'
 
 /** Bytes of a frame of float32 parameters beside them, where there are no normalisers. */
@@ -33,6 +32,14 @@ const GAUGE_WARM_MS = 1_000
 
 /** Bytes by which the memory of an honest peer may grow during a case. */
 const MEMORY_BOUND_BYTES = 96 * 1_048_576
+
+export interface Check {
+  readonly what: string
+  readonly ok: boolean
+  /** The machine was too unsteady to tell; `ok` is false. */
+  readonly inconclusive?: true
+  readonly value?: unknown
+}
 
 export class Lab {
   readonly seed: number
