@@ -14,8 +14,8 @@ import re
 import sys
 
 from .agents import zoo
+from .base_task import Task
 from .life.chance import seed_globals
-from .life.instances import instances
 from .known import packages_of
 from .refusal import Refusal, reason_of
 from .vectors.layers import has_base, is_vector_class
@@ -30,22 +30,6 @@ def import_gymnasium():
     if int(gymnasium.__version__.split(".")[0]) < 1:
         raise Refusal("version", version=gymnasium.__version__)
     return gymnasium
-
-
-class Task:
-    """Something that makes environments, and what was registered of it."""
-
-    is_vector = False
-
-    def __init__(self, make, spec=None, module=None):
-        """`make`: of arguments and a limit of steps (None: none). `module`: the name of the one that has it."""
-        self.make = lambda arguments, limit: instances.make(lambda: make(arguments, limit))
-        self.threshold = None if spec is None or spec.reward_threshold is None else float(spec.reward_threshold)
-        self.limit = None if spec is None else spec.max_episode_steps
-        self.id = None if spec is None else spec.id
-        self.module = module
-        # What a file has under that name (agents/opponents.py).
-        self.opponents = None
 
 
 def load(request, seed=0):

@@ -6,7 +6,7 @@ import inspect
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ..tasks import Task
+from ..base_task import Task
 from .drivers import WITHOUT_SUPERSUIT, Driver, driver_of, refusal
 
 # The environments of a vector that is only described and timed. More would cost seconds where each has its own process.
@@ -19,7 +19,7 @@ class VectorTask(Task):
     is_vector = True
 
     def __init__(self, create: Callable[..., Any], vector_size: int | None = None, size: int = TRIAL_SIZE) -> None:
-        super().__init__(self._driver)  # type: ignore[no-untyped-call]
+        super().__init__(self._driver)
         self.create, self.vector_size, self.size = create, vector_size, vector_size or size
 
     def of_size(self, size: int) -> VectorTask:
