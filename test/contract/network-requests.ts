@@ -96,14 +96,14 @@ export function requestsContract(on: NetworkFixture): void {
       return new Promise(() => {})
     })
     await on.connect(a, b)
-    const late = await on.failsWith('timeout', a.request(b.id, PROTOCOL, new Uint8Array(1), { ...OPTIONS, timeoutMs: 300 }))
-    assert.match(late.message, /^(Peer \S+ took too long to answer to a request on \S+|There was no answer in time)\.$/)
     const caller = new AbortController()
     const given = a.request(b.id, PROTOCOL, new Uint8Array(1), { ...OPTIONS, signal: caller.signal })
     given.catch(() => {})
-    await on.until(() => asked === 2)
+    await on.until(() => asked === 1)
     caller.abort(new Error('changed my mind'))
     await assert.rejects(on.settled(given), /changed my mind/)
+    const late = await on.failsWith('timeout', a.request(b.id, PROTOCOL, new Uint8Array(1), { ...OPTIONS, timeoutMs: 300 }))
+    assert.match(late.message, /^(Peer \S+ took too long to answer to a request on \S+|There was no answer in time)\.$/)
   })
 
   test('a request fails when the connection ends, and when either side stops', async () => {

@@ -115,12 +115,14 @@ test('connections: 64 may stand and 16 more come before some are hung up on; the
   await Promise.all([full.start(forever), last.start(forever)])
   const address = full.addresses()[0]!
   const connections: Connection[] = []
-  const dial = async () => connections.push(await node.dial(multiaddr(address), { force: true }))
-  while (connections.length < MAX_CONNECTIONS) await dial()
-  await sleep(1_000)
-  while (connections.length < MAX_CONNECTIONS + MAX_EXCESS_CONNECTIONS) await dial()
-  // Another second of INBOUND_CONNECTIONS_PER_SECOND.
-  await sleep(1_000)
+  // libp2p counts INBOUND_CONNECTIONS_PER_SECOND by the date, and that limit must not be the one that refuses.
+  context.mock.timers.enable({ apis: ['Date'], now: Date.now() })
+  while (connections.length < MAX_CONNECTIONS + MAX_EXCESS_CONNECTIONS) {
+    connections.push(await node.dial(multiaddr(address), { force: true }))
+    context.mock.timers.tick(1_000)
+  }
+  // The other side has counted a connection once it answers on it.
+  await Promise.all(connections.map((connection) => connection.newStream('/ipfs/id/1.0.0')))
   await assert.rejects(last.dial(address, forever), { code: 'refused', message: /it is full/ })
   await connections[0]!.close()
   // It hears of that a moment later.

@@ -7,13 +7,14 @@ import { generateKeyPair } from '@libp2p/crypto/keys'
 import type { Libp2p } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Network } from '../../src/ports/network.ts'
-import { MAX_CONNECTIONS } from '../../src/swarm/limits.ts'
+import { VirtualClock } from '../../src/sim/clock.ts'
+import { DIAL_TIMEOUT_MS, MAX_CONNECTIONS } from '../../src/swarm/limits.ts'
 import { judgeAgent } from '../../src/swarm/links/admission.ts'
 import { type Dialer, dial, explain } from '../../src/swarm/links/dial.ts'
 import { TransportDialError } from '../../src/swarm/streams/transport.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 import { bareNode, rawNode } from './raw-node.ts'
-import { closedPort, forever, hurried, loopbackSwarm, until } from './support.ts'
+import { advancing, closedPort, forever, loopbackSwarm, until } from './support.ts'
 
 const cleanups: (() => unknown)[] = []
 after(async () => {
@@ -88,10 +89,10 @@ test('dialling a connected peer again by an address without its id opens no furt
 })
 
 test('a server that accepts and says nothing times out', async () => {
-  // Every deadline comes 20 times as soon: 5 s are 250 ms.
-  const network = await started(loopbackSwarm(103, { clock: hurried(20) }))
+  const clock = new VirtualClock()
+  const network = await started(loopbackSwarm(103, { clock }))
   const address = await listening(createServer(() => {}))
-  const error = await failure(network, address)
+  const error = await advancing(clock, failure(network, address))
   assert.equal(error.code, 'timeout')
   assert.equal(error.message, `${address} did not answer within 5 s; check the address and any firewall between.`)
 })
@@ -112,11 +113,17 @@ test('a server that closes without a word is refused, one that speaks HTTP is an
 })
 
 test('a server that says a few words of its own and waits is another network', async () => {
-  const network = await started(loopbackSwarm(117, { clock: hurried(20) }))
-  const shell = await listening(createServer((socket) => socket.write('SSH-2.0-OpenSSH_9.6\r\n')))
-  assert.equal((await failure(network, shell)).code, 'other_network')
-  const half = await listening(createServer((socket) => socket.write('\u0013/multistream/1.0.0\n')))
-  assert.equal((await failure(network, half)).code, 'timeout')
+  const clock = new VirtualClock()
+  const network = await started(loopbackSwarm(117, { clock }))
+  const codeAfter = async (words: string) => {
+    const before = network.counters().bytesIn
+    const failing = failure(network, await listening(createServer((socket) => socket.write(words))))
+    await until(() => network.counters().bytesIn > before, 'the words')
+    await clock.run(DIAL_TIMEOUT_MS)
+    return (await failing).code
+  }
+  assert.equal(await codeAfter('SSH-2.0-OpenSSH_9.6\r\n'), 'other_network')
+  assert.equal(await codeAfter('\u0013/multistream/1.0.0\n'), 'timeout')
 })
 
 test('a libp2p node that is not Grapevine is another network, one of another major version says which, and both are hung up on', async () => {

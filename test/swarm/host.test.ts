@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict'
 import { connect as connectSocket, createServer, type Socket } from 'node:net'
 import { after, test } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Network } from '../../src/ports/network.ts'
+import { VirtualClock } from '../../src/sim/clock.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 import { forever, loopbackSwarm, until } from './support.ts'
 
 const TOPIC = '/grapevine/1/00112233445566778899/beacon'
-/** Far less than any wait of the network's own, and more than a busy machine stands still. */
-const STOP_LIMIT_MS = 4_000
+/** The limit that src/swarm/host.ts promises. */
+const STOP_LIMIT_MS = 1_000
+const TURNS = 100
 
 const cleanups: (() => unknown)[] = []
 after(async () => {
@@ -16,13 +19,14 @@ after(async () => {
 
 /** What holds the process: sockets, servers, and timers that are not unref'd. */
 const holding = () => process.getActiveResourcesInfo().filter((kind) => kind.startsWith('TCP') || kind === 'Timeout').length
+const timers = () => process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout').length
 
 function portOf(network: Network): number {
   return Number(/tcp\/(\d+)/.exec(network.addresses()[0]!)?.[1])
 }
 
 test('stopping leaves no socket and no timer, soon after it resolves', async () => {
-  const before = holding()
+  const [before, timersBefore] = [holding(), timers()]
   const [a, b] = [loopbackSwarm(500), loopbackSwarm(501)]
   for (const network of [a, b]) network.subscribe(TOPIC, 100, () => 'accept')
   b.serve('/grapevine/held/1', 10, () => new Promise(() => {}))
@@ -34,13 +38,15 @@ test('stopping leaves no socket and no timer, soon after it resolves', async () 
   assert.ok(holding() > before)
   await Promise.all([a.stop(), b.stop()])
   await assert.rejects(held, (error) => error instanceof GrapevineError && ['closed', 'reset'].includes(error.code))
-  const stopped = performance.now()
-  await until(() => holding() <= before, 'letting go')
-  assert.ok(performance.now() - stopped < STOP_LIMIT_MS, 'a timer held the process')
+  await until(() => holding() - timers() <= before - timersBefore, 'closing the sockets')
+  // libp2p's queues set timers of 1 ms. Timers fire in order, so a slow machine makes each turn end more of them, and never fewer.
+  for (let turn = 0; turn < TURNS && timers() > timersBefore; turn++) await sleep(STOP_LIMIT_MS / TURNS)
+  assert.ok(timers() <= timersBefore, 'a timer holds the process')
 })
 
-test('stopping does not wait for a peer that has gone silent', async () => {
-  const [a, b] = [loopbackSwarm(502), loopbackSwarm(503)]
+test('stopping does not wait for a peer that has gone silent', { timeout: 60_000 }, async () => {
+  const clock = new VirtualClock()
+  const [a, b] = [loopbackSwarm(502, { clock }), loopbackSwarm(503, { clock })]
   await Promise.all([a.start(forever), b.start(forever)])
   // Between the two: a cable that can be cut without either side being told.
   const sockets: Socket[] = []
@@ -60,11 +66,7 @@ test('stopping does not wait for a peer that has gone silent', async () => {
   assert.ok(typeof address === 'object' && address !== null)
   await a.dial(`127.0.0.1:${address.port}`, forever)
   for (const socket of sockets) socket.unpipe().pause()
-  for (const network of [a, b]) {
-    const start = performance.now()
-    await network.stop()
-    assert.ok(performance.now() - start < STOP_LIMIT_MS, `${performance.now() - start} ms`)
-  }
+  for (const network of [a, b]) await Promise.all([network.stop(), clock.run(STOP_LIMIT_MS)])
 })
 
 test('a port in use is named, and so is an address that is not ours', async () => {

@@ -3,20 +3,24 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { Libp2p, Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
+import { systemClock } from '../../src/platform/node/clock.ts'
+import type { Clock } from '../../src/ports/clock.ts'
 import type { Network, NetworkErrorCode } from '../../src/ports/network.ts'
+import { VirtualClock } from '../../src/sim/clock.ts'
 import { REQUEST_PIECE_BYTES } from '../../src/swarm/limits.ts'
 import { Operation } from '../../src/swarm/operation.ts'
 import { BodyReader, writeBody } from '../../src/swarm/streams/length-prefixed-body.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 import { rawGossipNode, rawNode } from './raw-node.ts'
-import { forever, hurried, loopbackSwarm, until } from './support.ts'
+import { advancing, forever, loopbackSwarm, until } from './support.ts'
 
 const ASKED = '/grapevine/misbehaved/1'
 const SERVED = '/grapevine/echo/1'
 const MAX_REQUEST_BYTES = 1_000
 const OPTIONS = { maxResponseBytes: 100, timeoutMs: 60_000 }
-/** 5 s of silence are 250 ms. */
-const clock = hurried(20)
+/** Deadlines pass only when a test advances this clock. */
+const deadlines = new VirtualClock()
+const clock: Clock = { ...systemClock, after: (ms, run) => deadlines.after(ms, run) }
 
 /** A body as it is on the wire; `length` may lie. */
 function framed(bytes: readonly number[] | Uint8Array, length = bytes.length): Uint8Array {
@@ -56,6 +60,18 @@ describe('asking', () => {
   const ask = (body: Uint8Array = new Uint8Array(1)) => network.request(node.peerId.toString(), ASKED, body, OPTIONS)
   const fails = (code: NetworkErrorCode) =>
     assert.rejects(ask(), (error) => error instanceof GrapevineError && error.code === code && error.message.length > 0)
+
+  /** Time begins to pass once the request has reached `answer`. The request must fail long before its own timeout. */
+  async function timesOut(answer: typeof behave): Promise<void> {
+    const asked = Promise.withResolvers<void>()
+    behave = (stream) => {
+      asked.resolve()
+      return answer(stream)
+    }
+    const failing = fails('timeout')
+    await asked.promise
+    await deadlines.during(failing, OPTIONS.timeoutMs / 2)
+  }
 
   test('a request and its answer are a length in four bytes and the body', async () => {
     let request: Promise<Uint8Array> | undefined
@@ -104,23 +120,20 @@ describe('asking', () => {
   })
 
   test('silence is a timeout, before the first byte and after it', async () => {
-    behave = () => {}
-    await fails('timeout')
-    behave = (stream) => void stream.send(framed([1, 2, 3], 4))
-    await fails('timeout')
+    await timesOut(() => {})
+    await timesOut((stream) => void stream.send(framed([1, 2, 3], 4)))
     assert.equal(network.peers().length, 1)
     await until(() => node.getConnections()[0]!.streams.every((stream) => stream.protocol !== ASKED), 'resetting the streams')
   })
 
   test('an answer that comes byte by byte without an end is as good as silence', async () => {
     let sent = 0
-    behave = async (stream) => {
+    await timesOut(async (stream) => {
       for (; stream.status === 'open'; sent++) {
         stream.send(sent === 0 ? framed([], 100) : Uint8Array.of(1))
-        await clock.sleep(1_000)
+        await deadlines.sleep(1_000)
       }
-    }
-    await fails('timeout')
+    })
     assert.ok(sent < 20, String(sent))
   })
 })
@@ -149,12 +162,12 @@ describe('answering', () => {
   const open = () => node.dialProtocol(multiaddr(network.addresses()[0]!), SERVED)
 
   /** Sends `bytes`, closes when told to, and resolves when the other side has reset the stream. */
-  async function isReset(bytes: Uint8Array, close: boolean): Promise<void> {
+  async function isReset(bytes: Uint8Array, close: boolean, wait = (reset: Promise<void>) => reset): Promise<void> {
     const before = answered
     const stream = await open()
     stream.send(bytes)
     if (close) await stream.close()
-    await until(() => stream.status !== 'open', 'the reset')
+    await wait(until(() => stream.status !== 'open', 'the reset'))
     assert.equal(stream.status, 'reset')
     assert.equal(answered, before)
   }
@@ -174,7 +187,7 @@ describe('answering', () => {
     await isReset(framed(new Uint8Array(200_000), 10), false)
     await isReset(framed([1, 2], 3), true)
     await isReset(new Uint8Array(3), true)
-    await isReset(framed([1, 2], 3), false)
+    await isReset(framed([1, 2], 3), false, (reset) => advancing(deadlines, reset))
   })
 
   test('an asker that leaves while its request is worked on harms nobody', async () => {

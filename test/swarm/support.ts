@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { systemClock } from '../../src/platform/node/clock.ts'
-import type { Clock } from '../../src/ports/clock.ts'
 import type { Log } from '../../src/ports/log.ts'
 import type { Network } from '../../src/ports/network.ts'
+import type { VirtualClock } from '../../src/sim/clock.ts'
 import { createSwarm, type SwarmOptions } from '../../src/swarm/host.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
@@ -13,6 +13,8 @@ export const forever = new AbortController().signal
 
 const MAX_WAIT_MS = 30_000
 const POLL_MS = 2
+/** The virtual time of one step of `advancing`. */
+const STEP_MS = 250
 
 export const quiet: Log = { debug() {}, info() {}, warn() {}, error() {} }
 
@@ -53,12 +55,9 @@ export async function closedPort(): Promise<number> {
   return address.port
 }
 
-/** The system's clock with every wait shortened, so that deadlines come soon. */
-export function hurried(factor: number): Clock {
-  return {
-    now: () => systemClock.now() * factor,
-    unixSeconds: systemClock.unixSeconds,
-    sleep: (ms, signal) => systemClock.sleep(ms / factor, signal),
-    after: (ms, run) => systemClock.after(ms / factor, run),
-  }
+/** Advances `clock` in small steps until `work` settles. Sockets get real time between the steps. */
+export async function advancing<T>(clock: VirtualClock, work: Promise<T>): Promise<T> {
+  const settled = Promise.allSettled([work])
+  while (!(await Promise.race([settled, sleep(POLL_MS, false)]))) await clock.run(STEP_MS)
+  return work
 }

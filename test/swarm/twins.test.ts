@@ -3,6 +3,9 @@ import assert from 'node:assert/strict'
 import { createConnection, createServer, type Socket } from 'node:net'
 import { after, describe, test } from 'node:test'
 import type { Network } from '../../src/ports/network.ts'
+import { VirtualClock } from '../../src/sim/clock.ts'
+import type { SwarmOptions } from '../../src/swarm/host.ts'
+import { DEADLINE_SLICES, TWIN_ANSWER_MS } from '../../src/swarm/limits.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 import { forever, loopbackSwarm, until } from './support.ts'
 
@@ -17,8 +20,8 @@ after(async () => {
   for (const cleanup of cleanups) await cleanup()
 })
 
-async function started(number: number): Promise<Network> {
-  const network = loopbackSwarm(number)
+async function started(number: number, options: Partial<SwarmOptions> = {}): Promise<Network> {
+  const network = loopbackSwarm(number, options)
   await network.start(forever)
   cleanups.push(() => network.stop())
   return network
@@ -52,8 +55,8 @@ async function line(address: string): Promise<{ readonly address: string; cut():
 }
 
 /** A host, and a peer that is connected to it over a line. */
-async function connected(number: number) {
-  const host = await started(number)
+async function connected(number: number, ofHost: Partial<SwarmOptions> = {}) {
+  const host = await started(number, ofHost)
   const heard: number[] = []
   host.subscribe(TOPIC, 16, (_author, bytes) => {
     heard.push(bytes[0]!)
@@ -68,25 +71,26 @@ async function connected(number: number) {
 }
 
 describe('a second process with the identity of a connected peer', () => {
-  test('is accepted within five seconds where the first is silent, and heard', { timeout: 60_000 }, async () => {
-    const { host, heard, first, wire } = await connected(700)
+  test('is accepted within five seconds where the first is silent, and heard', { timeout: 60_000 }, async (context) => {
+    const clock = new VirtualClock()
+    const { host, heard, first, wire } = await connected(700, { clock })
     // As when its machine loses power: it is gone, and the host hears nothing of that.
     wire.cut()
     await first.stop()
-    const again = await started(701)
-    const beganAtMs = performance.now()
-    await again.dial(host.addresses()[0]!, forever)
-    const answer = await again.request(host.id, ECHO, Uint8Array.of(7), OPTIONS)
-    assert.deepEqual([...answer], [7])
-    const tookMs = performance.now() - beganAtMs
-    assert.ok(tookMs < SOON_MS, `${tookMs} ms`)
+    const again = await started(701, { clock })
+    const timers = context.mock.method(clock, 'after')
+    const answer = again.dial(host.addresses()[0]!, forever).then(() => again.request(host.id, ECHO, Uint8Array.of(7), OPTIONS))
+    const waitsForTheFirst = () => timers.mock.calls.some(({ arguments: [ms] }) => ms === TWIN_ANSWER_MS / DEADLINE_SLICES)
+    await until(waitsForTheFirst, 'asking the first process')
+    // No other time passes in this test.
+    await clock.run(TWIN_ANSWER_MS)
+    assert.deepEqual([...(await answer)], [7])
     assert.equal(host.peers().length, 1)
     again.subscribe(TOPIC, 16, () => 'accept')
     await until(() => again.subscribers(TOPIC).length === 1, 'gossip')
     await again.publish(TOPIC, Uint8Array.of(9))
     await until(() => heard.includes(9), 'the newcomer is heard')
-    const gossipMs = performance.now() - beganAtMs
-    assert.ok(gossipMs < 2 * SOON_MS, `${gossipMs} ms`)
+    assert.ok(clock.now() < SOON_MS)
   })
 
   test('is refused where the first still answers', { timeout: 60_000 }, async () => {

@@ -39,8 +39,10 @@ test('sleep rejects with the reason of its signal and leaves neither timer nor l
 test('after calls once, and not when cancelled', async () => {
   const calls: string[] = []
   const cancel = systemClock.after(1, () => calls.push('cancelled'))
-  systemClock.after(1, () => calls.push('called'))
+  const called = Promise.withResolvers<void>()
+  systemClock.after(1, () => called.resolve(void calls.push('called')))
   cancel()
+  await called.promise
   await systemClock.sleep(5)
   assert.deepEqual(calls, ['called'])
 })
