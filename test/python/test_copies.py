@@ -142,8 +142,8 @@ class Reported(InHome):
 
     def test_no_second_simulator_is_started_or_waited_for(self):
         rehearse, marker = bridge("life.rehearsal").rehearse, self.folder / "started"
-        self.assertEqual(rehearse(lambda: subprocess.call(["touch", marker]), 0, None, True), "it uses a socket or another process")
-        self.assertEqual(rehearse(marker.touch, 0, None, True), "it writes files")
+        self.assertEqual(rehearse(lambda: subprocess.call(["touch", marker]), 0, None, True, 60), "it uses a socket or another process")
+        self.assertEqual(rehearse(marker.touch, 0, None, True, 60), "it writes files")
         self.assertFalse(marker.exists())
         self.assertEqual(rehearse(lambda: shop.time.sleep(60), 0, None, True, 0.05), "another instance takes too long")
 

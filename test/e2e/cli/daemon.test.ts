@@ -1,6 +1,5 @@
 /** The command line with a real daemon behind it: how it leaves, what it says when it cannot start, and what `status` and `stop` see. */
 import assert from 'node:assert/strict'
-import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readdirSync } from 'node:fs'
 import { type AddressInfo, createServer, type Server } from 'node:net'
@@ -30,23 +29,16 @@ async function daemon(context: TestContext, home: string) {
   return { child, events, ended, listening: await listening.promise }
 }
 
-async function exitOf(ended: Promise<unknown[]>, child: ChildProcess, signal: NodeJS.Signals): Promise<{ code: unknown; ms: number }> {
-  const before = performance.now()
-  child.kill(signal)
-  const [code] = await ended
-  return { code, ms: performance.now() - before }
-}
-
 const LEFT_BEHIND = ['lock', 'control', 'control.sock']
 
-/** Every end-to-end test ends its daemons with SIGTERM and reads their exit code. */
-test('SIGINT: leaves within 2 s with 0, and its folder is free', { skip: process.platform === 'win32' }, async (context) => {
+/** Every end-to-end test ends its daemons with SIGTERM. The limit of 2 s is tested in virtual time, in test/cli/run-daemon.test.ts. */
+test('SIGINT: a daemon that waits for peers exits with code 0, and its folder is free', {
+  skip: process.platform === 'win32',
+}, async (context) => {
   const home = scratchFolder()
   const { child, events, ended } = await daemon(context, home)
-  const { code, ms } = await exitOf(ended, child, 'SIGINT')
-  assert.equal(code, 0)
-  // Two seconds for leaving, the rest for a busy machine.
-  assert.ok(ms < 4_000, `it took ${ms} ms`)
+  child.kill('SIGINT')
+  assert.deepEqual(await ended, [0, null])
   const last = events.at(-1)
   assert.ok(last?.event === 'stopped' && last.reason === 'interrupted', JSON.stringify(last))
   const left = readdirSync(join(home, '.grapevine', 'default'))
@@ -66,8 +58,8 @@ test('a signal while it starts gives the start up: 0, and its folder is free', {
   const written = text(child.stdout)
   // The lock is the first that a start leaves outside of its process.
   while (!existsSync(join(folder, 'lock')) && child.exitCode === null) await sleep(2)
-  const { code } = await exitOf(once(child, 'close'), child, 'SIGTERM')
-  assert.equal(code, 0)
+  child.kill('SIGTERM')
+  assert.deepEqual(await once(child, 'close'), [0, null])
   assert.match(await written, /{"event":"stopped","reason":"interrupted","steps":\d+}\n$/)
   assert.deepEqual(
     readdirSync(folder).filter((name) => LEFT_BEHIND.includes(name)),
