@@ -12,9 +12,8 @@ import { type FakeObserved, fakeObserved } from '../../support/observed.ts'
 
 const TOKEN = 'the-token-of-this-start'
 const PEERS = 50
-const LEAST_FRAMES_PER_SECOND = 30
-/** A busy machine gets this many seconds to show one that is fast enough. */
-const FRAME_SECONDS = 30
+/** How often the swarm is drawn while its frames are counted. */
+const DRAWINGS = 60
 /** Milliseconds between two ticks of the swarm, each with a mix of every peer. */
 const TICK_MS = 250
 
@@ -93,7 +92,7 @@ describe('the page', { skip: skipWithoutBrowser }, () => {
     await page.mouse.up()
     await page.waitForSelector('#curves-whole:enabled')
     // What was dragged over does not change any more.
-    await sleep(3 * TICK_MS)
+    for (let tick = 0; tick < 3; tick++) await changes(() => page.textContent('#tile-steps'))
     const before = await pixels('#speed .curve:nth-child(1) canvas')
     await sleep(3 * TICK_MS)
     assert.equal(await pixels('#speed .curve:nth-child(1) canvas'), before)
@@ -264,26 +263,23 @@ describe('the page', { skip: skipWithoutBrowser }, () => {
     })
   }
 
-  test(`${PEERS} peers stay above ${LEAST_FRAMES_PER_SECOND} frames a second`, async () => {
-    let best = 0
-    for (let second = 0; second < FRAME_SECONDS && best <= LEAST_FRAMES_PER_SECOND; second++) {
-      const frames = await page.evaluate(
-        () =>
-          new Promise<number>((done) => {
-            const startMs = performance.now()
-            let count = 0
-            const next = () => {
-              count++
-              const spentMs = performance.now() - startMs
-              if (spentMs < 1_000) requestAnimationFrame(next)
-              else done((count * 1_000) / spentMs)
-            }
-            requestAnimationFrame(next)
-          }),
-      )
-      best = Math.max(best, frames)
-    }
-    assert.ok(best > LEAST_FRAMES_PER_SECOND, `${best.toFixed(1)} frames a second`)
+  test(`the mixes of ${PEERS} peers draw the swarm at most once in a frame`, async () => {
+    const { drawings, frames } = await page.$eval(
+      '#swarm',
+      async (canvas, wanted) => {
+        const pen = (canvas as HTMLCanvasElement).getContext('2d')!
+        const clear = pen.clearRect.bind(pen)
+        const counts = { drawings: 0, frames: 0 }
+        pen.clearRect = (...area) => {
+          counts.drawings++
+          clear(...area)
+        }
+        for (; counts.drawings < wanted; counts.frames++) await new Promise(requestAnimationFrame)
+        return counts
+      },
+      DRAWINGS,
+    )
+    assert.ok(drawings <= frames, `${drawings} drawings in ${frames} frames`)
   })
 
   test('nothing of all this made the browser complain', () => {

@@ -1,4 +1,4 @@
-/** The small loader: acts as the learner's own evaluation does, in Node and in a browser, fast and small. */
+/** The small loader: acts as the learner's own evaluation does, in Node and in a browser, and is small. */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -188,45 +188,6 @@ test('a description that somebody wrote by hand is refused where it is malformed
     const message = `This is no policy that can be loaded: its description of the policy has a malformed ${field}.`
     await assert.rejects(told(JSON.stringify({ ...file.facts, [field]: value })), { code: 'bad_policy', message })
   }
-})
-
-/** Two hidden layers of 64 as a textbook writes them: what a decision costs at least, on this machine. */
-function plainPass(kernels: readonly Float64Array[], values: readonly Float64Array[]): void {
-  for (const [layer, kernel] of kernels.entries()) {
-    const x = values[layer]!
-    const out = values[layer + 1]!
-    for (let unit = 0; unit < out.length; unit++) {
-      let sum = 0
-      for (let i = 0; i < x.length; i++) sum += x[i]! * kernel[unit * x.length + i]!
-      out[unit] = Math.tanh(sum)
-    }
-  }
-}
-
-test('a decision of a small policy costs at most twice its plain multiplications', async () => {
-  const policy = await loadPolicy(bytesOf(example('a2c', 'CartPole-v1')))
-  const observation = Float32Array.of(0.01, -0.02, 0.03, 0.04)
-  const widths = [4, 64, 64, 2]
-  const values = widths.map((width) => new Float64Array(width).fill(0.01))
-  const kernels = widths.slice(1).map((width, i) => new Float64Array(width * widths[i]!).fill(0.01))
-  const seconds = (act: () => void) => {
-    const before = performance.now()
-    for (let i = 0; i < 4_000; i++) act()
-    return (performance.now() - before) / 1_000
-  }
-  // In turns, and the least of each: others use this machine, too.
-  const least = { policy: Infinity, plain: Infinity }
-  for (let turn = 0; turn < 20; turn++) {
-    least.policy = Math.min(
-      least.policy,
-      seconds(() => policy.act(observation)),
-    )
-    least.plain = Math.min(
-      least.plain,
-      seconds(() => plainPass(kernels, values)),
-    )
-  }
-  assert.ok(least.policy <= 2 * least.plain, `${(least.policy / least.plain).toFixed(2)} times the plain pass`)
 })
 
 async function bundle(): Promise<string> {

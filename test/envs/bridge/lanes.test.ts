@@ -14,11 +14,19 @@ import { buffers, children, withoutGymnasium } from './support.ts'
 const idOf = (file: string, options: Readonly<Record<string, unknown>>) => chooseTask(join(import.meta.dirname, file), options).id
 
 describe('lanes', { skip: withoutGymnasium() }, () => {
-  test("CartPole's steps are too fast for workers, and one that sleeps counts as waiting", () => {
-    assert.ok(pythonStepCost('gym:CartPole-v1', {})!.stepMs < 0.1)
+  test('the cost of a step is its computing and its waiting, without the time in the queue for a core', () => {
+    const costOf = (stepMs: Readonly<Record<string, number>>) => {
+      const cost = pythonStepCost(idOf('timed.py', stepMs), stepMs)!
+      return [cost.stepMs.toFixed(3), cost.cpuMs.toFixed(3), mostlyWaits(cost)]
+    }
+    assert.deepEqual(costOf({ computing: 0.02, queued: 9 }), ['0.020', '0.020', false])
+    assert.deepEqual(costOf({ computing: 1, waiting: 4, queued: 9 }), ['5.000', '1.000', true])
+  })
+
+  test('a step that sleeps takes at least that long on the real clock, and the memory of its process is measured', () => {
     const options = { step_s: 0.005 }
     const cost = pythonStepCost(idOf('workers.py', options), options)!
-    assert.ok(cost.stepMs > 4 && mostlyWaits(cost) && cost.workerBytes > 10e6, JSON.stringify(cost))
+    assert.ok(cost.stepMs > 4 && cost.workerBytes > 10e6, JSON.stringify(cost))
   })
 
   test('a lane that is held up, or whose process is killed, holds up no other', (context) => {
