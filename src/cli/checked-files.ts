@@ -9,7 +9,12 @@ import { loadOwnModule } from '../platform/node/modules/own-module.ts'
  * The files' names, or an empty list for a built-in or installed environment. Passes on the errors of loading the environment and of
  * `listFiles`.
  */
-export async function checkedFiles(env: string, options: Readonly<Record<string, unknown>>, choice: FileChoice): Promise<string[]> {
-  const id = namedSource(env) !== null ? (await loadOwnModule(env, options)).id : env
+export async function checkedFiles(
+  env: string,
+  options: Readonly<Record<string, unknown>>,
+  choice: FileChoice,
+  isRemote?: true,
+): Promise<string[]> {
+  const id = namedSource(env) !== null ? (await loadOwnModule(env, options, isRemote && { isRemote })).id : env
   return listFiles(findEnvironment(id, options), options, choice)?.files.digests.map(([name]) => name) ?? []
 }

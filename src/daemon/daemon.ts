@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { ENGINES } from '../engines/capabilities.ts'
 import type { KernelBuild } from '../engines/wasm/kernels/load.ts'
 import { nativeObstacle } from '../engines/wasm/kernels/native.ts'
-import { sourceOf } from '../envs/source.ts'
+import { takesAttributes } from '../envs/python/tasks/attributes.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { contributionsOf, ofWholeRun } from '../observe/whole-run.ts'
 import { withOwnNetwork } from '../peer/joining/create.ts'
@@ -270,7 +270,7 @@ class Daemon implements PeerDaemon {
       pathOf: (name) => join(folder, name),
       emit: this.#emit,
     })
-    if (run.environment !== null && sourceOf(run.environment.id).inPython) {
+    if (run.environment !== null && takesAttributes(run.environment.id, settings.modules.length > 0)) {
       const changed = () => Promise.all([run.learner.restartEpisodeWindow(), keeper.forgetTrainingBest()])
       this.#curriculum = new CurriculumWatch(join(folder, attributesName(run.manifest)), changed)
       this.#life.closers.push(() => this.#curriculum!.close())

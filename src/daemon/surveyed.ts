@@ -9,13 +9,18 @@ import { defaultMaxRows, hasSequence, isTooManyRows, MAX_ROWS_OPTION } from '../
 import { type Survey, surveyEnvironment } from '../envs/module/survey.ts'
 import { makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
+import { MOST_TOGETHER } from '../envs/step-cost.ts'
+import { withoutTrials } from '../envs/trials/option.ts'
 import { replayPays, SLOW_STEP_MS } from '../learn/defaults/algorithm.ts'
 import { type Holder, whyTooLarge } from '../learn/footprint.ts'
+import { mostlyWaits } from '../learn/machine/costs.ts'
+import { changedByMoreEnvironments } from '../learn/machine/run-sizes.ts'
 import { hasPreset, preset } from '../learn/presets.ts'
 import { planTask } from '../learn/task-plan.ts'
 import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
-import { surveyModule } from '../platform/node/threads/preflight.ts'
+import { measuredModule, surveyModule } from '../platform/node/threads/preflight.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
+import type { StepCost } from '../ports/machine.ts'
 import { forSlowSteps } from '../settings/alternatives.ts'
 import { ENVIRONMENT_PREFIX } from '../settings/assignments.ts'
 import type { NewRun } from '../settings/new-run.ts'
@@ -33,6 +38,9 @@ interface Settings extends Holder {
  * PettingZoo's games take a tenth of that, and one that calls a chess engine far more.
  */
 const COSTLY_STEP_MS = 5
+
+/** Instances that wait side by side are doubled while each one's share of the wait is above this many milliseconds. */
+const WAIT_MS_EACH = 0.25
 
 /**
  * Returns the settings with the survey added to their new run. Throws `environment_failed` if the run's instances cannot exist at the same
@@ -64,8 +72,22 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
   // A deterministic run ignores the measured time, so that the same command gives the same run however busy the machine is.
   const isCostly = hasIndex(options) || (!settings.deterministic && (survey?.stepMs ?? 0) > COSTLY_STEP_MS)
   const isFree = isCostly && !hasPreset(algorithm, id) && takesTurns(id, options)
+  const mayWiden = module?.isRemote && survey?.differs !== 'state' && !settings.deterministic && !hasIndex(options)
+  const { cost } = mayWiden ? await measuredModule(module.file, withoutTrials(options)) : {}
+  const environments = cost && mostlyWaits(cost) ? instancesFor(newRun, cost) : instances
+  if (survey !== null && environments > instances) survey = { ...survey, environments }
   const surveyed = { ...withMaxRows(isFree ? withFewerInstances(newRun) : newRun, maxRows), survey }
-  return { ...settings, run: { newRun: withFewerSteps(surveyed, settings) ?? surveyed } }
+  const stepMs = ((survey?.stepMs ?? 0) * instances) / environments
+  return { ...settings, run: { newRun: withFewerSteps(surveyed, stepMs, settings) ?? surveyed } }
+}
+
+/** The number of instances if they wait side by side. It grows only where the rollout's sizes follow it, and the user gave none of them. */
+function instancesFor({ algorithm, hyperparameters, given = [], asked, adapts }: NewRun, { stepMs, cpuMs }: StepCost): number {
+  let count = Number(hyperparameters.environments)
+  const isGiven = changedByMoreEnvironments(algorithm).some((name) => given.includes(name))
+  if (!adapts || isGiven || asked.sets.some(({ addEnvironments }) => addEnvironments === false)) return count
+  while (2 * count <= MOST_TOGETHER && (stepMs - cpuMs) / count > WAIT_MS_EACH) count *= 2
+  return count
 }
 
 /** The default `maxRows` of a run whose survey ended in `error`, or undefined if the run needs none. */
@@ -90,8 +112,7 @@ function withMaxRows(newRun: NewRun, maxRows: number | undefined): NewRun {
 }
 
 /** The run with SAC instead of the default algorithm, if steps are slow enough for that to pay and it fits into memory. Otherwise null. */
-function withFewerSteps(newRun: NewRun, holder: Holder): NewRun | null {
-  const stepMs = newRun.survey?.stepMs ?? 0
+function withFewerSteps(newRun: NewRun, stepMs: number, holder: Holder): NewRun | null {
   if (stepMs < SLOW_STEP_MS || newRun.reason !== 'general') return null
   const one = makeVectorEnv(newRun.environment, 1, newRun.environmentOptions)
   one.close()

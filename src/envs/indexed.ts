@@ -31,10 +31,12 @@ export function indexedOptions(options: Options): Options {
 }
 
 export function withIndex(options: Options, index: number): Options {
-  return mapText(options, (text) => {
+  const indexed = mapText(options, (text) => {
     const replaced = text.replace(ANYWHERE, (_, offset = '0') => String(index + Number(offset)))
     return WHOLE.test(text) ? Number(replaced) : replaced
-  }) as Options
+  })
+  // `mapText` drops the options whose keys are symbols.
+  return { ...options, ...(indexed as Options) }
 }
 
 /** Adds `more` to the offset N of every placeholder, for another peer on the same machine. */

@@ -10,8 +10,8 @@ import { withTeam } from './agents/team-rows.ts'
 import { BUILTIN } from './builtin/catalogue.ts'
 import { VECTOR_ROWS_MAX } from './limits.ts'
 import { maxRowsIn, requireSequence } from './max-rows.ts'
-import type { OwnEnvironment } from './module/declared.ts'
-import { allInstances, anotherOr, ownInstance, ownVector } from './module/instance.ts'
+import type { AnyEnvironment } from './module/declared.ts'
+import { allInstances, anotherOr, factoryOf, ownInstance, ownVector } from './module/instance.ts'
 import { ONE_AGENT } from './module/turns.ts'
 import { pettingZooMeant } from './pettingzoo-names.ts'
 import { gymEnvironment } from './python/gym.ts'
@@ -33,18 +33,28 @@ type Options = Readonly<Record<string, unknown>>
 export type EnvironmentFactory = (options: Options) => Environment
 
 /** Makes one environment with any of Gymnasium's spaces, without a time limit. */
-type OwnFactory = (options: Options) => OwnEnvironment
+type OwnFactory = (options: Options) => AnyEnvironment | PromiseLike<AnyEnvironment>
+
+type OwnClass = new (options: never) => AnyEnvironment
 
 /** What `registerEnv` accepts in place of a bare factory: a spec in which every field but `make` is optional. */
 export type EnvironmentEntry = Partial<Omit<EnvironmentSpec, 'id' | 'make'>> & { readonly make: OwnFactory }
 
 const entries = new Map<string, EnvironmentSpec>(BUILTIN.map((spec) => [spec.id, spec]))
 
+/** The entries as `registerEnv` got them, with their default options applied. */
+const registered = new Map<string, EnvironmentEntry>()
+
+/** Undefined unless `registerEnv` has registered `id` in this thread. */
+export function registeredEntry(id: string): EnvironmentEntry | undefined {
+  return registered.get(id)
+}
+
 /**
  * Registers an environment, replacing any with the same id. `defaults` are default options, which those given to `makeEnv` override. A bare
  * factory gets version "1", no threshold and no time limit.
  */
-export function registerEnv(id: string, entry: OwnFactory | EnvironmentEntry, defaults: Options = {}): void {
+export function registerEnv(id: string, entry: OwnFactory | OwnClass | EnvironmentEntry, defaults: Options = {}): void {
   if (typeof id !== 'string' || !/^[A-Za-z0-9_.:/-]{1,100}$/.test(id))
     throw new GrapevineError(
       'environment_id',
@@ -52,13 +62,14 @@ export function registerEnv(id: string, entry: OwnFactory | EnvironmentEntry, de
       `An environment id may hold up to 100 letters, digits and _ . : / -, so "${id}" is none.`,
       { id },
     )
-  const given: EnvironmentEntry = typeof entry === 'function' ? { make: entry } : entry
+  const given: EnvironmentEntry = typeof entry === 'function' ? { make: factoryOf(entry) as OwnFactory } : entry
   if (typeof given?.make !== 'function') {
-    const message = `registerEnv takes a function that makes "${id}", or an object with such a function as make; it got ${shown(entry)}.`
+    const message = `registerEnv takes a class or a function that makes "${id}", or an object with such a function as make; it got ${shown(entry)}.`
     throw new GrapevineError('environment', 'local', message, { id })
   }
   const { makeVector } = given
   markCustom(id)
+  registered.set(id, { ...given, make: (options) => given.make({ ...defaults, ...options }) })
   entries.set(id, {
     version: '1',
     description: 'registered by the user',
@@ -194,10 +205,11 @@ export function vectorOfInstances(
   isMasked: (first: Environment) => boolean,
   faults?: FaultTeller,
 ): VectorEnvironment {
-  const singles = allInstances(id, options.length, (row) => {
+  const makeRow = (row: number): Environment => {
     const make = () => makeEnv(id, options[row])
     return faults === undefined ? make() : mended(make, id, faults.first + row, faults)
-  })
+  }
+  const singles = allInstances(id, options.length, makeRow, !hasRanges(options[0]!) && !keepsByReset(id, options[0]!))
   return vectorOfSingles(singles, () => isMasked(singles[0]!))
 }
 

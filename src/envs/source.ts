@@ -59,9 +59,24 @@ export function sourceOf(id: string): EnvSource {
 export function namedSource(env: string): EnvSource | null {
   if (env.endsWith('.py')) return PYTHON_FILE
   if (env.startsWith(PYTHON_PREFIX)) return PYTHON_ID
+  if (lentName(env) !== null) return MODULE
   // A .json file describes the spaces of a program's agent.
   if (env.endsWith('.json')) return PROGRAM
   return /^(\.{0,2}\/|[A-Za-z]:\\)|\.m?[jt]s$/.test(env) ? MODULE : null
+}
+
+/** Matches what stands in for the file of an environment that the user's program lends to other threads. The group is its name. */
+export const LENT_FILE = /<([\w.:/-]+) \d+\.\d+>/
+
+/** `loan` is unique in this process. */
+export function lentFile(name: string, loan: `${number}.${number}`): string {
+  return `<${name} ${loan}>`
+}
+
+/** The name of a lent environment, or null if `file` is a real one. */
+export function lentName(file: string): string | null {
+  const found = LENT_FILE.exec(file)
+  return found?.[0] === file ? found[1]! : null
 }
 
 /**

@@ -26,6 +26,9 @@ const NOISE_MS = 0.15
 /** The memory of a worker to assume if the system does not report it: Python with NumPy and Gymnasium. A thread takes less. */
 export const USUAL_WORKER_BYTES = 40 * 1_048_576
 
+/** The most instances that wait side by side in one worker, unless the user asks for more. */
+export const MOST_TOGETHER = 32
+
 /** If all calls together took less than this, Windows' CPU time is meaningless, because it advances in ticks of 15.6 ms. */
 const TICKED_MS_MIN = 50
 
@@ -52,4 +55,9 @@ export function stepCostOf(times: CallTimes, maxEpisodeSteps: number | null, pla
   const episodeSteps = episodes > 0 ? steps.length / episodes : (maxEpisodeSteps ?? USUAL_EPISODE_STEPS)
   const each = (of: 0 | 1) => usual.reduce((sum, time) => sum + time[of], 0) / usual.length + reset[of] / episodeSteps
   return { stepMs: each(0), cpuMs: Math.min(each(0), each(1)), workerBytes: workerBytes ?? USUAL_WORKER_BYTES }
+}
+
+/** The milliseconds in which one worker steps `count` instances once. */
+export function stepsMs({ stepMs, cpuMs, waitsTogether }: StepCost, count: number): number {
+  return waitsTogether ? stepMs + (count - 1) * cpuMs : count * stepMs
 }

@@ -160,6 +160,20 @@ export interface Environment {
   /** Renders the current state. `rasterise` turns the result into RGB pixels. */
   render?(): Picture
   close(): void
+  /** Offered by an instance that lives in another thread. */
+  readonly ahead?: Ahead | undefined
+}
+
+/**
+ * Begins a call of an instance and returns at once, so that several instances wait side by side. The instance's next call must be the same
+ * one, and gives the result.
+ */
+export interface Ahead<Action = number | Float32Array> {
+  /** Waits until the instance has been created, and throws if that failed. */
+  created(): void
+  reset(options: ResetOptions): void
+  step(action: Action): void
+  close(): void
 }
 
 /** Buffers of one vector step; n = rows, d = floats of one observation. */
@@ -398,6 +412,8 @@ export interface EnvironmentSpec {
   readonly files?: FileSource
   /** Creates a vector environment whose instances are spread over threads. Absent if other threads cannot create the instances. */
   readonly inThreads?: (job: ThreadedJob) => VectorEnvironment
+  /** True if the instances live in another thread, in which they wait side by side (platform/node/modules/remote). */
+  readonly isRemote?: boolean
   /** One environment without time limit. */
   make(options: Readonly<Record<string, unknown>>): Environment
   /**

@@ -214,7 +214,9 @@ function fittedTo(
   const given = Object.fromEntries((task.given ?? []).map((name) => [name, all[name] ?? null]))
   const isFlags = raw.high.every((most) => most <= 1)
   const isNormalised = wrappers.some(({ id }) => id === 'normaliseObservations')
-  const fitted = fittedPreset(general, {
+  const environments = task.survey?.environments
+  const widened = { ...general, hyperparameters: { ...general.hyperparameters, ...(environments && { environments }) } }
+  const fitted = fittedPreset(widened, {
     observationSpace,
     isFlags,
     isNormalised,

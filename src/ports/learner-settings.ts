@@ -21,6 +21,8 @@ export interface OwnModule {
   /** Set for a turn-based two-player game. It is determined together with `masked`. */
   readonly players?: 2
   readonly goals?: Goals
+  /** True if the environment returns promises, or lives in the user's program. Its instances are then in another thread. */
+  readonly isRemote?: true
   /** Appended to the environment's id when it is registered. */
   readonly idSuffix?: string
 }

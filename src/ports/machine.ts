@@ -8,6 +8,8 @@ export interface StepCost {
   readonly cpuMs: number
   /** Memory of a worker with one instance. */
   readonly workerBytes: number
+  /** True if the instances of one worker wait side by side, as those of an asynchronous module do. */
+  readonly waitsTogether?: true
 }
 
 /**

@@ -86,8 +86,9 @@ async function checkTask(
       `environments (--set) must be an integer of at least 1, not ${JSON.stringify(environments)}.`,
     )
   const preflight = tryModule(env, true, CHECK_STAGE_MS, earlyOptions([sets]), environments as number | undefined).catch(beforeTraining)
-  const { id, problems, players, seen, advice = [] } = await preflight
-  const files = problems.length > 0 ? [] : await checkedFiles(env, earlyOptions([sets]), { include, exclude }).catch(beforeTraining)
+  const { id, problems, players, seen, advice = [], isRemote } = await preflight
+  const files =
+    problems.length > 0 ? [] : await checkedFiles(env, earlyOptions([sets]), { include, exclude }, isRemote).catch(beforeTraining)
   const command = [program, 'start', ...flagWords({ env, set: sets, include, exclude })].join(' ')
   const code = problems.length === 0 ? DONE : BAD_USAGE
   if (json) {

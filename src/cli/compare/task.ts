@@ -1,17 +1,19 @@
 /** Plans or runs one simulation of a comparison in this process, after registering its environment if that is a custom one. */
 
 import { namedSource } from '../../envs/source.ts'
-import { loadOwnModule } from '../../platform/node/modules/own-module.ts'
+import { awaitingIfNeeded, loadOwnModule } from '../../platform/node/modules/own-module.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
 import { type Cell, type CellPlan, type CellResult, planCell, runCell } from '../../sim/compare/cell.ts'
 
 /** Throws a GrapevineError if the environment or the settings are invalid. */
 export async function planHere(cell: Cell): Promise<CellPlan> {
-  return planCell(cell, await environmentOf(cell))
+  const id = await environmentOf(cell)
+  return awaitingIfNeeded(() => planCell(cell, id))
 }
 
 export async function runHere(cell: Cell): Promise<CellResult> {
-  return runCell(cell, await environmentOf(cell))
+  const id = await environmentOf(cell)
+  return awaitingIfNeeded(() => runCell(cell, id))
 }
 
 async function environmentOf({ env, flags }: Cell): Promise<string> {

@@ -60,7 +60,7 @@ export async function gatherPlaying(
     const last = await hinted(() => loadSavedPolicy(path, choice, run), path)
     const { played, differences } = await hinted(() => playedHere(last, choice, last.checkpoint !== null))
     const engine = await createEngine(await registerSavedNetwork(last.facts.network, network), { deterministic: true })
-    films.push(interruptible(() => filmOf('End', played, engine)))
+    films.push(await hinted(() => interruptible(() => filmOf('End', played, engine))))
     const notes = differences.length === 0 ? [] : [withTilde(`The environment differs from training: ${differences.join('; ')}.`)]
     for (const { stage, policy } of (await stat(path)).isDirectory() ? await earlierPolicies(path, last, choice) : []) {
       if (policy === null) notes.push(`No policy from the ${stage.toLowerCase()} of this run was kept.`)

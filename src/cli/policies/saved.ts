@@ -112,8 +112,9 @@ export async function reportedPlay(
  * file or folder.
  */
 export async function hinted<T>(work: () => T | Promise<T>, path?: string): Promise<T> {
+  const { awaitingIfNeeded } = await import('../../platform/node/modules/own-module.ts')
   try {
-    return await work()
+    return await awaitingIfNeeded(work)
   } catch (error) {
     if (!(error instanceof GrapevineError)) throw error
     const { code, fault, message, data } = error

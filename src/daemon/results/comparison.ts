@@ -17,6 +17,7 @@ import { Contest, type PlayRound } from '../../peer/evaluating/contest.ts'
 import { CUT, FOLLOW_UP_SHARE } from '../../peer/evaluating/limits.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
+import { awaitingIfNeeded } from '../../platform/node/modules/own-module.ts'
 import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts'
 import { SavedEvaluator } from '../../platform/node/saved-evaluator.ts'
 import { type EnvironmentChoice, playedHere } from '../../policies/files/played-environment.ts'
@@ -53,7 +54,9 @@ export async function bestOf(contenders: readonly RunCheckpoint[], how: Comparin
   let holder: Compared = contenders[0]!
   if (contenders.length === 1) return holder
   try {
-    for await (const leader of leaders(contenders, how)) holder = leader
+    await awaitingIfNeeded(async () => {
+      for await (const leader of leaders(contenders, how)) holder = leader
+    })
   } catch (error) {
     const others = contenders.filter(({ file }) => file !== holder.file).map(({ file }) => join(how.path, file))
     const taken = `${holder.file === contenders[0]!.file ? 'latest' : 'leading'} one is taken (${plural(holder.checkpoint.facts.steps, 'step')})`

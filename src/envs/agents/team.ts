@@ -5,10 +5,11 @@
  */
 import { GrapevineError } from '../../util/errors.ts'
 import type { OwnEnvironment } from '../module/declared.ts'
+import { aheadOf } from '../module/members.ts'
 import { maskIn, type Result, readBeginning, readResult, requireReward } from '../module/results.ts'
 import { isList } from '../module/values.ts'
 import { choicesOf } from '../spaces.ts'
-import type { AgentSteps, BoxSpace, Environment, ResetOptions, ResetResult, Space, StepResult } from '../types.ts'
+import type { AgentSteps, Ahead, BoxSpace, Environment, ResetOptions, ResetResult, Space, StepResult } from '../types.ts'
 import { type AgentForms, agentForms } from './padding.ts'
 import { blankObservation } from './team-rows.ts'
 
@@ -26,6 +27,7 @@ export class Team implements Environment {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   readonly agents: number
+  readonly ahead: Ahead | undefined
   readonly #own: OwnEnvironment
   readonly #forms: AgentForms
   readonly #states: Uint8Array
@@ -40,6 +42,7 @@ export class Team implements Environment {
     this.observationSpace = seen.space
     this.actionSpace = acted.space
     this.agents = agents
+    this.ahead = aheadOf(own, (actions) => this.#native(actions))
     this.#states = new Uint8Array(agents)
     this.#blank = blankObservation(seen.space, agents)
     this.#last = this.#blank
@@ -56,11 +59,7 @@ export class Team implements Environment {
 
   /** `actions` has one row per agent, and is a Float32Array even for a discrete space. */
   step(actions: number | Float32Array): StepResult {
-    const rows = actions as Float32Array
-    const width = rows.length / this.agents
-    const discrete = this.actionSpace.kind === 'discrete'
-    const each = this.#forms.each.map(({ acted }, i) => acted.native(discrete ? rows[i]! : rows.slice(i * width, (i + 1) * width)))
-    const result = readResult(this.#own.step(each as never))
+    const result = readResult(this.#own.step(this.#native(actions) as never))
     const observations = this.#each('observation', result.observation, false)
     const team = this.#advance(result, observations)
     const over = this.#states.every((state) => state === LEFT)
@@ -121,6 +120,14 @@ export class Team implements Environment {
       else if (acted || flagged) this.#states[i] = LEFT
     }
     return { rewards, terminated, truncated, absent, present: this.#present() }
+  }
+
+  /** Each agent's action in its own form. */
+  #native(actions: number | Float32Array): unknown[] {
+    const rows = actions as Float32Array
+    const width = rows.length / this.agents
+    const discrete = this.actionSpace.kind === 'discrete'
+    return this.#forms.each.map(({ acted }, i) => acted.native(discrete ? rows[i]! : rows.slice(i * width, (i + 1) * width)))
   }
 
   #present(): Uint8Array {

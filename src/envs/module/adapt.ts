@@ -5,16 +5,17 @@
  */
 
 import { GrapevineError } from '../../util/errors.ts'
-import { noteThrown } from '../../util/thrown.ts'
 import { Team } from '../agents/team.ts'
 import { encodeGoalInfo } from '../goals/infos.ts'
 import { rewardsOf } from '../goals/module.ts'
 import { requireSequence } from '../max-rows.ts'
 import { packArrays } from '../memory.ts'
-import type { BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
+import type { Ahead, BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
 import { type ActionForm, actionForm } from './acting.ts'
 import type { OwnEnvironment } from './declared.ts'
+import { aheadOf } from './members.ts'
 import { type ObservationForm, observationForm } from './observing.ts'
+import { refusePromise } from './promises.ts'
 import { type Beginning, maskIn, readBeginning, readResult, requireReward } from './results.ts'
 import { moverReward, namesMovers, playerIn, tooManyPlayers } from './turns.ts'
 
@@ -42,10 +43,7 @@ export function adaptEnvironment(made: unknown, id: string, players?: number | n
 
 function requireEnvironment(made: unknown, id: string): OwnEnvironment {
   const refused = (why: string) => new GrapevineError('environment', 'local', `What was made as "${id}" is no environment: ${why}.`, { id })
-  if (made instanceof Promise) {
-    made.catch(() => undefined)
-    throw refused('it is a promise; wait for what it needs at the top of the module, where await works, and let make return at once')
-  }
+  refusePromise(made, 'make()')
   if (typeof made !== 'object' || made === null) throw refused(`it is ${typeof made === 'function' ? 'a function' : String(made)}`)
   const own = made as OwnEnvironment
   const missing = (['reset', 'step'] as const).find((name) => typeof own[name] !== 'function')
@@ -60,6 +58,7 @@ class Adapted implements Environment {
   readonly actionSpace: Space
   readonly players: 1 | 2
   readonly computeRewards: Environment['computeRewards']
+  readonly ahead: Ahead | undefined
   /**
    * The `players` value as declared. Its type is unknown because an environment that is not a game may use that name for something else.
    */
@@ -80,17 +79,18 @@ class Adapted implements Environment {
     this.observationSpace = seen.space
     this.actionSpace = acted.space
     this.computeRewards = players === 2 ? undefined : rewardsOf(own, seen.space)
+    this.ahead = aheadOf(own, (action) => acted.native(action))
   }
 
   reset(options: ResetOptions = {}): ReturnType<Environment['reset']> {
-    const begun = readBeginning(this.#reset(options))
+    const begun = readBeginning(this.#own.reset(options))
     if (typeof this.#players === 'number' && this.#players > 2 && begun.info.player !== undefined) throw tooManyPlayers(this.#players)
     if (this.players === 2) this.#mover = playerIn(begun.info)
     return { observation: this.#seen.row(begun.observation), info: this.#masked(begun, false) }
   }
 
   step(action: number | Float32Array): StepResult {
-    const result = readResult(this.#step(this.#acted.native(action) as never))
+    const result = readResult(this.#own.step(this.#acted.native(action) as never))
     const [terminated, truncated] = [Boolean(result.terminated), Boolean(result.truncated)]
     const observation = this.#seen.row(result.observation)
     const reward = this.players === 2 ? moverReward(result, this.#mover) : requireReward(result.reward)
@@ -116,22 +116,6 @@ class Adapted implements Environment {
 
   close(): void {
     this.#own.close?.()
-  }
-
-  #reset(options: ResetOptions) {
-    try {
-      return this.#own.reset(options)
-    } catch (error) {
-      throw noteThrown(error)
-    }
-  }
-
-  #step(action: never) {
-    try {
-      return this.#own.step(action)
-    } catch (error) {
-      throw noteThrown(error)
-    }
   }
 
   #masked({ observation, info }: Beginning, over: boolean): Info {

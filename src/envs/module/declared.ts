@@ -71,6 +71,26 @@ export interface OwnEnvironment {
   close?(): void
 }
 
+type Awaitable<Result> = Result | PromiseLike<Result>
+
+/** A custom environment whose `reset`, `step` and `close` may return promises. Its instances wait side by side. */
+export interface AsyncEnvironment extends Omit<OwnEnvironment, 'reset' | 'step' | 'close'> {
+  reset(options: ResetOptions): Awaitable<ReturnType<OwnEnvironment['reset']>>
+  step(action: never): Awaitable<ReturnType<OwnEnvironment['step']>>
+  close?(): unknown
+}
+
+/**
+ * What the library accepts as an environment. The spaces are checked when it is created, because TypeScript widens `kind: 'box'` to a
+ * string in a class's field.
+ */
+export interface AnyEnvironment extends Omit<AsyncEnvironment, 'observationSpace' | 'actionSpace' | 'reset' | 'step'> {
+  readonly observationSpace: AsyncEnvironment['observationSpace'] | object
+  readonly actionSpace: AsyncEnvironment['actionSpace'] | object
+  reset(options: ResetOptions): unknown
+  step(action: never): unknown
+}
+
 /** The position of a leaf within a value of the whole space: object keys and array indices, outermost first. */
 type Path = readonly (string | number)[]
 

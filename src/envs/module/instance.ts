@@ -3,32 +3,66 @@
  * other instance has. Each instance is closed exactly once, even if it turns out to be unusable.
  */
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { noteThrown } from '../../util/thrown.ts'
 import { besideOthers } from '../indexed.ts'
 import { maxRowsIn, withoutMaxRows } from '../max-rows.ts'
 import { callInstance, openInstance } from '../python/life/instances.ts'
+import { ATTRIBUTES_FILE } from '../python/tasks/attributes.ts'
 import type { Environment, VectorEnvironment } from '../types.ts'
 import { adaptEnvironment } from './adapt.ts'
+import { isPromise, notePromise } from './promises.ts'
 import { ONE_AGENT } from './turns.ts'
 
-type Options = Readonly<Record<string, unknown>>
+type Options = Readonly<Record<PropertyKey, unknown>>
+
+/** The function that creates instances of a class. Any other function is returned as it is. */
+export function factoryOf(given: object): (options: Options) => unknown {
+  if (!isClass(given)) return given as (options: Options) => unknown
+  // Without options, the constructor gets no argument, so that its default parameters apply.
+  return (options) => (Object.keys(options).length === 0 && given.length === 0 ? new given() : new given(options))
+}
+
+/** A class whose `step` is a field has no such method in its prototype. */
+function isClass(value: unknown): value is new (options?: Options) => unknown {
+  return isEnvironmentClass(value) || (typeof value === 'function' && /^class\b/.test(Function.prototype.toString.call(value)))
+}
+
+export function isEnvironmentClass(value: unknown): boolean {
+  return typeof value === 'function' && typeof value.prototype?.step === 'function'
+}
 
 /** Throws what `make` and `adaptEnvironment` throw. */
 export function ownInstance(id: string, options: Options, make: (options: Options) => unknown, players?: number): Environment {
   const { [ONE_AGENT]: isOneAgent, ...own } = withoutMaxRows(options)
   const maxRows = maxRowsIn(options)
-  const { made, close } = openInstance(own, make)
+  const opened = openInstance(own, (given) => noting(make, given))
+  const { made } = opened
+  // What an asynchronous `make` has begun must be closed, although the promise is refused.
+  if (isPromise(made)) notePromise(made.then((late) => (late as Partial<Environment> | null)?.close?.()))
+  const close = (): void => {
+    const returned = opened.close()
+    if (isPromise(returned)) notePromise(returned)
+  }
   const environment = orClosing([{ close }], () => adaptEnvironment(made, id, isOneAgent === true ? null : players, maxRows))
   const [reset, step] = [environment.reset.bind(environment), environment.step.bind(environment)]
   return Object.assign(environment, {
-    reset: (how) => callInstance(() => reset(how), 'reset'),
-    step: (action) => callInstance(() => step(action), 'step'),
+    reset: (how) => callInstance(() => noting(reset, how), 'reset'),
+    step: (action) => callInstance(() => noting(step, action), 'step'),
     close,
   } satisfies Partial<Environment>)
 }
 
+function noting<Given, Result>(call: (given: Given) => Result, given: Given): Result {
+  try {
+    return call(given)
+  } catch (error) {
+    throw noteThrown(error)
+  }
+}
+
 /** Opens the user's own vector environment, which counts as one instance. The user's object is wrapped in a proxy and never modified. */
 export function ownVector(options: Options, make: (options: Options) => VectorEnvironment): VectorEnvironment {
-  const { [ONE_AGENT]: _, ...own } = withoutMaxRows(options)
+  const { [ONE_AGENT]: _, [ATTRIBUTES_FILE]: __, ...own }: Options = withoutMaxRows(options)
   const { made, close } = openInstance(own, make)
   if (typeof made !== 'object' || made === null) return made
   const methods = new Map<PropertyKey, unknown>([['close', close]])
@@ -43,14 +77,29 @@ export function ownVector(options: Options, make: (options: Options) => VectorEn
   })
 }
 
-/** Creates `count` instances. If one cannot be created, closes those before it and throws. */
-export function allInstances(id: string, count: number, make: (row: number) => Environment): Environment[] {
+let makesCopy = false
+
+/** Whether the instance being created has the spaces of the one before. A remote one then need not be waited for. */
+export function isMakingCopy(): boolean {
+  return makesCopy
+}
+
+/**
+ * Creates `count` instances. If one cannot be created, closes the others and throws. `areCopies` says that `make` creates one instance,
+ * with the same spaces for each row. Remote ones after the first are then created side by side.
+ */
+export function allInstances(id: string, count: number, make: (row: number) => Environment, areCopies: boolean): Environment[] {
   const made: Environment[] = []
   try {
-    while (made.length < count) made.push(orClosing(made, () => make(made.length)))
+    orClosing(made, () => {
+      for (; made.length < count; makesCopy = areCopies) made.push(make(made.length))
+      for (const one of made) one.ahead?.created()
+    })
     return made
   } catch (error) {
     throw made.length === 0 || error instanceof GrapevineError ? error : besideOthers(id, `threw "${messageOf(error)}"`)
+  } finally {
+    makesCopy = false
   }
 }
 

@@ -5,8 +5,9 @@
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { type EnvironmentEntry, registerEnv } from '../registry.ts'
+import { factoryOf, isEnvironmentClass } from './instance.ts'
 
-type Exported = Readonly<Record<string, unknown>>
+export type Exported = Readonly<Record<string, unknown>>
 
 /**
  * Registers the environment that the module `file` exports, and returns its id (by default the file's name plus "-v0"). `version` should be
@@ -19,9 +20,16 @@ export function registerModule(
   exported: Exported,
   version: string,
   masked?: boolean,
-  known: Pick<EnvironmentEntry, 'files' | 'inThreads' | 'players' | 'goals'> = {},
+  known: Pick<EnvironmentEntry, 'files' | 'inThreads' | 'players' | 'goals' | 'isRemote'> = {},
   idSuffix = '',
 ): string {
+  const { id, ...parts } = moduleParts(file, exported)
+  registerEnv(id + idSuffix, { version, ...parts, ...known, ...(masked === undefined ? {} : { masked }) })
+  return id + idSuffix
+}
+
+/** What the module `file` exports, checked and with defaults. Throws `environment_module`. */
+export function moduleParts(file: string, exported: Exported): EnvironmentEntry & { readonly id: string } {
   const { makeVector, players, id = idOf(file), description = `from ${file}`, threshold = null, maxEpisodeSteps = null } = factsOf(exported)
   const amiss = (what: string): GrapevineError =>
     new GrapevineError('environment_module', 'local', `The module ${file} cannot serve as an environment: ${what}`, { file })
@@ -36,8 +44,8 @@ export function registerModule(
   const { opponents } = factsOf(exported)
   if (opponents !== undefined && !areOpponents(opponents))
     throw amiss('its export "opponents" must be an object of functions, such as { first: (observation, mask) => mask.indexOf(1) }.')
-  registerEnv(id + idSuffix, {
-    version,
+  return {
+    id,
     description,
     threshold: threshold as number | null,
     maxEpisodeSteps: maxEpisodeSteps as number | null,
@@ -45,11 +53,8 @@ export function registerModule(
     // More than two players are refused later, by the instances.
     ...(typeof players === 'number' ? { players: players as 1 | 2 } : {}),
     ...(opponents && { opponents }),
-    ...known,
-    ...(masked === undefined ? {} : { masked }),
     ...(makeVector === undefined ? {} : { makeVector: makeVector as NonNullable<EnvironmentEntry['makeVector']> }),
-  })
-  return id + idSuffix
+  }
 }
 
 function areOpponents(value: unknown): value is EnvironmentEntry['opponents'] {
@@ -72,21 +77,9 @@ function makerOf(exported: Exported): EnvironmentEntry['make'] | string {
   const names = Object.keys(exported)
   const classes = names.map((name) => exported[name]).filter(isEnvironmentClass)
   const main = exported.default ?? (classes.length === 1 ? classes[0] : undefined)
-  if (isEnvironmentClass(main)) return (options) => madeOf(main, options)
-  if (typeof main === 'function') return main as EnvironmentEntry['make']
+  if (typeof main === 'function') return factoryOf(main) as EnvironmentEntry['make']
   const there = names.length === 0 ? 'nothing' : names.join(', ')
   return `it must export a function "make" that returns an environment, or a class as its default, but exports ${there}.`
-}
-
-type EnvironmentClass = new (options?: Exported) => ReturnType<EnvironmentEntry['make']>
-
-function isEnvironmentClass(value: unknown): value is EnvironmentClass {
-  return typeof value === 'function' && typeof value.prototype?.step === 'function'
-}
-
-/** Without options, the constructor gets no argument, so that its default parameters apply. */
-function madeOf(Class: EnvironmentClass, options: Exported): ReturnType<EnvironmentEntry['make']> {
-  return Object.keys(options).length === 0 && Class.length === 0 ? new Class() : new Class(options)
 }
 
 /** "./envs/my-env.ts" becomes "my-env-v0". */

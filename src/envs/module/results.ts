@@ -4,6 +4,7 @@
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { NUMBER_MAX } from '../limits.ts'
+import { refusePromise } from './promises.ts'
 import { isList } from './values.ts'
 
 type Info = Readonly<Record<string, unknown>>
@@ -68,15 +69,6 @@ export function requireReward(reward: unknown): number {
   }
   const why = Number.isFinite(reward) ? 'which is too large to learn from' : 'not a finite number'
   throw new GrapevineError('reward', 'local', `The environment returned the reward ${String(reward)}, ${why}; correct its step().`)
-}
-
-/** Throws `environment` where `method` returned a promise. */
-export function refusePromise(returned: unknown, method: string): void {
-  if (!(returned instanceof Promise)) return
-  // Nothing awaits the promise, so a later rejection must not become an unhandled one.
-  returned.catch(() => undefined)
-  const message = `${method} returned a promise, and nobody waits for it; let it return its result at once, or write the environment in Python, where a call may wait.`
-  throw new GrapevineError('environment', 'local', message)
 }
 
 function infoOf(info: unknown): Info {

@@ -37,6 +37,8 @@ export interface Survey {
   readonly maxRows?: number
   /** Milliseconds of one step. */
   readonly stepMs: number
+  /** The default number of instances, if they wait side by side for so long that more than the usual number pay. */
+  readonly environments?: number
 }
 
 export interface Surveying {

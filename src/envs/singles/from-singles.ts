@@ -1,4 +1,7 @@
-/** The vector form of any environment: `count` of them stepped one after another, with same-step autoreset. */
+/**
+ * The vector form of any environment: `count` of them stepped one after another, with same-step autoreset. Remote instances begin each call
+ * together, and so wait side by side.
+ */
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
@@ -62,6 +65,7 @@ class SinglesVector implements VectorEnvironment {
   readonly #infos: (StepResult['info'] | undefined)[]
   readonly #finalInfos: (EpisodeInfo | undefined)[]
   readonly #goalInfos: (string | undefined)[] = []
+  readonly #isRemote: boolean
   #masks: ActionMasks | undefined
   #begun = false
   /** True once `actionMasks` has been read as undefined. Masks may not appear after that. */
@@ -80,6 +84,7 @@ class SinglesVector implements VectorEnvironment {
     this.#width = this.#agents * sizeOf(first.observationSpace)
     this.#actionWidth = this.#agents * sizeOf(first.actionSpace)
     this.#masked = masked
+    this.#isRemote = first.ahead !== undefined
     this.#infos = singles.map(() => undefined)
     this.#finalInfos = singles.map(() => undefined)
   }
@@ -93,12 +98,14 @@ class SinglesVector implements VectorEnvironment {
 
   reset(seed: number | null, observations: Float32Array): void {
     this.#begun = true
-    for (const [i, single] of this.#singles.entries()) this.#begin(single, i, observations, seed === null ? {} : { seed: seed + i })
+    this.#beginAll([...this.#singles.keys()], observations, seed)
   }
 
   step(actions: Int32Array | Float32Array, out: VectorBuffers): void {
     checkActions(this.actionSpace, actions, this.count)
     const { team } = this
+    const ended: number[] = []
+    if (this.#isRemote) for (const [i, single] of this.#singles.entries()) single.ahead!.step(this.#actionOf(actions, i))
     for (const [i, single] of this.#singles.entries()) {
       const result = single.step(this.#actionOf(actions, i))
       const over = result.terminated || result.truncated
@@ -110,14 +117,17 @@ class SinglesVector implements VectorEnvironment {
         out.truncated[i] = result.truncated ? 1 : 0
         if (over) this.#keepFinal(result, i, out)
       } else this.#stepAgents(team, result, i, out)
-      if (over) this.#begin(single, i, out.observations, {})
-      else this.#show(result, i, out.observations)
+      if (!over) this.#show(result, i, out.observations)
+      else if (this.#isRemote) ended.push(i)
+      else this.#begin(single, i, out.observations, {})
     }
+    if (ended.length > 0) this.#beginAll(ended, out.observations, null)
     if (team !== undefined) endAbsentSteps(team, out)
   }
 
   restart(flags: Uint8Array, observations: Float32Array): void {
-    for (const [i, single] of this.#singles.entries()) if (flags[i * this.#agents] === 1) this.#begin(single, i, observations, {})
+    const flagged = [...this.#singles.keys()].filter((i) => flags[i * this.#agents] === 1)
+    this.#beginAll(flagged, observations, null)
   }
 
   finalInfo(row: number): EpisodeInfo | undefined {
@@ -130,6 +140,7 @@ class SinglesVector implements VectorEnvironment {
 
   close(): void {
     const errors: unknown[] = []
+    for (const single of this.#singles) single.ahead?.close()
     for (const single of this.#singles) {
       try {
         single.close()
@@ -138,6 +149,13 @@ class SinglesVector implements VectorEnvironment {
       }
     }
     if (errors.length > 0) throw errors[0]
+  }
+
+  /** Begins episodes in the environments at `indices`. Environment i gets `seed` + i. */
+  #beginAll(indices: readonly number[], observations: Float32Array, seed: number | null): void {
+    const optionsOf = (i: number): { readonly seed?: number } => (seed === null ? {} : { seed: seed + i })
+    for (const i of indices) this.#singles[i]!.ahead?.reset(optionsOf(i))
+    for (const i of indices) this.#begin(this.#singles[i]!, i, observations, optionsOf(i))
   }
 
   #begin(single: Environment, i: number, observations: Float32Array, options: { readonly seed?: number }): void {

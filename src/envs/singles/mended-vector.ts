@@ -7,7 +7,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
 import { allocateMovers } from '../buffers.ts'
 import { NUMBER_MAX } from '../limits.ts'
-import { refusePromise } from '../module/results.ts'
+import { isPromise } from '../module/promises.ts'
 import type { ActionMasks, BoxSpace, Movers, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { Patience } from './patience.ts'
 
@@ -151,6 +151,13 @@ class MendedVector implements VectorEnvironment {
       }
     }
   }
+}
+
+function refusePromise(returned: unknown, method: string): void {
+  if (!isPromise(returned)) return
+  returned.then(undefined, () => undefined)
+  const message = `${method} returned a promise, and nobody waits for it in a vector form; leave makeVector out, since the instances of make wait side by side.`
+  throw new GrapevineError('environment', 'local', message)
 }
 
 function requireNumber(what: 'observation' | 'reward', value: number): void {

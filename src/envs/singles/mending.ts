@@ -11,9 +11,10 @@
  * largest reward magnitude seen so far. An environment that keeps failing is given up.
  */
 import { BROKEN_MEMORY_EPISODES, BROKEN_SHARE_OF_TASK } from '../limits.ts'
+import { withoutResets } from '../module/members.ts'
 import type { Picture } from '../picture.ts'
 import { sizeOf } from '../spaces.ts'
-import type { BoxSpace, Environment, FaultTeller, ResetOptions, Space, StepResult } from '../types.ts'
+import type { Ahead, BoxSpace, Environment, FaultTeller, ResetOptions, Space, StepResult } from '../types.ts'
 import { Patience } from './patience.ts'
 
 /**
@@ -68,6 +69,10 @@ class Mended implements Environment {
     this.#patience = new Patience(name)
     this.#teller = teller
     this.#seen = new Float32Array(this.agents * sizeOf(first.observationSpace))
+  }
+
+  get ahead(): Ahead | undefined {
+    return this.#unseeded ? withoutResets(this.inner.ahead) : this.inner.ahead
   }
 
   reset(options: ResetOptions = {}): ReturnType<Environment['reset']> {

@@ -3,6 +3,7 @@ import { checking } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../limits.ts'
 import { isTooManyRows, TOO_MANY_ROWS } from '../max-rows.ts'
+import { isPromiseRefusal } from '../module/promises.ts'
 
 /** The seed offset per fault. It is odd and large, so that the seeds after faults do not coincide with those of neighbouring rows. */
 const SEED_STRIDE = 0x9e3779b1
@@ -28,9 +29,12 @@ export class Patience {
     if (++this.#goodSteps === ENVIRONMENT_RECOVERED_STEPS || over) this.#inARow = 0
   }
 
-  /** Counts a fault, and returns a message that describes it. Throws `environment_failed` after too many faults, and `too_many_rows` at once. */
+  /**
+   * Counts a fault, and returns a message that describes it. Throws `environment_failed` after too many faults. An error that a new
+   * instance would not mend is thrown at once.
+   */
   failed(error: unknown): string {
-    if (isTooManyRows(error)) throw error
+    if (isTooManyRows(error) || isPromiseRefusal(error) || (error instanceof GrapevineError && error.data.isFinal === true)) throw error
     const reason = messageOf(error).replace(/\.$/, '')
     this.#faults++
     this.#goodSteps = 0

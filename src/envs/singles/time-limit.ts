@@ -3,7 +3,7 @@
 import { episodeOver } from '../builtin/rows.ts'
 import { checkStateLength } from '../memory.ts'
 import type { Picture } from '../picture.ts'
-import type { BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
+import type { Ahead, BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
 
 const COUNTER_BYTES = 4
 
@@ -41,6 +41,10 @@ class TimeLimited implements Environment {
     this.actionSpace = inner.actionSpace
     this.agents = inner.agents ?? 1
     this.players = inner.players ?? 1
+  }
+
+  get ahead(): Ahead | undefined {
+    return this.#inner.ahead
   }
 
   reset(options?: ResetOptions): { observation: Float32Array; info: Readonly<Record<string, unknown>> } {

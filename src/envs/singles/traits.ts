@@ -4,6 +4,7 @@ import type { Goals } from '../../ports/goals.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { checkGoals } from '../goals/module.ts'
+import { isPromiseRefusal } from '../module/promises.ts'
 import { choicesOf, randomActions, sizeOf } from '../spaces.ts'
 import type { Environment } from '../types.ts'
 
@@ -41,7 +42,7 @@ export function traitsOf(make: () => Environment): Traits {
       environment.close()
     }
   } catch (error) {
-    if (error instanceof GrapevineError && error.code === 'game') throw error
+    if ((error instanceof GrapevineError && error.code === 'game') || isPromiseRefusal(error)) throw error
   }
   return { masked, players, ...(goals && { goals }) }
 }

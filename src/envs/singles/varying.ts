@@ -5,9 +5,10 @@
 import type { Random } from '../../ports/random.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
+import { withoutResets } from '../module/members.ts'
 import type { Picture } from '../picture.ts'
 import { sizeOf } from '../spaces.ts'
-import type { BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
+import type { Ahead, BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
 
 /** A range in place of a numeric option. Both ends are included. */
 export interface Range {
@@ -112,6 +113,10 @@ class Varied implements Environment {
     this.actionSpace = first.actionSpace
     this.agents = first.agents ?? 1
     this.players = first.players ?? 1
+  }
+
+  get ahead(): Ahead | undefined {
+    return withoutResets(this.inner.ahead)
   }
 
   reset({ seed, ...rest }: ResetOptions = {}): ReturnType<Environment['reset']> {

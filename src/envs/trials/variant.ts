@@ -9,6 +9,8 @@
  * without a reset.
  */
 import { seededRandom } from '../../util/random.ts'
+import { withoutResets } from '../module/members.ts'
+import { isPromiseRefusal } from '../module/promises.ts'
 import { randomActions } from '../spaces.ts'
 import type { Environment, ResetOptions, ResetResult, StepResult } from '../types.ts'
 
@@ -33,7 +35,7 @@ export function keepingVariant(inner: Environment, keeping: Keeping): Environmen
   let first: ResetResult
   let hasStepped = false
   return {
-    ...{ observationSpace, actionSpace, agents, players },
+    ...{ observationSpace, actionSpace, agents, players, ahead: withoutResets(inner.ahead) },
     reset(options = {}) {
       const keeps = hasStepped && options.seed === undefined
       hasStepped = false
@@ -63,7 +65,8 @@ export function keepingOf(environment: Environment, limit: number | null): Keepi
   try {
     if (isBandit(environment, limit)) return 'steps'
     return freezesNoise(environment, Math.min(limit ?? NOISE_STEPS, NOISE_STEPS)) ? 'frozen' : 'seed'
-  } catch {
+  } catch (error) {
+    if (isPromiseRefusal(error)) throw error
     // The training instances will report the error.
     return 'seed'
   } finally {
@@ -119,13 +122,17 @@ function freezesNoise(environment: Environment, steps: number): boolean {
   return draws
 }
 
-// biome-ignore-start lint/plugin: nothing is drawn from Math.random here; the module's is made to follow the seed.
 function seededReset(environment: Environment, options: ResetOptions & { readonly seed: number }): ResetResult {
+  return withSeededChance(options.seed, () => environment.reset(options))
+}
+
+// biome-ignore-start lint/plugin: nothing is drawn from Math.random here; the module's is made to follow the seed.
+export function withSeededChance<T>(seed: number, work: () => T): T {
   const before = Math.random
-  const random = seededRandom(options.seed, 'variant')
+  const random = seededRandom(seed, 'variant')
   Math.random = () => random.uniform()
   try {
-    return environment.reset(options)
+    return work()
   } finally {
     Math.random = before
   }

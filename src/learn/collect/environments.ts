@@ -1,9 +1,8 @@
 /** Creates the wrapped environments that a learner's settings name. */
 
-import { ATTRIBUTES_FILE } from '../../envs/python/tasks/attributes.ts'
+import { ATTRIBUTES_FILE, takesAttributes } from '../../envs/python/tasks/attributes.ts'
 import { keepingRecords } from '../../envs/python/tasks/records.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
-import { sourceOf } from '../../envs/source.ts'
 import type { FaultTeller } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
@@ -58,9 +57,9 @@ export function workersEach({ machine }: LearnerSettings): number {
   return workers / shards
 }
 
-/** The environment's options, plus the file through which Python training instances receive `set_attr`. */
-export function trainingOptions({ environment, attributesFile }: LearnerSettings): Readonly<Record<string, unknown>> {
-  return attributesFile && sourceOf(environment.id).inPython
+/** The environment's options, plus the file through which training instances receive `set_attr`. */
+export function trainingOptions({ environment, attributesFile, modules }: LearnerSettings): Readonly<Record<string, unknown>> {
+  return attributesFile && takesAttributes(environment.id, modules.length > 0)
     ? { ...environment.options, [ATTRIBUTES_FILE]: attributesFile }
     : environment.options
 }

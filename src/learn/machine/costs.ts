@@ -5,7 +5,7 @@
 import { usefulThreads } from '../../engines/capabilities.ts'
 import type { NetworkLayout } from '../../engines/layout/layout.ts'
 import { rowLayers } from '../../engines/layout/tables.ts'
-import { USUAL_WORKER_BYTES } from '../../envs/step-cost.ts'
+import { stepsMs, USUAL_WORKER_BYTES } from '../../envs/step-cost.ts'
 import type { StepCost } from '../../ports/machine.ts'
 import { activationsOf } from '../footprint.ts'
 import {
@@ -105,7 +105,7 @@ export function timesOf(costs: Costs, arrangement: Arrangement, sizes: Iteration
 
   const exchangeMs = inPython || workersEach > 1 ? EXCHANGE_MS : 0
   const threadMs = workersEach * (once(ACTING_MS) + exchangeMs) + each * run.agents * (network.forwardMs + SAMPLE_MS)
-  const workerMs = Math.ceil(each / workersEach) * step.stepMs + threadMs / workersEach
+  const workerMs = stepsMs(step, Math.ceil(each / workersEach)) + threadMs / workersEach
   const machineMs = (shards * (threadMs + each * step.cpuMs)) / cores
   const collectMs = Math.max(threadMs, workerMs, machineMs) / environmentsOf(arrangement, shards) / run.agents
 

@@ -3,6 +3,7 @@
  * The plan is a pure function. It tries the arrangements that the run, the machine and the user allow, and takes the one with the least
  * expected time to the same return (costs.ts). A measured time never rules an arrangement out, so the plan's speed has no cliffs.
  */
+import { MOST_TOGETHER } from '../../envs/step-cost.ts'
 import type { MachinePlan, MachineReason } from '../../ports/machine.ts'
 import { pow } from '../../util/maths.ts'
 import { baseSizes, fragmentFloor, mostEnvironments } from '../sizes/sizes.ts'
@@ -172,10 +173,12 @@ function mayStep({ run, updates, members, keepsEnvironments }: Workload, environ
 }
 
 function fits(workload: Workload, arrangement: Arrangement, lengths: readonly number[]): boolean {
-  const { cores, run, network, memoryBytes, openFiles, inPython, collectsAhead } = workload
+  const { cores, run, step, network, memoryBytes, openFiles, inPython, collectsAhead } = workload
   const { shards, workersEach, environments } = arrangement
   const workers = shards * workersEach
   const bytes = processBytes(workload, arrangement)
+  // The memory of what an asynchronous instance waits for, such as a browser's page, is not known.
+  if (step.waitsTogether && (workers > cores || environments > workers * Math.max(run.environments, MOST_TOGETHER))) return false
   if (workers > Math.max(cores, run.environments) && bytes > SURPLUS_WORKERS_BYTES) return false
   if (shards * FILES.shard + (inPython || workersEach > 1 ? workers * FILES.worker : 0) > openFiles) return false
   const samples = environments * run.agents * fragmentFloor(run, baseSizes(run, lengths.at(-1)!))

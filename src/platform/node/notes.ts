@@ -3,7 +3,7 @@
  * does that). A peer that was launched with `--hosts` keeps the folder in its data folder. It also records there how it ended, which its
  * host reports to the launching peer. Failures to read or write notes are ignored.
  */
-import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { threadId } from 'node:worker_threads'
 import type { Raised } from '../../ports/hosts.ts'
@@ -21,6 +21,7 @@ export const MAX_EXCEPTIONS = 20
 const MAX_TRACEBACK_CHARACTERS = 4_096
 
 const OUTCOME = 'outcome.json'
+const ATTRIBUTES = 'attributes.json'
 
 export interface Outcome {
   /** The reason in the peer's `stopped` event, or null if there was no such event. */
@@ -47,6 +48,17 @@ export function readOutcome(dataDir: string): Outcome {
 
 export function writeOutcome(dataDir: string, outcome: Outcome): void {
   write(notesIn(dataDir), OUTCOME, outcome)
+}
+
+/** Records the names that a callback may set or call in the environment. */
+export function noteAttributes(names: readonly string[]): void {
+  const folder = process.env[NOTES_VARIABLE]
+  if (folder !== undefined) write(folder, ATTRIBUTES, names)
+}
+
+/** Null if the environment's names cannot be listed, and undefined if it takes no values. */
+export function notedAttributes(folder: string): readonly string[] | null | undefined {
+  return existsSync(join(folder, ATTRIBUTES)) ? read(join(folder, ATTRIBUTES)) : undefined
 }
 
 const noted = new Set<string>()
@@ -82,7 +94,7 @@ function read<T>(path: string): T | null {
   return attempt(() => JSON.parse(readFileSync(path, 'utf8')))
 }
 
-function write(folder: string, name: string, value: Note | Outcome): void {
+function write(folder: string, name: string, value: Note | Outcome | readonly string[]): void {
   const draft = join(folder, `draft-${process.pid}-${threadId}`)
   attempt(() => {
     writeFileSync(draft, JSON.stringify(value))

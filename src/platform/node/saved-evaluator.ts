@@ -79,11 +79,12 @@ export class SavedEvaluator {
     this.#evaluator = null
   }
 
-  /** The user's own vector cannot be divided, and an external simulator with `{index}` is not restarted. */
+  /** The user's own vector cannot be divided, and an external simulator with `{index}` is not restarted. Remote instances wait side by side already. */
   #canSpread(): boolean {
     const { id, options } = this.#facts.environment
     if (this.#copies === 1 || hasIndex(options)) return false
-    return sourceOf(id).inPython ? findEnvironment(id, options).vector === undefined : stepsInThreads(id, options)
+    const { vector, isRemote } = findEnvironment(id, options)
+    return sourceOf(id).inPython ? vector === undefined : stepsInThreads(id, options) && !isRemote
   }
 
   /** Only Python knows whether its steps compute or wait, and how much memory a worker takes. */

@@ -43,13 +43,13 @@ export function beforeCall(call?: Call): void {
  * Registers an open instance. Returns a function that calls `close` at most once; the thread's exit calls that function if nothing else
  * did.
  */
-export function keepOpen(close: () => void): () => void {
+export function keepOpen(close: () => unknown): () => unknown {
   closeAtExit()
   const once = () => {
-    if (!open.delete(once)) return
+    if (!open.delete(once)) return undefined
     moved()
     try {
-      close()
+      return close()
     } finally {
       countOpen(-1)
     }
@@ -63,7 +63,7 @@ export function keepOpen(close: () => void): () => void {
  * Calls `make` with `options`, in which the placeholder `{index}` is replaced by a number that no other open instance has. The returned
  * `close` closes the instance and frees the index.
  */
-export function openInstance<Made>(options: Options, make: (options: Options) => Made): { readonly made: Made; close(): void } {
+export function openInstance<Made>(options: Options, make: (options: Options) => Made): { readonly made: Made; close(): unknown } {
   beforeCall('make')
   const index = hasIndex(options) ? claimIndex() : null
   const release = () => index === null || releaseIndex(index)
@@ -74,7 +74,7 @@ export function openInstance<Made>(options: Options, make: (options: Options) =>
     const own = (made as { readonly close?: unknown } | null | undefined)?.close
     const close = () => {
       try {
-        if (typeof own === 'function') ownCode(() => own.call(made))
+        return typeof own === 'function' ? ownCode(() => own.call(made)) : undefined
       } finally {
         release()
       }

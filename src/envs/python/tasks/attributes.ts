@@ -1,5 +1,14 @@
+/** How the values of a callback's `set_attr` reach the training instances of an environment. */
+import { sourceOf } from '../../source.ts'
+
 /**
- * The key of the environment option that names the file through which the values of a callback's `set_attr` reach Python environments. It
- * is a symbol, which cannot be serialised, so that settings received from another peer can never name a local file.
+ * The key of the environment option that names the file with those values. It is a symbol, which cannot be serialised, so that settings
+ * received from another peer can never name a local file.
  */
 export const ATTRIBUTES_FILE = Symbol('attributes file')
+
+/** `isLoaded` is false for an environment that exists only as an entry of `registerEnv`. */
+export function takesAttributes(id: string, isLoaded: boolean): boolean {
+  const { inPython, kind } = sourceOf(id)
+  return inPython || (kind === 'module' && isLoaded)
+}

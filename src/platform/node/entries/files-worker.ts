@@ -7,8 +7,12 @@ import { dirname } from 'node:path'
 import { workerData } from 'node:worker_threads'
 import { TRACKING_ATTEMPTS } from '../../../envs/files/limits.ts'
 import type { UsedFiles } from '../../../envs/files/used.ts'
-import { registerModule } from '../../../envs/module/module.ts'
+import { withIndex } from '../../../envs/indexed.ts'
+import { withoutMaxRows } from '../../../envs/max-rows.ts'
+import type { AsyncEnvironment } from '../../../envs/module/declared.ts'
+import { moduleParts, registerModule } from '../../../envs/module/module.ts'
 import { asProgram } from '../../../envs/python/life/instances.ts'
+import { claimIndex } from '../../../envs/python/life/threads.ts'
 import { makeVectorEnv } from '../../../envs/registry.ts'
 import { withoutTrials } from '../../../envs/trials/option.ts'
 import { seededRandom } from '../../../util/random.ts'
@@ -16,7 +20,7 @@ import { watchOpened } from '../modules/opened.ts'
 import { importOwn, isGrapevines, modulesOf } from '../modules/sources.ts'
 import type { FilesJob } from '../modules/used-files.ts'
 
-const { file, options, port, ended } = workerData as FilesJob
+const { file, options, isRemote, port, ended } = workerData as FilesJob
 
 process.on('exit', () => {
   Atomics.store(ended, 0, 1)
@@ -29,8 +33,9 @@ Math.random = () => random.uint32() / 2 ** 32
 
 const opened = watchOpened()
 // Register the module as having no action masks, so that no episode is played to detect them.
-const id = registerModule(file, (await asProgram(file, () => importOwn(file))).exported, '1', false)
-for (let attempt = 0; attempt < TRACKING_ATTEMPTS; attempt++) if (begins(attempt)) break
+const { exported } = await asProgram(file, () => importOwn(file))
+const id = registerModule(file, exported, '1', false)
+for (let attempt = 0; attempt < TRACKING_ATTEMPTS; attempt++) if (await (isRemote ? beginsLater(attempt) : begins(attempt))) break
 const named = realpathSync(file)
 const read = opened().filter((path) => !isGrapevines(path))
 port.postMessage({ named, folder: dirname(named), modules: modulesOf(file).map((path) => ({ path })), opened: read } satisfies UsedFiles)
@@ -50,4 +55,18 @@ function begins(seed: number): boolean {
     // The training instances will report this error. The files seen so far are still useful, because they may show its cause.
     return false
   }
+}
+
+/** `begins` for an asynchronous module. Its instance is created here, since files that another thread opens would not be seen. */
+function beginsLater(seed: number): Promise<boolean> {
+  const { maxEpisodeSteps: _, ...own } = withIndex(withoutMaxRows(withoutTrials(options)), claimIndex())
+  return asProgram(file, async () => {
+    const made = (await moduleParts(file, exported).make(own)) as AsyncEnvironment
+    try {
+      await made.reset({ seed })
+    } finally {
+      await made.close?.()
+    }
+    return true
+  }).catch(() => false)
 }

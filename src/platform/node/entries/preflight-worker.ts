@@ -5,11 +5,13 @@
 import { workerData } from 'node:worker_threads'
 import { surveyEnvironment } from '../../../envs/module/survey.ts'
 import { closeInstances, watchCalls } from '../../../envs/python/life/instances.ts'
+import { awaitThreads } from '../../../envs/python/life/threads.ts'
 import { newRunOptions } from '../../../envs/python/tasks/atari.ts'
-import { namedSource } from '../../../envs/source.ts'
-import { loadOwnModule } from '../modules/own-module.ts'
+import { findEnvironment } from '../../../envs/registry.ts'
+import { namedSource, sourceOf } from '../../../envs/source.ts'
+import { awaitingIfNeeded, loadOwnModule } from '../modules/own-module.ts'
 import { examine, tryOut } from '../modules/trying.ts'
-import { CALLS, enter, type Stage, type SurveyJob } from '../threads/preflight-protocol.ts'
+import { CALLS, enter, REMOTE, type Stage, type SurveyJob } from '../threads/preflight-protocol.ts'
 import { serveCalls } from '../threads/serve-calls.ts'
 
 type Options = Readonly<Record<string, unknown>>
@@ -21,10 +23,16 @@ const enterStage = (name: Stage) => enter(stage, name)
 async function withEnvironment<T>(path: string, options: Options, use: (id: string) => T): Promise<T> {
   try {
     enterStage('import')
-    return await use(namedSource(path) === null ? path : (await loadOwnModule(path, options)).id)
+    const known = Atomics.load(stage, REMOTE) === 1 ? ({ isRemote: true } as const) : {}
+    const id = namedSource(path) === null ? path : (await loadOwnModule(path, options, known)).id
+    return await awaitingIfNeeded(() => {
+      if (sourceOf(id).kind === 'module' && findEnvironment(id).isRemote) Atomics.store(stage, REMOTE, 1)
+      return use(id)
+    })
   } finally {
     // Close now, because an instance may hold a network port that the next instance needs.
     closeInstances()
+    if (Atomics.load(stage, REMOTE) === 1) awaitThreads(() => undefined)
   }
 }
 

@@ -5,7 +5,7 @@
 import { ENGINES } from '../../../engines/capabilities.ts'
 import { layout } from '../../../engines/layout/layout.ts'
 import { findEnvironment, stepsInThreads } from '../../../envs/registry.ts'
-import { sourceOf } from '../../../envs/source.ts'
+import { lentName, sourceOf } from '../../../envs/source.ts'
 import { algorithmNamed, isCustomAlgorithm } from '../../../learn/algorithms/registry.ts'
 import { resolveHyperparameters } from '../../../learn/hyperparameters.ts'
 import { networkCostOf } from '../../../learn/machine/costs.ts'
@@ -66,7 +66,8 @@ export async function situationOf(settings: LearnerSettings, cores: number): Pro
     kernelCores: threads,
     memoryBytes: (PLANNED_SHARE * memoryBytes) / vectors,
     openFiles: (PLANNED_SHARE * spareFiles()) / vectors,
-    mostWorkersEach: measured !== null && (inPython || stepsInThreads(id, options)) ? Number.POSITIVE_INFINITY : 1,
+    // Instances that wait side by side need further workers only to compute.
+    mostWorkersEach: measured !== null && (inPython || stepsInThreads(id, options)) ? (measured.waitsTogether ? cores : Infinity) : 1,
     // Without a rule, instances that save their state keep their number, so that a checkpoint continues their episodes on any machine.
     keepsEnvironments: (saves && run.rule === null) || actors > 0 || vector?.size != null || keepsEnvironments(settings, run),
     wholeVectors: vector !== undefined,
@@ -101,6 +102,8 @@ function whyNoShards(settings: LearnerSettings): string | null {
   const { algorithm, environment, engine, deterministic, search, experienceShare, chosen } = settings
   const without = (what: string): string => `${what}, without which shards would use more`
   if (runsInline(settings)) return "this program's thread, in which the environment or the algorithm was registered"
+  if (settings.modules.some(({ file }) => lentName(file) !== null))
+    return "the program's thread, in which a class or function lives; given as a file, the environment would use all cores"
   if (!algorithmNamed(algorithm.id).averagesGradients) return `${algorithm.id}, which has no shards; ${flag('actors')} would use more`
   if (deterministic) return without(flag('deterministic', true))
   if (search) return `${flag('search')}, whose candidates take turns; more peers would use more`

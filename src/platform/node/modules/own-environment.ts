@@ -1,7 +1,7 @@
 /** Loads the custom environment that `--env` or `--eval-env` names, if it names a module and not an id. */
 
 import { ONE_AGENT } from '../../../envs/module/turns.ts'
-import { namedSource } from '../../../envs/source.ts'
+import { lentName, namedSource } from '../../../envs/source.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { commandLine } from '../../../util/shell/command.ts'
@@ -27,12 +27,14 @@ export async function ownEnvironment(
   if (source === null) return null
   if (source.kind === 'program') return loadOwnModule(env)
   if (source.inPython) return loadOwnModule(env, options, {}, idSuffix).catch(beforeTraining)
-  const { problems, masked, players, goals } = await tryModule(env, false, undefined, options)
+  const { problems, masked, players, goals, isRemote } = await tryModule(env, false, undefined, options)
   const [problem] = problems
-  if (problem === undefined) return loadOwnModule(env, options, { masked, ...(players && { players }), ...(goals && { goals }) }, idSuffix)
+  const tried = { masked, ...(players && { players }), ...(goals && { goals }), ...(isRemote && { isRemote }) }
+  if (problem === undefined) return loadOwnModule(env, options, tried, idSuffix)
   const asOneAgent = isNew ? null : await tryModule(env, false, undefined, { ...options, [ONE_AGENT]: true })
   if (asOneAgent?.problems.length === 0) return loadOwnModule(env, options, { masked: asOneAgent.masked, players: 2 })
-  const message = `The module ${env} cannot serve as an environment: ${problem.replace(/\.$/, '')}; \`${commandLine(['envs'], { check: env })}\` lists all problems.`
+  const more = lentName(env) === null ? `; \`${commandLine(['envs'], { check: env })}\` lists all problems` : ''
+  const message = `The module ${env} cannot serve as an environment: ${problem.replace(/\.$/, '')}${more}.`
   throw new GrapevineError('environment_module', 'local', message)
 }
 

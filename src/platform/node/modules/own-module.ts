@@ -6,22 +6,32 @@
 import { realpathSync } from 'node:fs'
 import { dirname, relative, resolve } from 'node:path'
 import { earlierDigests, fileDigest } from '../../../envs/files/digest.ts'
-import { registerModule } from '../../../envs/module/module.ts'
+import { moduleParts, registerModule } from '../../../envs/module/module.ts'
+import { returnsPromises } from '../../../envs/module/promises.ts'
 import { moduleVersion } from '../../../envs/module/version.ts'
 import { asProgram } from '../../../envs/python/life/instances.ts'
+import { CLOSE_TIMEOUT_MS } from '../../../envs/python/life/limits.ts'
 import { chooseTask } from '../../../envs/python/tasks/choose.ts'
 import { nameTask } from '../../../envs/python/tasks/names.ts'
-import { namedSource } from '../../../envs/source.ts'
+import { lentName, namedSource } from '../../../envs/source.ts'
 import type { EnvironmentSpec } from '../../../envs/types.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
+import { within } from '../../../util/deadline.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { onThrown } from '../../../util/thrown.ts'
 import { readAgentFile, registerAgent } from '../agents/task.ts'
+import { systemClock } from '../clock.ts'
 import { noteStack } from '../notes.ts'
+import { followingAttributes } from './attributes.ts'
 import { keepPrintsApart } from './prints.ts'
+import { remoteModule } from './remote/instance.ts'
 import { importOwn, placeOf } from './sources.ts'
 import { threadedVector } from './threaded/transport.ts'
 import { usedFilesOf } from './used-files.ts'
+
+/** The modules that `loadOwnModule` has imported in this thread, and those that turned out to be asynchronous. */
+const localLoads = new Map<string, { readonly file: string; again(): Promise<unknown> }>()
+const remoteFiles = new Set<string>()
 
 /**
  * Reads, imports and registers the module, and returns its environment's id. Throws `environment_module` with the reason, or for a Python
@@ -31,44 +41,72 @@ import { usedFilesOf } from './used-files.ts'
 export async function loadOwnModule(
   path: string,
   options: Readonly<Record<string, unknown>> = {},
-  tried: Pick<OwnModule, 'masked' | 'players' | 'goals'> = {},
+  tried: Pick<OwnModule, 'masked' | 'players' | 'goals' | 'isRemote'> = {},
   idSuffix?: string,
 ): Promise<{ readonly id: string; readonly module: OwnModule }> {
   if (namedSource(path)?.inPython) return chooseTask(path, options, idSuffix)
   if (namedSource(path)?.kind === 'program') return readAgentFile(path)
-  const file = resolve(path)
-  const own = digestOf(path, file)
-  const { exported, files } = await imported(file)
+  const file = lentName(path) === null ? resolve(path) : path
+  const isRemote = tried.isRemote === true || lentName(path) !== null || remoteFiles.has(file)
+  const own = lentName(path) === null ? digestOf(path, file) : ''
+  const { exported, files, version: stated } = await exportsOf(file, isRemote)
   const others = files.slice(1)
   const nameOf = (other: string) => relative(dirname(realpathSync(file)), other).replaceAll('\\', '/')
-  const version = moduleVersion(
-    own,
-    others.map((other) => `${nameOf(other)} ${digestOf(path, other)}`),
-  )
-  const sources = { used: usedFilesOf(file), earlierVersions: () => earlierVersions(file, others) }
-  const module = { file, version, ...tried, ...(idSuffix && { idSuffix }) }
-  return { id: registerModule(file, exported, version, tried.masked, { files: sources, ...knownOf(module) }, idSuffix), module }
+  const digests = others.map((other) => `${nameOf(other)} ${digestOf(path, other)}`)
+  const version = stated ?? moduleVersion(own, digests)
+  const module: OwnModule = { file, version, ...tried, ...(isRemote && { isRemote }), ...(idSuffix && { idSuffix }) }
+  const sources = { used: usedFilesOf(file, isRemote), earlierVersions: () => earlierVersions(file, others) }
+  if (!isRemote) localLoads.set(file + idSuffix, { file, again: () => loadOwnModule(file, options, tried, idSuffix) })
+  const known = { ...(files.length > 0 && { files: sources }), ...knownOf(module) }
+  return { id: registerModule(lentName(file) ?? file, exported, version, tried.masked, known, idSuffix), module }
 }
 
 /** Imports and registers, in this thread, a module that `loadOwnModule` has already read. */
 export async function registerOwnModule(module: OwnModule): Promise<string> {
-  const { file, version, masked } = module
+  const { file, version, masked, isRemote = false } = module
   if (namedSource(file)?.inPython) return nameTask(module)
   if (namedSource(file)?.kind === 'program') return registerAgent({ file, version, ...(masked === undefined ? {} : { masked }) })
-  return registerModule(file, (await imported(file)).exported, version, masked, knownOf(module), module.idSuffix)
+  return registerModule(file, (await exportsOf(file, isRemote)).exported, version, masked, knownOf(module), module.idSuffix)
 }
 
-function knownOf(module: OwnModule): Pick<EnvironmentSpec, 'inThreads' | 'players' | 'goals'> {
+/**
+ * Runs `work`, which uses modules that `loadOwnModule` has loaded in this thread. If one of them turns out to return promises, they are all
+ * loaded again as remote modules, and `work` runs again.
+ */
+export async function awaitingIfNeeded<T>(work: () => T | Promise<T>): Promise<T> {
+  if (localLoads.size === 0) return work()
+  const outcome = await returnsPromises(work)
+  if ('value' in outcome) return outcome.value
+  // An instance that is still starting or closing may hold a port that the next one needs.
+  await within(systemClock, CLOSE_TIMEOUT_MS, Promise.all(outcome.left))
+  const loads = [...localLoads.values()]
+  localLoads.clear()
+  for (const { file } of loads) remoteFiles.add(file)
+  for (const { again } of loads) await again()
+  return work()
+}
+
+function knownOf(module: OwnModule): Pick<EnvironmentSpec, 'inThreads' | 'players' | 'goals' | 'isRemote'> {
   return {
-    inThreads: (job) => threadedVector(module, job),
+    ...(lentName(module.file) === null && { inThreads: (job) => threadedVector(module, job) }),
     ...(module.masked === undefined ? {} : { players: module.players ?? 1, goals: module.goals }),
+    ...(module.isRemote && { isRemote: true }),
   }
 }
 
-async function imported(file: string): ReturnType<typeof importOwn> {
-  keepPrintsApart()
+async function exportsOf(file: string, isRemote: boolean): Promise<ReturnType<typeof remoteModule>> {
   onThrown(noteStack)
+  if (isRemote) return remoteModule(file)
+  const { exported, files } = await importedModule(file)
+  const parts = moduleParts(file, exported)
+  return { exported: { ...parts, make: followingAttributes(parts.make) }, files }
+}
+
+/** Imports the module in this thread. Throws `environment_module`. */
+export async function importedModule(file: string): ReturnType<typeof importOwn> {
+  keepPrintsApart()
   return asProgram(file, () => importOwn(file)).catch((error: unknown) => {
+    noteStack(error)
     throw amiss(file, `importing it threw "${messageOf(error)}"${placeOf(error)}.`)
   })
 }

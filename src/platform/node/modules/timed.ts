@@ -13,10 +13,14 @@ const WARM_UP_STEPS = 1_000
 
 const IDLE = 'grapevine/Idle-v0'
 
-/** Wraps `vector` to time its calls. A step that ends the first instance's episode includes a reset, and is counted as a reset. */
-export function timedVector(vector: VectorEnvironment): { readonly vector: VectorEnvironment; times(): CallTimes } {
+/**
+ * Wraps `vector` to time its calls. A step that ends the first instance's episode includes a reset, and is counted as a reset. Remote
+ * instances compute in another thread, so the CPU time of the whole process counts for them.
+ */
+export function timedVector(vector: VectorEnvironment, isRemote = false): { readonly vector: VectorEnvironment; times(): CallTimes } {
   const steps: CallTime[] = []
   const resets: CallTime[] = []
+  const timeOf = (call: () => void): CallTime => callTime(call, isRemote ? processCpuMs : threadCpuMs)
   const timed = overlay(vector, {
     reset: (seed, observations) => void resets.push(timeOf(() => vector.reset(seed, observations))),
     step(actions, out) {
@@ -62,10 +66,15 @@ function idle(): OwnEnvironment {
   }
 }
 
-function timeOf(call: () => void): CallTime {
-  const [queuedMs, cpuMs, beganMs] = [threadQueuedMs(), threadCpuMs(), performance.now()]
+function processCpuMs(): number {
+  const { user, system } = process.cpuUsage()
+  return (user + system) / 1_000
+}
+
+function callTime(call: () => void, cpuNowMs: () => number | null): CallTime {
+  const [queuedMs, cpuMs, beganMs] = [threadQueuedMs(), cpuNowMs(), performance.now()]
   call()
   const wallMs = performance.now() - beganMs
-  const busyMs = cpuMs === null ? wallMs : threadCpuMs()! - cpuMs
+  const busyMs = cpuMs === null ? wallMs : Math.min(wallMs, cpuNowMs()! - cpuMs)
   return [Math.max(Math.min(wallMs, busyMs), wallMs - (threadQueuedMs() - queuedMs)), busyMs]
 }

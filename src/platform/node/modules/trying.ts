@@ -48,7 +48,8 @@ export function tryOut(id: string, trying: Trying): Preflight {
     // Time a game for longer. Its first moves are slow enough to make worker threads look worthwhile, although most games then take
     // microseconds a move.
     const { masked, stepMs, times, saves, rows } = stepped(id, trying, 1, isGame ? CHECK_STEPS : PREFLIGHT_STEPS)
-    const { maxEpisodeSteps } = findEnvironment(id, trying.options)
+    const { maxEpisodeSteps, isRemote } = findEnvironment(id, trying.options)
+    const cost = stepCostOf(times, maxEpisodeSteps, process.platform)
     return {
       id,
       problems: [],
@@ -58,7 +59,8 @@ export function tryOut(id: string, trying: Trying): Preflight {
       stepMs,
       saves,
       agents: rows,
-      cost: stepCostOf(times, maxEpisodeSteps, process.platform),
+      cost,
+      ...(isRemote && { isRemote, cost: cost && { ...cost, waitsTogether: true } }),
     }
   } catch (error) {
     return { id, problems: [problemOf(error, trying.path)], masked: false }
@@ -116,6 +118,7 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Pre
     // Mention unsaved state first: statistics that carry over between episodes look like unseeded randomness.
     problems: problems.length === 0 ? problems : [...unsaved, ...problems],
     masked,
+    ...(findEnvironment(id, options).isRemote && { isRemote: true }),
     ...(sample.handovers === undefined ? {} : { players: 2 }),
     seen: { stepMs, episodes: sample.returns.length, returnMean: mean(sample.returns), lengthMean: mean(sample.lengths) },
     advice: [...notes, ...adviceOn(sample, { actionSpace, observationSpace, maxEpisodeSteps, stepMs }), ...uncovered(path)],
@@ -134,7 +137,7 @@ function stepped(id: string, { options, enter }: Trying, rows: number, steps: nu
       return inTime()
     }
     const bounds = new BoundsWatch(vector)
-    const timed = timedVector(vector)
+    const timed = timedVector(vector, findEnvironment(id, options).isRemote)
     const sample = sampleVector(timed.vector, {
       seed: SEED,
       random: seededRandom(SEED, 'trial'),

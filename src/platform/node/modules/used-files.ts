@@ -11,6 +11,7 @@ import { startWorker } from '../entries/start-worker.ts'
 export interface FilesJob {
   readonly file: string
   readonly options: Readonly<Record<string, unknown>>
+  readonly isRemote: boolean
   /** The thread posts one UsedFiles here. */
   readonly port: MessagePort
   /** One shared Int32, which becomes 1 when the thread exits. */
@@ -21,19 +22,19 @@ export interface FilesJob {
  * Returns a cached lookup of the files that the module uses with given options. The lookup throws `environment_module` if the thread does
  * not answer.
  */
-export function usedFilesOf(file: string): FileSource['used'] {
+export function usedFilesOf(file: string, isRemote: boolean): FileSource['used'] {
   const known = new Map<string, UsedFiles>()
   return (options) => {
     const key = JSON.stringify(options)
-    const used = known.get(key) ?? track(file, options)
+    const used = known.get(key) ?? track(file, options, isRemote)
     known.set(key, used)
     return used
   }
 }
 
-function track(file: string, options: FilesJob['options']): UsedFiles {
+function track(file: string, options: FilesJob['options'], isRemote: boolean): UsedFiles {
   const { port1, port2 } = new MessageChannel()
-  const job: FilesJob = { file, options, port: port2, ended: new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)) }
+  const job: FilesJob = { file, options, isRemote, port: port2, ended: new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)) }
   // Discard this instance's output, because the training instances print the same.
   const worker = startWorker('files-worker', { workerData: job, transferList: [port2], name: 'files', stdout: true, stderr: true })
   // A crash shows as a missing answer.

@@ -12,7 +12,9 @@ export type Stage = (typeof STAGES)[number]
 /** Indices into the shared Int32 array. STAGE holds an index into STAGES, and CALLS counts the calls of the environment. */
 export const STAGE = 0
 export const CALLS = 1
-export const PREFLIGHT_WORDS = 2
+/** The entry that is 1 if the module is asynchronous: from the start if that is known, and otherwise once the thread has found it out. */
+export const REMOTE = 2
+export const PREFLIGHT_WORDS = 3
 
 /** Records that the preflight thread has entered the stage `name`. */
 export function enter(stage: Int32Array, name: Stage): void {
@@ -30,6 +32,8 @@ export interface Preflight {
   /** Set for a turn-based two-player game that passed the check. */
   readonly players?: 2
   readonly goals?: Goals
+  /** As in `OwnModule`. */
+  readonly isRemote?: true
   /** The time of one step in milliseconds. Only the quick check before a run sets this, and not the full one of `envs --check`. */
   readonly stepMs?: number
   /** The measured cost of a step, for planning workers. Only the quick check sets this. */

@@ -14,8 +14,9 @@ import type { NetworkPreflightCalls } from '../entries/network-preflight-worker.
 import type { PreflightCalls } from '../entries/preflight-worker.ts'
 import { closeOnSignals } from '../interrupts.ts'
 import { PREFLIGHT_MS } from '../limits.ts'
+import { sharedWords } from '../modules/threaded/protocol.ts'
 import { CalledThread, type CallOptions } from './called-thread.ts'
-import { CALLS, PREFLIGHT_WORDS, type Preflight, STAGE, STAGES, type Stage, type SurveyJob } from './preflight-protocol.ts'
+import { CALLS, PREFLIGHT_WORDS, type Preflight, REMOTE, STAGE, STAGES, type Stage, type SurveyJob } from './preflight-protocol.ts'
 import type { Calls } from './serve-calls.ts'
 
 /** The work that a preflight (a trial before training starts) does in its thread. */
@@ -60,7 +61,17 @@ async function triedEnvironment<T extends Preflight | Survey>(
   limitMs: number,
   job: Job<PreflightCalls, T>,
 ): Promise<T> {
-  const found = await tried('preflight-worker', 'environment_module', `The module ${path} cannot serve as an environment`, limitMs, job)
+  const words = sharedWords(PREFLIGHT_WORDS)
+  words[REMOTE] = Number(remoteFiles.has(path))
+  const found = await tried(
+    'preflight-worker',
+    'environment_module',
+    `The module ${path} cannot serve as an environment`,
+    limitMs,
+    job,
+    words,
+  )
+  if (words[REMOTE] === 1) remoteFiles.add(path).add(absolute(path))
   const what = nameOf(path, options)
   last = {
     ...(last?.what === what ? last : {}),
@@ -71,6 +82,9 @@ async function triedEnvironment<T extends Preflight | Survey>(
   }
   return found
 }
+
+/** The modules that a preflight has found to be asynchronous, so that later ones need not import them twice. */
+const remoteFiles = new Set<string>()
 
 type Measured = Pick<Preflight, 'cost' | 'saves' | 'agents'>
 
@@ -125,8 +139,14 @@ export function tryNetwork(
 }
 
 /** A crash or exit of the thread, or one call that lasts `limitMs`, throws an error with `code` whose message begins with `what`. */
-async function tried<Api extends Calls, T>(entry: string, code: string, what: string, limitMs: number, job: Job<Api, T>): Promise<T> {
-  const words = new Int32Array(new SharedArrayBuffer(PREFLIGHT_WORDS * Int32Array.BYTES_PER_ELEMENT))
+async function tried<Api extends Calls, T>(
+  entry: string,
+  code: string,
+  what: string,
+  limitMs: number,
+  job: Job<Api, T>,
+  words = sharedWords(PREFLIGHT_WORDS),
+): Promise<T> {
   const stage = () => STAGES[Atomics.load(words, STAGE)]!
   const thread = new CalledThread<Api>(entry, { workerData: words, name: 'preflight' }, (failure) => {
     const silence =

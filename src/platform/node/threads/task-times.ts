@@ -55,7 +55,7 @@ export async function timeTask(
   const rows = own.environments * own.rolloutLength
   const { batch, updates } = updatesOf(own)
   const updatesMs = updates * (await timeUpdate(network, batch))
-  const rolloutMs = rows * stepMs
+  const rolloutMs = (settings.modules[0]?.isRemote ? own.rolloutLength : rows) * stepMs
   const stepBytes = (own.byteObservations ? 1 : Float32Array.BYTES_PER_ELEMENT) * sizeOf(network.input) + STEP_BYTES
   // A replay transition can be sent on its own, and includes its next observation.
   const [partSteps, copies] =

@@ -15,6 +15,7 @@ import { WorkerVector } from '../../../../envs/workers/vector.ts'
 import type { EpisodeInfo } from '../../../../ports/info.ts'
 import type { OwnModule } from '../../../../ports/learner-settings.ts'
 import { GrapevineError } from '../../../../util/errors.ts'
+import { portable } from '../attributes.ts'
 import { type Created, type FinalInfos, type Request, type SharedRows, sharedRows, sharedWords } from './protocol.ts'
 import { EnvironmentWorker } from './worker.ts'
 
@@ -53,7 +54,7 @@ export function threadedVector(module: OwnModule, { id, count, options, masked, 
     while (hasIndex(options) && indices.length < count) indices.push(claimIndex())
     for (let i = 0; i < workers; i++) {
       const [from, to] = [Math.floor((i * count) / workers), Math.floor(((i + 1) * count) / workers)]
-      const own = Array.from({ length: to - from }, (_, k) => withIndex(options, indices[from + k] ?? 0))
+      const own = Array.from({ length: to - from }, (_, k) => withIndex(portable(options), indices[from + k] ?? 0))
       const first = faults === undefined ? null : faults.first + from
       shares.push({ worker: new EnvironmentWorker({ module, masked, options: own, first }, pulse, faults), from, to })
     }

@@ -1,0 +1,48 @@
+/**
+ * Recognises an asynchronous environment by the promises that it returns. Code that steps environments never waits for a promise. Whoever
+ * loads a custom environment watches for one with `returnsPromises`, and then moves the instances to a thread that does wait
+ * (platform/node/modules/remote).
+ */
+import { GrapevineError } from '../../util/errors.ts'
+
+/** For each `returnsPromises` in progress: what its work has left running. */
+const watches = new Set<Promise<unknown>[]>()
+
+export function isPromise(value: unknown): value is PromiseLike<unknown> {
+  return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function'
+}
+
+/** Reports a promise of the user's code that nothing awaits. Its rejection is ignored. */
+export function notePromise(promise: PromiseLike<unknown>): void {
+  const settled = Promise.resolve(promise).catch(() => undefined)
+  for (const left of watches) left.push(settled)
+}
+
+/** Throws `environment` if `method` returned a promise. */
+export function refusePromise(returned: unknown, method: string): void {
+  if (!isPromise(returned)) return
+  notePromise(returned)
+  const message = `${method} returned a promise, which cannot be awaited here. Training awaits an environment that returns promises from its first calls on; if this one does so only sometimes, declare ${method} async.`
+  throw new GrapevineError('environment', 'local', message, { isPromise: true })
+}
+
+export function isPromiseRefusal(error: unknown): boolean {
+  return error instanceof GrapevineError && error.data.isPromise === true
+}
+
+/** Runs `work`. If an environment returned promises meanwhile, the outcome of `work` is dropped, and `left` has those promises. */
+export async function returnsPromises<T>(
+  work: () => T | Promise<T>,
+): Promise<{ readonly value: T } | { readonly left: readonly Promise<unknown>[] }> {
+  const left: Promise<unknown>[] = []
+  watches.add(left)
+  try {
+    const value = await work()
+    return left.length === 0 ? { value } : { left }
+  } catch (error) {
+    if (left.length === 0) throw error
+    return { left }
+  } finally {
+    watches.delete(left)
+  }
+}

@@ -1,0 +1,136 @@
+/**
+ * Gives the training instances of a JavaScript environment what a callback has set with `setAttr` and `envMethod`. The file is that of the
+ * Python bridge (attributes.py): for each name, the number of calls so far and the last value. A method's name ends with `()`.
+ */
+import { readFileSync, statSync } from 'node:fs'
+import { DATA_MEMBERS, methodsOf } from '../../../envs/module/members.ts'
+import { isPromise } from '../../../envs/module/promises.ts'
+import { ATTRIBUTES_FILE } from '../../../envs/python/tasks/attributes.ts'
+import { GrapevineError } from '../../../util/errors.ts'
+import { noteAttributes } from '../notes.ts'
+
+/** Stands for the symbol ATTRIBUTES_FILE in a message to another thread. No setting can have this name, since `=` ends a name. */
+const ATTRIBUTES_OPTION = '=attributes'
+
+export const METHOD = '()'
+
+/** An instance takes new values before its next reset, or after this many steps of an episode that does not end. */
+const PATIENCE_STEPS = 1_000
+
+/** The least time between two looks at the file, in milliseconds. An episode may take microseconds. */
+const LOOK_EVERY_MS = 20
+
+export type Attributes = Readonly<Record<string, readonly [calls: number, value: unknown]>>
+
+type Options = Readonly<Record<PropertyKey, unknown>>
+type Instance = Record<string, (...args: unknown[]) => unknown>
+
+/** The options for a message to another thread, which would drop a symbol. */
+export function portable({ [ATTRIBUTES_FILE]: path, ...options }: Options): Options {
+  return path === undefined ? options : { ...options, [ATTRIBUTES_OPTION]: path }
+}
+
+/** `make`, whose instances follow the file if the options name one. */
+export function followingAttributes<Made>(make: (options: Options) => Made): (options: Options) => Made {
+  return ({ [ATTRIBUTES_FILE]: local, [ATTRIBUTES_OPTION]: path = local, ...options }) => {
+    const made = make(options)
+    if (typeof path !== 'string') return made
+    return (isPromise(made) ? made.then((own) => following(own, path)) : following(made, path)) as Made
+  }
+}
+
+/** Throws `attributes` if the file is damaged. */
+export function readAttributes(path: string): Attributes {
+  try {
+    return JSON.parse(readFileSync(path, 'utf8'))
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) return {}
+    throw new GrapevineError(
+      'attributes',
+      'local',
+      `The values of setAttr in ${path} are damaged; delete that file to continue without them.`,
+    )
+  }
+}
+
+/** Writes plain data as attributes.py does, with the type before each collection. Throws a TypeError with the name of any other type. */
+export function encoded(value: unknown): unknown {
+  if (value === null || typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)) return value
+  if (Array.isArray(value)) return ['list', value.map(encoded)]
+  if (typeof value !== 'object' || Object.getPrototypeOf(value) !== Object.prototype)
+    throw new TypeError(
+      typeof value === 'object' ? `a ${value.constructor?.name}` : typeof value === 'function' ? 'a function' : String(value),
+    )
+  return ['dict', Object.entries(value).map(encoded)]
+}
+
+function decoded(value: unknown): unknown {
+  if (!Array.isArray(value)) return value
+  const [kind, items] = value as [string, unknown[]]
+  if (kind === 'array') return items
+  return kind === 'dict' ? Object.fromEntries(items.map(decoded) as [string, unknown][]) : items.map(decoded)
+}
+
+const files = new Map<string, { readonly lookedAtMs: number; readonly stamp: string; readonly values: Attributes }>()
+
+/** The result stays the same object until the file changes. */
+function latest(path: string): Attributes {
+  const [known, lookedAtMs] = [files.get(path), performance.now()]
+  if (known !== undefined && lookedAtMs - known.lookedAtMs < LOOK_EVERY_MS) return known.values
+  const { ino, mtimeMs, size } = statSync(path, { throwIfNoEntry: false }) ?? {}
+  const stamp = `${ino} ${mtimeMs} ${size}`
+  const values = stamp === known?.stamp ? known.values : readAttributes(path)
+  files.set(path, { lookedAtMs, stamp, values })
+  return values
+}
+
+let hasNotedNames = false
+
+/** The user's object is never modified, other than by the values that the user sets. */
+function following(made: unknown, path: string): unknown {
+  if (typeof made !== 'object' || made === null) return made
+  const own = made as Instance
+  let given: Attributes = {}
+  let steps = 0
+  const giveThen = (call: () => unknown): unknown => {
+    const [before, values] = [given, latest(path)]
+    steps = 0
+    given = values
+    if (values === before) return call()
+    const changed = Object.entries(values).filter(([name, [calls]]) => before[name]?.[0] !== calls)
+    const returned = changed.map(([name, [, value]]) => give(own, name, decoded(value))).filter(isPromise)
+    return returned.length === 0 ? call() : Promise.all(returned).then(call)
+  }
+  const methods = Object.fromEntries(methodsOf(own).map((name) => [name, own[name]!.bind(own)]))
+  const { reset, step } = methods
+  return {
+    ...Object.fromEntries(DATA_MEMBERS.map((name) => [name, own[name]])),
+    ...methods,
+    ...(reset && { reset: (options: unknown) => giveThen(() => reset(options)) }),
+    ...(step && {
+      step(action: unknown) {
+        // The names are read after a reset, which may create attributes.
+        if (!hasNotedNames) noteAttributes(namesOf(own))
+        hasNotedNames = true
+        return ++steps < PATIENCE_STEPS ? step(action) : giveThen(() => step(action))
+      },
+    }),
+  }
+}
+
+function give(own: Instance, name: string, value: unknown): unknown {
+  if (!name.endsWith(METHOD)) return void Object.assign(own, { [name]: value })
+  // Only Python's `env_method` has keyword arguments.
+  const [args, keywords] = value as [unknown[], object]
+  return own[name.slice(0, -METHOD.length)]!(...args, ...(Object.keys(keywords).length === 0 ? [] : [keywords]))
+}
+
+/** The attributes that can be set, and the methods with METHOD after their names. */
+function namesOf(own: object | null): string[] {
+  if (own === null || own === Object.prototype) return []
+  const names = Object.entries(Object.getOwnPropertyDescriptors(own)).flatMap(([name, { value, writable, set }]) => {
+    if (typeof value === 'function') return name === 'constructor' ? [] : [name + METHOD]
+    return writable || set ? [name] : []
+  })
+  return [...names, ...namesOf(Object.getPrototypeOf(own))]
+}

@@ -1,0 +1,37 @@
+/** Makes this thread the owner of an environment that only the user's program has, such as a class (protocol.ts). */
+import { BroadcastChannel, threadId } from 'node:worker_threads'
+import { lentFile } from '../../../../envs/source.ts'
+import { InstanceOwner, type Source } from './owner.ts'
+import { type Greeting, PULSE } from './protocol.ts'
+
+export interface Loan {
+  /** What other threads of this process give as `--env`. */
+  readonly file: string
+  /** Closes the instances that are still open. Until then, the loan keeps the process alive. */
+  end(): Promise<void>
+}
+
+let loans = 0
+
+/** This thread must never block on another that uses the environment. `onThrown` gets each error of the user's code. */
+export function lend(source: Source, onThrown: (error: unknown) => void): Loan {
+  const file = lentFile(source.name, `${threadId}.${++loans}`)
+  const owner = new InstanceOwner(source, onThrown)
+  const lobby = new BroadcastChannel(file)
+  lobby.addEventListener('message', (event) => {
+    const { channel, words } = (event as MessageEvent<Greeting>).data
+    owner.serve(new BroadcastChannel(channel), words)
+    Atomics.add(words, PULSE, 1)
+    Atomics.notify(words, PULSE)
+  })
+  const closeAtExit = (): void => void owner.close()
+  process.on('exit', closeAtExit)
+  return {
+    file,
+    async end() {
+      process.off('exit', closeAtExit)
+      lobby.close()
+      await owner.close()
+    },
+  }
+}

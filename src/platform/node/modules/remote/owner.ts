@@ -1,0 +1,165 @@
+/** The owner's side of remote instances (protocol.ts): it creates and calls the instances of one environment for any number of clients. */
+import { DATA_MEMBERS, methodsOf } from '../../../../envs/module/members.ts'
+import { type Exported, moduleParts } from '../../../../envs/module/module.ts'
+import { isPromise } from '../../../../envs/module/promises.ts'
+import { CLOSE_TIMEOUT_MS } from '../../../../envs/python/life/limits.ts'
+import { withSeededChance } from '../../../../envs/trials/variant.ts'
+import type { ResetOptions } from '../../../../envs/types.ts'
+import { within } from '../../../../util/deadline.ts'
+import { messageOf } from '../../../../util/errors.ts'
+import { showPrinted } from '../../../../util/prints.ts'
+import { seededRandom } from '../../../../util/random.ts'
+import { systemClock } from '../../clock.ts'
+import { LEARNER_HANG_MS } from '../../limits.ts'
+import { plainError } from '../../threads/thread-errors.ts'
+import { followingAttributes } from '../attributes.ts'
+import { plain } from './plain.ts'
+import { type Call, ENDED, type InstanceFacts, MODULE, type ModuleFacts, type Port, PULSE, type Reply } from './protocol.ts'
+
+/** The milliseconds that a call in progress may delay `close`. A step that never settles must not keep its instance open. */
+const SETTLING_MS = 1_000
+
+/** A client with a call older than this many milliseconds has been replaced as hung. The margin allows for a late start of the call. */
+const ABANDONED_MS = 0.9 * LEARNER_HANG_MS
+
+export interface Source extends Pick<ModuleFacts, 'files' | 'version'> {
+  /** The name of the module in messages. */
+  readonly name: string
+  readonly exported: Exported
+}
+
+type Methods = Readonly<Record<string, ((...args: unknown[]) => unknown) | undefined>>
+
+interface Instance {
+  /** Undefined until `make` has succeeded, and after `close`. */
+  own: Methods | undefined
+  /** The last call, while it has not settled. It never rejects. */
+  busy: Promise<void> | null
+  calledAtMs: number
+}
+
+interface Client {
+  readonly port: Port
+  readonly words: Int32Array
+  readonly instances: Map<number, Instance>
+}
+
+export class InstanceOwner {
+  readonly #source: Source
+  readonly #onThrown: (error: unknown) => void
+  readonly #clients = new Set<Client>()
+
+  /** `onThrown` gets each error of the user's code as it was thrown. */
+  constructor(source: Source, onThrown: (error: unknown) => void = () => undefined) {
+    this.#source = source
+    this.#onThrown = onThrown
+  }
+
+  serve(port: Port, words: Int32Array): void {
+    // The new client may replace one that hung, and need the ports of its instances.
+    for (const client of this.#clients) if (isAbandoned(client)) void this.#closeInstances(client)
+    const client: Client = { port, words, instances: new Map() }
+    this.#clients.add(client)
+    port.addEventListener('message', (event) => {
+      for (const call of (event as MessageEvent<readonly Call[]>).data) this.#take(client, call)
+    })
+  }
+
+  /** Closes all instances side by side, and then the ports. An instance that is idle gets its `close` before this function returns. */
+  async close(): Promise<void> {
+    const clients = [...this.#clients]
+    this.#clients.clear()
+    await Promise.all(clients.map((client) => this.#closeInstances(client)))
+    for (const { port, words } of clients) {
+      Atomics.store(words, ENDED, 1)
+      port.close()
+    }
+  }
+
+  #take(client: Client, call: Call): void {
+    const { instances } = client
+    if (!this.#clients.has(client)) return
+    const instance = instances.get(call.instance) ?? { own: undefined, busy: null, calledAtMs: 0 }
+    instances.set(call.instance, instance)
+    instance.calledAtMs = systemClock.now()
+    const answer = () => this.#answer(client, instance, call)
+    const answering = instance.busy === null ? answer() : (call.method === 'close' ? settling(instance) : instance.busy).then(answer)
+    const done = (): void => {
+      if (instance.busy === busy) instance.busy = null
+      if (call.method === 'close') instances.delete(call.instance)
+    }
+    const busy: Promise<void> | null = answering?.then(done) ?? null
+    instance.busy = busy
+    if (busy === null) done()
+  }
+
+  /** Returns a promise only if the call did, because a synchronous environment may overwrite its result in the next call. */
+  #answer({ port, words }: Client, instance: Instance, call: Call): Promise<void> | undefined {
+    const { id } = call
+    const send = (reply: Reply): void => {
+      if (Atomics.load(words, ENDED) === 1) return
+      port.postMessage(reply)
+      Atomics.add(words, PULSE, 1)
+      Atomics.notify(words, PULSE)
+    }
+    const succeed = (value: unknown): void => send({ id, value: plain(call.method === 'make' ? created(instance, value) : value) })
+    const fail = (error: unknown): void => {
+      this.#onThrown(error)
+      send({ id, error: { ...plainError(error), stack: error instanceof Error ? error.stack : undefined } })
+    }
+    try {
+      const returned = call.instance === MODULE || call.method === 'make' ? this.#callModule(call) : callInstance(instance, call)
+      if (isPromise(returned)) return Promise.resolve(returned).then(succeed).catch(fail)
+      succeed(returned)
+    } catch (error) {
+      fail(error)
+    }
+    return undefined
+  }
+
+  #callModule({ method, args }: Call): unknown {
+    const { name, exported, ...source } = this.#source
+    const { make, opponents, makeVector: _, ...facts } = moduleParts(name, exported)
+    if (method === 'make') return followingAttributes(make)(args[0] as Exported)
+    if (method === 'describe') return { ...source, exported: facts, opponents: opponents && Object.keys(opponents) } satisfies ModuleFacts
+    const [opponent, observation, mask, seed] = args as [string, Float32Array, Uint8Array, number]
+    return opponents![opponent]!(observation, mask, seededRandom(seed, 'opponent'))
+  }
+
+  async #closeInstances({ instances }: Client): Promise<void> {
+    const closeOne = async (instance: Instance): Promise<void> => {
+      if (instance.busy !== null) await settling(instance)
+      await within(systemClock, CLOSE_TIMEOUT_MS, Promise.resolve(callInstance(instance, { method: 'close', args: [] })))
+    }
+    const all = [...instances.values()]
+    instances.clear()
+    for (const outcome of await Promise.allSettled(all.map(closeOne)))
+      if (outcome.status === 'rejected') showPrinted(`grapevine: close() of the environment threw "${messageOf(outcome.reason)}".\n`)
+  }
+}
+
+function isAbandoned({ instances }: Client): boolean {
+  return [...instances.values()].some(({ busy, calledAtMs }) => busy !== null && systemClock.now() - calledAtMs > ABANDONED_MS)
+}
+
+/** Waits for the call in progress. Creating and closing get longer than a step, because nothing else can release what they hold. */
+function settling({ own, busy }: Instance): Promise<unknown> {
+  return within(systemClock, own === undefined ? CLOSE_TIMEOUT_MS : SETTLING_MS, busy!)
+}
+
+/** Keeps what `make` returned. The client checks whether that is an environment. */
+function created(instance: Instance, made: unknown): InstanceFacts | string {
+  if (typeof made !== 'object' || made === null) return typeof made === 'function' ? 'a function' : String(made)
+  const own = made as Methods
+  instance.own = own
+  return { members: Object.fromEntries(DATA_MEMBERS.map((name) => [name, own[name]])), methods: methodsOf(own) }
+}
+
+function callInstance(instance: Instance, { method, args }: Pick<Call, 'method' | 'args'>): unknown {
+  const { own } = instance
+  if (method === 'close') instance.own = undefined
+  const call = () => own?.[method]?.(...args)
+  const { seed, stepSeed } = method === 'reset' ? (args[0] as ResetOptions) : ({} as ResetOptions)
+  // Only the resets of a trial have a `stepSeed`. They seed Math.random, which every thread has of its own.
+  return seed === undefined || stepSeed === undefined ? call() : withSeededChance(seed, call)
+}
