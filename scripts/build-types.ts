@@ -1,15 +1,18 @@
 /**
  * Types of the built package: of what tsc declares, the declarations that the entries' exports lead to, and nothing else. What is public then leads to
- * no package but Node's own types, and a program checks without `skipLibCheck`.
+ * no package but TensorFlow.js, where a project has installed it, and a program checks without `skipLibCheck` or Node's types.
  *
  * Declaration files are flat: imports, exports and declarations at the top. A declaration needs whatever its words name, which may be too much.
  */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import ts from 'typescript'
 
-/** Types of a library that only a program that uses it has installed; for others they are `any`. */
-const OPTIONAL = /(from |import\()['"]@tensorflow\/tfjs['"]/
+/** A line of code that imports the types of a library that only a program that uses it has installed; for others they are `any`. */
+const OPTIONAL = /^(?! *\/?\*).*(from |import\()['"]@tensorflow\/tfjs['"]/gm
+
+/** Declares `Symbol.asyncDispose`, which the targets up to ES2025 lack. */
+const DISPOSABLE = '/// <reference lib="esnext.disposable" />\n'
 
 interface Module {
   readonly source: ts.SourceFile
@@ -30,8 +33,19 @@ export function keepPublicTypes(lib: string, entries: readonly string[]): void {
   for (const [path, { source, kept }] of modules) {
     const text = source.statements.flatMap((statement) => shown(statement, kept)).join('\n')
     if (text === '') rmSync(path)
-    else writeFileSync(path, `${text}\n`)
+    else writeFileSync(path, `${text.includes('Symbol.asyncDispose') ? DISPOSABLE : ''}${text}\n`)
   }
+}
+
+/**
+ * Declares TensorFlow.js as `any` for the package in the folder `out`. A project that links a clone would otherwise reach the clone's own
+ * TensorFlow.js, whose types do not check without `skipLibCheck`. npm never packs the declaration, so an installed package uses the project's types.
+ */
+export function hideTensorflowTypes(out: string): void {
+  const folder = join(out, 'node_modules/@types/tensorflow__tfjs')
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(join(folder, 'package.json'), '{ "types": "index.d.ts" }\n')
+  writeFileSync(join(folder, 'index.d.ts'), 'declare const tf: any\nexport = tf\n')
 }
 
 function exportsOf(source: ts.SourceFile): readonly string[] {
@@ -107,5 +121,5 @@ function shown(statement: ts.Statement, kept: ReadonlySet<ts.Node>): readonly st
     const names = all.filter((specifier) => kept.has(specifier)).map((specifier) => specifier.getText())
     text = text.replace(/\{[^}]*\}/, `{ ${names.join(', ')} }`)
   }
-  return OPTIONAL.test(text) ? [text.replace(/^.*@tensorflow\/tfjs/m, '// @ts-ignore\n$&')] : [text]
+  return [text.replace(OPTIONAL, '// @ts-ignore\n$&')]
 }

@@ -58,8 +58,9 @@ async function writeTypes(): Promise<void> {
   const compiler = dirname(createRequire(import.meta.url).resolve('@typescript/native/package.json'))
   run(join(compiler, 'bin/tsc'), '-p', 'tsconfig.build.json', '--outDir', join(out, 'lib'))
   // Only now: a build without types has no TypeScript installed.
-  const { keepPublicTypes } = await import('./build-types.ts')
+  const { hideTensorflowTypes, keepPublicTypes } = await import('./build-types.ts')
   keepPublicTypes(join(out, 'lib'), modules)
+  hideTensorflowTypes(out)
 }
 
 function run(script: string, ...args: string[]): void {

@@ -13,10 +13,14 @@ import { GrapevineError } from '../util/errors.ts'
 import { layout } from './layout/layout.ts'
 import type { Tfjs } from './tfjs/backend.ts'
 
-/** The argument of the user's function, which returns a tf.LayersModel or a promise of one. */
-export interface NetworkContext {
+/**
+ * The argument of the user's function, which returns a tf.LayersModel or a promise of one. `tf` has the types of `@tensorflow/tfjs` if the
+ * project has installed that package, and is `any` otherwise. With a linked clone of Grapevine, name them:
+ * `NetworkContext<typeof import('@tensorflow/tfjs')>`.
+ */
+export interface NetworkContext<Tf = Tfjs> {
   /** TensorFlow.js, the instance that will train the model. */
-  readonly tf: Tfjs
+  readonly tf: Tf
   /** The shape of one observation after the environment's wrappers: [n] or [height, width, channels]. */
   readonly observationShape: readonly number[]
   /**

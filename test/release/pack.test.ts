@@ -23,6 +23,7 @@ import { tmpdir } from 'node:os'
 import { basename, delimiter, dirname, extname, join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
+import { hideTensorflowTypes } from '../../scripts/build-types.ts'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { launchBrowser, skipWithoutBrowser } from '../support/browser.ts'
 import { TestDaemon } from '../support/daemon.ts'
@@ -43,6 +44,7 @@ const installing = new Map<string, number>()
 /** Where npm keeps its cache and its clones. */
 const workshop = join(folder, 'npm')
 const installed = join(fromTarball, 'node_modules/grapevine-rl')
+const COMPILER = join(root, 'node_modules/@typescript/native/bin/tsc')
 /** A few seconds of training. */
 const TRAINING_STEPS = 3_000
 /** The most that the tarball may grow to, in bytes. It needs no other package. */
@@ -108,8 +110,9 @@ before(async () => {
   // A clone has its packages.
   symlinkSync(join(root, 'node_modules'), join(folder, 'repository/node_modules'))
   await install(fromGit, url)
-  // What npm has just prepared for the git URL is what it would prepare in the clone.
+  // What npm has just prepared for the git URL is what it would prepare in the clone, except for the file that is not packed.
   cpSync(join(fromGit, 'node_modules/grapevine-rl/dist'), join(folder, 'repository/dist'), { recursive: true })
+  hideTensorflowTypes(join(folder, 'repository/dist'))
   const report = run('npm', ['pack', '--json', '--pack-destination', folder, join(fromGit, 'node_modules/grapevine-rl/dist')], folder)
   packed = (JSON.parse(report) as Packed[])[0]!
   await Promise.all([
@@ -121,10 +124,9 @@ after(() => rmSync(folder, { recursive: true, force: true }))
 
 /** What the compiler says of programs and of all types that they lead to. */
 function checked(project: string, module: 'nodenext' | 'esnext', programs: readonly string[]): string {
-  const compiler = join(root, 'node_modules/@typescript/native/bin/tsc')
   const options = ['--noEmit', '--strict', '--skipLibCheck', 'false', '--target', 'es2023', '--types', 'node']
   const modules = ['--module', module, '--moduleResolution', module === 'nodenext' ? module : 'bundler']
-  return run(process.execPath, [compiler, ...options, ...modules, '--typeRoots', join(root, 'node_modules/@types'), ...programs], project)
+  return run(process.execPath, [COMPILER, ...options, ...modules, '--typeRoots', join(root, 'node_modules/@types'), ...programs], project)
 }
 
 test('the tarball holds JavaScript, types and data files, and nothing of development', (context) => {
@@ -199,6 +201,28 @@ test('the installed library loads, and its types check strictly, those of the pa
     assert.equal(run(process.execPath, [program], project).trim(), '4')
   }
   for (const module of ['nodenext', 'esnext'] as const) assert.equal(checked(fromTarball, module, ['program.ts']), '')
+})
+
+test("its types check without skipLibCheck and without Node's types, however it was installed", () => {
+  const lines = [
+    "import { createPeer, type NetworkContext } from 'grapevine-rl'",
+    "import { loadPolicy } from 'grapevine-rl/policy'",
+    "await using peer = createPeer({ env: 'CartPole-v1' })",
+    "type Two = { kind: 'discrete'; n: 2 }",
+    "const policy = await loadPolicy<{ observationSpace: Two; actionSpace: { kind: 'dict'; spaces: { side: Two } } }>('policy.safetensors')",
+    'export const side: number = policy.act(1).side',
+    'export const build = ({ tf }: NetworkContext) => tf.sequential()',
+  ]
+  const compilerOptions = { strict: true, noEmit: true, module: 'nodenext', target: 'es2022', types: [] }
+  for (const project of [fromGit, fromTarball, fromFolder]) {
+    writeFileSync(join(project, 'strict.mts'), lines.join('\n'))
+    writeFileSync(join(project, 'strict.json'), JSON.stringify({ compilerOptions, files: ['strict.mts'] }))
+    const { status, stdout } = spawnSync(process.execPath, [COMPILER, '-p', 'strict.json'], { cwd: project, encoding: 'utf8' })
+    assert.deepEqual([status, stdout], [0, ''], basename(project))
+  }
+  // The stand-in for the types of TensorFlow.js would hide those that a project has installed.
+  for (const path of ['dist/node_modules', 'node_modules'])
+    for (const project of [fromGit, fromTarball]) assert.ok(!existsSync(join(project, 'node_modules/grapevine-rl', path)))
 })
 
 const older = olderNode()
