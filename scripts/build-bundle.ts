@@ -48,8 +48,8 @@ if (refusal !== null) throw new Error(refusal)
 const LOCATOR = 'util/own-files.ts'
 
 const THREAD_ENTRIES = 'platform/node/entries'
-/** Loaded by its URL, beside the entries of threads: it is one itself. */
-const BY_URL = ['engines/wasm/kernels/helper']
+/** The entries of threads that lie elsewhere. */
+const BY_URL = ['engines/wasm/kernels/helper', 'library/thread/entry']
 
 /** One module by itself: a launcher sends it to hosts that have no file of the package yet. */
 const AGENT = 'launch/host/agent'

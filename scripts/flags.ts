@@ -1,6 +1,6 @@
 /**
- * `node scripts/flags.ts`: writes what is generated from the table of flags: docs/flags.md, and src/library/choices.ts with the types that
- * `createPeer` and `simulate` take.
+ * `node scripts/flags.ts`: writes what is generated from the table of flags: docs/flags.md, and the types of what `createPeer`,
+ * `simulate` and `train` take.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,6 +12,7 @@ import { COMMAND_FLAGS, FLAGS, type Flag, LOCAL_FLAGS, REPEATABLE, RUN_FLAGS } f
 import { settingsSchema } from '../src/settings/flags.ts'
 import { simulationSchema } from '../src/sim/options.ts'
 import { NOT_IN_TRAIN } from '../src/util/advice.ts'
+import { trainHyperparameters } from './train-types.ts'
 
 type Fields = Readonly<Record<string, { safeParse(value: unknown): { readonly success: boolean } }>>
 
@@ -164,6 +165,7 @@ export async function generatedFiles(): Promise<ReadonlyMap<string, string>> {
   const at = (path: string) => join(import.meta.dirname, '..', path)
   return new Map([
     [at('src/library/choices.ts'), await choices()],
+    [at('src/library/train/hyperparameters.ts'), trainHyperparameters()],
     [at('docs/flags.md'), reference()],
   ])
 }

@@ -1,6 +1,5 @@
 /** Grapevine as a library. These exports are stable within a major version; anything not exported here may change at any time. */
 
-import { randomInt } from 'node:crypto'
 import { broadcastDelta } from './average/broadcast.ts'
 import { codecNamed } from './average/codecs.ts'
 import { robustDelta } from './average/combine.ts'
@@ -8,10 +7,6 @@ import { exactConsensusDistance } from './average/distance.ts'
 import { outerStep } from './average/outer.ts'
 import { matching, ringNeighbours } from './average/partners.ts'
 import { clipFactor } from './average/robust.ts'
-import type { PeerDaemon } from './daemon/contract.ts'
-import { createPeer as createLoneDaemon } from './daemon/daemon.ts'
-import { BACKEND_NAMES } from './engines/capabilities.ts'
-import { Launcher } from './launch/launcher.ts'
 import { COMMON } from './learn/algorithms/rules.ts'
 import { Episodes } from './learn/collect/episodes.ts'
 import { Rollout } from './learn/collect/rollout.ts'
@@ -25,13 +20,10 @@ import { NStepTransitions } from './learn/replay/n-step.ts'
 import { importanceWeights, priorityOf } from './learn/replay/priorities.ts'
 import { PrioritisedReplay, replayBatch } from './learn/replay/replay.ts'
 import { SharedRollouts } from './learn/sharing/shared-rollouts.ts'
-import { settingsOfAgent } from './library/agent.ts'
 import type { PeerFlags, SimulationFlags } from './library/choices.ts'
+import type { EnvironmentLike } from './library/environments.ts'
 import { type Peer, ProgramPeer } from './library/peer.ts'
-import type { AgentTask } from './platform/node/agents/task.ts'
-import { availableCores } from './platform/node/cores.ts'
-import { readNetworkModule } from './platform/node/modules/own-network.ts'
-import { type PeerSettings, resolveSettings } from './settings/settings.ts'
+import { Placement } from './library/placement.ts'
 import { requireSimulation, resolveSimulation } from './sim/options.ts'
 import { runSimulation, type SimulationHooks, type SimulationResult, type SimulationSummary } from './sim/simulate.ts'
 import { GrapevineError } from './util/errors.ts'
@@ -39,7 +31,7 @@ import { seededRandom } from './util/random.ts'
 
 export type { PeerDaemon } from './daemon/contract.ts'
 export type { NetworkContext } from './engines/own-models.ts'
-export type { DeclaredSpace, OwnEnvironment } from './envs/module/declared.ts'
+export type { AsyncEnvironment, DeclaredSpace, OwnEnvironment } from './envs/module/declared.ts'
 export type { EnvironmentFactory } from './envs/registry.ts'
 export { listEnvironments, makeEnv, makeVectorEnv, registerEnv } from './envs/registry.ts'
 export type {
@@ -65,8 +57,13 @@ export type { ValuesOf } from './learn/algorithms/rules.ts'
 export { registerAlgorithm } from './learn/register-algorithm.ts'
 export type { StateFields } from './learn/state.ts'
 export type { Agent } from './library/agent.ts'
-export type { EvaluatedPolicy, EvaluationChoice, EventNamed, ExportChoice, Peer } from './library/peer.ts'
+export type { EnvironmentLike } from './library/environments.ts'
+export type { EventNamed, Peer } from './library/peer.ts'
+export type { EvaluatedPolicy, EvaluationChoice, ExportChoice } from './library/results.ts'
 export { loadPolicy, type ReplicaChoice } from './library/saved.ts'
+export type { Statistics, TrainOptions } from './library/train/options.ts'
+export type { EvaluateOptions, Summary, TrainedPolicy } from './library/train/policy.ts'
+export { train } from './library/train/train.ts'
 export type { PeerEvent, PeerState, PeerStatus } from './observe/events.ts'
 export { registerStrategy } from './peer/averaging/strategies/registry.ts'
 export type { RoundOptions, RunningStrategy, Strategy, StrategyContext } from './peer/averaging/strategies/strategy.ts'
@@ -87,7 +84,9 @@ type Dashed<Name> = Name extends `${infer First}${infer Rest}`
 type Named<Flags> = Flags & { readonly [Name in keyof Flags as Dashed<Name>]?: Flags[Name] }
 
 /** The flags of `grapevine start` (or `join`), spelled as `data-dir` or `dataDir`. A dashboard is served only if `http` is set. */
-export type PeerChoices = Named<PeerFlags> & {
+export type PeerChoices = Named<
+  Omit<PeerFlags, 'env' | 'evalEnv'> & { readonly env?: EnvironmentLike; readonly evalEnv?: EnvironmentLike }
+> & {
   /** The addresses or invite tokens of a run to join. Without them, a new run is created. */
   readonly join?: readonly string[]
 }
@@ -99,14 +98,14 @@ export type SimulationChoices = Named<SimulationFlags>
  * Creates a peer in this program. Start it with `await peer.start()`, listen to events with `peer.on`, get the trained policy with
  * `peer.policy()`, and end with `await peer.stop()`.
  *
- * Throws a GrapevineError that lists every problem in `choices`. If the peer cannot run, `start` rejects with a GrapevineError that says
- * why.
+ * Throws a GrapevineError that lists every problem in `choices`. If the environment must first be loaded, `start` rejects with that error
+ * instead. It also rejects if the peer cannot run.
  */
 export function createPeer(choices: PeerChoices = {}): Peer {
   if (typeof choices !== 'object' || choices === null) {
     throw new GrapevineError('usage', 'local', `createPeer takes an object of settings, such as { env: 'CartPole-v1' }, not ${choices}.`)
   }
-  const { join, ...flags } = choices
+  const { join } = choices
   if (join !== undefined && !(Array.isArray(join) && join.length > 0 && join.every((address) => typeof address === 'string'))) {
     throw new GrapevineError(
       'usage',
@@ -114,28 +113,7 @@ export function createPeer(choices: PeerChoices = {}): Peer {
       'join takes a list of addresses, or of invitations, as text; leave it out to create a new run.',
     )
   }
-  const networkModule = typeof flags.network === 'string' && flags.network !== '' ? readNetworkModule(flags.network) : null
-  const randomSeed = randomInt(2 ** 32)
-  const create = (task: AgentTask | null) =>
-    createDaemon(
-      resolveSettings({
-        command: join === undefined ? 'start' : 'join',
-        addresses: join ?? [],
-        flags: { 'no-http': flags.http === undefined, ...(task === null ? flags : settingsOfAgent(task, flags, join !== undefined)) },
-        file: null,
-        modules: task === null ? [] : [task.module],
-        networkModule,
-        cores: availableCores(),
-        variables: process.env,
-        randomSeed,
-      }),
-    )
-  const backend = BACKEND_NAMES.find((name) => name === flags.backend)
-  return new ProgramPeer(create, networkModule?.file ?? null, flags.env !== undefined, backend)
-}
-
-function createDaemon(settings: PeerSettings): PeerDaemon {
-  return settings.hosts === undefined ? createLoneDaemon(settings) : new Launcher(settings, {}, { command: process.env.GRAPEVINE_SSH })
+  return new ProgramPeer(new Placement(choices))
 }
 
 /**

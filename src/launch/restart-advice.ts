@@ -7,7 +7,7 @@ import type { Storage } from '../ports/storage.ts'
 import type { CommandSettings } from '../settings/machines/commands.ts'
 import { type Host, hasRemote, hostsList } from '../settings/machines/hosts.ts'
 import { loadAdvice, saveAdvice } from '../store/hosts.ts'
-import { byCaller, caller, flag } from '../util/advice.ts'
+import { byCaller, caller, flag, keyword } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 import { commandLine, flagWords } from '../util/shell/command.ts'
 
@@ -51,7 +51,10 @@ export async function loadRestartAdvice(storage: Storage, run: string, givenBack
 
 /** How a running launcher refers to the command that restarts hosts. */
 export function sameAgain(givenBack: readonly string[] = []): string {
-  return byCaller({ shell: 'the same command with --continue', python: "the same call with this run's data_dir=" }) + without(givenBack)
+  return (
+    byCaller({ shell: 'the same command with --continue', python: `the same call with this run's ${keyword('data_dir')}` }) +
+    without(givenBack)
+  )
 }
 
 /** Takes the hosts that were given back out of a `message` that repeats the launcher's command line. */
@@ -68,8 +71,7 @@ function without(givenBack: readonly string[]): string {
 function adviceOf({ folder, cwd, flags, keyFile, hosts }: Parts, givenBack: readonly string[]): string {
   const kept = hosts.filter(({ name }) => !givenBack.includes(name))
   const list = kept.length < hosts.length ? hostsList(kept) : null
-  if (flags === null)
-    return `make the same call with data_dir=${JSON.stringify(folder)}${list === null ? '' : `, hosts=${JSON.stringify(list)}`}`
+  if (flags === null) return `make the same call with ${keyword('data_dir', folder)}${list === null ? '' : `, ${keyword('hosts', list)}`}`
   const changed =
     list === null ? {} : { hosts: list, ...(!hasRemote(kept) && { requirements: undefined, 'swarm-key': keyFile ?? flags['swarm-key'] }) }
   return `in ${cwd}, run: ${commandLine(['start'], { ...flags, ...changed })}`

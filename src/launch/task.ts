@@ -22,7 +22,7 @@ import { environmentSet, localOf } from '../settings/printed.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadCheckpoint } from '../store/checkpoints.ts'
 import { isLoopback } from '../util/addresses/address.ts'
-import { caller, flag } from '../util/advice.ts'
+import { flag, namedCaller } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { decodeManifest, requireOwn } from '../wire/manifest.ts'
 import type { Layout } from './host/host.ts'
@@ -101,7 +101,7 @@ export async function taskOf(asked: PeerSettings, folder: string): Promise<Task>
   const modules = imported.length === 0 ? undefined : [...new Set(imported.flat())]
   return {
     paths: new Map([...places].map(([place, path]) => [nameOf(place), path])),
-    layout: { cwd: nameOf(cwd), importRoots: both.flatMap((one) => one.importRoots.map(nameOf)), caller: caller() },
+    layout: { cwd: nameOf(cwd), importRoots: both.flatMap((one) => one.importRoots.map(nameOf)), caller: namedCaller() },
     needsCheck: both.some((one) => one.name(true) !== undefined) || network !== null,
     python: given ?? ownPython(),
     isPythonGuessed: given === null,

@@ -5,81 +5,26 @@
 
 import type { PeerDaemon } from '../daemon/contract.ts'
 import { Listeners } from '../daemon/listeners.ts'
-import { writeSettings } from '../daemon/search-result.ts'
-import { createEngine } from '../engines/create.ts'
-import type { EngineOptions } from '../engines/engine.ts'
-import { infoMetrics } from '../envs/infos/metrics.ts'
 import type { DeclaredSpace } from '../envs/module/declared.ts'
-import type { GameResults } from '../learn/evaluate/results.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
+import { harmlessLines } from '../observe/format.ts'
 import { type AgentSpaces, type AgentTask, declareAgent, isTaskOf } from '../platform/node/agents/task.ts'
 import { askDaemon, type ControlCommand } from '../platform/node/control.ts'
 import { systemLog } from '../platform/node/log.ts'
-import { registerSavedNetwork } from '../platform/node/modules/own-network.ts'
-import { evaluatePolicy } from '../policies/evaluate-policy.ts'
-import { chosenOpponent } from '../policies/files/chosen-opponent.ts'
-import { type ExportFormat, exportPolicy, formatOf } from '../policies/files/export-policy.ts'
-import { type EnvironmentChoice, playedHere } from '../policies/files/played-environment.ts'
-import type { SavedPolicy } from '../policies/files/saved-policy.ts'
 import { usersPolicy } from '../policies/forms/own-policy.ts'
 import type { ActionOf, FormsChoice, PolicyOf } from '../policy.ts'
-import type { EvaluationWarning } from '../ports/evaluator.ts'
-import type { InfoMetrics } from '../ports/info.ts'
-import type { BackendName } from '../ports/learner-settings.ts'
-import { ENVIRONMENT_PREFIX, environmentOptions } from '../settings/assignments.ts'
-import { readAssignments } from '../settings/readers.ts'
-import { wholeNumber } from '../settings/values.ts'
 import { GrapevineError } from '../util/errors.ts'
-import type { Manifest } from '../wire/manifest.ts'
 import { type Agent, ProgramAgent } from './agent.ts'
-import { type ReplicaChoice, savedPolicy } from './saved.ts'
+import type { Placement } from './placement.ts'
+import { type EvaluatedPolicy, type EvaluationChoice, type ExportChoice, withWarningsEmitted } from './results.ts'
+import type { ReplicaChoice } from './saved.ts'
 
 export type EventNamed<Name extends PeerEvent['event']> = Extract<PeerEvent, { readonly event: Name }>
 
-export interface EvaluationChoice extends ReplicaChoice {
-  /** The number of episodes to play (default 100). */
-  readonly episodes?: number
-  /**
-   * The number of environment instances that share the episodes (by default up to 20). With 1, a single instance plays them in order, as a
-   * test set needs.
-   */
-  readonly nEnvs?: number
-  /** Whether to take the most probable actions instead of sampling (default false). */
-  readonly deterministic?: boolean
-  /** The seed for environments and actions (default 1). Equal seeds give equal evaluations. */
-  readonly seed?: number
-  /** In a game: `random`, an opponent that the environment provides, or the path of a policy. The default is the run's opponent. */
-  readonly opponent?: string
-  /** The id of another environment with the same spaces. The default is the training environment. */
-  readonly env?: string
-  /** Environment options that override those of training, such as `{ 'env.part': 'test' }`. */
-  readonly set?: Readonly<Record<string, unknown>> | readonly string[]
-}
-
-/** The result of an evaluation. For a game, it also has the fields of GameResults. */
-export interface EvaluatedPolicy extends InfoMetrics, Partial<GameResults> {
-  readonly mean: number
-  /** Standard deviation of the returns. */
-  readonly deviation: number
-  readonly returns: readonly number[]
-  /** The episode lengths, in steps. */
-  readonly lengths: readonly number[]
-  /** The number of updates that produced the policy. */
-  readonly version: number
-  /** How the environment differed from the training environment. Absent if it did not. */
-  readonly differences?: readonly string[]
-  /** Warnings about episodes that were repeated or cut short, which are also emitted as process warnings. Absent if there are none. */
-  readonly warnings?: readonly EvaluationWarning[]
-}
-
-export interface ExportChoice extends ReplicaChoice {
-  /** `safetensors` is what `loadPolicy` reads, and the default unless the path ends in `.onnx`. */
-  readonly format?: ExportFormat
-}
-
 /**
  * One peer of a run, inside this program. It can be started and stopped once; `await using peer = createPeer()` stops it at the end of the
- * block. Methods that need a run reject with `not_running` before `start`. Policies remain available after `stop`.
+ * block. Methods that need a run reject with `not_running` before `start`. Policies remain available after `stop`. Warnings
+ * are printed to stderr unless the program listens for them.
  */
 export interface Peer extends PeerDaemon {
   on(listener: (event: PeerEvent) => void): () => void
@@ -108,7 +53,7 @@ export interface Peer extends PeerDaemon {
    * in this thread to find it.
    */
   policy<Env = unknown>(choice?: ReplicaChoice & FormsChoice): Promise<PolicyOf<Env>>
-  /** Evaluates the policy on whole episodes. This blocks the calling thread. */
+  /** Evaluates the policy on whole episodes. If the environment is given by an id, this blocks the calling thread. */
   evaluate(choice?: EvaluationChoice): Promise<EvaluatedPolicy>
   /**
    * Exports the policy to `path`, which is a folder for the format tfjs. In a hyperparameter search, the winning settings are written
@@ -122,13 +67,12 @@ type Listener = (event: PeerEvent) => void
 
 export class ProgramPeer implements Peer {
   readonly finished: Promise<{ readonly reason: string }>
-  readonly #create: (task: AgentTask | null) => PeerDaemon
-  readonly #network: string | null
-  /** The engine options for evaluations. */
-  readonly #engineOptions: EngineOptions
+  readonly #placement: Placement
   readonly #listeners = new Listeners(systemLog({ level: 'warn', json: true }))
   /** The unsubscribe functions, by listener and then by event name ('' for all events). */
   readonly #subscribed = new WeakMap<Listener, Map<string, () => void>>()
+  /** The subscriptions that get warnings. Without any, warnings are printed. */
+  readonly #hearingWarnings = new Set<unknown>()
   readonly #finish: (finished: PeerDaemon['finished']) => void
   /**
    * The daemon. It is null if the settings do not suit the default environment, because a later call of `agent` may supply one that they do
@@ -138,15 +82,9 @@ export class ProgramPeer implements Peer {
   #task: AgentTask | null = null
   #begun = false
 
-  /**
-   * `create` builds the daemon, for an agent's task if there is one. `network` is the module of a custom network. `hasTask` is true if an
-   * environment was named, so that `agent` will not be used.
-   */
-  constructor(create: (task: AgentTask | null) => PeerDaemon, network: string | null, hasTask: boolean, backend?: BackendName) {
-    this.#create = create
-    this.#network = network
-    this.#engineOptions = { deterministic: true, backend }
-    this.#made = hasTask ? create(null) : made(create)
+  constructor(placement: Placement) {
+    this.#placement = placement
+    this.#made = placement.firstDaemon()
     const { promise, resolve } = Promise.withResolvers<{ readonly reason: string }>()
     this.finished = promise
     this.finished.catch(() => undefined)
@@ -166,13 +104,14 @@ export class ProgramPeer implements Peer {
   }
 
   get events(): AsyncIterable<PeerEvent> {
+    this.#hearingWarnings.add('events')
     return this.#listeners.stream()
   }
 
   async start(signal?: AbortSignal): Promise<void> {
     try {
       // If no agent has made the settings valid, this throws the error that the constructor deferred.
-      this.#made ??= this.#create(null)
+      this.#made ??= this.#placement.daemon(null)
     } catch (error) {
       this.#finish(Promise.reject(error))
       throw error
@@ -188,7 +127,7 @@ export class ProgramPeer implements Peer {
   }
 
   status(): PeerStatus {
-    return (this.#made ?? this.#create(null)).status()
+    return (this.#made ?? this.#placement.daemon(null)).status()
   }
 
   on(first: string | Listener, second?: unknown): () => void {
@@ -218,7 +157,7 @@ export class ProgramPeer implements Peer {
     if (this.#task === null) {
       if (this.#begun) throw refused('This peer has begun with an environment; call agent() before start().')
       const task = declareAgent(spaces)
-      this.#made = this.#create(task)
+      this.#made = this.#placement.daemon(task)
       this.#task = task
       this.#begin(this.#made)
     } else if (!isTaskOf(this.#task, spaces))
@@ -238,56 +177,16 @@ export class ProgramPeer implements Peer {
     await this.#ask('checkpoint')
   }
 
-  async policy<Env = unknown>(choice: ReplicaChoice & FormsChoice = {}): Promise<PolicyOf<Env>> {
-    return usersPolicy<Env>(await this.#saved(choice), choice)
+  async policy<Env = unknown>({ forms, ...choice }: ReplicaChoice & FormsChoice = {}): Promise<PolicyOf<Env>> {
+    return usersPolicy<Env>(await this.#placement.result(this.#folder(), { kind: 'policy', choice }), { forms })
   }
 
-  async evaluate({
-    episodes = 100,
-    nEnvs,
-    deterministic = false,
-    seed = 1,
-    opponent: named,
-    env,
-    set,
-    ...choice
-  }: EvaluationChoice = {}): Promise<EvaluatedPolicy> {
-    for (const [name, value] of Object.entries({ episodes, nEnvs: nEnvs ?? 1 })) {
-      const count = wholeNumber(value, 1, Number.MAX_SAFE_INTEGER)
-      if ('fault' in count) throw new GrapevineError('usage', 'local', `${name} ${count.fault}.`)
-    }
-    const environment = { id: env, options: optionsOf(set ?? {}) }
-    const { played: policy, differences } = playedHere(await this.#saved(choice), environment, true)
-    const engine = await createEngine(await registerSavedNetwork(policy.facts.network, this.#network), this.#engineOptions)
-    const load = (path: string, id: string): Promise<SavedPolicy> => savedPolicy({ path, choice: { ...environment, id } })
-    const opponent = named === undefined ? undefined : await chosenOpponent(String(named), policy.facts, load, deterministic)
-    const { mean, deviation, returns, lengths, games, warnings, ...metrics } = evaluatePolicy(policy, engine, {
-      episodes,
-      deterministic,
-      seed,
-      opponent,
-      nEnvs,
-    })
-    for (const { code, message } of warnings) process.emitWarning(message, { code })
-    return {
-      mean,
-      deviation,
-      ...games,
-      ...infoMetrics(metrics),
-      returns: [...returns],
-      lengths: [...lengths],
-      version: policy.facts.version,
-      ...(differences.length === 0 ? {} : { differences }),
-      ...(warnings.length === 0 ? {} : { warnings }),
-    }
+  async evaluate(choice: EvaluationChoice = {}): Promise<EvaluatedPolicy> {
+    return withWarningsEmitted(await this.#placement.result(this.#folder(), { kind: 'evaluate', choice }))
   }
 
-  async export(path: string, { format = formatOf(path), ...choice }: ExportChoice = {}): Promise<void> {
-    const policy = await this.#saved(choice)
-    const engine = await registerSavedNetwork(policy.facts.network, this.#network)
-    await exportPolicy(policy, format, path, { engine, played: choice.of === 'mean' ? policy : null })
-    if (policy.manifest !== undefined)
-      await writeSettings(path, policy.manifest, policy, { network: this.#network ?? undefined, options: {} })
+  async export(path: string, choice: ExportChoice = {}): Promise<void> {
+    await this.#placement.result(this.#folder(), { kind: 'export', choice, path })
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -298,16 +197,26 @@ export class ProgramPeer implements Peer {
   #begin(daemon: PeerDaemon): void {
     if (this.#begun) return
     this.#begun = true
-    daemon.on((event) => (event.event === 'stopped' ? this.#listeners.tellLast(event) : this.#listeners.tell(event)))
+    daemon.on((event) => {
+      if (event.event === 'warning' && this.#hearingWarnings.size === 0)
+        process.stderr.write(`Grapevine: ${harmlessLines(event.message)}\n`)
+      if (event.event === 'stopped') this.#listeners.tellLast(event)
+      else this.#listeners.tell(event)
+    })
     this.#finish(daemon.finished)
   }
 
   /** `key` is the listener by which `off` finds this subscription. */
   #subscribe(name: string, key: Listener, listener: Listener): () => void {
     this.off(name, key)
-    const undo = this.#listeners.add((event) => {
+    const remove = this.#listeners.add((event) => {
       if (name === '' || event.event === name) listener(event)
     })
+    const undo = (): void => {
+      remove()
+      this.#hearingWarnings.delete(undo)
+    }
+    if (name === '' || name === 'warning') this.#hearingWarnings.add(undo)
     this.#subscribed.set(key, (this.#subscribed.get(key) ?? new Map()).set(name, undo))
     return undo
   }
@@ -337,37 +246,10 @@ export class ProgramPeer implements Peer {
     await askDaemon(this.#folder(), command)
   }
 
-  /** Loads a saved policy. In a search, unless `of` names a replica, it is the best of all candidates and includes the run's `manifest`. */
-  async #saved({ of }: ReplicaChoice): Promise<SavedPolicy & { readonly manifest?: Manifest }> {
-    return savedPolicy({ path: this.#folder(), network: this.#network }, of)
-  }
-
   #folder(): string {
     const { dataDir } = this
     if (dataDir !== null) return dataDir
     throw new GrapevineError('not_running', 'local', 'This peer has learned nothing yet: await start() first.')
-  }
-}
-
-/** Parses `set` into environment options. Throws `usage` for any other kind of setting. */
-function optionsOf(set: NonNullable<EvaluationChoice['set']>): NonNullable<EnvironmentChoice['options']> {
-  const read = readAssignments(set)
-  if ('fault' in read) throw new GrapevineError('usage', 'local', `set ${read.fault}.`)
-  const other = Object.keys(read.value).find((name) => !name.startsWith(ENVIRONMENT_PREFIX))
-  if (other === undefined) return environmentOptions(read.value, false)
-  throw new GrapevineError('usage', 'local', `An evaluation can only set options of the environment; write env.${other} for ${other}.`)
-}
-
-/** The codes of errors that depend on the environment, which an agent could still replace. */
-const OF_TASK = ['action_space', 'unsupported_space', 'no_success']
-
-/** Creates the daemon. Returns null for an error that depends on the environment, and throws any other. */
-function made(create: (task: null) => PeerDaemon): PeerDaemon | null {
-  try {
-    return create(null)
-  } catch (error) {
-    if (error instanceof GrapevineError && OF_TASK.includes(error.code)) return null
-    throw error
   }
 }
 

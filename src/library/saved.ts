@@ -29,10 +29,14 @@ export async function loadPolicy<Env = unknown>(
     : loadExport<Env>(source, { forms })
 }
 
-/** The policy of a whole run. What the user must know about it becomes a warning of the process. */
-export function savedPolicy(request: Omit<RunRequest, 'warn'>, of?: WhichReplica): ReturnType<typeof usualPolicy> {
-  const warn = (message: string): void => process.emitWarning(message, { code: 'policy_choice' })
-  return of === undefined ? usualPolicy({ ...request, warn }) : runPolicy(of, { ...request, warn })
+/** The policy of a whole run. What the user must know about it becomes a warning of the process, unless `warn` is given. */
+export function savedPolicy(request: Omit<RunRequest, 'warn'> & Partial<RunRequest>, of?: WhichReplica): ReturnType<typeof usualPolicy> {
+  const asked = { warn: warnOfChoice, ...request }
+  return of === undefined ? usualPolicy(asked) : runPolicy(of, asked)
+}
+
+export function warnOfChoice(message: string): void {
+  process.emitWarning(message, { code: 'policy_choice' })
 }
 
 function pathOf(source: unknown): string | null {

@@ -49,7 +49,7 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
   const { cutEpisodes = 0, episodes, last } = figures
   const { sampling, earlierSteps, bestMean } = notes
   const beaten = last === undefined ? '' : `, which has beaten the last one${last.mean === null ? '' : ` (${mean(last.mean)})`}`
-  const keeping = byCaller({ shell: '--of best', python: 'keep="best"' })
+  const keeping = byCaller({ shell: '--of best', python: 'keep="best"', typescript: 'keep: "best"' })
   const sentences = [
     verdictText(figures, notes),
     figures.inEvalEnv && figures.source === 'evaluation' && sideBySide(figures),
@@ -82,7 +82,7 @@ function sideBySide({ mean: evaluated, trainingMean = null }: SummaryFigures): s
 }
 
 function samplingText({ greedy, sampled }: NonNullable<ResultNotes['sampling']>): string {
-  const how = byCaller({ shell: 'without --deterministic', python: 'with deterministic=False' })
+  const how = byCaller({ shell: 'without --deterministic', python: 'with deterministic=False', typescript: 'with deterministic: false' })
   const ofGreedy = greedy === null ? 'do not end their episodes' : `only ${mean(greedy)}`
   return `Sampled actions return ${mean(sampled)} and greedy ones ${ofGreedy}, so run the policy ${how}.`
 }

@@ -175,7 +175,7 @@ function proposeFor(
     faults.try(() =>
       requireOpponent(
         { id: environment, options, opponent },
-        `, and a policy file goes with ${byCaller({ shell: 'grapevine eval --opponent', python: 'policy.evaluate(opponent=)' })}`,
+        `, and a policy file goes with ${byCaller({ shell: 'grapevine eval --opponent', python: 'policy.evaluate(opponent=)', typescript: 'policy.evaluate({ opponent })' })}`,
       ),
     )
   const share = typeof given['share-experience'] === 'number' && !given.search ? given['share-experience'] : 0

@@ -1,22 +1,27 @@
 /**
- * Formats a setting for a message in the syntax of the interface that started this process. A message that a Python caller may see uses
+ * Formats a setting for a message in the syntax of the interface that started this process. A message that a caller of `train` may see uses
  * these functions instead of spelling out a flag, so that its advice works there too.
  *
  *                                 shell                  train, policy            loop
  *   flag('max-memory', '6GiB')    --max-memory 6GiB      max_memory="6GiB"        flags=["--max-memory", "6GiB"]
  *   assignment('env.fee', 0.1)    --set env.fee=0.1      env_kwargs={"fee": 0.1}
  *   assignedName('batchSize')     batchSize (--set)      batch_size
+ *
+ * TypeScript's `train` and its policy get the same keywords as members of an object: `maxMemory: "6GiB"`, `envKwargs: {"fee": 0.1}`.
  */
 import { type Flags, flagWords } from './shell/command.ts'
 
 /**
- * The interface that started this process. `shell` is the command line, or the library, whose options are the same flags. The others are
- * Python's `grapevine.train`, a `Policy`, and a training loop's `Swarm`.
+ * The interface that started this process. `shell` is the command line, or `createPeer`, whose options are the same flags. The others
+ * are `train`, its policy, and a Python training loop's `Swarm`.
  */
 export type Caller = 'shell' | 'train' | 'policy' | 'loop'
 
-/** The environment variable in which the Python package names the caller. Threads and launched peers inherit it. */
+/** The environment variable that names the caller. Threads and launched peers inherit it. */
 export const CALLER_VARIABLE = 'GRAPEVINE_CALLER'
+
+/** A value of CALLER_VARIABLE. The ending says that the caller is in TypeScript. */
+export type NamedCaller = Caller | `${Caller}.ts`
 
 type Value = string | number | boolean
 
@@ -37,13 +42,31 @@ const KEYWORDS: ReadonlyMap<string, string> = new Map([
 const PLACEHOLDER = /^(?:N|VALUE|FILE|KEY-FILE|PATH|\.\.\.)$/
 
 export function caller(): Caller {
-  const named = globalThis.process?.env?.[CALLER_VARIABLE]
+  const named = globalThis.process?.env?.[CALLER_VARIABLE]?.replace(/\.ts$/, '')
   return named === 'train' || named === 'policy' || named === 'loop' ? named : 'shell'
 }
 
-/** Picks the text for the current caller, for advice that differs in more than syntax. `python` is the fallback for all Python callers. */
-export function byCaller(texts: { readonly shell: string } & { readonly [Name in Caller | 'python']?: string }): string {
-  return texts[caller()] ?? texts.python ?? texts.shell
+export function inTypeScript(): boolean {
+  return globalThis.process?.env?.[CALLER_VARIABLE]?.endsWith('.ts') === true
+}
+
+export function namedCaller(): NamedCaller {
+  return inTypeScript() ? `${caller()}.ts` : caller()
+}
+
+/** A keyword of `train` as its caller spells it. `name` may be in any case. */
+export function keywordName(name: string): string {
+  return inTypeScript() ? camelCase(name) : snakeCase(name)
+}
+
+/** A keyword of `train` with its value. Without a value, the keyword is only mentioned. */
+export function keyword(name: string, value?: unknown): string {
+  return keywordName(name) + (inTypeScript() ? (value === undefined ? '' : ': ') : '=') + literal(value)
+}
+
+/** Picks the text for the current caller, for advice that differs in more than syntax. `python` is the fallback for all callers but the shell. */
+export function byCaller(texts: { readonly shell: string } & { readonly [Name in Caller | 'python' | 'typescript']?: string }): string {
+  return (inTypeScript() ? texts.typescript : undefined) ?? texts[caller()] ?? texts.python ?? texts.shell
 }
 
 /** Formats a flag, given its name without dashes. Pass true as `value` for a switch, or no value just to mention the flag. */
@@ -51,7 +74,7 @@ export function flag(name: string, value?: Value): string {
   const words = value === undefined || value === true ? [`--${name}`] : [`--${name}`, `${value}`]
   const from = caller()
   if (from === 'shell') return words.join(' ')
-  if (hasKeyword(from, name)) return `${snakeCase(name)}=${name === 'env' && value === 'MODULE' ? 'MyEnv' : literal(value)}`
+  if (hasKeyword(from, name)) return name === 'env' && value === 'MODULE' ? keyword(name, 'N').replace(/N$/, 'MyEnv') : keyword(name, value)
   if (from !== 'loop') return `the command line's ${words.join(' ')}`
   return `flags=[${[...words.map((word) => JSON.stringify(word)), ...(value === undefined ? ['...'] : [])].join(', ')}]`
 }
@@ -70,7 +93,7 @@ export function assignedName(names: string): string {
 
 /** A hyperparameter's name as the caller writes it. */
 export function spelled(name: string): string {
-  return takesAssignments() ? (KEYWORDS.get(name) ?? snakeCase(name)) : name
+  return takesAssignments() ? keywordName(KEYWORDS.get(name) ?? name) : name
 }
 
 /** Several flags with their values, to be pasted: quoted for the shell, or as the arguments of a call. */
@@ -80,14 +103,14 @@ export function flagsText(flags: Flags): string {
     if (value === undefined || value === false) return []
     if (name === 'set') return assignmentKeywords([value].flat().map((text) => assignmentIn(String(text))))
     if (typeof value !== 'object') return [flag(name, value)]
-    return value.length === 0 ? [] : [`${flag(name)}${literal(value)}`]
+    return value.length === 0 ? [] : [hasKeyword(caller(), name) ? keyword(name, value) : `${flag(name)}${literal(value)}`]
   })
   return keywords.join(', ')
 }
 
 /** The option that resumes a stopped run, in the caller's syntax. */
 export function resuming(): string {
-  return byCaller({ shell: 'start --resume', python: 'data_dir= with this folder' })
+  return byCaller({ shell: 'start --resume', python: `${keyword('data_dir')} with this folder` })
 }
 
 /** Advice that ends a message about a failed environment. A Python caller has no file to check, and gets the traceback instead. */
@@ -97,6 +120,10 @@ export function checking(): string {
 
 export function snakeCase(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`).replaceAll('-', '_')
+}
+
+export function camelCase(name: string): string {
+  return name.replace(/[_-]([a-z0-9])/g, (_, letter: string) => letter.toUpperCase())
 }
 
 function hasKeyword(from: Caller, name: string): boolean {
@@ -115,9 +142,9 @@ function assignmentKeywords(assigned: readonly (readonly [name: string, value: u
   )
   const kwargs = Object.entries(options).map(([prefix, pairs = []]) => {
     const values = Object.fromEntries(pairs.map(([name, value = '...']) => [name.slice(prefix.length + 1), value]))
-    return `${snakeCase(prefix)}_kwargs=${literal(values)}`
+    return keyword(`${prefix}_kwargs`, values)
   })
-  return [...own.map(([name, value]) => `${spelled(name)}=${literal(value)}`), ...kwargs]
+  return [...own.map(([name, value]) => keyword(spelled(name), value)), ...kwargs]
 }
 
 /** Splits NAME=VALUE. The value is parsed as JSON if possible, and is otherwise kept as text. */
@@ -130,9 +157,10 @@ function assignmentIn(text: string): [name: string, value: unknown] {
   }
 }
 
-/** Formats a value as a Python literal. */
+/** Formats a value as a literal of the caller's language. */
 function literal(value: unknown): string {
   if (value === undefined) return ''
+  if ((value === null || typeof value === 'boolean') && inTypeScript()) return String(value)
   if (value === null) return 'None'
   if (typeof value === 'boolean') return value ? 'True' : 'False'
   if (Array.isArray(value)) return `[${value.map(literal).join(', ')}]`
@@ -143,5 +171,5 @@ function literal(value: unknown): string {
 
 /** Rewrites a message's advice on the options of the training environment for the evaluation environment. */
 export function withEvalEnvAdvice(message: string): string {
-  return message.replace(/(--set ["']?)env\./g, '$1evalEnv.').replace(/\benv_kwargs\b/g, 'eval_env_kwargs')
+  return message.replace(/(--set ["']?)env\./g, '$1evalEnv.').replace(/\benv(_k|K)wargs\b/g, keywordName('eval_env_kwargs'))
 }

@@ -10,9 +10,7 @@ from pathlib import Path
 import grapevine
 import gymnasium as gym
 import numpy as np
-from grapevine._training.chosen import describing
 from grapevine._training.command import answer
-from grapevine._training.statistics import summary_of
 
 
 class Waiting(gym.Env):
@@ -64,10 +62,3 @@ class Loading(unittest.TestCase):
         shutil.rmtree(self.folder / "run/exports")
         for env in Waiting(), lambda: Waiting():
             self.assertEqual(grapevine.load_policy(policy.data_dir, env, keep="best").facts["version"], policy.facts["version"])
-
-    def test_another_policy_has_the_figures_of_its_comparison(self):
-        run = {"version": 9, "mean": 1, "learned": False, "steps": 900, "reason": "stopped", "improving": None, "lines": ["", "It ended."]}
-        score = {"mean": 7, "std": 2, "count": 8, "cut": 0}
-        for version, host in (3, None), (9, {"summary": None}):
-            summary = summary_of(describing({"version": version, "steps": 300}, {"isLast": False, "host": host, "score": score}, run))
-            self.assertEqual((summary.mean, summary.episodes, summary.learned, summary.random_mean, summary.steps), (7, 8, None, None, 900))

@@ -1,5 +1,6 @@
 /** `grapevine export PATH`: writes a trained policy for other programs. */
 
+import { Option } from 'commander'
 import { harmless, mean } from '../../observe/format.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
@@ -19,6 +20,7 @@ import {
   wholeFlag,
 } from '../policies/saved.ts'
 import { programOf } from '../program-words.ts'
+import { summaryOfPolicy } from '../train/summary.ts'
 
 interface Flags {
   readonly run?: string
@@ -30,6 +32,7 @@ interface Flags {
   readonly set?: readonly string[]
   readonly network?: string
   readonly json?: boolean
+  readonly summary?: string
 }
 
 function episodesOf(given: string | undefined, of: string): number | undefined {
@@ -45,6 +48,8 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     .option('--out <file>', 'output file; a folder for tfjs')
     .option('--episodes <n>', 'episodes for each policy of --of swarm or mean')
     .option('--json', 'print one JSON object')
+    // Python's `train` passes the daemon's summary as JSON, and gets that of the exported policy.
+    .addOption(new Option('--summary <json>').hideHelp())
     .addHelpText(
       'after',
       examples('grapevine export ~/.grapevine/default --out policy.safetensors', 'grapevine export ./run --out policy.onnx'),
@@ -127,6 +132,7 @@ export const addExport: AddCommand = (program, { io }, finish) => {
       ...(differences.length === 0 ? {} : { differences }),
       ...(swarm === null ? {} : { peers: swarm.peers }),
       ...(replica && { chosen: { isLast: replica.isLast, host: replica.host ?? null, score: replica.score ?? null } }),
+      ...(flags.summary && { summary: summaryOfPolicy(facts, replica, JSON.parse(flags.summary)) }),
       ...(notes.length === 0 ? {} : { notes }),
       ...lack.json,
       ...found,

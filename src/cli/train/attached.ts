@@ -1,46 +1,19 @@
 /**
- * `start --attached`: the daemon for one call of `grapevine.train`. The Python side is python/grapevine/_training/train.py.
- *
- * 1. The first line of stdin is the request. The end of stdin counts as Ctrl-C, which also covers Python being killed.
- * 2. stdout carries the events of `--json`, and four more: `steps` if the settings supply a step count, `ready` once, `progress` with the
- *    status every LIVE_PERIOD_MS, and `line` for text that a terminal would print.
- * 3. The last and the best checkpoint are exported to `exports/` under their own names, so that Python can load their policies without
- *    starting the environment again. In a search, the best candidate replaces the last checkpoint.
+ * `start --attached`: the session (session.ts) of one call of Python's `train`, whose side is python/grapevine/_training/train.py. The first
+ * line of stdin is the request. The end of stdin counts as Ctrl-C, which also covers Python being killed.
  */
 import { createInterface } from 'node:readline'
-import { nameTask } from '../../envs/python/tasks/names.ts'
-import { namedSource } from '../../envs/source.ts'
-import type { PeerEvent } from '../../observe/events.ts'
-import { namesIn } from '../../observe/search/text.ts'
-import { eventLine, liveStatus, solvedLine } from '../../observe/terminal/terminal.ts'
-import { systemClock } from '../../platform/node/clock.ts'
-import type { SavedPolicy } from '../../policies/files/saved-policy.ts'
-import { earlyAssignments, environmentOptions } from '../../settings/assignments.ts'
-import { admissionFlags } from '../../settings/machines/commands.ts'
-import type { PeerSettings } from '../../settings/settings.ts'
-import { flagsText } from '../../util/advice.ts'
-import { GrapevineError } from '../../util/errors.ts'
-import { listed } from '../../util/listed.ts'
 import type { Context } from '../command.ts'
-import { DONE, UNSOLVED } from '../exit.ts'
+import { DONE } from '../exit.ts'
 import type { Io } from '../io.ts'
-import { launch } from '../launch.ts'
-import { LIVE_PERIOD_MS } from '../limits.ts'
-import { programOf } from '../program-words.ts'
-import type { CreateDaemon } from '../run-daemon.ts'
-import { readTrainConfig } from './config.ts'
-import { continuedRun, endedSchedule, requireSameRun } from './continued.ts'
-import { callOf, type TrainRequest } from './request.ts'
-
-/** The events that are also sent as text in a `line` event. */
-const SHOWN: readonly PeerEvent['event'][] = ['joined', 'peer', 'evaluation', 'awake', 'cloned', 'copy']
+import { trainSession } from './session.ts'
 
 export async function trainAttached({ io, version }: Context): Promise<number> {
   const input = createInterface({ input: process.stdin })
   const hungUp = new Promise<null>((resolve) => input.once('close', () => resolve(null)))
   try {
     const line = await Promise.race([new Promise<string>((resolve) => input.once('line', resolve)), hungUp])
-    return line === null ? DONE : await train(JSON.parse(line), { io: leavingWith(hungUp, io), version })
+    return line === null ? DONE : await trainSession(JSON.parse(line), { io: leavingWith(hungUp, io), version })
   } finally {
     process.stdin.destroy()
   }
@@ -63,139 +36,5 @@ function leavingWith(hungUp: Promise<null>, io: Io): Io {
         release()
       }
     },
-  }
-}
-
-async function train(request: TrainRequest, context: Context): Promise<number> {
-  const say = (message: object) => context.io.out.write(`${JSON.stringify(message)}\n`)
-  const continued = await continuedRun(request)
-  const beside = { algo: request.keywords.algo, registeredId: request.registeredId }
-  const config = request.config == null ? null : await readTrainConfig(request.config, request.env, beside)
-  const { flags, ignored, steps } = callOf(request, continued, config)
-  if (steps !== request.steps) say({ event: 'steps', steps })
-  if (ignored.length > 0) say({ event: 'line', text: `The run that is joined decides ${listed(ignored)}.` })
-  let reporter: Reporter | undefined
-  let resolved: PeerSettings | undefined
-  const around =
-    (create: CreateDaemon): CreateDaemon =>
-    (settings, overrides) => {
-      if (continued !== null && 'newRun' in settings.run) requireSameRun(continued, settings.run.newRun, settings)
-      const message = continued === null ? null : endedSchedule(continued)
-      const daemon = create(settings, { ...overrides, moreSteps: continued === null ? undefined : (steps ?? undefined) })
-      resolved = settings
-      if (message !== null) daemon.on(({ event }) => event === 'listening' && say({ event: 'warning', code: 'schedule_ended', message }))
-      reporter = new Reporter(daemon, settings, request.join === null ? null : namedId(request, settings), say)
-      return daemon
-    }
-  const code = await launch(request.join === null ? 'start' : 'join', flags, { ...context, around, concludes: true })
-  if (reporter?.refusal) throw reporter.refusal
-  if (!reporter?.folder || (code !== DONE && code !== UNSOLVED)) return code
-  const winner = reporter.searches ? await winnerOf(reporter.folder, resolved!, context.io, say) : null
-  const { keepExports } = await import('./kept-exports.ts')
-  await keepExports(reporter.folder, { options: environmentOptions(earlyAssignments([request.set]), false) }, winner)
-  return code
-}
-
-/**
- * The best candidate of a hyperparameter search, however the search ended. Also tells Python where that candidate's settings were written.
- */
-async function winnerOf(folder: string, settings: PeerSettings, io: Io, say: (message: object) => void): Promise<SavedPolicy> {
-  const { concludeSearch, resultLines } = await import('../policies/search-end.ts')
-  const result = await concludeSearch(folder, settings, io.err)
-  for (const text of resultLines(result, programOf(io)).trimEnd().split('\n')) say({ event: 'line', text })
-  return result.best.policy
-}
-
-/** The id of the environment that a joiner named, or null for a TypeScript module, whose id the run decides. */
-function namedId({ env }: TrainRequest, { modules: [module] }: PeerSettings): string | null {
-  if (module === undefined) return env
-  return namedSource(env)?.inPython ? nameTask(module) : null
-}
-
-/** Sends Python the events that it displays, until the daemon has stopped. */
-class Reporter {
-  /** The data folder, or null until the daemon has its run. */
-  folder: string | null = null
-  searches = false
-  refusal: GrapevineError | null = null
-  readonly #daemon: ReturnType<CreateDaemon>
-  readonly #settings: PeerSettings
-  readonly #named: string | null
-  readonly #say: (message: object) => void
-  #cancel = () => {}
-
-  constructor(daemon: ReturnType<CreateDaemon>, settings: PeerSettings, named: string | null, say: (message: object) => void) {
-    this.#daemon = daemon
-    this.#settings = settings
-    this.#named = named
-    this.#say = say
-    daemon.on((event) => this.#take(event))
-  }
-
-  #take(event: PeerEvent): void {
-    if (event.event === 'listening') this.#ready()
-    if (event.event === 'stopped') this.#cancel()
-    if (this.folder === null) return
-    if (event.event === 'stopped') this.#progress()
-    const nameOf = (peer: string) => namesIn(this.#daemon.status())(peer)
-    const shown = SHOWN.includes(event.event) ? eventLine(event, nameOf) : null
-    const text = event.event === 'solved' ? solvedLine(event, this.#daemon.status().environment, '') : shown
-    if (text !== null) this.#say({ event: 'line', text })
-  }
-
-  #ready(): void {
-    const { dataDir, attributesName, dashboard, invitation = null, tabLink = null } = this.#daemon
-    const { environment, algorithm, steps, search, choice, kernels, machine } = this.#daemon.status()
-    const plain = (id: string) => id.replace(/^gym:/, '').toLowerCase()
-    if (this.#named !== null && plain(this.#named) !== plain(environment)) {
-      const message = `Cannot take part in this run: it trains ${environment}, and the environment here is ${this.#named}; give the run's.`
-      this.refusal = new GrapevineError('cannot_join', 'local', message)
-      void this.#daemon.stop('failed')
-      return
-    }
-    this.folder = dataDir
-    this.searches = search !== undefined
-    const joining = invitation && flagsText({ join: invitation, ...admissionFlags(this.#daemon.settings ?? this.#settings) })
-    this.#say({
-      event: 'ready',
-      environment,
-      algorithm,
-      steps,
-      dataDir,
-      attributesName,
-      dashboard: dashboard?.url ?? null,
-      invitation,
-      joining,
-      tabLink,
-    })
-    if (choice !== undefined) this.#say({ event: 'line', text: `Using ${choice.algorithm}: ${choice.settings}.` })
-    if (choice?.schedule !== undefined) this.#say({ event: 'line', text: `Schedule: ${choice.schedule}.` })
-    if (machine !== undefined) this.#say({ event: 'line', text: `Machine: ${machine.summary}.` })
-    if (kernels?.fixable) this.#say({ event: 'line', text: `Kernels: ${kernels.summary}.` })
-    const tick = () => {
-      this.#progress()
-      this.#cancel = systemClock.after(LIVE_PERIOD_MS, tick)
-    }
-    tick()
-  }
-
-  #progress(): void {
-    const status = this.#daemon.status()
-    const { steps, updates, episodes, returnMean, successRate, info, swarm, totalSteps = 0 } = status
-    const { until } = this.#settings
-    const totalLeft = 'total' in until ? until.total - totalSteps : null
-    this.#say({
-      event: 'progress',
-      steps,
-      updates,
-      episodes,
-      returnMean,
-      successRate,
-      info,
-      swarm,
-      totalLeft,
-      attributeCalls: this.#daemon.attributeCalls ?? 0,
-      peers: liveStatus(status).peers,
-    })
   }
 }

@@ -1,10 +1,10 @@
-/** The settings file of `grapevine.train(config=)`. Keywords override it, as flags do. */
+/** The settings file of `train`'s `config`. Keywords override it, as flags do. */
 import { MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
 import { type Assigned, ENVIRONMENT_PREFIX, earlyAssignments } from '../../settings/assignments.ts'
 import type { Fault } from '../../settings/faults.ts'
 import { flagsOf } from '../../settings/given.ts'
 import type { Beside } from '../../settings/sb3/zoo-file.ts'
-import { assignment, NOT_IN_TRAIN } from '../../util/advice.ts'
+import { assignment, keyword, NOT_IN_TRAIN } from '../../util/advice.ts'
 
 export interface TrainConfig {
   readonly path: string
@@ -21,7 +21,7 @@ export async function readTrainConfig(path: string, env: string, beside: Omit<Be
 
 /**
  * Returns a fault for each setting of the file that `train` cannot take from it. These are the flags that `train` lacks, and a data folder
- * or environment option that the call does not also give. Python itself creates the folder and evaluates in the environment, so it must
+ * or environment option that the call does not also give. The caller itself creates the folder and evaluates in the environment, so it must
  * know both. `options` are the `--set` values of the call's environment.
  */
 export function configFaults({ path, flags, set }: TrainConfig, options: readonly string[], hasFolder: boolean): Fault[] {
@@ -30,7 +30,7 @@ export function configFaults({ path, flags, set }: TrainConfig, options: readonl
     name.startsWith(ENVIRONMENT_PREFIX) && !['env.trialEpisodes', `env.${MAX_ROWS_OPTION}`].includes(name) && !(name in own)
   const refused = [
     ...NOT_IN_TRAIN.filter((name) => flags[name]).map((name) => [name, 'leave it out']),
-    ...(flags['data-dir'] && !hasFolder ? [['data-dir', 'give data_dir=']] : []),
+    ...(flags['data-dir'] && !hasFolder ? [['data-dir', `give ${keyword('data_dir')}`]] : []),
     ...Object.keys(set)
       .filter(isMissing)
       .map((name) => [name, `give ${assignment(name, set[name] ?? undefined)}`]),

@@ -1,4 +1,4 @@
-/** Finds the run in the data folder that a call of `grapevine.train` continues, and checks that the call's settings match that run. */
+/** Finds the run in the data folder that a call of `train` continues, and checks that the call's settings match that run. */
 
 import { isDeepStrictEqual } from 'node:util'
 import { MAX_ROWS_OPTION, maxRowsIn } from '../../envs/max-rows.ts'
@@ -19,7 +19,7 @@ import { spaceText } from '../../settings/search/read.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { loadCheckpoint } from '../../store/checkpoints.ts'
 import { loadSteps } from '../../store/steps.ts'
-import { snakeCase } from '../../util/advice.ts'
+import { keyword, keywordName } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { decodeManifest, type Manifest, requireOwn } from '../../wire/manifest.ts'
@@ -27,7 +27,7 @@ import type { Continued, TrainRequest } from './request.ts'
 
 /** The run to continue, or null if the call creates or joins a new one. Throws `bad_checkpoint`. */
 export async function continuedRun({ dataDir, join, keywords }: TrainRequest): Promise<Continued | null> {
-  if (keywords.init_from != null) return null
+  if ((keywords.init_from ?? keywords.initFrom) != null) return null
   const stored = await loadCheckpoint(folderStorage(dataDir), dataDir).catch((error: unknown) => {
     if (error instanceof GrapevineError && (error.code === 'no_checkpoint' || join !== null)) return null
     throw error
@@ -47,9 +47,9 @@ export function endedSchedule({ manifest: { algorithm }, steps, totalSteps, runM
   const isOver = isTimeUp || schedulePosition(algorithm, horizonCounts === 'total' ? totalSteps : steps, 0) >= horizonSteps
   if (!isOver || Number(finalLearningRate) >= Number(learningRate)) return null
   const [when, remedy] = isTimeUp
-    ? [`in ${count(horizonSeconds)} s`, 'horizon_seconds= the time']
-    : [`by step ${count(horizonSteps)}`, 'horizon_steps= the steps']
-  return `This run's learning rate fell from ${learningRate} to ${finalLearningRate} ${when}, and stays there. To train in several calls, give the first ${remedy} of all; init_from= begins a new schedule with what was learned.`
+    ? [`in ${count(horizonSeconds)} s`, `${keyword('horizon_seconds')} the time`]
+    : [`by step ${count(horizonSteps)}`, `${keyword('horizon_steps')} the steps`]
+  return `This run's learning rate fell from ${learningRate} to ${finalLearningRate} ${when}, and stays there. To train in several calls, give the first ${remedy} of all; ${keyword('init_from')} begins a new schedule with what was learned.`
 }
 
 /**
@@ -59,8 +59,7 @@ export function endedSchedule({ manifest: { algorithm }, steps, totalSteps, runM
 export function requireSameRun({ manifest }: Continued, newRun: NewRun, settings: PeerSettings): void {
   const differences = fewestDifferences(newRun, manifest.algorithm.id, (described) => differencesOf(manifest, described, settings))
   if (differences.length === 0) return
-  const folder = JSON.stringify(settings.dataDir)
-  const message = `The run in ${settings.dataDir} cannot be continued with other settings: ${differences.join(', and ')}. Give another data_dir; with init_from=${folder} the new run begins with what this one learned.`
+  const message = `The run in ${settings.dataDir} cannot be continued with other settings: ${differences.join(', and ')}. Give another ${keywordName('data_dir')}; with ${keyword('init_from', settings.dataDir)} the new run begins with what this one learned.`
   throw new GrapevineError('usage', 'local', message)
 }
 
@@ -95,9 +94,9 @@ function differencesOf(manifest: Manifest, newRun: NewRun, settings: PeerSetting
   const maxRows = maxRowsIn(environment.options)
   const values = differing([
     ['search', searchText(manifest.search), searchText(isAsStored ? manifest.search : newRun.search)],
-    ['max_rows', maxRows ?? 'not set', settings.environmentOptions[MAX_ROWS_OPTION] ?? maxRows ?? 'not set'],
+    [keywordName('max_rows'), maxRows ?? 'not set', settings.environmentOptions[MAX_ROWS_OPTION] ?? maxRows ?? 'not set'],
     ['seed', seed, asked.given.seed === undefined ? seed : newRun.seed],
-    ...given.filter(([name]) => Object.hasOwn(theirs, name)).map(([name, value]) => [snakeCase(name), theirs[name], value] as const),
+    ...given.filter(([name]) => Object.hasOwn(theirs, name)).map(([name, value]) => [keywordName(name), theirs[name], value] as const),
   ])
   if (!given.some(([name]) => TASK_ASSIGNMENTS.includes(name))) return values
   // Settings that the call leaves open take their stored values, not today's defaults.

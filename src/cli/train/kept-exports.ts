@@ -1,5 +1,5 @@
 /**
- * The exports that `grapevine.train` leaves in its data folder, so that Python can load the run's policies without their environment
+ * The exports that `train` leaves in its data folder, so that Python can load the run's policies without their environment
  * (_training/saved.py). They are named after the newest checkpoint, so they no longer count once the run is continued.
  */
 import { readdir, rm } from 'node:fs/promises'
@@ -15,8 +15,12 @@ import { GrapevineError } from '../../util/errors.ts'
 
 const EXPORTS = 'exports'
 
-/** `winner` is that of a search. Earlier exports are removed. If this fails, Python runs `export` itself, which reports the error. */
-export async function keepExports(folder: string, choice: EnvironmentChoice, winner: SavedPolicy | null): Promise<void> {
+/**
+ * Returns the last policy, or `winner` in a search, if it was exported. Earlier exports are removed. If this fails, the caller of `train`
+ * loads the policy itself, which reports the error.
+ */
+export async function keepExports(folder: string, choice: EnvironmentChoice, winner: SavedPolicy | null): Promise<SavedPolicy | null> {
+  let last: SavedPolicy | null = null
   const storage = folderStorage(folder)
   const keep = (name: string, policy: SavedPolicy): Promise<unknown> =>
     exportPolicy(policy, 'safetensors', join(folder, EXPORTS, name), { engine: null, played: null })
@@ -25,7 +29,9 @@ export async function keepExports(folder: string, choice: EnvironmentChoice, win
     const [name, { run }] = [basename(found.own.name), found.own.facts]
     // A host whose final results are missing may have a later policy.
     if (winner !== null || (await launchedPeers(storage, run)).every(({ on }) => on.isFinal)) {
-      await keep(name, winner ?? fromCheckpoint(found.last.checkpoint, name, choice))
+      const policy = winner ?? fromCheckpoint(found.last.checkpoint, name, choice)
+      await keep(name, policy)
+      last = policy
       const [first, ...rivals] = await contendersOf(storage, found)
       if (winner !== null || rivals.length === 0) await keep(`winner-${name}`, winner ?? fromCheckpoint(first!.checkpoint, name, choice))
     }
@@ -38,4 +44,5 @@ export async function keepExports(folder: string, choice: EnvironmentChoice, win
   } catch (error) {
     if (!(error instanceof GrapevineError)) throw error
   }
+  return last
 }

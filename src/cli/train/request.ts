@@ -1,5 +1,5 @@
 /**
- * Translates a call of `grapevine.train` in Python into the flags of `start` or `join`. Each keyword is the snake_case name of a flag or a
+ * Translates a call of `train` into the flags of `start` or `join`. Each keyword, in snake or camel case, is the name of a flag or a
  * `--set` value, and `steps` is added to the steps that the run in the data folder has already made. These functions are pure; the values
  * are validated later, like those of flags.
  */
@@ -17,13 +17,13 @@ import { EXTRA_ASSIGNMENTS } from '../../settings/new-run.ts'
 import { conversionsOf } from '../../settings/sb3/conversions.ts'
 import { timestepsIn } from '../../settings/sb3/entry.ts'
 import { asNumber } from '../../settings/values.ts'
-import { NOT_IN_TRAIN, snakeCase } from '../../util/advice.ts'
+import { inTypeScript, keyword, keywordName, NOT_IN_TRAIN, snakeCase } from '../../util/advice.ts'
 import { nearest } from '../../util/nearest.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 import type { PeerFlags } from '../peer-options.ts'
 import { configFaults, type TrainConfig } from './config.ts'
 
-/** The request, as python/grapevine/_training/train.py writes it. */
+/** The request, as python/grapevine/_training/train.py and library/train/options.ts write it. */
 export interface TrainRequest {
   /** The value of `--env`. `set` has the `--set` values for the environment's options. */
   readonly env: string
@@ -60,33 +60,47 @@ export interface Continued {
 }
 
 /** The parameters of `train` itself, listed so that a misspelt one can be recognised. */
-const PARAMETERS = [
+export const PARAMETERS = [
   'steps',
   'total_steps',
   'minutes',
   'env_kwargs',
   'eval_env_kwargs',
-  'eval_vector',
   'data_dir',
   'callback',
   'config',
   'join',
+  'keep',
   'processes',
   'restart_envs',
   'verbose',
 ]
 
+/** The parameters that only one language has, with the reason. */
+export const ONLY_IN = {
+  python: {
+    vector: 'a module exports makeVector instead',
+    eval_vector: 'a module exports makeVector instead',
+  },
+  typescript: { signal: 'Python has no AbortSignal; a callback that returns False ends training' },
+} as const
+
 /** The flags that are not keywords of `train`. `env` and `data-dir` have their own fields in the request. */
 const NO_KEYWORDS = ['env', 'data-dir', ...NOT_IN_TRAIN]
 
 /** Advice for arguments of Stable-Baselines3 and CleanRL that are not hyperparameters. */
-const INSTEAD: Readonly<Record<string, string>> = {
-  total_timesteps: 'write steps=',
-  timesteps: 'write steps=',
-  algorithm: 'write algo=',
-  tensorboard_log: 'metrics="tensorboard" writes its files into the data folder',
-  progress_bar: 'verbose=False hides the bar',
-  device: 'the built-in learners run on the CPU',
+function instead(): Readonly<Record<string, string>> {
+  return {
+    total_timesteps: `write ${keyword('steps')}`,
+    timesteps: `write ${keyword('steps')}`,
+    algorithm: `write ${keyword('algo')}`,
+    tensorboard_log: `${keyword('metrics', 'tensorboard')} writes its files into the data folder`,
+    progress_bar: `${keyword('verbose', false)} hides the bar`,
+    device: 'the built-in learners run on the CPU',
+    ...(inTypeScript()
+      ? { ...ONLY_IN.python, set: 'give each hyperparameter as an option, and those of the environment in envKwargs' }
+      : {}),
+  }
 }
 
 export interface Call {
@@ -107,11 +121,12 @@ export function callOf(request: TrainRequest, continued: Continued | null, confi
   const hasLimit = totalSteps !== null || minutes !== null || /steps=|total=|minutes=/.test(String(settings.until ?? config?.flags.until))
   const steps = request.steps ?? (hasLimit ? null : (timestepsIn(set) ?? null))
   if (config !== null) faults.push(...configFaults(config, request.set, request.hasFolder === true))
-  if (request.needsEnd && !('n_timesteps' in set) && config?.flags.until === undefined)
-    faults.push({
-      code: 'keyword',
-      message: `train() needs an end, and ${config?.path} has neither n_timesteps nor until; give steps=100_000`,
-    })
+  // A misspelt keyword may have been meant as the end.
+  if (request.needsEnd && !('n_timesteps' in set) && config?.flags.until === undefined && (config !== null || faults.length === 0)) {
+    const lack = config === null ? '' : `, and ${config.path} has neither n_timesteps nor until`
+    const ends = inTypeScript() ? 'steps: 100_000, minutes, until, a signal, or a callback that returns false' : 'steps=100_000'
+    faults.push({ code: 'keyword', message: `train() needs an end${lack}; give ${ends}` })
+  }
   const limit = [
     ...(steps === null ? [] : [`steps=${(continued?.steps ?? 0) + steps}`]),
     ...(totalSteps === null ? [] : [`total=${(continued?.totalSteps ?? 0) + totalSteps}`]),
@@ -161,18 +176,25 @@ function minutesOfRun(more: number, continued: Continued | null): number {
   return secondsOf(inAll) >= (continued?.manifest.algorithm.horizonSeconds ?? 0) ? inAll : more
 }
 
+/** What `train` takes beside its PARAMETERS and EXTRA_ASSIGNMENTS: flags by their names, and hyperparameters in snake case. */
+export function keywordsOfTrain(): { readonly flags: readonly string[]; readonly hyperparameters: readonly string[] } {
+  return {
+    flags: SETTING_NAMES.filter((name) => !NO_KEYWORDS.includes(name)),
+    hyperparameters: [...ALGORITHMS.flatMap(namesOf), 'policy_kwargs'],
+  }
+}
+
 function sorted({ keywords, join }: TrainRequest) {
   const settings: Record<string, unknown> = {}
   const assigned: string[] = []
   const faults: Fault[] = []
   const ignored: string[] = []
-  const flags = SETTING_NAMES.filter((name) => !NO_KEYWORDS.includes(name))
-  const hyperparameters = [...ALGORITHMS.flatMap(namesOf), 'policy_kwargs']
+  const { flags, hyperparameters } = keywordsOfTrain()
   for (const [typed, value] of Object.entries(keywords)) {
     // Drop a trailing underscore, as in `lambda_`.
-    const keyword = snakeCase(typed).replace(/_$/, '')
-    const flag = flags.find((name) => name === keyword.replaceAll('_', '-'))
-    const name = hyperparameters.includes(keyword) ? keyword : EXTRA_ASSIGNMENTS.find((extra) => snakeCase(extra) === keyword)
+    const plain = snakeCase(typed).replace(/_$/, '')
+    const flag = flags.find((name) => name === plain.replaceAll('_', '-'))
+    const name = hyperparameters.includes(plain) ? plain : EXTRA_ASSIGNMENTS.find((extra) => snakeCase(extra) === plain)
     const isOfRun = flag === undefined ? !OWN_ASSIGNMENTS.includes(name ?? '') : NEW_RUN_NAMES.includes(flag)
     if (flag === undefined && name === undefined) faults.push(unknown(typed, [...hyperparameters, ...EXTRA_ASSIGNMENTS, ...flags]))
     else if (join !== null && isOfRun) ignored.push(typed)
@@ -189,9 +211,12 @@ function namesOf(algorithm: string): string[] {
   return [...known, ...conversionsOf(algorithm).flatMap(({ names }) => names)]
 }
 
-function unknown(keyword: string, known: readonly string[]): Fault {
-  const names = [...PARAMETERS, ...known.map(snakeCase)]
-  const [close] = nearest(snakeCase(hyperparameterMeant(keyword) ?? keyword), [...new Set(names)], 1)
-  const nearby = close === undefined ? 'help(grapevine.train) lists what it takes' : `did you mean ${close}?`
-  return { code: 'keyword', message: `train() has no keyword "${keyword}"; ${Object.hasOwn(INSTEAD, keyword) ? INSTEAD[keyword] : nearby}` }
+function unknown(typed: string, known: readonly string[]): Fault {
+  const names = [...PARAMETERS, ...Object.keys(ONLY_IN[inTypeScript() ? 'typescript' : 'python']), ...known.map(snakeCase)]
+  const plain = snakeCase(typed)
+  const [close] = nearest(snakeCase(hyperparameterMeant(typed) ?? typed), [...new Set(names)], 1)
+  const listing = inTypeScript() ? 'the type TrainOptions' : 'help(grapevine.train)'
+  const nearby = close === undefined ? `${listing} lists what it takes` : `did you mean ${keywordName(close)}?`
+  const advice = Object.hasOwn(instead(), plain) ? instead()[plain] : nearby
+  return { code: 'keyword', message: `train() has no ${inTypeScript() ? 'option' : 'keyword'} "${typed}"; ${advice}` }
 }

@@ -54,6 +54,9 @@ export interface Surveying {
 
 const SEED = 7
 
+/** How often a module's shared state must show again. An environment that tosses one coin is then blamed once in 500 starts. */
+const CONFIRMATIONS = 3
+
 /** Passes on the environment's errors. If only a second instance fails, the error's data has `besideOthers`. */
 export function surveyEnvironment(id: string, options: Options, { instances, depth, nowMs }: Surveying): Survey {
   const beganMs = nowMs()
@@ -91,7 +94,10 @@ export function surveyEnvironment(id: string, options: Options, { instances, dep
   // mismatch after `compare` is confirmed with new instances and without `compare`.
   if (repeats(2, placed, compare) || (wereCompared && repeats(2, placed))) return { ...found, differs: null }
   if (!repeats(1)) return { ...found, differs: 'unseeded' }
-  return { ...found, differs: sourceOf(id).inPython && repeats(2, { ...placed, [SEPARATE_RANDOM]: true }) ? 'global random' : 'state' }
+  if (sourceOf(id).inPython) return { ...found, differs: repeats(2, { ...placed, [SEPARATE_RANDOM]: true }) ? 'global random' : 'state' }
+  // A few steps may draw from Math.random only once, and so repeat by chance.
+  for (let again = 0; again < CONFIRMATIONS; again++) if (!repeats(1) || repeats(2)) return { ...found, differs: 'unseeded' }
+  return { ...found, differs: 'state' }
 }
 
 /**

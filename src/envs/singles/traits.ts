@@ -63,7 +63,7 @@ function hasMask({ info }: Pick<ReturnType<Environment['step']>, 'info'>): boole
 }
 
 /** A neutral action: the first value of each discrete component, and 0 for continuous ones (clamped to the bounds in a composite space). */
-function firstAction({ actionSpace, agents = 1 }: Environment): number | Float32Array {
+export function firstAction({ actionSpace, agents = 1 }: Environment): number | Float32Array {
   if (actionSpace.kind === 'discrete' && agents === 1) return 0
   const row = new Float32Array(sizeOf(actionSpace))
   if (actionSpace.kind === 'composite') {

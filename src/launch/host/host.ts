@@ -16,7 +16,7 @@ import { askDaemon } from '../../platform/node/control.ts'
 import { availableCores } from '../../platform/node/cores.ts'
 import { homeFolder } from '../../platform/node/data-folder.ts'
 import { NOTES_VARIABLE, tracebackFor } from '../../platform/node/notes.ts'
-import { CALLER_VARIABLE, type Caller } from '../../util/advice.ts'
+import { CALLER_VARIABLE, type NamedCaller } from '../../util/advice.ts'
 import { CHUNK_BYTES } from '../limits.ts'
 import { firstReachable } from '../reach.ts'
 import type { ScriptPeer } from '../script/variables.ts'
@@ -45,7 +45,7 @@ export interface Layout {
    * The interface that the user called (such as the command line or the Python package), which decides how the peers' messages spell
    * settings.
    */
-  readonly caller: Caller
+  readonly caller: NamedCaller
 }
 
 export type Started =

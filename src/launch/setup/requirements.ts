@@ -8,7 +8,7 @@ import { readFile } from 'node:fs/promises'
 import { dirname, isAbsolute, relative, resolve } from 'node:path'
 import { SkippedFolders } from '../../envs/files/counted.ts'
 import { readTextFile } from '../../platform/node/text-file.ts'
-import { caller, flag } from '../../util/advice.ts'
+import { caller, flag, inTypeScript } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { ownFile } from '../../util/own-files.ts'
 import { CHUNK_BYTES, OLDEST_NODE } from '../limits.ts'
@@ -40,7 +40,7 @@ const PATH_OPTION = /^(?:(-[rc]|--requirement|--constraint)|(-f|--find-links))[\
 export async function readRequirements(file: string): Promise<Requirements> {
   const [cwd, top] = [process.cwd(), resolve(file)]
   const { lists, paths } = await gather(top)
-  const own = [NODE, ...OF_CALLER[caller()]]
+  const own = [NODE, ...(inTypeScript() ? [] : OF_CALLER[caller()])]
   const listed = (path: string) => ['-r', `./${slashed(relative(cwd, path))}`]
   let calls = [[...listed(top), ...own]]
   // If one package has a hash, pip requires hashes for all packages in that call, so ours are installed in a second call.

@@ -21,7 +21,7 @@ export function keptLimitWarnings(lengths: Int32Array, steps: number | undefined
 }
 
 export function repeatsWarning(repeating: number, copies: number): EvaluationWarning {
-  const alone = byCaller({ shell: 'eval --n-envs 1', python: 'policy.evaluate(n_envs=1)' })
+  const alone = byCaller({ shell: 'eval --n-envs 1', python: 'policy.evaluate(n_envs=1)', typescript: 'policy.evaluate({ nEnvs: 1 })' })
   const message = `In the evaluation, ${repeating} of ${copies} copies of the environment repeated the episodes of another copy, so the same episodes count several times. Play a test set in order with ${alone}, or draw episodes from the seed that reset gets.`
   return { code: 'evaluation_repeats', message }
 }

@@ -203,6 +203,7 @@ function limitOf(workload: Workload, best: Choice): Pick<MachinePlan, 'reason' |
   const { collectMs, updateMs } = timesOf(workload, best, sizesOf(workload, best, best.steps))
   if (1_000 / (given.maxStepsPerSecond ?? Number.POSITIVE_INFINITY) > collectMs + updateMs) return { reason: 'pace' }
   if (given.workers !== undefined) return { reason: 'given' }
+  if (step.waitsTogether && mostlyWaits(step) && collectMs > updateMs) return { reason: 'environments' }
   const workersOf = ({ shards, workersEach }: Arrangement): number => shards * workersEach
   if (workersOf(best) >= cores && !mostlyWaits(step)) return { reason: 'cores' }
   const lifts: readonly (readonly [MachineReason, Partial<Workload>])[] = [

@@ -48,8 +48,12 @@ function growthText(plan: MachinePlan, run: RunSizes): string {
 function limitText(plan: MachinePlan, settings: LearnerSettings, { actors, whyOneShard, keepsEnvironments }: Circumstances): string {
   const { cores, workers, suggested } = plan
   const { environment, maxStepsPerSecond, deterministic } = settings
-  const steps = suggested?.steps.toLocaleString('en-US') ?? ''
-  const budget = byCaller({ shell: `--until total=${suggested?.steps}`, python: `total_steps=${steps.replaceAll(',', '_')}` })
+  const steps = suggested?.steps.toLocaleString('en-US').replaceAll(',', '_') ?? ''
+  const budget = byCaller({
+    shell: `--until total=${suggested?.steps}`,
+    python: `total_steps=${steps}`,
+    typescript: `totalSteps: ${steps}`,
+  })
   const count = assignedName('environments')
   const { batchSize, updatesPerStep } = settings.algorithm.hyperparameters
   const batch = updatesPerStep !== undefined ? 'batchSize' : batchSize === undefined ? 'environments' : 'both environments and batchSize'

@@ -5,6 +5,7 @@ import { listFiles } from '../../envs/files/listing.ts'
 import { withCurrentDigest } from '../../envs/files/pickled.ts'
 import { hasVersion } from '../../envs/module/version.ts'
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
+import { lentName } from '../../envs/source.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import type { ListedFiles } from '../../ports/files.ts'
 import { type CommandSettings, successorCommand } from '../../settings/machines/commands.ts'
@@ -37,6 +38,7 @@ export function environmentFault(manifest: Manifest, here: EnvironmentSpec, sett
   if (module === undefined) return versions
   const what = byCaller({
     shell: `${module.file}, or a file that it imports,`,
+    typescript: lentName(module.file) === null ? `${module.file}, or a file that it imports,` : `the code of ${module.file}`,
     python: `${module.file} (its code, or a value or file that it uses)`,
   })
   if (!stored) return `${byCaller({ shell: `${versions}: `, python: '' })}${what} is not the one of this run; get theirs`

@@ -30,6 +30,7 @@ const BEFORE_FIELD = /\s+(?=\w+=)/
 export const HOSTS_GO_WITH_START = byCaller({
   shell: '--hosts goes with start; to add hosts to a run that you have joined, give it with start --resume.',
   python: 'hosts= does not go with join=; to add hosts to a run that you have joined, give it with the data_dir= of that run.',
+  typescript: 'hosts does not go with join; to add hosts to a run that you have joined, give it with the dataDir of that run.',
 })
 
 export const REQUIREMENTS_NEED_HOSTS = `${flag('requirements')} installs packages on the other machines of ${flag('hosts')}, and no other machine is named; leave it out, and install them here with pip.`

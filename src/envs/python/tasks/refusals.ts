@@ -17,7 +17,7 @@ export function startFailure(id: string, python: string, error: Error): Grapevin
 }
 
 function noPython(id: string, python: string, why: string): GrapevineError {
-  const remedy = `name yours with ${byCaller({ shell: '--set env.python=PATH', python: "python=PATH in the host's entry" })}, or install Python 3, then gymnasium with: ${pipInstall(python, 'gymnasium')}`
+  const remedy = `name yours with ${byCaller({ shell: '--set env.python=PATH', python: "python=PATH in the host's entry", typescript: `${assignment('env.python', 'PATH')}, or python=PATH in a host's entry` })}, or install Python 3, then gymnasium with: ${pipInstall(python, 'gymnasium')}`
   return new GrapevineError('python_missing', 'local', `${id} needs Python, but ${why}; ${remedy}`, { id, python })
 }
 
@@ -134,7 +134,7 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
     case 'undeclared vector':
       return fail(
         'environment_failed',
-        `${words} gave a ${said.type}, which is a vector environment; let the function take the number of environments first, and ${byCaller({ shell: 'set vector = True in the file', python: 'give vector=True (a file sets vector = True itself)' })}.`,
+        `${words} gave a ${said.type}, which is a vector environment; let the function take the number of environments first, and ${byCaller({ shell: 'set vector = True in the file', typescript: 'set vector = True in the file', python: 'give vector=True (a file sets vector = True itself)' })}.`,
       )
     case 'missing': {
       const missing = [said.names].flat().map(String)

@@ -10,8 +10,9 @@ import { ownEntry } from '../../../util/own-files.ts'
 import { newWorker } from '../../../util/threads/new-worker.ts'
 import { shareFlagTurns } from '../../../util/threads/v8-flags.ts'
 
+/** `entry` is the name of a file in this folder, or a path below `src`, without its extension. */
 export function startWorker(entry: string, options: WorkerOptions): Worker {
   shareFlagTurns()
   closeAtExit()
-  return withInstances(() => newWorker(ownEntry(`platform/node/entries/${entry}`), options))
+  return withInstances(() => newWorker(ownEntry(entry.includes('/') ? entry : `platform/node/entries/${entry}`), options))
 }

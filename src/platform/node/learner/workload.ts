@@ -31,6 +31,9 @@ const ACTOR_PROCESSES = 2
 /** A module is timed before V8 has optimised it, which adds up to this many milliseconds to a step. */
 const COLD_MS = 0.2
 
+/** A remote instance is timed alone. Waking its thread takes up to this many CPU milliseconds, which all instances share in training. */
+const WAKING_MS = 2
+
 /** Stands in for the cost of a step that was not measured. */
 const FREE_STEP: StepCost = { stepMs: 0, cpuMs: 0, workerBytes: 0 }
 
@@ -93,7 +96,8 @@ export function livesHereOnly({ environment: { id, options }, modules }: Learner
 
 /** The cost of a module's step in training. The faster the step, the more of its measured CPU time was due to cold code. */
 function warmed(cost: StepCost): StepCost {
-  const coldMs = (cost.cpuMs * COLD_MS) / (cost.cpuMs + COLD_MS)
+  const mostMs = COLD_MS + (cost.waitsTogether ? WAKING_MS : 0)
+  const coldMs = (cost.cpuMs * mostMs) / (cost.cpuMs + mostMs)
   return { ...cost, stepMs: cost.stepMs - coldMs, cpuMs: cost.cpuMs - coldMs }
 }
 

@@ -66,7 +66,7 @@ class Curriculum:
     def _require_known(self, name: str) -> None:
         note = self._notes / bridge("caller").ATTRIBUTES
         if not note.exists():
-            raise TypeError("set_attr needs an environment in Python, and this one is built in or in TypeScript; for an id, give gymnasium.make(ID).")
+            raise TypeError("set_attr needs a custom environment, and this one is built in; for an id, give gymnasium.make(ID).")
         names = json.loads(note.read_bytes())
         if names is not None and name not in names:
             close = difflib.get_close_matches(str(name), [one for one in names if one.endswith(METHOD) == name.endswith(METHOD)], 1)

@@ -74,13 +74,16 @@ def _export_of_checkpoint(path: Path, checkpoint: bytes) -> bytes | None:
         return None
 
 
-def exported(path: Path, environment: Environment | None, keep: str) -> Answer:
-    """The "last" or "best" policy of a data folder, or that of a checkpoint. `environment` has its spaces; None: it is built in, or an id."""
-    return _warned(_export(path, environment, keep))
+def exported(path: Path, environment: Environment | None, keep: str, summary: Mapping[str, Any] | None = None) -> Answer:
+    """The "last" or "best" policy of a data folder, or that of a checkpoint. `environment` has its spaces; None: it is built in, or an id.
+
+    With the run's `summary`, the answer has that of the policy.
+    """
+    return _warned(_export(path, environment, keep, *([] if summary is None else [f"--summary={json.dumps(summary)}"])))
 
 
-def _export(path: Path, environment: Environment | None, keep: str) -> Answer:
-    words = ["export", os.path.abspath(path), *(["--of", "self"] if keep == "last" else [])]
+def _export(path: Path, environment: Environment | None, keep: str, *more: str) -> Answer:
+    words = ["export", os.path.abspath(path), *(["--of", "self"] if keep == "last" else []), *more]
     return answer(lambda folder: [*words, "--out", str(folder / "out"), *_flags(environment, folder)], remarks=False)
 
 

@@ -1,4 +1,4 @@
-"""`grapevine.train`: one daemon for one call. cli/train/attached.ts says what both sides say."""
+"""`grapevine.train`: one daemon for one call. cli/train/attached.ts and events.ts say what both sides say."""
 
 from __future__ import annotations
 
@@ -19,7 +19,6 @@ import numpy as np
 from ..policy import Policy, policy_of
 from . import saved
 from .check import CopyCheck
-from .chosen import describing
 from .command import Answer, Command, Message, answer
 from .curriculum import Curriculum
 from .demonstrations import demonstrations_flag
@@ -194,6 +193,7 @@ class _Call:
         self._raised: list[Raised] = []
         self._evaluated: dict[str, Any] = {}
         self._summary: Message | None = None
+        self._kept_summary: Message | None = None
         #: The last figures that had episodes.
         self._with_episodes: Message | None = None
 
@@ -221,14 +221,14 @@ class _Call:
         folder = Path(self._ready["dataDir"])
         # The export that a search leaves is already its best candidate. Otherwise the command says whose policy it chose, for the summary.
         is_own_last = keep == "last" and not (folder / "hosts.json").exists()
-        data, chosen = saved.kept_export(folder, keep) if is_own_last or "search" in self._keywords else None, None
+        data, summary = saved.kept_export(folder, keep) if is_own_last or "search" in self._keywords else None, self._kept_summary or self._summary
         if data is None:
             said, data, _ = self._exported(folder, keep)
-            chosen = said.get("chosen")
+            summary = said.get("summary")
         policy = policy_of(data)
         policy.data_dir, policy._env = str(folder), self._environment
-        if self._summary is not None:
-            policy.summary = summary_of(describing(policy.facts, chosen, self._summary))
+        if summary is not None:
+            policy.summary = summary_of(summary)
             self._display.line(with_class_names(policy.summary.text))
         if spaces := self._command.spaces():
             policy.play_in(spaces)
@@ -238,8 +238,8 @@ class _Call:
         """If `eval_env` can no longer be created, the command is run without it, and says which policy it took."""
         if keep == "best" and self.chosen_in is not self._environment:
             with contextlib.suppress(TrainingError, ValueError):
-                return saved.exported(folder, self.chosen_in, keep)
-        return saved.exported(folder, self._environment, keep)
+                return saved.exported(folder, self.chosen_in, keep, self._summary)
+        return saved.exported(folder, self._environment, keep, self._summary)
 
     def end(self) -> None:
         """However the call ends, the daemon does, and the peers on its hosts: they would outlive one that failed."""
@@ -293,6 +293,8 @@ class _Call:
             self._evaluated = {"eval_mean": float(message["deterministic"]), "eval_steps": message["steps"]}
         elif event == "summary":
             self._summary = message
+        elif event == "kept":
+            self._kept_summary = message["summary"]
         elif event == "line":
             self._display.line(message["text"])
         elif event == "host":

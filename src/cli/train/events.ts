@@ -1,0 +1,39 @@
+/** What a session of `train` (session.ts) reports beside the events of `--json`. */
+import type { PeerStatus } from '../../observe/events.ts'
+import type { RunSummary } from '../../ports/summary.ts'
+
+/** Sent once, when training begins. */
+export interface Ready extends Pick<PeerStatus, 'environment' | 'algorithm' | 'steps'> {
+  readonly event: 'ready'
+  readonly dataDir: string
+  /** The file in the data folder through which a callback changes the environment. */
+  readonly attributesName: string
+  readonly dashboard: string | null
+  readonly invitation: string | null
+  /** The keywords with which another call joins the run. */
+  readonly joining: string | null
+  readonly tabLink: string | null
+}
+
+/** Sent every LIVE_PERIOD_MS, and at the end. */
+export interface Progress extends Pick<PeerStatus, 'steps' | 'updates' | 'episodes' | 'returnMean'> {
+  readonly event: 'progress'
+  readonly swarm: PeerStatus['swarm']
+  readonly successRate: number | undefined
+  readonly info: Readonly<Record<string, number>> | undefined
+  /** The steps that all peers together have yet to make, if those end the run. */
+  readonly totalLeft: number | null
+  /** The calls of `set_attr` and `env_method` that the means reflect. */
+  readonly attributeCalls: number
+  readonly peers: number
+}
+
+export type SessionEvent =
+  | Ready
+  | Progress
+  /** The settings, and not the call, give the number of steps. */
+  | { readonly event: 'steps'; readonly steps: number | null }
+  /** Text that a terminal would print. */
+  | { readonly event: 'line'; readonly text: string }
+  /** The summary of the last policy, which is now in `exports/`. */
+  | { readonly event: 'kept'; readonly summary: RunSummary }

@@ -1,0 +1,25 @@
+/** Finds the summary of the policy that `train` returns, which need not be the policy that the daemon's summary describes. */
+import type { Chosen } from '../../daemon/results/run-policy.ts'
+import { count } from '../../observe/format.ts'
+import type { PolicyFacts } from '../../ports/policy.ts'
+import type { RunSummary } from '../../ports/summary.ts'
+
+type Choice = Pick<Chosen, 'isLast' | 'host' | 'score'>
+
+/** `run` is the daemon's summary. `chosen` is null for the daemon's own last policy. */
+export function summaryOfPolicy(facts: Pick<PolicyFacts, 'version' | 'steps'>, chosen: Choice | null, run: RunSummary): RunSummary {
+  const { isLast = true, host, score } = chosen ?? {}
+  const peer = host ? host.summary : run
+  const known = peer ? [peer, peer.last ?? peer] : []
+  const found = known.findLast(({ version }) => version === facts.version) ?? (isLast && !score ? known.at(-1) : undefined)
+  const ofRun = { steps: run.steps, reason: run.reason, improving: run.improving }
+  if (found !== undefined) return host ? { ...found, ...ofRun, lines: [found.lines[0]!, ...run.lines.slice(1)] } : found
+  // The baselines did not play in the comparison, so nothing is known of them.
+  const { count: episodes = 0, cut: cutEpisodes = 0 } = score ?? {}
+  const [mean, std] = episodes > 0 ? [score!.mean, score!.std] : [null, null]
+  const shown = mean?.toLocaleString('en-US', { minimumFractionDigits: 2, maximumFractionDigits: 2 })
+  const result = mean === null ? 'Its return is not known' : `With greedy actions it returns ${shown} over ${count(episodes)} episodes`
+  const line = `This is the policy from step ${count(facts.steps)}. ${result}, and it was not compared with the baselines.`
+  const unknown = { randomMean: null, constantMean: null, learned: null }
+  return { source: 'evaluation', mean, std, episodes, cutEpisodes, ...ofRun, ...unknown, lines: [line, ...run.lines.slice(1, 2)] }
+}

@@ -1,0 +1,43 @@
+/** Creates the daemon of `createPeer` in this thread. */
+import { randomInt } from 'node:crypto'
+import type { PeerDaemon } from '../daemon/contract.ts'
+import { createPeer as createLoneDaemon } from '../daemon/daemon.ts'
+import { Launcher } from '../launch/launcher.ts'
+import type { AgentTask } from '../platform/node/agents/task.ts'
+import { availableCores } from '../platform/node/cores.ts'
+import { ownEnvironment } from '../platform/node/modules/own-environment.ts'
+import { readNetworkModule } from '../platform/node/modules/own-network.ts'
+import type { OwnModule } from '../ports/learner-settings.ts'
+import { earlyOptions } from '../settings/assignments.ts'
+import { resolveSettings } from '../settings/settings.ts'
+import { settingsOfAgent } from './agent.ts'
+
+/** The choices of `createPeer`, with each environment as its flag has it. */
+export type Flags = Readonly<Record<string, unknown>> & { readonly join?: readonly string[] | undefined }
+
+/** `task` is that of an agent. `own` is the environment's module, if it has one. Throws a GrapevineError that lists every problem. */
+export function daemonOf({ join, ...flags }: Flags, task: AgentTask | null, own: OwnModule | undefined = task?.module): PeerDaemon {
+  const settings = resolveSettings({
+    command: join === undefined ? 'start' : 'join',
+    addresses: join ?? [],
+    flags: { 'no-http': flags.http === undefined, ...(task === null ? flags : settingsOfAgent(task, flags, join !== undefined)) },
+    file: null,
+    modules: own === undefined ? [] : [own],
+    networkModule: networkOf(flags),
+    cores: availableCores(),
+    variables: process.env,
+    randomSeed: randomInt(2 ** 32),
+  })
+  return settings.hosts === undefined ? createLoneDaemon(settings) : new Launcher(settings, {}, { command: process.env.GRAPEVINE_SSH })
+}
+
+/** Like `daemonOf`, but first loads the environment. A peer that joins or resumes names it only to make it available. */
+export async function loadedDaemon(flags: Flags): Promise<PeerDaemon> {
+  const creates = flags.join === undefined && !flags.resume
+  const own = await ownEnvironment(flags.env, earlyOptions([flags.set]), creates)
+  return own === null ? daemonOf(flags, null) : daemonOf({ ...flags, env: creates ? own.id : undefined }, null, own.module)
+}
+
+export function networkOf({ network }: Flags): OwnModule | null {
+  return typeof network === 'string' && network !== '' ? readNetworkModule(network) : null
+}

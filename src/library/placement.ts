@@ -1,0 +1,128 @@
+/**
+ * Decides where the peer of `createPeer` runs. With an id, it runs in the program's thread, and so can use what the program has registered.
+ * A class, a function, a file, and a registered environment that returns promises need the library's thread.
+ */
+import type { PeerDaemon } from '../daemon/contract.ts'
+import { BACKEND_NAMES } from '../engines/capabilities.ts'
+import { returnsPromises } from '../envs/module/promises.ts'
+import { CLOSE_TIMEOUT_MS } from '../envs/python/life/limits.ts'
+import { findEnvironment } from '../envs/registry.ts'
+import { firstAction } from '../envs/singles/traits.ts'
+import { isCustomAlgorithm } from '../learn/algorithms/registry.ts'
+import type { AgentTask } from '../platform/node/agents/task.ts'
+import { systemClock } from '../platform/node/clock.ts'
+import { earlyAssignments, earlyOptions } from '../settings/assignments.ts'
+import { within } from '../util/deadline.ts'
+import { GrapevineError } from '../util/errors.ts'
+import { daemonOf, type Flags, networkOf } from './daemon.ts'
+import { isId, livesHere, named } from './environments.ts'
+import { type Job, type JobResult, type Loading, resultOf } from './results.ts'
+import { warnOfChoice } from './saved.ts'
+import { ThreadDaemon } from './thread/daemon.ts'
+import { DeferredDaemon } from './thread/deferred.ts'
+import { LibraryThread, withNames } from './thread/thread.ts'
+
+/** The codes of errors that depend on the environment, which an agent could still replace. */
+const OF_TASK = ['action_space', 'unsupported_space', 'no_success']
+
+type Asked = { readonly kind: Job['kind']; readonly choice: object; readonly path?: string }
+
+export class Placement {
+  readonly #flags: Flags
+  readonly #network: string | null
+  #isInThread: boolean
+
+  constructor({ 'eval-env': dashed, evalEnv = dashed, ...flags }: Flags) {
+    this.#flags = { ...flags, ...(evalEnv !== undefined && { evalEnv }) }
+    this.#network = networkOf(flags)?.file ?? null
+    this.#isInThread = !isPlain(flags.env) || !(isPlain(evalEnv) || (typeof evalEnv === 'string' && livesHere(flags.env)))
+  }
+
+  /** Null if the settings do not suit the default environment, because a later agent may supply one that they do suit. */
+  firstDaemon(): PeerDaemon | null {
+    try {
+      return this.daemon(null)
+    } catch (error) {
+      if (this.#flags.env === undefined && error instanceof GrapevineError && OF_TASK.includes(error.code)) return null
+      throw error
+    }
+  }
+
+  /** `task` is that of an agent. Throws a GrapevineError that lists every problem that shows before the environment is loaded. */
+  daemon(task: AgentTask | null): PeerDaemon {
+    const flags = this.#flags
+    if (this.#isInThread && task === null) return this.#inThread()
+    const registered = [flags.env, flags.evalEnv].filter((env): env is string => isId(env) && livesHere(env))
+    if (registered.length === 0 || task !== null) return daemonOf(flags, task)
+    const here = unlessPromised(() => daemonOf(flags, null))
+    return new DeferredDaemon(async () => {
+      for (const id of registered) this.#isInThread ||= await isAsynchronous(id, flags)
+      return here === null || this.#isInThread ? this.#inThread() : here
+    })
+  }
+
+  async result<Kind extends Asked>(folder: string, asked: Kind): Promise<JobResult<Kind>> {
+    const backend = BACKEND_NAMES.find((name) => name === this.#flags.backend)
+    const job = { ...asked, folder, network: this.#network, backend } as Job
+    const { env } = asked.choice as Flags
+    if (!this.#isInThread && isPlain(env)) return (await resultOf(job)) as JobResult<Kind>
+    const thread = new LibraryThread('shell', (notice) => 'remark' in notice && warnOfChoice(withNames(notice.remark)))
+    try {
+      const choice = { ...job.choice, ...(env !== undefined && { env: thread.flagOf(named(env)) }) }
+      return (await thread.call('result', this.#loading(thread), { ...job, choice } as Job)) as JobResult<Kind>
+    } finally {
+      await thread.end()
+    }
+  }
+
+  #inThread(): PeerDaemon {
+    const { algo, env, evalEnv } = this.#flags
+    this.#isInThread = true
+    if (typeof algo === 'string' && isCustomAlgorithm(algo)) {
+      const message = `The custom algorithm ${algo} learns in this program's thread, so it needs a synchronous environment there; register one with registerEnv, and give its id.`
+      throw new GrapevineError('usage', 'local', message)
+    }
+    // A wrong environment is refused at once.
+    for (const given of [env, evalEnv]) if (given !== undefined) named(given)
+    return new ThreadDaemon((thread) => {
+      const { set: _, ...environments } = this.#loading(thread)
+      return { ...this.#flags, ...environments }
+    })
+  }
+
+  #loading(thread: LibraryThread): Loading {
+    const { env, evalEnv, set } = this.#flags
+    const given = Object.entries({ env, evalEnv }).filter(([, one]) => one !== undefined)
+    return { ...Object.fromEntries(given.map(([name, one]) => [name, thread.flagOf(named(one))])), set: earlyAssignments([set]) }
+  }
+}
+
+/** Whether `env` needs no loading. A value that is no environment at all is left for the settings to refuse. */
+function isPlain(env: unknown): boolean {
+  return typeof env === 'string' ? isId(env) : typeof env !== 'function' && (typeof env !== 'object' || env === null)
+}
+
+function unlessPromised(create: () => PeerDaemon): PeerDaemon | null {
+  try {
+    return create()
+  } catch (error) {
+    if (error instanceof GrapevineError && error.message.includes('returned a promise')) return null
+    throw error
+  }
+}
+
+/** Tries one instance for a step. Its errors are left for training to report. */
+async function isAsynchronous(id: string, { set }: Flags): Promise<boolean> {
+  const outcome = await returnsPromises(() => {
+    const environment = findEnvironment(id).make(earlyOptions([set]))
+    try {
+      environment.reset()
+      environment.step(firstAction(environment))
+    } finally {
+      environment.close()
+    }
+  }).catch(() => null)
+  if (outcome === null || 'value' in outcome) return false
+  await within(systemClock, CLOSE_TIMEOUT_MS, Promise.all(outcome.left))
+  return true
+}

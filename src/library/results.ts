@@ -1,0 +1,156 @@
+/** What the library does with a trained policy: loading, evaluating and exporting it. Each job runs in the program's thread or the library's. */
+import { writeSettings } from '../daemon/search-result.ts'
+import { createEngine } from '../engines/create.ts'
+import { infoMetrics } from '../envs/infos/metrics.ts'
+import { EVAL_ID_SUFFIX, namedSource } from '../envs/source.ts'
+import type { GameResults } from '../learn/evaluate/results.ts'
+import { awaitingIfNeeded, loadOwnModule } from '../platform/node/modules/own-module.ts'
+import { registerSavedNetwork } from '../platform/node/modules/own-network.ts'
+import { evaluatePolicy } from '../policies/evaluate-policy.ts'
+import { chosenOpponent } from '../policies/files/chosen-opponent.ts'
+import { type ExportFormat, exportPolicy, formatOf } from '../policies/files/export-policy.ts'
+import { type EnvironmentChoice, playedHere } from '../policies/files/played-environment.ts'
+import type { EvaluationWarning } from '../ports/evaluator.ts'
+import type { InfoMetrics } from '../ports/info.ts'
+import type { BackendName } from '../ports/learner-settings.ts'
+import type { PolicyFile } from '../ports/policy.ts'
+import { type Assigned, ENVIRONMENT_PREFIX, earlyOptions, environmentOptions } from '../settings/assignments.ts'
+import { readAssignments } from '../settings/readers.ts'
+import { wholeNumber } from '../settings/values.ts'
+import { GrapevineError } from '../util/errors.ts'
+import type { EnvironmentLike } from './environments.ts'
+import { type ReplicaChoice, savedPolicy } from './saved.ts'
+
+export interface EvaluationChoice extends ReplicaChoice {
+  /** The number of episodes to play (default 100). */
+  readonly episodes?: number
+  /**
+   * The number of environment instances that share the episodes (by default up to 20). With 1, a single instance plays them in order, as a
+   * test set needs.
+   */
+  readonly nEnvs?: number
+  /** Whether to take the most probable actions instead of sampling (default false). */
+  readonly deterministic?: boolean
+  /** The seed for environments and actions (default 1). Equal seeds give equal evaluations. */
+  readonly seed?: number
+  /** In a game: `random`, an opponent that the environment provides, or the path of a policy. The default is the run's opponent. */
+  readonly opponent?: string
+  /** Another environment with the same spaces, in any form. The default is the training environment. */
+  readonly env?: EnvironmentLike
+  /** Environment options that override those of training, such as `{ 'env.part': 'test' }`. */
+  readonly set?: Readonly<Record<string, unknown>> | readonly string[]
+}
+
+/** The result of an evaluation. For a game, it also has the fields of GameResults. */
+export interface EvaluatedPolicy extends InfoMetrics, Partial<GameResults> {
+  readonly mean: number
+  /** The standard deviation of the returns. `deviation` is its earlier name. */
+  readonly std: number
+  readonly deviation: number
+  readonly returns: readonly number[]
+  /** The episode lengths, in steps. */
+  readonly lengths: readonly number[]
+  /** The number of updates that produced the policy. */
+  readonly version: number
+  /** How the environment differed from the training environment. Absent if it did not. */
+  readonly differences?: readonly string[]
+  /** Warnings about episodes that were repeated or cut short, which are also emitted as process warnings. Absent if there are none. */
+  readonly warnings?: readonly EvaluationWarning[]
+}
+
+export interface ExportChoice extends ReplicaChoice {
+  /** `safetensors` is what `loadPolicy` reads, and the default unless the path ends in `.onnx`. */
+  readonly format?: ExportFormat
+}
+
+/** `network` is the module of a custom network. An evaluation plays `policy` if that is given, and otherwise the folder's. */
+export type Job = { readonly folder: string; readonly network: string | null; readonly backend?: BackendName | undefined } & (
+  | { readonly kind: 'policy'; readonly choice: ReplicaChoice }
+  | { readonly kind: 'evaluate'; readonly choice: EvaluationChoice & { readonly env?: string }; readonly policy?: PolicyFile }
+  | { readonly kind: 'export'; readonly choice: ExportChoice; readonly path: string }
+)
+
+export type JobResult<Asked extends Pick<Job, 'kind'>> = { policy: PolicyFile; evaluate: EvaluatedPolicy; export: undefined }[Asked['kind']]
+
+/** The values of `--env` and `--eval-env` with which a run trained, and its `set`. */
+export interface Loading {
+  readonly env?: string | undefined
+  readonly evalEnv?: string | undefined
+  readonly set?: Assigned
+}
+
+type Warn = (message: string) => void
+
+/** Runs a job whose environments are registered in this thread. */
+export async function resultOf(job: Job, warn?: Warn): Promise<JobResult<Job>> {
+  const { folder, network, backend } = job
+  const saved = () => savedPolicy({ path: folder, network, ...(warn && { warn }) }, job.choice.of)
+  if (job.kind === 'policy') return policyFileOf(await saved())
+  if (job.kind === 'evaluate') return evaluated(async () => job.policy ?? saved(), job.choice, network, backend)
+  const { format = formatOf(job.path), of } = job.choice
+  const policy = await saved()
+  const engine = await registerSavedNetwork(policy.facts.network, network)
+  await exportPolicy(policy, format, job.path, { engine, played: of === 'mean' ? policy : null })
+  if (policy.manifest !== undefined) await writeSettings(job.path, policy.manifest, policy, { network: network ?? undefined, options: {} })
+  return undefined
+}
+
+/** Loads the run's environments and the one that the job names, and then runs the job. */
+export async function loadedResult({ env, evalEnv, set = {} }: Loading, job: Job, warn: Warn): Promise<JobResult<Job>> {
+  const load = async (flag: string | undefined, sets: readonly unknown[], suffix?: string): Promise<string | undefined> =>
+    flag === undefined || namedSource(flag) === null ? flag : (await loadOwnModule(flag, earlyOptions(sets), {}, suffix)).id
+  const ofEvalEnv = Object.entries(set).flatMap(([name, value]) =>
+    name.startsWith('evalEnv.') ? [[name.replace('evalEnv', 'env'), value]] : [],
+  )
+  await load(env, [set])
+  await load(evalEnv, [Object.fromEntries(ofEvalEnv)], EVAL_ID_SUFFIX)
+  const other = job.kind === 'evaluate' ? await load(job.choice.env, [job.choice.set]) : undefined
+  return awaitingIfNeeded(() => resultOf(job.kind === 'evaluate' && other ? { ...job, choice: { ...job.choice, env: other } } : job, warn))
+}
+
+/** Leaves out what a saved policy knows of its source. */
+export function policyFileOf({ facts, parameters, critics }: PolicyFile): PolicyFile {
+  return { facts, parameters, ...(critics && { critics }) }
+}
+
+async function evaluated(
+  saved: () => Promise<PolicyFile>,
+  { episodes = 100, nEnvs, deterministic = false, seed = 1, opponent: named, env, set }: EvaluationChoice & { readonly env?: string },
+  network: string | null,
+  backend: BackendName | undefined,
+): Promise<EvaluatedPolicy> {
+  for (const [name, value] of Object.entries({ episodes, nEnvs: nEnvs ?? 1 })) {
+    const count = wholeNumber(value, 1, Number.MAX_SAFE_INTEGER)
+    if ('fault' in count) throw new GrapevineError('usage', 'local', `${name} ${count.fault}.`)
+  }
+  const environment = { id: env, options: optionsOf(set ?? {}) }
+  const { played: policy, differences } = playedHere(await saved(), environment, true)
+  const engine = await createEngine(await registerSavedNetwork(policy.facts.network, network), { deterministic: true, backend })
+  const load = (path: string, id: string): Promise<PolicyFile> => savedPolicy({ path, choice: { ...environment, id } })
+  const opponent = named === undefined ? undefined : await chosenOpponent(String(named), policy.facts, load, deterministic)
+  const play = { episodes, deterministic, seed, opponent, nEnvs }
+  const { mean, deviation, returns, lengths, games, warnings, ...metrics } = evaluatePolicy(policy, engine, play)
+  return {
+    ...{ mean, std: deviation, deviation },
+    ...games,
+    ...infoMetrics(metrics),
+    ...{ returns: [...returns], lengths: [...lengths], version: policy.facts.version },
+    ...(differences.length === 0 ? {} : { differences }),
+    ...(warnings.length === 0 ? {} : { warnings }),
+  }
+}
+
+/** Emits the warnings of an evaluation as those of the process. */
+export function withWarningsEmitted(evaluation: EvaluatedPolicy): EvaluatedPolicy {
+  for (const { code, message } of evaluation.warnings ?? []) process.emitWarning(message, { code })
+  return evaluation
+}
+
+/** Parses `set` into environment options. Throws `usage` for any other kind of setting. */
+function optionsOf(set: NonNullable<EvaluationChoice['set']>): NonNullable<EnvironmentChoice['options']> {
+  const read = readAssignments(set)
+  if ('fault' in read) throw new GrapevineError('usage', 'local', `set ${read.fault}.`)
+  const other = Object.keys(read.value).find((name) => !name.startsWith(ENVIRONMENT_PREFIX))
+  if (other === undefined) return environmentOptions(read.value, false)
+  throw new GrapevineError('usage', 'local', `An evaluation can only set options of the environment; write env.${other} for ${other}.`)
+}

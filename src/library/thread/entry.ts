@@ -1,0 +1,73 @@
+/** Entry point of the library's thread (thread.ts). Each call loads the code that it needs. */
+import { type MessagePort, workerData } from 'node:worker_threads'
+import type { TrainRequest } from '../../cli/train/request.ts'
+import type { PeerDaemon } from '../../daemon/contract.ts'
+import { systemClock } from '../../platform/node/clock.ts'
+import { serveCalls } from '../../platform/node/threads/serve-calls.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import type { Flags } from '../daemon.ts'
+import type { Job, JobResult, Loading } from '../results.ts'
+import type { Keep } from '../train/options.ts'
+import type { Notice } from './thread.ts'
+import type { Trained } from './training.ts'
+
+/** How often the program gets a peer's status between events, in milliseconds. */
+const STATUS_PERIOD_MS = 100
+
+const say = (notice: Notice): void => (workerData as MessagePort).postMessage(notice)
+const leaving = new AbortController()
+let daemon: PeerDaemon | undefined
+/** Set by a `stop` that may have come while the environment was loading. */
+let stopReason: string | undefined
+
+function sayState(): void {
+  const { dataDir, dashboard, invitation = null } = daemon!
+  try {
+    say({ state: { dataDir, dashboard, invitation, status: daemon!.status() } })
+  } catch (error) {
+    if (!(error instanceof GrapevineError)) throw error
+    say({ state: { dataDir, dashboard, invitation, status: null } })
+  }
+}
+
+const calls = {
+  /** Resolves with null if training was stopped before it began. */
+  async train(request: TrainRequest, keep: Keep): Promise<Trained | null> {
+    return (await import('./training.ts')).trainHere(request, keep, leaving.signal, say)
+  },
+
+  /** Ends `train`. */
+  leave: (): void => leaving.abort(),
+
+  async start(flags: Flags): Promise<void> {
+    daemon = await (await import('../daemon.ts')).loadedDaemon(flags)
+    daemon.on((event) => {
+      sayState()
+      say({ event })
+    })
+    const tick = (): void => {
+      sayState()
+      systemClock.after(STATUS_PERIOD_MS, tick)
+    }
+    tick()
+    if (stopReason !== undefined) void daemon.stop(stopReason)
+    await daemon.start()
+    sayState()
+  },
+
+  async stop(reason: string): Promise<void> {
+    stopReason = reason
+    await daemon?.stop(reason)
+  },
+
+  finished: (): PeerDaemon['finished'] => daemon!.finished,
+
+  async result(loading: Loading, job: Job): Promise<JobResult<Job>> {
+    const { loadedResult } = await import('../results.ts')
+    return loadedResult(loading, job, (remark) => say({ remark }))
+  },
+}
+
+export type LibraryCalls = typeof calls
+
+serveCalls(calls)

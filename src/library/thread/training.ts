@@ -1,0 +1,90 @@
+/** One call of `train` within the library's thread: the session that Python's `train` also runs, and then the choice of the policy. */
+import { DONE, UNSOLVED } from '../../cli/exit.ts'
+import type { Io, Output } from '../../cli/io.ts'
+import type { SessionEvent } from '../../cli/train/events.ts'
+import type { TrainRequest } from '../../cli/train/request.ts'
+import { trainSession } from '../../cli/train/session.ts'
+import { summaryOfPolicy } from '../../cli/train/summary.ts'
+import type { PeerEvent } from '../../observe/events.ts'
+import type { SavedPolicy } from '../../policies/files/saved-policy.ts'
+import type { PolicyFile } from '../../ports/policy.ts'
+import type { RunSummary } from '../../ports/summary.ts'
+import { earlyAssignments, environmentOptions } from '../../settings/assignments.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import type { Keep } from '../train/options.ts'
+import type { Notice } from './thread.ts'
+
+export interface Trained {
+  readonly policy: PolicyFile
+  readonly summary: RunSummary
+  /** True if a limit came before the goal of `until`. */
+  readonly isUnsolved: boolean
+}
+
+/** Resolves with null if `leaving` aborted before training began. */
+export async function trainHere(
+  request: TrainRequest,
+  keep: Keep,
+  leaving: AbortSignal,
+  say: (notice: Notice) => void,
+): Promise<Trained | null> {
+  const seen: { folder?: string; summary?: RunSummary; error?: GrapevineError; winner?: SavedPolicy } = {}
+  const take = (event: PeerEvent | SessionEvent): void => {
+    if (event.event === 'ready') seen.folder = event.dataDir
+    if (event.event === 'summary') seen.summary = withoutName(event)
+    if (event.event === 'error') seen.error ??= new GrapevineError(event.code, 'local', event.message)
+    say({ event })
+  }
+  // A daemon that is slow to stop asks to exit. Its last checkpoint is then taken, while it goes on closing its environments.
+  const exited = Promise.withResolvers<number>()
+  const warn = (remark: string): void => say({ remark })
+  const io = ioOf(take, warn, leaving, exited.resolve)
+  const session = trainSession(request, { io, version: '' }, (winner) => Object.assign(seen, { winner }))
+  const code = await Promise.race([session, exited.promise])
+  const { folder, summary, error, winner } = seen
+  if (code !== DONE && code !== UNSOLVED) {
+    if (folder !== undefined && 'hosts' in request.keywords) await stopHosts(folder, warn)
+    throw error ?? new GrapevineError('failed', 'local', 'Training failed, and the daemon gave no reason.')
+  }
+  if (folder === undefined || summary === undefined) return null
+  const { chosenCheckpoint, policyOfChosen } = await import('../../daemon/results/run-policy.ts')
+  const { policyFileOf } = await import('../results.ts')
+  const asked = { path: folder, choice: { options: environmentOptions(earlyAssignments([request.set]), false) }, warn }
+  const chosen = winner === undefined ? await chosenCheckpoint(keep === 'best' ? 'best' : 'self', asked) : null
+  const policy = policyFileOf(winner ?? (await policyOfChosen(chosen, asked)))
+  return { policy, summary: summaryOfPolicy(policy.facts, chosen, summary), isUnsolved: code === UNSOLVED }
+}
+
+function withoutName({ event: _, ...summary }: Extract<PeerEvent, { event: 'summary' }>): RunSummary {
+  return summary
+}
+
+/** The peers on hosts would outlive a daemon that failed. */
+async function stopHosts(folder: string, warn: (remark: string) => void): Promise<void> {
+  const { run } = await import('../../cli/main.ts')
+  const ignore = (): void => undefined
+  await run(['stop', '--all', `--data-dir=${folder}`, '--json'], ioOf(ignore, warn, new AbortController().signal, ignore))
+}
+
+function ioOf(take: (event: PeerEvent | SessionEvent) => void, warn: (remark: string) => void, leaving: AbortSignal, exit: Io['exit']): Io {
+  const output = (takeLine: (line: string) => void): Output => ({
+    write(text) {
+      for (const line of text.split('\n')) if (line !== '') takeLine(line)
+    },
+    isTerminal: false,
+    columns: Number.POSITIVE_INFINITY,
+  })
+  return {
+    out: output((line) => take(JSON.parse(line))),
+    err: output((line) => warn(line.replace(/^grapevine: /, ''))),
+    env: process.env,
+    droppedWrites: () => 0,
+    onLeave(listener) {
+      const leave = (): void => listener('SIGINT')
+      if (leaving.aborted) queueMicrotask(leave)
+      leaving.addEventListener('abort', leave)
+      return () => leaving.removeEventListener('abort', leave)
+    },
+    exit,
+  }
+}

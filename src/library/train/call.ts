@@ -1,0 +1,164 @@
+/** Follows the daemon of one call of `train`: shows its events, calls the callback, and ends training when the program asks for that. */
+import { join } from 'node:path'
+import type { Progress, Ready, SessionEvent } from '../../cli/train/events.ts'
+import type { TrainRequest } from '../../cli/train/request.ts'
+import type { PeerEvent } from '../../observe/events.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { kindOf } from '../../util/thrown.ts'
+import type { Named } from '../environments.ts'
+import { LibraryThread, withNames } from '../thread/thread.ts'
+import type { Trained } from '../thread/training.ts'
+import { Curriculum } from './curriculum.ts'
+import { Display } from './display.ts'
+import { onInterrupt } from './interrupts.ts'
+import type { Keep, Statistics, TrainOptions } from './options.ts'
+
+export class Call {
+  readonly thread = new LibraryThread('train.ts', (notice) => {
+    if ('event' in notice) this.#take(notice.event)
+    else if ('remark' in notice) this.#display.warn(withNames(notice.remark))
+  })
+  readonly #environment: Named
+  readonly #options: TrainOptions
+  readonly #display: Display
+  readonly #interrupts = onInterrupt(() => this.#stop())
+  readonly #stop = (): void => {
+    this.#isStopping = true
+    this.thread.call('leave').catch(() => undefined)
+  }
+  /** The stacks that have been printed. */
+  readonly #shown = new Set<string>()
+  #begun: { readonly ready: Ready; readonly atMs: number; readonly curriculum: Curriculum } | undefined
+  #evaluated: Pick<Statistics, 'evalMean' | 'evalSteps'> = { evalMean: null, evalSteps: null }
+  #latest: Progress | undefined
+  /** The last figures that had episodes. */
+  #withEpisodes: Progress | undefined
+  #toldSteps = 0
+  /** The callback, while it is awaited. */
+  #telling: Promise<void> | null = null
+  #isStopping = false
+  /** What the callback threw, or the exception of the environment that ends training. */
+  #failure: { readonly error: unknown } | undefined
+
+  constructor(environment: Named, options: TrainOptions) {
+    this.#environment = environment
+    this.#options = options
+    this.#display = new Display(options.verbose !== false, options.steps ?? options.totalSteps ?? null)
+    options.signal?.addEventListener('abort', this.#stop)
+  }
+
+  async run(keep: Keep, request: TrainRequest): Promise<Trained> {
+    const { signal, until } = this.#options
+    const trained = await this.thread.call('train', request, keep).catch((error: unknown) => {
+      this.#failure ??= { error }
+      return null
+    })
+    await this.#telling
+    await this.#tell(true)
+    this.#display.close()
+    if (this.#failure !== undefined) throw this.#failure.error
+    if (trained === null)
+      throw signal?.aborted ? signal.reason : new GrapevineError('stopped', 'local', 'train() was stopped before it began to train.')
+    if (trained.isUnsolved)
+      this.#display.warn(`Training ended at its limit, before ${until ? `until: "${until}"` : 'its goal'} was reached.`)
+    for (const line of trained.summary.lines) this.#display.line(withNames(line))
+    return trained
+  }
+
+  /** Leaves nothing that would keep the process alive. */
+  async end(): Promise<void> {
+    this.#display.close()
+    this.#options.signal?.removeEventListener('abort', this.#stop)
+    await this.thread.end()
+    this.#interrupts.release()
+  }
+
+  #take(event: PeerEvent | SessionEvent): void {
+    if (event.event === 'ready') this.#begin(event)
+    else if (event.event === 'steps') this.#display.steps = event.steps
+    else if (event.event === 'line') this.#display.line(withNames(event.text))
+    else if (event.event === 'warning') this.#warn(event)
+    else if (event.event === 'evaluation' && event.deterministic !== null)
+      this.#evaluated = { evalMean: event.deterministic, evalSteps: event.steps }
+    else if (event.event === 'host') {
+      const text = `host ${event.host}: ${event.message}`
+      if (event.state === 'failed' || event.state === 'disconnected') this.#display.warn(text)
+      else this.#display.line(text)
+    } else if (event.event === 'progress') {
+      this.#latest = event
+      // A slow callback gets the newest figures, and not a queue of old ones.
+      this.#telling ??= this.#tell(false).finally(() => {
+        this.#telling = null
+      })
+    }
+  }
+
+  #begin(ready: Ready): void {
+    const curriculum = new Curriculum(join(ready.dataDir, ready.attributesName), this.thread.notes)
+    this.#begun = { ready, atMs: performance.now(), curriculum }
+    this.#toldSteps = ready.steps
+    const isLent = 'lent' in this.#environment
+    this.#display.begin(ready, isLent ? this.#environment.name : ready.environment)
+    if (isLent) this.#display.line(`  threads      ${this.#environment.name} lives in this thread; given as a file, it would use all cores`)
+    if (curriculum.names.length > 0)
+      this.#display.line(`  setAttr      ${curriculum.names.join(', ')} as set earlier, in ${ready.attributesName}`)
+  }
+
+  #warn(warning: Extract<PeerEvent, { event: 'warning' }>): void {
+    const { code, message } = warning
+    // After an error, the hosts are stopped.
+    if (code === 'hosts_running') return
+    const cause = code === 'host_exception' ? undefined : this.thread.causeOf(message)
+    if (cause !== undefined && code === 'actor_restarted' && this.#options.restartEnvs === false) {
+      const kept = `What was learned is in ${this.#begun?.ready.dataDir}; with restartEnvs: true an exception costs only its episode.`
+      const error = new GrapevineError('environment_failed', 'local', `The environment threw "${messageOf(cause)}". ${kept}`)
+      this.#fail(Object.assign(error, { cause }))
+      return
+    }
+    const stack = cause instanceof Error ? cause.stack : Reflect.get(warning, 'traceback')
+    const isNew = typeof stack === 'string' && !this.#shown.has(kindOf(stack))
+    if (isNew) this.#shown.add(kindOf(stack))
+    this.#display.warn(withNames(isNew ? `${message}\n${stack}` : message))
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= { error }
+    this.#stop()
+  }
+
+  /** Shows the latest progress, and passes it to the callback. Never rejects. */
+  async #tell(isLast: boolean): Promise<void> {
+    const now = this.#statistics(isLast)
+    if (now === null) return
+    this.#display.progress(now, this.#latest!.totalLeft)
+    if (this.#isStopping) return
+    try {
+      if ((await this.#begun!.curriculum.around(() => this.#options.callback?.(now))) === false) this.#stop()
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  /** Null if there is nothing new. After a change to the environment, the callback waits for the first episode of the changed one. */
+  #statistics(isLast: boolean): Statistics | null {
+    if (this.#latest === undefined || this.#begun === undefined || this.#latest.steps === this.#toldSteps) return null
+    const { ready, atMs, curriculum } = this.#begun
+    const { steps, swarm, updates, episodes, peers, attributeCalls } = this.#latest
+    const isStale = this.#withEpisodes !== undefined && (this.#latest.returnMean === null || attributeCalls < curriculum.changedAt)
+    if (isStale && curriculum.changedAt > 0 && !isLast) return null
+    if (!isStale && this.#latest.returnMean !== null) this.#withEpisodes = this.#latest
+    const { returnMean, successRate = null, info = {} } = this.#withEpisodes ?? this.#latest
+    this.#toldSteps = steps
+    const { dataDir, dashboard, invitation } = ready
+    const figures = { steps, swarmSteps: swarm?.steps ?? steps, updates, episodes, seconds: (performance.now() - atMs) / 1_000, peers }
+    const hidden = {
+      invitation: { value: invitation },
+      setAttr: { value: (name: string, value: unknown) => curriculum.set(name, value) },
+      envMethod: { value: (name: string, ...args: unknown[]) => curriculum.call(name, args) },
+    }
+    return Object.defineProperties(
+      { ...figures, returnMean, successRate, info, ...this.#evaluated, dataDir, dashboard },
+      hidden,
+    ) as Statistics
+  }
+}

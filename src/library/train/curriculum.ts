@@ -1,0 +1,96 @@
+/** `setAttr` and `envMethod`: writes the file that training instances follow, and that a launcher copies to its hosts. Throws `usage`. */
+import { renameSync, writeFileSync } from 'node:fs'
+import { type Attributes, encoded, METHOD, readAttributes } from '../../platform/node/modules/attributes.ts'
+import { notedAttributes } from '../../platform/node/notes.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { nearest } from '../../util/nearest.ts'
+
+/** The size of all values as JSON, in characters. Every worker and host reads them again after each change. */
+const MOST_CHARACTERS = 1_048_576
+
+export class Curriculum {
+  /** The number of calls up to the last one that changed the environment. */
+  changedAt = 0
+  readonly #path: string
+  readonly #notes: string
+  #values: Attributes = {}
+  #isOpen = false
+
+  /** `notes` is the folder in which the environment lists its names. */
+  constructor(path: string, notes: string) {
+    this.#path = path
+    this.#notes = notes
+    try {
+      this.#values = readAttributes(path)
+    } catch {
+      // The instances report a damaged file.
+    }
+  }
+
+  get names(): readonly string[] {
+    return Object.keys(this.#values)
+  }
+
+  /** Runs a callback. What it sets is written afterwards, so that an instance gets those values together. */
+  async around<T>(callback: () => T): Promise<Awaited<T>> {
+    const before = this.#values
+    this.#isOpen = true
+    try {
+      const result = await callback()
+      if (this.#values !== before) {
+        writeFileSync(`${this.#path}.draft`, JSON.stringify(this.#values), { mode: 0o600 })
+        renameSync(`${this.#path}.draft`, this.#path)
+      }
+      return result
+    } finally {
+      this.#isOpen = false
+    }
+  }
+
+  call(name: string, args: readonly unknown[]): void {
+    this.set(name + METHOD, [args, {}])
+  }
+
+  set(name: string, value: unknown): void {
+    if (!this.#isOpen) throw refused('No callback is running; call setAttr and envMethod inside the callback of train().')
+    this.#requireKnown(name)
+    const { [name]: [calls, before] = [0], ...others } = this.#values
+    const plain = plainOf(name, value)
+    // Setters run in the order of the last calls.
+    const values: Attributes = { ...others, [name]: [calls + 1, plain] }
+    if (JSON.stringify(values).length > MOST_CHARACTERS)
+      throw refused(`With "${name}", the values of setAttr are larger than 1 MiB; set an index into the environment's own data.`)
+    if (name.endsWith(METHOD) || JSON.stringify(before) !== JSON.stringify(plain))
+      this.changedAt = Object.values(values).reduce((sum, [count]) => sum + count, 0)
+    this.#values = values
+  }
+
+  #requireKnown(name: string): void {
+    const names = notedAttributes(this.#notes)
+    if (names === undefined) throw refused('setAttr and envMethod need a custom environment that is created by make or its class.')
+    if (names === null || names.includes(name)) return
+    const isMethod = name.endsWith(METHOD)
+    const [close] = nearest(
+      name,
+      names.filter((one) => one.endsWith(METHOD) === isMethod),
+      1,
+    )
+    const advice = close === undefined ? 'create it in the constructor.' : `did you mean ${close}?`
+    throw refused(`The environment has no ${isMethod ? `method ${name}` : `property "${name}" that can be set`}; ${advice}`)
+  }
+}
+
+function plainOf(name: string, value: unknown): unknown {
+  try {
+    return encoded(value)
+  } catch (error) {
+    const kinds = 'finite numbers, text, true, false, null, and arrays and plain objects of them'
+    throw refused(
+      `setAttr takes ${kinds}, and the value of "${name}" has ${messageOf(error)}; let the environment build that from plain values.`,
+    )
+  }
+}
+
+function refused(message: string): GrapevineError {
+  return new GrapevineError('usage', 'local', message)
+}

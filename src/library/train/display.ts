@@ -1,0 +1,92 @@
+/** What a person sees of `train`, all on stderr: a few lines, warnings, and a progress bar. Without a terminal the bar is a rare line. */
+import { PLAIN_PERIOD_MS } from '../../cli/limits.ts'
+import type { Ready } from '../../cli/train/events.ts'
+import { compact, count, duration, harmlessLines, mean, percent } from '../../observe/format.ts'
+import type { Statistics } from './options.ts'
+
+const CLEAR_LINE = '\r\u001b[2K'
+
+/** The characters of the bar itself. */
+const BAR_WIDTH = 20
+
+/** The names from `info` that the line has room for. */
+const INFO_SHOWN = 2
+
+export class Display {
+  /** The length of the bar, or null if it has no end. */
+  steps: number | null
+  readonly #isVerbose: boolean
+  readonly #isTerminal = process.stderr.isTTY === true && process.env.TERM !== 'dumb'
+  #firstSteps = 0
+  /** The progress line that stands on the terminal, or without a terminal, the latest one that was not printed. */
+  #live = ''
+  #printedAtSeconds = 0
+
+  constructor(isVerbose: boolean, steps: number | null) {
+    this.#isVerbose = isVerbose
+    this.steps = steps
+  }
+
+  begin({ steps, algorithm, dataDir, dashboard, tabLink, joining }: Ready, name: string): void {
+    this.#firstSteps = steps
+    this.line(`Grapevine: training ${name} with ${algorithm}${steps > 0 ? `, continuing from step ${count(steps)}` : ''}`)
+    for (const [label, value] of Object.entries({ 'data folder': dataDir, dashboard, browsers: tabLink, 'others add': joining }))
+      if (value !== null) this.line(`  ${label.padEnd(13)}${value}`)
+  }
+
+  /** `totalLeft` is the number of steps that all peers together have yet to make, if the bar counts those. */
+  progress(now: Statistics, totalLeft: number | null): void {
+    if (!this.#isVerbose) return
+    const made = totalLeft === null || this.steps === null ? now.steps - this.#firstSteps : this.steps - totalLeft
+    this.#live = progressLine(now, made, this.steps)
+    if (this.#isTerminal) process.stderr.write(CLEAR_LINE + this.#fitted())
+    else if (now.seconds - this.#printedAtSeconds >= PLAIN_PERIOD_MS / 1_000) {
+      this.#printedAtSeconds = now.seconds
+      this.close()
+    }
+  }
+
+  line(text: string): void {
+    if (this.#isVerbose) this.#print(text)
+  }
+
+  warn(text: string): void {
+    this.#print(`Grapevine: ${text}`)
+  }
+
+  /** Leaves the last progress line standing. */
+  close(): void {
+    if (this.#live !== '') process.stderr.write(this.#isTerminal ? '\n' : `${this.#live}\n`)
+    this.#live = ''
+  }
+
+  #print(text: string): void {
+    const isBelow = this.#isTerminal && this.#live !== ''
+    process.stderr.write(`${isBelow ? CLEAR_LINE : ''}${harmlessLines(text)}\n${isBelow ? this.#fitted() : ''}`)
+  }
+
+  #fitted(): string {
+    return this.#live.slice(0, (process.stderr.columns || 80) - 1)
+  }
+}
+
+/** The last rollout is finished, so `made` may exceed `steps`. */
+export function progressLine({ seconds, returnMean, successRate, info, peers }: Statistics, made: number, steps: number | null): string {
+  const share = steps === null ? 0 : Math.min(1, Math.max(0, made / steps))
+  const bar = '█'.repeat(Math.floor(share * BAR_WIDTH)).padEnd(BAR_WIDTH)
+  const left = share > 0 && share < 1 ? [`${duration((seconds * (1 - share)) / share)} left`] : []
+  const figures = [
+    steps === null
+      ? `${count(made)} steps`
+      : `${String(Math.floor(100 * share)).padStart(3)}% |${bar}| ${count(Math.min(made, steps))} steps`,
+    ...(returnMean === null ? [] : [`return ${mean(returnMean)}`]),
+    ...(successRate === null ? [] : [`success ${percent(successRate)}`]),
+    ...left,
+    `${compact(made / seconds)}/s`,
+    ...(peers === 0 ? [] : [`peers ${peers}`]),
+    ...Object.entries(info)
+      .slice(0, INFO_SHOWN)
+      .map(([name, value]) => `${name} ${mean(value)}`),
+  ]
+  return harmlessLines(figures.join(', '))
+}

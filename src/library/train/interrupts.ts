@@ -1,0 +1,31 @@
+/**
+ * Ctrl-C and SIGTERM during `train`. Ctrl-C ends training, and the program continues with the policy so far. SIGTERM ends training too, and
+ * then the process, unless the program listens for that signal. A second signal has its usual effect.
+ */
+
+import { SAME_SIGNAL_MS } from '../../cli/limits.ts'
+
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const
+
+/** Calls `stop` at the first signal. `release` removes the listeners. */
+export function onInterrupt(stop: () => void): { release(): void } {
+  let isTerminated = false
+  let timer: NodeJS.Timeout | undefined
+  const remove = (): void => {
+    clearTimeout(timer)
+    for (const signal of SIGNALS) process.off(signal, listener)
+  }
+  const listener = (signal: NodeJS.Signals): void => {
+    isTerminated ||= signal === 'SIGTERM'
+    // npm passes on the terminal's Ctrl-C, which therefore arrives twice.
+    timer ??= setTimeout(remove, SAME_SIGNAL_MS)
+    stop()
+  }
+  for (const signal of SIGNALS) process.on(signal, listener)
+  return {
+    release() {
+      remove()
+      if (isTerminated && process.listenerCount('SIGTERM') === 0) process.kill(process.pid, 'SIGTERM')
+    },
+  }
+}

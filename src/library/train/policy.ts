@@ -1,0 +1,100 @@
+/** The policy that `train` returns. */
+import { basename, extname, join } from 'node:path'
+import { exportPolicy, formatOf } from '../../policies/files/export-policy.ts'
+import { ownPolicy } from '../../policies/forms/own-policy.ts'
+import type { Policy, PolicyOf } from '../../policies/forms/types.ts'
+import type { PolicyFile } from '../../ports/policy.ts'
+import type { RunSummary } from '../../ports/summary.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { nearest } from '../../util/nearest.ts'
+import { type EnvironmentLike, type Kwargs, named } from '../environments.ts'
+import { type EvaluatedPolicy, type EvaluationChoice, withWarningsEmitted } from '../results.ts'
+import { warnOfChoice } from '../saved.ts'
+import { LibraryThread, withNames } from '../thread/thread.ts'
+import type { Trained } from '../thread/training.ts'
+import { pathOf } from './options.ts'
+
+/** What a run has achieved. It describes the policy that was returned. */
+export interface Summary extends Omit<RunSummary, 'last' | 'lines'> {
+  /** The same in sentences, with a next step. */
+  readonly text: string
+}
+
+export interface EvaluateOptions extends Pick<EvaluationChoice, 'episodes' | 'nEnvs' | 'seed' | 'env'> {
+  /** Whether to take the most probable actions instead of sampling (default true). */
+  readonly deterministic?: boolean
+  /** Options of the environment. Without `env`, they override those of training. */
+  readonly envKwargs?: Kwargs
+  /** In a game: `random`, an opponent that the environment provides, a policy of `train`, or a policy's path. The default is the run's. */
+  readonly opponent?: string | Pick<Results, 'save'>
+}
+
+interface Results {
+  readonly summary: Summary
+  /** The folder with the run's checkpoints. Giving it to `train` again continues the run. */
+  readonly dataDir: string
+  /** Plays whole episodes, the same ones for the same `seed`. */
+  evaluate(options?: EvaluateOptions): Promise<EvaluatedPolicy>
+  /** Writes a .safetensors file for `loadPolicy`, or an .onnx model, which includes the normalisation of observations. */
+  save(path: string | URL): Promise<void>
+}
+
+/** If the type of the environment is not known, neither are those of its observations and actions. */
+// biome-ignore lint/suspicious/noExplicitAny: the actions of a file's environment must fit its own `step`
+export type TrainedPolicy<Env = unknown> = (unknown extends Env ? Policy<any, any> : PolicyOf<Env>) & Results
+
+interface Training {
+  readonly env: EnvironmentLike
+  readonly envKwargs: Kwargs | undefined
+  readonly dataDir: string
+}
+
+const EVALUATE_OPTIONS: readonly (keyof EvaluateOptions)[] = ['episodes', 'deterministic', 'seed', 'env', 'envKwargs', 'opponent', 'nEnvs']
+
+export function trainedPolicy({ policy: trained, summary: { last: _, lines, ...figures } }: Trained, training: Training): TrainedPolicy {
+  const policy = ownPolicy(trained)
+  const file = { ...trained, facts: policy.facts }
+  return Object.assign(policy, {
+    summary: { ...figures, text: withNames(lines.join('\n')) },
+    dataDir: training.dataDir,
+    evaluate: (options = {}) => evaluate(file, training, options),
+    save: (path) => save(file, path),
+  } satisfies Results)
+}
+
+async function evaluate(policy: PolicyFile, training: Training, options: EvaluateOptions): Promise<EvaluatedPolicy> {
+  if (typeof options !== 'object' || options === null)
+    throw refused('evaluate() takes its options as an object, such as { episodes: 100 }.')
+  const unknown = Object.keys(options).find((name) => !EVALUATE_OPTIONS.includes(name as never))
+  if (unknown !== undefined) {
+    const [close] = nearest(unknown, EVALUATE_OPTIONS, 1)
+    throw refused(`evaluate() has no option "${unknown}"; ${close ? `did you mean ${close}?` : `it takes ${EVALUATE_OPTIONS.join(', ')}.`}`)
+  }
+  const { env, envKwargs, opponent, deterministic = true, ...others } = options
+  const played = env === undefined ? named(training.env, { ...training.envKwargs, ...envKwargs }) : named(env, envKwargs)
+  const thread = new LibraryThread('policy.ts', (notice) => 'remark' in notice && warnOfChoice(withNames(notice.remark)))
+  try {
+    const against = typeof opponent === 'object' ? join(thread.notes, 'opponent.safetensors') : opponent
+    if (typeof opponent === 'object') await opponent.save(against!)
+    const set = played.options.map((one) => `env.${one}`)
+    const choice = { ...others, deterministic, set, env: thread.flagOf(played), ...(against !== undefined && { opponent: against }) }
+    const job = { kind: 'evaluate', folder: training.dataDir, network: null, policy, choice } as const
+    const result = (await thread.call('result', {}, job)) as EvaluatedPolicy
+    return withWarningsEmitted(typeof opponent === 'object' ? { ...result, opponent: 'a policy' } : result)
+  } finally {
+    await thread.end()
+  }
+}
+
+async function save(policy: PolicyFile, given: string | URL): Promise<void> {
+  const path = typeof given === 'string' || given instanceof URL ? pathOf(given) : ''
+  if (!/\.(safetensors|onnx)$/i.test(path)) {
+    const stem = basename(path, extname(path)) || 'policy'
+    throw refused(`A policy is saved as .safetensors or .onnx, not as "${basename(path)}"; write "${stem}.safetensors".`)
+  }
+  await exportPolicy(policy, formatOf(path), path, { engine: null, played: null })
+}
+
+function refused(message: string): GrapevineError {
+  return new GrapevineError('usage', 'local', message)
+}

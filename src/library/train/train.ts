@@ -1,0 +1,94 @@
+/** `train`: one daemon for one call, in the library's thread. */
+import { randomBytes } from 'node:crypto'
+import { existsSync, mkdirSync, rmSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join, resolve } from 'node:path'
+import type { AnyEnvironment } from '../../envs/module/declared.ts'
+import { namedSource } from '../../envs/source.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { type EnvironmentLike, livesHere, type Named, named, travels } from '../environments.ts'
+import { Call } from './call.ts'
+import { configFile, pathOf, requestOf, type TrainOptions } from './options.ts'
+import { type TrainedPolicy, trainedPolicy } from './policy.ts'
+
+/**
+ * Trains a policy, and resolves with it. Ctrl-C or `signal` ends training early, with the policy so far.
+ *
+ *     const policy = await train(Shop, { steps: 200_000, learningRate: 3e-4 })
+ *     policy.act(observation, { deterministic: true })
+ *
+ * A class or function lives in this thread. A file is stepped on all cores, and can be copied to `hosts`; `train<Shop>('./shop.ts')` gives
+ * its policy the types of `Shop`. Rejects with a GrapevineError, whose `cause` is the environment's own error if that ended training.
+ */
+export function train<Env extends AnyEnvironment>(
+  env: Exclude<EnvironmentLike<Env>, string | URL>,
+  options: TrainOptions,
+): Promise<TrainedPolicy<Env>>
+export function train<Env = unknown>(env: string | URL, options: TrainOptions): Promise<TrainedPolicy<Env>>
+export function train(env: EnvironmentLike, options: TrainOptions): Promise<TrainedPolicy>
+export async function train(env: EnvironmentLike, options: TrainOptions = {}): Promise<TrainedPolicy> {
+  const asked = requestOf(options)
+  const { config, dataDir, envKwargs, processes, keep = 'last', signal } = options
+  const trained = named(env, envKwargs)
+  const evaluated = evalEnvOf(env, options)
+  requireFit(asked.keywords, trained, evaluated, processes)
+  signal?.throwIfAborted()
+  const folder = dataDir === undefined ? newFolder(trained.name) : resolve(pathOf(dataDir))
+  const call = new Call(trained, options)
+  try {
+    const { thread } = call
+    const local = processes === undefined ? [] : [`processes=${processes}`]
+    const result = await call.run(keep, {
+      ...asked,
+      env: thread.flagOf(trained),
+      set: [...[...trained.options, ...local].map((one) => `env.${one}`), ...(evaluated?.options.map((one) => `evalEnv.${one}`) ?? [])],
+      keywords: { ...asked.keywords, ...(evaluated?.named && { evalEnv: thread.flagOf(evaluated.named) }) },
+      config: config === undefined ? null : configFile(config, thread.notes),
+      dataDir: folder,
+    })
+    return trainedPolicy(result, { env, envKwargs, dataDir: folder })
+  } finally {
+    await call.end()
+    if (dataDir === undefined && !existsSync(join(folder, 'checkpoints'))) rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+/** Null if evaluations play the training environment as it is. Without `named`, they play it with other options. */
+function evalEnvOf(
+  env: EnvironmentLike,
+  { evalEnv, evalEnvKwargs, envKwargs }: TrainOptions,
+): { named?: Named; options: readonly string[] } | null {
+  if (evalEnv === undefined && evalEnvKwargs === undefined) return null
+  const own = named(evalEnv ?? env, evalEnvKwargs, 'evalEnvKwargs')
+  if (evalEnv !== undefined) return { named: own, options: own.options }
+  if (!livesHere(env) || Object.entries(evalEnvKwargs!).every(travels)) return { options: own.options }
+  const merged = named(env, { ...envKwargs, ...evalEnvKwargs })
+  return { named: merged, options: merged.options }
+}
+
+function requireFit(
+  keywords: Readonly<Record<string, unknown>>,
+  trained: Named,
+  evaluated: { named?: Named } | null,
+  processes: number | undefined,
+): void {
+  const lent = [trained, evaluated?.named].find((one) => one !== undefined && 'lent' in one)
+  if (keywords.hosts !== undefined && lent !== undefined) {
+    const message = `hosts needs a file, because ${lent.name} exists only in this program; export it as the default of a module, and give that module's path, such as './env.ts'.`
+    throw new GrapevineError('usage', 'local', message)
+  }
+  if (processes !== undefined && !('flag' in trained && namedSource(trained.flag)?.inPython))
+    throw new GrapevineError(
+      'usage',
+      'local',
+      `processes is for an environment in Python, which ${trained.name} is not; cores limits the threads.`,
+    )
+}
+
+/** `grapevine runs` looks there. The name has the local time. */
+function newFolder(name: string): string {
+  const runs = join(homedir(), '.grapevine')
+  mkdirSync(runs, { recursive: true, mode: 0o700 })
+  const time = new Date().toLocaleString('sv').replace(/[-:]/g, '').replace(' ', '-')
+  return join(runs, `${name}-${time}-${randomBytes(2).toString('hex')}`)
+}
