@@ -17,7 +17,11 @@ test('environments: what they are made of, how they are reset and stepped, and w
     [() => makeEnv('CartPole-v9'), 'unknown_environment', /did you mean CartPole-v1\?$/],
     [() => makeEnv('CartPole-v1', wrong(null)), 'option', /^Options of CartPole-v1 are an object, such as .*, not null\.$/],
     [() => makeVectorEnv('CartPole-v1', wrong('3')), 'shape', /but 3 were asked for/],
-    [() => registerEnv('X-v0', wrong(undefined)), 'environment', /^registerEnv takes a function that makes "X-v0".*it got undefined\.$/],
+    [
+      () => registerEnv('X-v0', wrong(undefined)),
+      'environment',
+      /^registerEnv takes a class or a function that makes "X-v0".*it got undefined\.$/,
+    ],
     [() => registerEnv('X-v0', wrong({})), 'environment', /it got an object\.$/],
     [
       () =>

@@ -89,7 +89,7 @@ const cases: Record<string, [object, string]> = {
   ],
   'a promise': [
     { step: async () => good },
-    'step() returned a promise, and nobody waits for it; let it return its result at once, or write the environment in Python, where a call may wait.',
+    'step() returned a promise, which cannot be awaited here. Training awaits an environment that returns promises from its first calls on; if this one does so only sometimes, declare step() async.',
   ],
   'a forbidden move': [
     {

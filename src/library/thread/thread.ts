@@ -51,9 +51,10 @@ export class LibraryThread {
   /** The value of `--env` under which the thread finds the environment. */
   flagOf(environment: Named): string {
     if ('flag' in environment) return environment.flag
-    const loan = lend(environment.lent, (error) => {
+    const onThrown = (error: unknown): void => {
       this.#thrown = [error, ...this.#thrown.filter((other) => messageOf(other) !== messageOf(error))].slice(0, MAX_EXCEPTIONS)
-    })
+    }
+    const loan = lend(environment.lent, { notes: this.notes, onThrown })
     this.#loans.push(loan)
     return loan.file
   }

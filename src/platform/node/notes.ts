@@ -51,9 +51,8 @@ export function writeOutcome(dataDir: string, outcome: Outcome): void {
 }
 
 /** Records the names that a callback may set or call in the environment. */
-export function noteAttributes(names: readonly string[]): void {
-  const folder = process.env[NOTES_VARIABLE]
-  if (folder !== undefined) write(folder, ATTRIBUTES, names)
+export function noteAttributes(folder: string, names: readonly string[]): void {
+  write(folder, ATTRIBUTES, names)
 }
 
 /** Null if the environment's names cannot be listed, and undefined if it takes no values. */

@@ -7,7 +7,7 @@ import { DATA_MEMBERS, methodsOf } from '../../../envs/module/members.ts'
 import { isPromise } from '../../../envs/module/promises.ts'
 import { ATTRIBUTES_FILE } from '../../../envs/python/tasks/attributes.ts'
 import { GrapevineError } from '../../../util/errors.ts'
-import { noteAttributes } from '../notes.ts'
+import { NOTES_VARIABLE, noteAttributes } from '../notes.ts'
 
 /** Stands for the symbol ATTRIBUTES_FILE in a message to another thread. No setting can have this name, since `=` ends a name. */
 const ATTRIBUTES_OPTION = '=attributes'
@@ -30,12 +30,20 @@ export function portable({ [ATTRIBUTES_FILE]: path, ...options }: Options): Opti
   return path === undefined ? options : { ...options, [ATTRIBUTES_OPTION]: path }
 }
 
-/** `make`, whose instances follow the file if the options name one. */
-export function followingAttributes<Made>(make: (options: Options) => Made): (options: Options) => Made {
+/** `make`, whose instances follow the file if the options name one. The first of them lists its names in the folder `notes`. */
+export function followingAttributes<Made>(
+  make: (options: Options) => Made,
+  notes = process.env[NOTES_VARIABLE],
+): (options: Options) => Made {
+  let isNoted = notes === undefined
+  const note = (own: object): void => {
+    if (!isNoted) noteAttributes(notes!, namesOf(own))
+    isNoted = true
+  }
   return ({ [ATTRIBUTES_FILE]: local, [ATTRIBUTES_OPTION]: path = local, ...options }) => {
     const made = make(options)
     if (typeof path !== 'string') return made
-    return (isPromise(made) ? made.then((own) => following(own, path)) : following(made, path)) as Made
+    return (isPromise(made) ? made.then((own) => following(own, path, note)) : following(made, path, note)) as Made
   }
 }
 
@@ -64,7 +72,7 @@ export function encoded(value: unknown): unknown {
   return ['dict', Object.entries(value).map(encoded)]
 }
 
-function decoded(value: unknown): unknown {
+export function decoded(value: unknown): unknown {
   if (!Array.isArray(value)) return value
   const [kind, items] = value as [string, unknown[]]
   if (kind === 'array') return items
@@ -84,10 +92,8 @@ function latest(path: string): Attributes {
   return values
 }
 
-let hasNotedNames = false
-
 /** The user's object is never modified, other than by the values that the user sets. */
-function following(made: unknown, path: string): unknown {
+function following(made: unknown, path: string, note: (own: object) => void): unknown {
   if (typeof made !== 'object' || made === null) return made
   const own = made as Instance
   let given: Attributes = {}
@@ -110,8 +116,7 @@ function following(made: unknown, path: string): unknown {
     ...(step && {
       step(action: unknown) {
         // The names are read after a reset, which may create attributes.
-        if (!hasNotedNames) noteAttributes(namesOf(own))
-        hasNotedNames = true
+        note(own)
         return ++steps < PATIENCE_STEPS ? step(action) : giveThen(() => step(action))
       },
     }),

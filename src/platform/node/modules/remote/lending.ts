@@ -1,7 +1,7 @@
 /** Makes this thread the owner of an environment that only the user's program has, such as a class (protocol.ts). */
 import { BroadcastChannel, threadId } from 'node:worker_threads'
 import { lentFile } from '../../../../envs/source.ts'
-import { InstanceOwner, type Source } from './owner.ts'
+import { InstanceOwner, type Source, type Watching } from './owner.ts'
 import { type Greeting, PULSE } from './protocol.ts'
 
 export interface Loan {
@@ -13,10 +13,10 @@ export interface Loan {
 
 let loans = 0
 
-/** This thread must never block on another that uses the environment. `onThrown` gets each error of the user's code. */
-export function lend(source: Source, onThrown: (error: unknown) => void): Loan {
+/** This thread must never block on another that uses the environment. */
+export function lend(source: Source, watching: Watching): Loan {
   const file = lentFile(source.name, `${threadId}.${++loans}`)
-  const owner = new InstanceOwner(source, onThrown)
+  const owner = new InstanceOwner(source, watching)
   const lobby = new BroadcastChannel(file)
   lobby.addEventListener('message', (event) => {
     const { channel, words } = (event as MessageEvent<Greeting>).data

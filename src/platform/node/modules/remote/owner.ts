@@ -3,6 +3,7 @@ import { DATA_MEMBERS, methodsOf } from '../../../../envs/module/members.ts'
 import { type Exported, moduleParts } from '../../../../envs/module/module.ts'
 import { isPromise } from '../../../../envs/module/promises.ts'
 import { CLOSE_TIMEOUT_MS } from '../../../../envs/python/life/limits.ts'
+import type { EnvironmentEntry } from '../../../../envs/registry.ts'
 import { withSeededChance } from '../../../../envs/trials/variant.ts'
 import type { ResetOptions } from '../../../../envs/types.ts'
 import { within } from '../../../../util/deadline.ts'
@@ -28,6 +29,13 @@ export interface Source extends Pick<ModuleFacts, 'files' | 'version'> {
   readonly exported: Exported
 }
 
+export interface Watching {
+  /** The folder of notes (notes.ts), if it is not this thread's. */
+  readonly notes?: string
+  /** Gets each error of the user's code as it was thrown. */
+  readonly onThrown?: (error: unknown) => void
+}
+
 type Methods = Readonly<Record<string, ((...args: unknown[]) => unknown) | undefined>>
 
 interface Instance {
@@ -45,13 +53,18 @@ interface Client {
 }
 
 export class InstanceOwner {
-  readonly #source: Source
-  readonly #onThrown: (error: unknown) => void
+  readonly #facts: ModuleFacts
+  readonly #make: EnvironmentEntry['make']
+  readonly #opponents: EnvironmentEntry['opponents']
+  readonly #onThrown: Watching['onThrown']
   readonly #clients = new Set<Client>()
 
-  /** `onThrown` gets each error of the user's code as it was thrown. */
-  constructor(source: Source, onThrown: (error: unknown) => void = () => undefined) {
-    this.#source = source
+  /** Throws `environment_module`. A vector form is not used, since it could not wait side by side. */
+  constructor({ name, exported, ...source }: Source, { notes, onThrown }: Watching = {}) {
+    const { make, opponents, makeVector: _, ...facts } = moduleParts(name, exported)
+    this.#facts = { ...source, exported: facts, opponents: opponents && Object.keys(opponents) }
+    this.#make = followingAttributes(make, notes)
+    this.#opponents = opponents
     this.#onThrown = onThrown
   }
 
@@ -104,7 +117,7 @@ export class InstanceOwner {
     }
     const succeed = (value: unknown): void => send({ id, value: plain(call.method === 'make' ? created(instance, value) : value) })
     const fail = (error: unknown): void => {
-      this.#onThrown(error)
+      this.#onThrown?.(error)
       send({ id, error: { ...plainError(error), stack: error instanceof Error ? error.stack : undefined } })
     }
     try {
@@ -118,12 +131,10 @@ export class InstanceOwner {
   }
 
   #callModule({ method, args }: Call): unknown {
-    const { name, exported, ...source } = this.#source
-    const { make, opponents, makeVector: _, ...facts } = moduleParts(name, exported)
-    if (method === 'make') return followingAttributes(make)(args[0] as Exported)
-    if (method === 'describe') return { ...source, exported: facts, opponents: opponents && Object.keys(opponents) } satisfies ModuleFacts
+    if (method === 'make') return this.#make(args[0] as Exported)
+    if (method === 'describe') return this.#facts
     const [opponent, observation, mask, seed] = args as [string, Float32Array, Uint8Array, number]
-    return opponents![opponent]!(observation, mask, seededRandom(seed, 'opponent'))
+    return this.#opponents![opponent]!(observation, mask, seededRandom(seed, 'opponent'))
   }
 
   async #closeInstances({ instances }: Client): Promise<void> {

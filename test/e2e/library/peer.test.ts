@@ -4,9 +4,9 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
-import { make } from '../../scripts/examples/my-env.ts'
-import { createPeer, loadPolicy, makeEnv, makeVectorEnv, type PeerEvent, registerEnv } from '../../src/index.ts'
-import { scratchFolder } from '../support/scratch.ts'
+import { make } from '../../../scripts/examples/my-env.ts'
+import { createPeer, loadPolicy, makeEnv, makeVectorEnv, type PeerEvent, registerEnv } from '../../../src/index.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 
 /** Learns as much as these tests ask for and leaves the event loop, which peers on one's own environment share, to the network. */
 const PACE = { maxStepsPerSecond: 5_000 }
@@ -47,7 +47,7 @@ test('an environment registered in the program is trained on by two peers of it'
 /** On a task that Grapevine knows, the learner has a thread of its own, as under the command line (test/e2e/cli/own-network.test.ts). */
 test('a peer of the library trains a network of its own on an environment of the program', async (context) => {
   registerEnv('Corridor/Own-v0', { make, threshold: 0.95, maxEpisodeSteps: 50 })
-  const network = join(import.meta.dirname, '../../scripts/examples/my-model.ts')
+  const network = join(import.meta.dirname, '../../../scripts/examples/my-model.ts')
   const peer = createPeer({ env: 'Corridor/Own-v0', network, 'data-dir': scratchFolder(), set: { maxStepsPerSecond: 500 }, http: false })
   context.after(() => peer.stop())
   const learned = new Promise<void>((resolve) => void peer.on((event) => event.event === 'stats' && event.updates > 0 && resolve()))
