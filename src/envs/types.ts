@@ -169,7 +169,8 @@ export interface Environment {
  * one, and gives the result.
  */
 export interface Ahead<Action = number | Float32Array> {
-  /** Waits until the instance has been created, and throws if that failed. */
+  /** An instance may not be created until it is used. `create` begins that, and `created` waits for it and throws if it failed. */
+  create(): void
   created(): void
   reset(options: ResetOptions): void
   step(action: Action): void

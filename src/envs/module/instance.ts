@@ -90,14 +90,20 @@ export function isMakingCopy(): boolean {
  */
 export function allInstances(id: string, count: number, make: (row: number) => Environment, areCopies: boolean): Environment[] {
   const made: Environment[] = []
+  let hasFirst = false
   try {
     orClosing(made, () => {
-      for (; made.length < count; makesCopy = areCopies) made.push(make(made.length))
+      made.push(make(0))
+      if (count === 1) return
+      made[0]!.ahead?.created()
+      hasFirst = true
+      for (makesCopy = areCopies; made.length < count; ) made.push(make(made.length))
+      for (const one of made) one.ahead?.create()
       for (const one of made) one.ahead?.created()
     })
     return made
   } catch (error) {
-    throw made.length === 0 || error instanceof GrapevineError ? error : besideOthers(id, `threw "${messageOf(error)}"`)
+    throw !hasFirst || error instanceof GrapevineError ? error : besideOthers(id, `threw "${messageOf(error)}"`)
   } finally {
     makesCopy = false
   }

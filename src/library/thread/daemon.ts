@@ -5,7 +5,8 @@ import type { PeerEvent, PeerStatus } from '../../observe/events.ts'
 import { systemLog } from '../../platform/node/log.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Flags } from '../daemon.ts'
-import { LibraryThread, type Notice, withNames } from './thread.ts'
+import type { DaemonState, Notice } from './protocol.ts'
+import { LibraryThread, withNames } from './thread.ts'
 
 export class ThreadDaemon implements PeerDaemon {
   readonly #listeners = new Listeners(systemLog({ level: 'warn', json: true }))
@@ -14,7 +15,7 @@ export class ThreadDaemon implements PeerDaemon {
   readonly #flagsIn: (thread: LibraryThread) => Flags
   #thread: LibraryThread | undefined
   #starting: Promise<void> | undefined
-  #state: Extract<Notice, { state: unknown }>['state'] = { dataDir: null, dashboard: null, invitation: null, status: null }
+  #state: DaemonState = { dataDir: null, dashboard: null, invitation: null, status: null }
   /** The reason of `stop`, once that has been called. */
   #reason: string | undefined
 

@@ -8,7 +8,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import type { Flags } from '../daemon.ts'
 import type { Job, JobResult, Loading } from '../results.ts'
 import type { Keep } from '../train/options.ts'
-import type { Notice } from './thread.ts'
+import type { Notice } from './protocol.ts'
 import type { Trained } from './training.ts'
 
 /** How often the program gets a peer's status between events, in milliseconds. */

@@ -7,10 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
-import type { SessionEvent } from '../../cli/train/events.ts'
-import type { PeerDaemon } from '../../daemon/contract.ts'
 import { LENT_FILE } from '../../envs/source.ts'
-import type { PeerEvent, PeerStatus } from '../../observe/events.ts'
 import { type Loan, lend } from '../../platform/node/modules/remote/lending.ts'
 import { MAX_EXCEPTIONS, NOTES_VARIABLE, tracebackFor } from '../../platform/node/notes.ts'
 import { CalledThread, type ThreadFailure } from '../../platform/node/threads/called-thread.ts'
@@ -19,12 +16,7 @@ import { CALLER_VARIABLE, type NamedCaller } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import type { Named } from '../environments.ts'
 import type { LibraryCalls } from './entry.ts'
-
-export type Notice =
-  | { readonly event: PeerEvent | SessionEvent }
-  /** What the user must be told, or a line of the log. */
-  | { readonly remark: string }
-  | { readonly state: Pick<PeerDaemon, 'dataDir' | 'dashboard' | 'invitation'> & { readonly status: PeerStatus | null } }
+import type { Notice } from './protocol.ts'
 
 export class LibraryThread {
   /** A folder that lasts as long as the thread. The environment's threads and processes leave their tracebacks there. */

@@ -12,7 +12,7 @@ import type { RunSummary } from '../../ports/summary.ts'
 import { earlyAssignments, environmentOptions } from '../../settings/assignments.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Keep } from '../train/options.ts'
-import type { Notice } from './thread.ts'
+import type { Notice } from './protocol.ts'
 
 export interface Trained {
   readonly policy: PolicyFile

@@ -7,6 +7,9 @@ import { SAME_SIGNAL_MS } from '../../cli/limits.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
+/** The listeners of all calls of `train`. */
+const ours = new WeakSet<object>()
+
 /** Calls `stop` at the first signal. `release` removes the listeners. */
 export function onInterrupt(stop: () => void): { release(): void } {
   let isTerminated = false
@@ -16,12 +19,14 @@ export function onInterrupt(stop: () => void): { release(): void } {
     for (const signal of SIGNALS) process.off(signal, listener)
   }
   const listener = (signal: NodeJS.Signals): void => {
-    isTerminated ||= signal === 'SIGTERM'
+    isTerminated ||= signal === 'SIGTERM' && process.listeners(signal).every((one) => ours.has(one))
     // npm passes on the terminal's Ctrl-C, which therefore arrives twice.
     timer ??= setTimeout(remove, SAME_SIGNAL_MS)
     stop()
   }
-  for (const signal of SIGNALS) process.on(signal, listener)
+  ours.add(listener)
+  // This listener comes first, because one that the program added with `once` is gone after its call.
+  for (const signal of SIGNALS) process.prependListener(signal, listener)
   return {
     release() {
       remove()

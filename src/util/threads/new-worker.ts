@@ -26,7 +26,9 @@ export function newWorker(entry: URL, options: WorkerOptions): Worker {
   return start(entry, { ...options, resourceLimits: { codeRangeSizeMb: LIMITED_CODE_MIB } }).once('online', () => starting--)
 }
 
-function start(entry: URL, options: WorkerOptions): Worker {
+function start(entry: URL, given: WorkerOptions): Worker {
+  // A thread inherits Node's options, and cannot load its file with that of `node --input-type=module -e`.
+  const options = process.execArgv.some((word) => word.startsWith('--input-type')) ? { execArgv: [], ...given } : given
   if (!entry.pathname.endsWith('.ts')) return new Worker(entry, options)
   return new Worker(ownFile(SOURCE_WORKER), { ...options, argv: [entry.href] })
 }

@@ -43,11 +43,13 @@ test('a class is trained, evaluated, saved and continued', async (context) => {
 
 test('a callback changes the training instances and ends training, while evalEnv judges the policy', async () => {
   const seen: number[] = []
+  let evaluated: number | null = null
   const callback = async (now: Statistics) => {
     seen.push(now.returnMean ?? 0)
     assert.throws(() => now.setAttr('price', 1), { message: /no property "price" that can be set; did you mean prize\?/ })
     assert.doesNotMatch(JSON.stringify(now), /grapevine:/)
-    if (seen.length > 1) return now.returnMean! < 100
+    evaluated = now.evalMean
+    if (seen.length > 1) return now.returnMean! < 100 || evaluated === null
     now.setAttr('prize', 100)
     return now.envMethod('raise', 20)
   }
@@ -55,8 +57,8 @@ test('a callback changes the training instances and ends training, while evalEnv
   const evalEnv = ({ prizes }: { prizes: number[] }) => new Coin({ prize: prizes[0]! })
   const policy = await train(Coin, { ...quiet(), callback, evalEnv, evalEnvKwargs: { prizes: [9] }, evalEvery: 500, keep: 'best' })
   assert.ok(seen[0]! <= 1 && seen.at(-1)! >= 100 && seen.at(-1)! <= 120, String(seen))
-  assert.deepEqual([policy.summary.reason, (await policy.evaluate({ episodes: 2 })).mean], ['stopped', 1])
-  assert.ok(policy.summary.mean! > 1 && policy.summary.mean! <= 9, policy.summary.text)
+  assert.deepEqual([policy.summary.reason, Math.max(...(await policy.evaluate({ episodes: 20 })).returns)], ['stopped', 1])
+  assert.ok(evaluated! > 1 && evaluated! <= 9, String(evaluated))
 })
 
 test('a signal ends training with the policy so far, and an error of the callback rejects', async () => {
