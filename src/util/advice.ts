@@ -39,7 +39,7 @@ const KEYWORDS: ReadonlyMap<string, string> = new Map([
 ])
 
 /** Matches placeholders that the user is meant to replace. They are not quoted. */
-const PLACEHOLDER = /^(?:N|VALUE|FILE|KEY-FILE|PATH|\.\.\.)$/
+const PLACEHOLDER = /^(?:N|VALUE|FILE|KEY-FILE|PATH|MyEnv|\.\.\.)$/
 
 export function caller(): Caller {
   const named = globalThis.process?.env?.[CALLER_VARIABLE]?.replace(/\.ts$/, '')
@@ -74,14 +74,15 @@ export function flag(name: string, value?: Value): string {
   const words = value === undefined || value === true ? [`--${name}`] : [`--${name}`, `${value}`]
   const from = caller()
   if (from === 'shell') return words.join(' ')
-  if (hasKeyword(from, name)) return name === 'env' && value === 'MODULE' ? keyword(name, 'N').replace(/N$/, 'MyEnv') : keyword(name, value)
+  if (hasKeyword(from, name)) return keyword(name, name === 'env' && value === 'MODULE' ? 'MyEnv' : value)
   if (from !== 'loop') return `the command line's ${words.join(' ')}`
   return `flags=[${[...words.map((word) => JSON.stringify(word)), ...(value === undefined ? ['...'] : [])].join(', ')}]`
 }
 
 /** Formats a `--set` assignment of a hyperparameter or of `env.OPTION`. */
 export function assignment(name: string, value?: Value): string {
-  if (takesAssignments()) return assignmentKeywords([[name, value]]).join('')
+  const [prefix, option] = optionIn(name)
+  if (takesAssignments()) return prefix ? keyword(`${prefix}_kwargs`, { [option]: value ?? '...' }) : keyword(spelled(name), value)
   const text = value === undefined ? name : `${name}=${value}`
   return flag('set', caller() === 'shell' && text.includes('{') ? `"${text}"` : text)
 }
@@ -134,14 +135,17 @@ function takesAssignments(): boolean {
   return caller() === 'train' || caller() === 'policy'
 }
 
-/** Formats assignments as Python keywords. The environment's options are merged, because a call can have only one `env_kwargs`. */
+/** Splits `env.fee` into its prefix and the option. The prefix is undefined if `name` has a keyword of its own. */
+function optionIn(name: string): [prefix: string | undefined, option: string] {
+  const [, prefix, option = name] = (!KEYWORDS.has(name) && /^(env|evalEnv)\.(.*)/.exec(name)) || []
+  return [prefix, option]
+}
+
+/** Formats assignments as keywords. The environment's options are merged, because a call can have only one `env_kwargs`. */
 function assignmentKeywords(assigned: readonly (readonly [name: string, value: unknown])[]): string[] {
-  const { own = [], ...options } = Object.groupBy(
-    assigned,
-    ([name]) => (!KEYWORDS.has(name) && /^(env|evalEnv)\./.exec(name)?.[1]) || 'own',
-  )
+  const { own = [], ...options } = Object.groupBy(assigned, ([name]) => optionIn(name)[0] ?? 'own')
   const kwargs = Object.entries(options).map(([prefix, pairs = []]) => {
-    const values = Object.fromEntries(pairs.map(([name, value = '...']) => [name.slice(prefix.length + 1), value]))
+    const values = Object.fromEntries(pairs.map(([name, value = '...']) => [optionIn(name)[1], value]))
     return keyword(`${prefix}_kwargs`, values)
   })
   return [...own.map(([name, value]) => keyword(spelled(name), value)), ...kwargs]

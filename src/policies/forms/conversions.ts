@@ -6,7 +6,6 @@ import { type ObservationForm, observationForm } from '../../envs/module/observi
 import { maskIn } from '../../envs/module/results.ts'
 import { isList } from '../../envs/module/values.ts'
 import type { DeclaredSpaces, PolicyFacts, StoredSpace, StoredSpaces } from '../../ports/policy.ts'
-import { assignedName, assignment } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { requireLength } from '../../util/shapes.ts'
 import { isNestedLike } from './nesting.ts'
@@ -96,7 +95,7 @@ function requireRoom({ sequences = [], network }: PolicyFacts, beyond: readonly 
   const index = beyond.findIndex(({ length }) => length > 0)
   if (index < 0 || network.parts?.some(({ table }) => table?.isSequence)) return
   const { name, rows, columns } = sequences[index]!
-  const message = `"${name}" has ${rows + beyond[index]!.length / columns} rows, and the dense layers of this policy read at most ${rows}; train with a larger ${assignedName('maxRows')}, or with ${assignment('observationLayout', 'table')}.`
+  const message = `"${name}" has ${rows + beyond[index]!.length / columns} rows, and the dense layers of this policy read at most ${rows}; train with a larger maxRows, or with the observationLayout table.`
   throw new GrapevineError('shape', 'local', message)
 }
 
