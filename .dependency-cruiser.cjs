@@ -23,6 +23,7 @@ const allowed = {
   'platform/browser': [...core, 'peer', 'settings', 'policies', 'store', 'observe', 'swarm', 'platform'],
   daemon: [...core, 'peer', 'settings', 'policies', 'store', 'observe', 'swarm', 'platform', ...fetching],
   launch: [...core, 'daemon', 'settings', 'store', 'observe', 'platform/node'],
+  cli: [...core, 'daemon', 'launch', 'peer', 'settings', 'policies', 'store', 'observe', 'swarm', 'platform', 'sim'],
   sim: [...core, 'peer', 'settings', 'observe', 'platform/inline'],
 }
 /** The rooms of a folder, each with the rooms below it that it may import, and the files beside the rooms that all may import. */

@@ -205,12 +205,22 @@ test('the installed library loads, and its types check strictly, those of the pa
 
 test("its types check without skipLibCheck and without Node's types, however it was installed", () => {
   const lines = [
-    "import { createPeer, type NetworkContext } from 'grapevine-rl'",
+    "import { createPeer, type NetworkContext, train } from 'grapevine-rl'",
     "import { loadPolicy } from 'grapevine-rl/policy'",
     "await using peer = createPeer({ env: 'CartPole-v1' })",
     "type Two = { kind: 'discrete'; n: 2 }",
     "const policy = await loadPolicy<{ observationSpace: Two; actionSpace: { kind: 'dict'; spaces: { side: Two } } }>('policy.safetensors')",
     'export const side: number = policy.act(1).side',
+    'class Coin {',
+    "  observationSpace = { kind: 'box', shape: [1], low: 0, high: 1 }",
+    "  actionSpace = { kind: 'discrete', n: 2 }",
+    '  async reset() { return { observation: [0] } }',
+    '  step(action: number) { return { observation: [0], reward: action, terminated: true, truncated: false } }',
+    '}',
+    'const trained = await train(Coin, { steps: 1, nSteps: 8, signal: AbortSignal.timeout(1), callback: (now) => now.steps < 5 })',
+    'export const result: [number, boolean | null] = [trained.act([0]), trained.summary.learned]',
+    '// @ts-expect-error',
+    'await train(() => new Coin(), { steps: 1, learningRat: 1 })',
     'export const build = ({ tf }: NetworkContext) => tf.sequential()',
   ]
   const compilerOptions = { strict: true, noEmit: true, module: 'nodenext', target: 'es2022', types: [] }
@@ -326,22 +336,38 @@ test('the installed package trains on the native TensorFlow of the working folde
   assert.deepEqual(await daemon.ended, { code: 0, signal: null })
 })
 
-const snippets = [
-  ...readFileSync(join(root, 'docs/library.md'), 'utf8').matchAll(/```(?:ts|html)\n(?:\/\/|<!--) ([\w.]+).*?\n(.*?)```/gs),
-].map(([, name = '', text = '']) => ({ name, text }))
+/** The blocks of a page whose first line names a file. */
+function snippetsIn(page: string) {
+  const blocks = readFileSync(join(root, page), 'utf8').matchAll(/```(?:ts|html)\n(?:\/\/|<!--) ([\w.]+).*?\n(.*?)```/gs)
+  return [...blocks].map(([, name = '', text = '']) => ({ name, text }))
+}
+const snippets = snippetsIn('docs/library.md')
 const named = (ending: string) => snippets.map(({ name }) => name).filter((name) => name.endsWith(ending))
 
 test('every program in the documentation checks strictly and runs', async () => {
   for (const { name, text } of snippets) writeFileSync(join(fromTarball, name), text)
   const programs = named('.ts').filter((name) => !name.endsWith('.spec.ts'))
-  assert.deepEqual(programs, ['peer.ts', 'environment.ts', 'agent.ts', 'simulated.test.ts', 'swarm.test.ts'])
+  assert.deepEqual(programs, ['shop.ts', 'peer.ts', 'agent.ts', 'simulated.test.ts', 'swarm.test.ts'])
   assert.equal(checked(fromTarball, 'nodenext', programs), '')
-  const { NODE_TEST_CONTEXT: _, ...env } = process.env
+  const { NODE_TEST_CONTEXT: _, ...env } = { ...process.env, HOME: fromTarball } as NodeJS.ProcessEnv
   await Promise.all(
     programs.map((name) =>
       promisify(execFile)(process.execPath, name.endsWith('.test.ts') ? ['--test', name] : [name], { cwd: fromTarball, env }),
     ),
   )
+})
+
+test("the README's programs check strictly and run in a project beside a clone", () => {
+  const files = snippetsIn('README.md')
+  for (const { name, text } of files) writeFileSync(join(fromFolder, name), text)
+  assert.deepEqual(
+    files.map(({ name }) => name),
+    ['corridor.ts', 'train.ts', 'corridor.html', 'sim.ts'],
+  )
+  assert.equal(checked(fromFolder, 'nodenext', ['corridor.ts', 'train.ts', 'sim.ts']), '')
+  const env = { ...process.env, HOME: fromFolder, FORCE_COLOR: '0' }
+  assert.equal(execFileSync(process.execPath, ['train.ts'], { cwd: fromFolder, env, encoding: 'utf8', stdio: 'pipe' }), '1\n')
+  run(process.execPath, ['sim.ts'], fromFolder)
 })
 
 const vitest = join(root, 'node_modules/.vitest/node_modules/vitest/vitest.mjs')
@@ -358,14 +384,21 @@ test('a policy acts in a web page without a bundler', { skip: skipWithoutBrowser
   const types: Readonly<Record<string, string>> = { '.js': 'text/javascript', '.html': 'text/html' }
   const server = createServer((request, response) => {
     response.setHeader('content-type', types[extname(request.url!)] ?? 'application/octet-stream')
-    response.end(existsSync(join(fromTarball, request.url!)) ? readFileSync(join(fromTarball, request.url!)) : '')
+    const path = request.url!.startsWith('/readme/')
+      ? join(fromFolder, request.url!.slice('/readme'.length))
+      : join(fromTarball, request.url!)
+    response.end(existsSync(path) ? readFileSync(path) : '')
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   context.after(() => server.close())
   const { context: pages, close } = await launchBrowser()
   context.after(close)
   const page = await pages.newPage()
-  await page.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/page.html`)
+  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  await page.goto(`${address}/readme/corridor.html`)
+  await page.waitForFunction(() => document.title !== '')
+  assert.equal(await page.title(), 'In cell 2, the action is 1')
+  await page.goto(`${address}/page.html`)
   await page.waitForFunction(() => document.title !== 'loading')
   assert.match(await page.title(), /^action [01]$/)
 })
