@@ -92,14 +92,15 @@ function sourceOf(env: unknown): Pick<Source, 'name' | 'exported'> & { readonly 
   }
   const name = (typeof env === 'function' ? env.name : '').replace(/[^\w]/g, '').slice(0, 80) || 'custom'
   // With the ending, a class that is named like a built-in environment does not get its preset.
-  const exported = { ...(typeof env === 'function' ? { default: env } : (env as Exported)), id: id ?? `${name}-env-v0` }
+  const members = typeof env === 'function' ? Object.assign({}, ...ancestry(env).reverse(), { default: env }) : (env as Exported)
+  const exported = { ...members, id: id ?? `${name}-env-v0` }
   const code = [env, make].flatMap(ancestry).join('\n').replaceAll('\r\n', '\n')
   return { name, exported, version: sha256Hex(new TextEncoder().encode(code)).slice(0, 12) }
 }
 
-/** The code of a function, or of a class and of those that it extends. */
-function ancestry(value: unknown): string[] {
-  return typeof value === 'function' && value !== Function.prototype ? [String(value), ...ancestry(Object.getPrototypeOf(value))] : []
+/** A function, or a class and those that it extends. */
+function ancestry(value: unknown): object[] {
+  return typeof value === 'function' && value !== Function.prototype ? [value, ...ancestry(Object.getPrototypeOf(value))] : []
 }
 
 function refused(message: string): GrapevineError {

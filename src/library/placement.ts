@@ -6,9 +6,8 @@ import type { PeerDaemon } from '../daemon/contract.ts'
 import { BACKEND_NAMES } from '../engines/capabilities.ts'
 import { returnsPromises } from '../envs/module/promises.ts'
 import { CLOSE_TIMEOUT_MS } from '../envs/python/life/limits.ts'
-import { findEnvironment } from '../envs/registry.ts'
+import { makeEnv } from '../envs/registry.ts'
 import { firstAction } from '../envs/singles/traits.ts'
-import { isCustomAlgorithm } from '../learn/algorithms/registry.ts'
 import type { AgentTask } from '../platform/node/agents/task.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { earlyAssignments, earlyOptions } from '../settings/assignments.ts'
@@ -21,6 +20,7 @@ import { warnOfChoice } from './saved.ts'
 import { ThreadDaemon } from './thread/daemon.ts'
 import { DeferredDaemon } from './thread/deferred.ts'
 import { LibraryThread, withNames } from './thread/thread.ts'
+import { requireUsableInThread } from './thread/usable.ts'
 
 /** The codes of errors that depend on the environment, which an agent could still replace. */
 const OF_TASK = ['action_space', 'unsupported_space', 'no_success']
@@ -76,12 +76,9 @@ export class Placement {
   }
 
   #inThread(): PeerDaemon {
-    const { algo, env, evalEnv } = this.#flags
+    const { env, evalEnv } = this.#flags
     this.#isInThread = true
-    if (typeof algo === 'string' && isCustomAlgorithm(algo)) {
-      const message = `The custom algorithm ${algo} learns in this program's thread, so it needs a synchronous environment there; register one with registerEnv, and give its id.`
-      throw new GrapevineError('usage', 'local', message)
-    }
+    requireUsableInThread(this.#flags)
     // A wrong environment is refused at once.
     for (const given of [env, evalEnv]) if (given !== undefined) named(given)
     return new ThreadDaemon((thread) => {
@@ -114,7 +111,7 @@ function unlessPromised(create: () => PeerDaemon): PeerDaemon | null {
 /** Tries one instance for a step. Its errors are left for training to report. */
 async function isAsynchronous(id: string, { set }: Flags): Promise<boolean> {
   const outcome = await returnsPromises(() => {
-    const environment = findEnvironment(id).make(earlyOptions([set]))
+    const environment = makeEnv(id, earlyOptions([set]))
     try {
       environment.reset()
       environment.step(firstAction(environment))

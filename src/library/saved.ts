@@ -1,7 +1,9 @@
 /** Loads trained policies in Node: from an export, a checkpoint or a data folder. */
 
 import { stat } from 'node:fs/promises'
+import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { keptExport } from '../cli/train/kept-exports.ts'
 import { type RunRequest, runPolicy } from '../daemon/results/run-policy.ts'
 import { usualPolicy } from '../daemon/results/usual-policy.ts'
 import { readTensorFile } from '../platform/node/bounded-file.ts'
@@ -9,6 +11,7 @@ import type { WhichReplica } from '../policies/files/saved-policy.ts'
 import { usersPolicy } from '../policies/forms/own-policy.ts'
 import { type FormsChoice, loadPolicy as loadExport, type PolicyOf } from '../policy.ts'
 import { isCheckpoint } from '../store/checkpoint-file.ts'
+import { GrapevineError } from '../util/errors.ts'
 
 /** Which weights to load from a data folder: `best` (the default), the run's last (`self`), or the `mean` of the kept checkpoints. */
 export interface ReplicaChoice {
@@ -24,9 +27,16 @@ export async function loadPolicy<Env = unknown>(
   { of, forms }: ReplicaChoice & FormsChoice = {},
 ): Promise<PolicyOf<Env>> {
   const path = pathOf(source)
-  return path !== null && (await isSaved(path))
-    ? usersPolicy<Env>(await savedPolicy({ path }, of), { forms })
-    : loadExport<Env>(source, { forms })
+  if (path === null || !(await isSaved(path))) return loadExport<Env>(source, { forms })
+  try {
+    return usersPolicy<Env>(await savedPolicy({ path }, of), { forms })
+  } catch (error) {
+    // A checkpoint lacks the spaces of its environment, which this program may not have loaded.
+    const isUnknown = error instanceof GrapevineError && ['unknown_environment', 'unnamed'].includes(error.code)
+    const kept = isUnknown && of !== 'mean' && (await stat(path)).isDirectory() ? await keptExport(resolve(path), of === 'self') : null
+    if (kept === null) throw error
+    return loadExport<Env>(kept, { forms })
+  }
 }
 
 /** The policy of a whole run. What the user must know about it becomes a warning of the process, unless `warn` is given. */

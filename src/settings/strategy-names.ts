@@ -1,6 +1,7 @@
 /** The names of the averaging strategies that a manifest may use. They are implemented in peer/averaging/strategies. */
 
-const names = ['broadcast', 'pairwise', 'push-sum', 'server', 'none']
+const BUILT_IN = ['broadcast', 'pairwise', 'push-sum', 'server', 'none']
+const names = [...BUILT_IN]
 
 export function strategyNames(): readonly string[] {
   return names
@@ -8,4 +9,8 @@ export function strategyNames(): readonly string[] {
 
 export function addStrategyName(name: string): void {
   if (!names.includes(name)) names.push(name)
+}
+
+export function isCustomStrategy(name: string): boolean {
+  return names.includes(name) && !BUILT_IN.includes(name)
 }

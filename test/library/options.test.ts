@@ -72,6 +72,8 @@ test('a class gets its options unchanged, whether or not a setting can hold them
   const lentOf = (environment: object) =>
     'lent' in environment ? (environment.lent as { exported: never; version: string }) : assert.fail()
   assert.deepEqual((lentOf(rest).exported as { make(options: object): object }).make({ size: 4 }), { size: 4, zip: '007', rows: [1] })
+  const Limited = Object.assign(class extends Coin {}, { maxEpisodeSteps: 7 })
+  assert.equal((lentOf(named(class extends Limited {})).exported as { maxEpisodeSteps: number }).maxEpisodeSteps, 7)
   const versions = [Coin, class extends Coin {}, class extends Map {}].map((env) => lentOf(named(env)).version)
   assert.equal(new Set([...versions, lentOf(named(Coin)).version]).size, 3)
 })

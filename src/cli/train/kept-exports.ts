@@ -1,7 +1,8 @@
 /**
- * The exports that `train` leaves in its data folder, so that Python can load the run's policies without their environment
- * (_training/saved.py). They are named after the newest checkpoint, so they no longer count once the run is continued.
+ * The exports that `train` leaves in its data folder, so that the run's policies load without their environment
+ * (`keptExport`, and _training/saved.py). They are named after the newest checkpoint, so they no longer count once the run is continued.
  */
+import { existsSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { folderStorage } from '../../platform/node/storage.ts'
@@ -11,6 +12,7 @@ import { contendersOf, runCheckpoints } from '../../policies/files/run-checkpoin
 import { fromCheckpoint, type SavedPolicy } from '../../policies/files/saved-policy.ts'
 import { loadBest } from '../../store/checkpoints.ts'
 import { launchedPeers } from '../../store/hosts.ts'
+import { inTypeScript } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 const EXPORTS = 'exports'
@@ -23,7 +25,12 @@ export async function keepExports(folder: string, choice: EnvironmentChoice, win
   let last: SavedPolicy | null = null
   const storage = folderStorage(folder)
   const keep = (name: string, policy: SavedPolicy): Promise<unknown> =>
-    exportPolicy(policy, 'safetensors', join(folder, EXPORTS, name), { engine: null, played: null })
+    exportPolicy(
+      inTypeScript() ? { ...policy, facts: { ...policy.facts, forms: 'own' } } : policy,
+      'safetensors',
+      join(folder, EXPORTS, name),
+      { engine: null, played: null },
+    )
   try {
     const found = await runCheckpoints(storage, folder)
     const [name, { run }] = [basename(found.own.name), found.own.facts]
@@ -45,4 +52,11 @@ export async function keepExports(folder: string, choice: EnvironmentChoice, win
     if (!(error instanceof GrapevineError)) throw error
   }
   return last
+}
+
+/** The path of the export of the folder's `last` policy, or else of its best. Null if `train` left none for the newest checkpoint. */
+export async function keptExport(folder: string, isLast: boolean): Promise<string | null> {
+  const name = basename((await runCheckpoints(folderStorage(folder), folder)).own.name)
+  const paths = [...(isLast ? [] : [`winner-${name}`]), name].map((one) => join(folder, EXPORTS, one))
+  return paths.find((path) => existsSync(path)) ?? null
 }

@@ -7,6 +7,7 @@ import type { AnyEnvironment } from '../../envs/module/declared.ts'
 import { namedSource } from '../../envs/source.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type EnvironmentLike, livesHere, type Named, named, travels } from '../environments.ts'
+import { requireUsableInThread } from '../thread/usable.ts'
 import { Call } from './call.ts'
 import { configFile, pathOf, requestOf, type TrainOptions } from './options.ts'
 import { type TrainedPolicy, trainedPolicy } from './policy.ts'
@@ -31,7 +32,11 @@ export async function train(env: EnvironmentLike, options: TrainOptions = {}): P
   const { config, dataDir, envKwargs, processes, keep = 'last', signal } = options
   const trained = named(env, envKwargs)
   const evaluated = evalEnvOf(env, options)
-  requireFit(asked.keywords, trained, evaluated, processes)
+  requireUsableInThread({ ...asked.keywords, env, evalEnv: options.evalEnv })
+  if (processes !== undefined && !('flag' in trained && namedSource(trained.flag)?.inPython)) {
+    const message = `processes is for an environment in Python, which ${trained.name} is not; cores limits the threads.`
+    throw new GrapevineError('usage', 'local', message)
+  }
   signal?.throwIfAborted()
   const folder = dataDir === undefined ? newFolder(trained.name) : resolve(pathOf(dataDir))
   const call = new Call(trained, options)
@@ -64,25 +69,6 @@ function evalEnvOf(
   if (!livesHere(env) || Object.entries(evalEnvKwargs!).every(travels)) return { options: own.options }
   const merged = named(env, { ...envKwargs, ...evalEnvKwargs })
   return { named: merged, options: merged.options }
-}
-
-function requireFit(
-  keywords: Readonly<Record<string, unknown>>,
-  trained: Named,
-  evaluated: { named?: Named } | null,
-  processes: number | undefined,
-): void {
-  const lent = [trained, evaluated?.named].find((one) => one !== undefined && 'lent' in one)
-  if (keywords.hosts !== undefined && lent !== undefined) {
-    const message = `hosts needs a file, because ${lent.name} exists only in this program; export it as the default of a module, and give that module's path, such as './env.ts'.`
-    throw new GrapevineError('usage', 'local', message)
-  }
-  if (processes !== undefined && !('flag' in trained && namedSource(trained.flag)?.inPython))
-    throw new GrapevineError(
-      'usage',
-      'local',
-      `processes is for an environment in Python, which ${trained.name} is not; cores limits the threads.`,
-    )
 }
 
 /** `grapevine runs` looks there. The name has the local time. */

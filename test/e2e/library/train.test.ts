@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import { createPeer, type GrapevineError, registerEnv, type Statistics, train } from '../../../src/index.ts'
+import { createPeer, type GrapevineError, loadPolicy as loadFolder, registerEnv, type Statistics, train } from '../../../src/index.ts'
 import { loadPolicy } from '../../../src/policy.ts'
 import { withoutGymnasium } from '../../envs/bridge/support.ts'
 import { Coin, calls, make } from '../../support/coins.ts'
@@ -31,6 +31,7 @@ test('a class is trained, evaluated, saved and continued', async (context) => {
   const file = join(scratchFolder(), 'new/policy.safetensors')
   await policy.save(file)
   assert.deepEqual(answers(await loadPolicy(file)), [5, 6])
+  assert.deepEqual(answers(await loadFolder(policy.dataDir)), [5, 6])
   await assert.rejects(policy.save('policy.zip'), { message: /write "policy\.safetensors"/ })
   await assert.rejects(policy.evaluate({ episods: 1 } as never), { message: /did you mean episodes\?/ })
 

@@ -33,10 +33,11 @@ export function remoteModule(file: string): Pick<ModuleFacts, 'exported' | 'file
 class RemoteInstance {
   readonly #connection: Connection
   readonly #number: number
-  /** The options of `make`, until that call has begun. */
+  /** The options of `make`, until that call has begun. `#making` is its id, until its result has been taken. */
   #unmade: Exported | null
-  /** The ids of the calls that have begun, and whose results nobody has taken yet, by method. */
-  readonly #begun = new Map<string, number>()
+  #making: number | null = null
+  /** The call that has begun ahead. */
+  #begun: { readonly method: string; readonly id: number } | null = null
 
   constructor(connection: Connection, options: Exported) {
     this.#connection = connection
@@ -47,7 +48,9 @@ class RemoteInstance {
   /** Waits for `make`, unless its result has been taken. A text describes what `make` returned in place of an object. */
   created(): InstanceFacts | string | undefined {
     this.#beginMake()
-    return this.#begun.has('make') ? (this.#result('make') as InstanceFacts | string) : undefined
+    const id = this.#making
+    this.#making = null
+    return id === null ? undefined : (this.#connection.result(id, 'make') as InstanceFacts | string)
   }
 
   asEnvironment({ members, methods }: InstanceFacts): object {
@@ -56,41 +59,40 @@ class RemoteInstance {
       created: () => void this.created(),
       reset: (options) => this.#begin('reset', [options]),
       step: (action) => this.#begin('step', [action]),
-      close: () => this.#beginClose(),
+      close: () => void (this.#unmade === null && this.#begin('close', [])),
     }
     const call = (method: string, args: readonly unknown[]): unknown => {
-      this.#begin(method, args)
+      const id = this.#take(method, args)
       this.created()
-      return this.#result(method)
+      return this.#connection.result(id, method)
     }
     const calls = methods.map((method) => [method, (...args: unknown[]) => call(method, args)])
     return { ...members, ...Object.fromEntries(calls), close: () => this.#close(), [AHEAD]: ahead }
   }
 
   #beginMake(): void {
-    if (this.#unmade !== null) this.#begun.set('make', this.#connection.begin(this.#number, 'make', [this.#unmade]))
+    if (this.#unmade !== null) this.#making = this.#connection.begin(this.#number, 'make', [this.#unmade])
     this.#unmade = null
   }
 
   #begin(method: string, args: readonly unknown[]): void {
     this.#beginMake()
-    if (!this.#begun.has(method)) this.#begun.set(method, this.#connection.begin(this.#number, method, args))
+    this.#begun = { method, id: this.#connection.begin(this.#number, method, args) }
   }
 
-  #beginClose(): void {
-    if (this.#unmade === null) this.#begin('close', [])
-  }
-
-  #result(method: string): unknown {
-    const id = this.#begun.get(method)!
-    this.#begun.delete(method)
-    return this.#connection.result(id, method)
+  /** The id of the call, which begins now unless it has begun ahead. */
+  #take(method: string, args: readonly unknown[]): number {
+    if (this.#begun?.method !== method) this.#begin(method, args)
+    const { id } = this.#begun!
+    this.#begun = null
+    return id
   }
 
   /** A thread that is ending does not wait, because the owner may be waiting for that end. The owner then waits for `close` itself. */
   #close(): void {
-    this.#beginClose()
-    this.#connection.flush()
-    if (this.#begun.has('close') && !isLeaving()) this.#result('close')
+    if (this.#unmade !== null) return
+    const id = this.#take('close', [])
+    if (isLeaving()) this.#connection.flush()
+    else this.#connection.result(id, 'close')
   }
 }

@@ -1,0 +1,18 @@
+/** What the library's thread cannot do, because only the program's thread has the code. */
+import { isCustomAlgorithm } from '../../learn/algorithms/registry.ts'
+import { isCustomStrategy } from '../../settings/strategy-names.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { livesHere, named } from '../environments.ts'
+
+/** Throws `usage`. */
+export function requireUsableInThread({ algo, strategy, hosts, env, evalEnv }: Readonly<Record<string, unknown>>): void {
+  const custom = [isCustomAlgorithm(String(algo)) && algo, isCustomStrategy(String(strategy)) && strategy].find(Boolean)
+  if (custom) {
+    const message = `${custom} is registered only in this program's thread; to use it, give createPeer the id of a built-in environment, or of a synchronous one of registerEnv.`
+    throw new GrapevineError('usage', 'local', message)
+  }
+  const lent = [env, evalEnv].find((one) => one !== undefined && livesHere(one))
+  if (hosts === undefined || lent === undefined) return
+  const message = `hosts needs a file, because ${named(lent).name} exists only in this program; export it as the default of a module, and give that module's path, such as './env.ts'.`
+  throw new GrapevineError('usage', 'local', message)
+}
