@@ -32,10 +32,13 @@ export async function loadPolicy<Env = unknown>(
     return usersPolicy<Env>(await savedPolicy({ path }, of), { forms })
   } catch (error) {
     // A checkpoint lacks the spaces of its environment, which this program may not have loaded.
-    const isUnknown = error instanceof GrapevineError && ['unknown_environment', 'unnamed'].includes(error.code)
+    const isUnknown = error instanceof GrapevineError && (error.code === 'unknown_environment' || error.code === 'unnamed')
     const kept = isUnknown && of !== 'mean' && (await stat(path)).isDirectory() ? await keptExport(resolve(path), of === 'self') : null
-    if (kept === null) throw error
-    return loadExport<Env>(kept, { forms })
+    if (kept !== null) return loadExport<Env>(kept, { forms })
+    if (!isUnknown) throw error
+    const { id = 'the environment' } = error.data
+    const message = `${path} holds no spaces, and ${id} is not registered here; load a file that save, peer.export or \`grapevine export --env FILE\` wrote, or call registerEnv first.`
+    throw new GrapevineError(error.code, error.fault, message, error.data)
   }
 }
 

@@ -91,6 +91,10 @@ const cases: Record<string, [object, string]> = {
     { step: async () => good },
     'step() returned a promise, which cannot be awaited here. Training awaits an environment that returns promises from its first calls on; if this one does so only sometimes, declare step() async.',
   ],
+  'a promise that lacks its await': [
+    { step: () => ({ ...good, terminated: Promise.resolve(false) }) },
+    'step() returned a promise as its terminated; declare step() async, and await that value.',
+  ],
   'a forbidden move': [
     {
       step() {

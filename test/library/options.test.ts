@@ -106,6 +106,7 @@ test("a policy that is not the daemon's has the figures of its comparison", () =
 test('the progress line never passes its end', () => {
   const now = { seconds: 10, returnMean: 12.34, successRate: null, info: {}, peers: 0 } as never
   assert.equal(progressLine(now, 250, 1_000), ' 25% |█████               | 250 steps, return 12.3, 30.0 s left, 25/s')
+  assert.equal(progressLine(now, 250, 1_000, 40), ' 25% |█     | 250 steps, return 12.3')
   assert.match(progressLine(now, 1_024, 1_000), /^100% \|█{20}\| 1,000 steps, return 12\.3, 102\/s$/)
 })
 

@@ -28,7 +28,7 @@ class SetAttr(unittest.TestCase):
         worlds = [types.SimpleNamespace(env=env)]
         curriculum = Curriculum(self.folder / "values", self.folder)
         worker = bridge("attributes").Attributes(str(curriculum.path))
-        self.assertRaisesRegex(TypeError, "needs an environment in Python", curriculum.set, "prizes", 1)
+        self.assertRaisesRegex(TypeError, "needs a custom environment", curriculum.set, "prizes", 1)
         worker.give(0, env)
         with mock.patch.dict("os.environ", GRAPEVINE_NOTES=str(self.folder)):
             worker.overdue(1, worlds)

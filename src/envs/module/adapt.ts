@@ -44,6 +44,7 @@ export function adaptEnvironment(made: unknown, id: string, players?: number | n
 function requireEnvironment(made: unknown, id: string): OwnEnvironment {
   const refused = (why: string) => new GrapevineError('environment', 'local', `What was made as "${id}" is no environment: ${why}.`, { id })
   refusePromise(made, 'make()')
+  if (made === undefined) throw refused('it is undefined; let the function return the environment')
   if (typeof made !== 'object' || made === null) throw refused(`it is ${typeof made === 'function' ? 'a function' : String(made)}`)
   const own = made as OwnEnvironment
   const missing = (['reset', 'step'] as const).find((name) => typeof own[name] !== 'function')

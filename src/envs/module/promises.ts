@@ -5,6 +5,9 @@
  */
 import { GrapevineError } from '../../util/errors.ts'
 
+/** The parts of a result, in the order of its form as an array. */
+const PARTS = ['observation', 'reward', 'terminated', 'truncated', 'done']
+
 /** For each `returnsPromises` in progress: what its work has left running. */
 const watches = new Set<Promise<unknown>[]>()
 
@@ -24,6 +27,17 @@ export function refusePromise(returned: unknown, method: string): void {
   notePromise(returned)
   const message = `${method} returned a promise, which cannot be awaited here. Training awaits an environment that returns promises from its first calls on; if this one does so only sometimes, declare ${method} async.`
   throw new GrapevineError('environment', 'local', message, { isPromise: true })
+}
+
+/** Throws `environment` if a part of what `method` returned is a promise. As `terminated`, a promise would end every episode. */
+export function refuseUnawaited(returned: unknown, method: string): void {
+  if (typeof returned !== 'object' || returned === null) return
+  const { observation, reward, terminated, truncated, done } = returned as Readonly<Record<string, unknown>>
+  const parts = Array.isArray(returned) && returned.length <= PARTS.length ? returned : [observation, reward, terminated, truncated, done]
+  const at = parts.findIndex(isPromise)
+  if (at < 0) return
+  const message = `${method} returned a promise as its ${PARTS[at]}; declare ${method} async, and await that value.`
+  throw new GrapevineError('environment', 'local', message)
 }
 
 export function isPromiseRefusal(error: unknown): boolean {

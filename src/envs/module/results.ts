@@ -4,7 +4,7 @@
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { NUMBER_MAX } from '../limits.ts'
-import { refusePromise } from './promises.ts'
+import { refusePromise, refuseUnawaited } from './promises.ts'
 import { isList } from './values.ts'
 
 type Info = Readonly<Record<string, unknown>>
@@ -24,6 +24,9 @@ export interface Result extends Beginning {
 /** Reads the result of `reset`, which may also be a bare observation. Throws `environment` for a promise. */
 export function readBeginning(returned: unknown): Beginning {
   refusePromise(returned, 'reset()')
+  refuseUnawaited(returned, 'reset()')
+  if (returned === undefined)
+    throw new GrapevineError('environment', 'local', 'reset() returned nothing; it must return { observation, info }.')
   if (isObject(returned) && 'observation' in returned) return { observation: returned.observation, info: infoOf(returned.info) }
   if (Array.isArray(returned) && returned.length === 2 && isObject(returned[1]))
     return { observation: returned[0], info: infoOf(returned[1]) }
@@ -33,6 +36,7 @@ export function readBeginning(returned: unknown): Beginning {
 /** Reads the result of `step`. Throws `environment` for a promise, or for anything else that is not a step result. */
 export function readResult(returned: unknown): Result {
   refusePromise(returned, 'step()')
+  refuseUnawaited(returned, 'step()')
   if (Array.isArray(returned) && (returned.length === 4 || returned.length === 5)) {
     const [observation, reward, done, truncated] = returned
     const info = returned.at(-1)

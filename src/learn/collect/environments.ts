@@ -3,11 +3,13 @@
 import { ATTRIBUTES_FILE, takesAttributes } from '../../envs/python/tasks/attributes.ts'
 import { keepingRecords } from '../../envs/python/tasks/records.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
+import { sourceOf } from '../../envs/source.ts'
 import type { FaultTeller } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { checking } from '../../util/advice.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
 import type { ActorLife } from './actors.ts'
 import { splitOf, type TrainingVector } from './lanes.ts'
 import type { Tempo } from './tempo.ts'
@@ -27,7 +29,7 @@ export function makeEnvironments(
   const { id } = environment
   const { input } = network
   const options = keepingRecords(id, trainingOptions(settings), settings.observes ? 'none' : 'all')
-  const inner = makeVectorEnv(id, count, options, faults, workersEach(settings))
+  const inner = created(id, () => makeVectorEnv(id, count, options, faults, workersEach(settings)))
   const training = { warn: faults?.warn ?? ((): void => undefined) }
   const made = { ...wrapFor(input, inner, wrappers, moments, training), ...(inner.hasAnswer && { hasAnswer: inner.hasAnswer.bind(inner) }) }
   const { shape } = made.observationSpace
@@ -49,6 +51,16 @@ export function makeEnvironments(
     `The network takes observations of shape [${input}], but ${findEnvironment(id).id} gives [${shape}].`,
     { input, shape },
   )
+}
+
+/** An error of the user's constructor is not a crash of the learner. It can come late, when a learner that hung is replaced. */
+function created<Made>(id: string, make: () => Made): Made {
+  try {
+    return make()
+  } catch (error) {
+    if (error instanceof GrapevineError || sourceOf(id).kind !== 'module') throw error
+    throw new GrapevineError('environment_failed', 'local', `${id} could not be created: it threw "${messageOf(error)}"; ${checking()}.`)
+  }
 }
 
 /** The workers of each shard. */

@@ -21,6 +21,12 @@ export interface Trained {
   readonly isUnsolved: boolean
 }
 
+/** A daemon that is stopped in its first rollout gives no summary. */
+const UNTRAINED: RunSummary = {
+  ...{ source: 'training', mean: null, std: null, episodes: 0, randomMean: null, constantMean: null, learned: null, improving: null },
+  ...{ steps: 0, reason: 'stopped', lines: ['Training was stopped in its first rollout, so the policy may be untrained.'] },
+}
+
 /** Resolves with null if `leaving` aborted before training began. */
 export async function trainHere(
   request: TrainRequest,
@@ -41,12 +47,12 @@ export async function trainHere(
   const io = ioOf(take, warn, leaving, exited.resolve)
   const session = trainSession(request, { io, version: '' }, (winner) => Object.assign(seen, { winner }))
   const code = await Promise.race([session, exited.promise])
-  const { folder, summary, error, winner } = seen
+  const { folder, summary = UNTRAINED, error, winner } = seen
   if (code !== DONE && code !== UNSOLVED) {
     if (folder !== undefined && 'hosts' in request.keywords) await stopHosts(folder, warn)
     throw error ?? new GrapevineError('failed', 'local', 'Training failed, and the daemon gave no reason.')
   }
-  if (folder === undefined || summary === undefined) return null
+  if (folder === undefined) return null
   const { chosenCheckpoint, policyOfChosen } = await import('../../daemon/results/run-policy.ts')
   const { policyFileOf } = await import('../results.ts')
   const asked = { path: folder, choice: { options: environmentOptions(earlyAssignments([request.set]), false) }, warn }

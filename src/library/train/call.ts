@@ -99,7 +99,8 @@ export class Call {
     this.#toldSteps = ready.steps
     const isLent = 'lent' in this.#environment
     this.#display.begin(ready, isLent ? this.#environment.name : ready.environment)
-    if (isLent) this.#display.line(`  threads      ${this.#environment.name} lives in this thread; given as a file, it would use all cores`)
+    if (isLent)
+      this.#display.line(`  threads      ${this.#environment.name} lives in your program's thread; given as a file, it would use all cores`)
     if (curriculum.names.length > 0)
       this.#display.line(`  setAttr      ${curriculum.names.join(', ')} as set earlier, in ${ready.attributesName}`)
   }

@@ -6,7 +6,7 @@ import type { Statistics } from './options.ts'
 
 const CLEAR_LINE = '\r\u001b[2K'
 
-/** The characters of the bar itself. */
+/** The most characters of the bar itself. */
 const BAR_WIDTH = 20
 
 /** The names from `info` that the line has room for. */
@@ -38,8 +38,8 @@ export class Display {
   progress(now: Statistics, totalLeft: number | null): void {
     if (!this.#isVerbose) return
     const made = totalLeft === null || this.steps === null ? now.steps - this.#firstSteps : this.steps - totalLeft
-    this.#live = progressLine(now, made, this.steps)
-    if (this.#isTerminal) process.stderr.write(CLEAR_LINE + this.#fitted())
+    this.#live = progressLine(now, made, this.steps, this.#isTerminal ? (process.stderr.columns || 80) - 1 : undefined)
+    if (this.#isTerminal) process.stderr.write(CLEAR_LINE + this.#live)
     else if (now.seconds - this.#printedAtSeconds >= PLAIN_PERIOD_MS / 1_000) {
       this.#printedAtSeconds = now.seconds
       this.close()
@@ -62,18 +62,20 @@ export class Display {
 
   #print(text: string): void {
     const isBelow = this.#isTerminal && this.#live !== ''
-    process.stderr.write(`${isBelow ? CLEAR_LINE : ''}${harmlessLines(text)}\n${isBelow ? this.#fitted() : ''}`)
-  }
-
-  #fitted(): string {
-    return this.#live.slice(0, (process.stderr.columns || 80) - 1)
+    process.stderr.write(`${isBelow ? CLEAR_LINE : ''}${harmlessLines(text)}\n${isBelow ? this.#live : ''}`)
   }
 }
 
-/** The last rollout is finished, so `made` may exceed `steps`. */
-export function progressLine({ seconds, returnMean, successRate, info, peers }: Statistics, made: number, steps: number | null): string {
+/** The last rollout is finished, so `made` may exceed `steps`. Figures that do not fit into `width` are left out. */
+export function progressLine(
+  { seconds, returnMean, successRate, info, peers }: Statistics,
+  made: number,
+  steps: number | null,
+  width = Number.POSITIVE_INFINITY,
+): string {
   const share = steps === null ? 0 : Math.min(1, Math.max(0, made / steps))
-  const bar = '█'.repeat(Math.floor(share * BAR_WIDTH)).padEnd(BAR_WIDTH)
+  const cells = Math.min(BAR_WIDTH, Math.floor(width / 6))
+  const bar = '█'.repeat(Math.floor(share * cells)).padEnd(cells)
   const left = share > 0 && share < 1 ? [`${duration((seconds * (1 - share)) / share)} left`] : []
   const figures = [
     steps === null
@@ -88,5 +90,6 @@ export function progressLine({ seconds, returnMean, successRate, info, peers }: 
       .slice(0, INFO_SHOWN)
       .map(([name, value]) => `${name} ${mean(value)}`),
   ]
-  return harmlessLines(figures.join(', '))
+  while (figures.length > 1 && figures.join(', ').length > width) figures.pop()
+  return harmlessLines(figures.join(', ')).slice(0, width)
 }

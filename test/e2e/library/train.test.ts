@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { createPeer, type GrapevineError, loadPolicy as loadFolder, registerEnv, type Statistics, train } from '../../../src/index.ts'
 import { loadPolicy } from '../../../src/policy.ts'
 import { withoutGymnasium } from '../../envs/bridge/support.ts'
@@ -66,6 +67,18 @@ test('a signal ends training with the policy so far, and an error of the callbac
   const stopping = new AbortController()
   const policy = await train('CartPole-v1', { ...quiet(), signal: stopping.signal, callback: () => stopping.abort() })
   assert.deepEqual([policy.summary.reason, policy.facts.steps > 0], ['stopped', true])
+  // The first rollout would take 50 s.
+  const stuck = new AbortController()
+  const Slow = class extends Coin {
+    override step(action: number) {
+      if (!existsSync(join(first.dataDir, 'checkpoints'))) return super.step(action)
+      stuck.abort()
+      return sleep(50, super.step(action)) as never
+    }
+  }
+  const first = quiet()
+  const untrained = await train(Slow, { ...first, signal: stuck.signal, nSteps: 1_000, nEnvs: 2, evalEvery: 0 })
+  assert.deepEqual([untrained.facts.version, untrained.summary.reason, untrained.summary.learned], [0, 'stopped', null])
   const early = AbortSignal.abort(new Error('too late'))
   await assert.rejects(train(Coin, { ...quiet(), signal: early }), early.reason)
   const error = new RangeError('mine')
@@ -166,6 +179,11 @@ test('a wrong call says what to write, and leaves no folder', async () => {
     [Coin, { steps: 9, hosts: ['a'] }, /^hosts needs a file, because Coin exists only in this program/],
     [new Coin(), { steps: 9 }, /a function such as \(\) => new Coin\(\)/],
     [() => ({ reset() {} }), { steps: 9 }, /has no method step\(\)/],
+    [
+      () => Object.assign(new Coin(), { step: async () => ({ observation: { side: 0 }, reward: 0, terminated: Promise.resolve(false) }) }),
+      { steps: 9 },
+      /a promise as its terminated/,
+    ],
     ['./nowhere.ts', { steps: 9 }, /^There is no file/],
     [WAITING, { steps: 9, envKwargs: { prize: '5' } }, /^envKwargs\.prize cannot reach coins\.ts/],
   ]

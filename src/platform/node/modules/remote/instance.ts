@@ -21,8 +21,8 @@ export function remoteModule(file: string): Pick<ModuleFacts, 'exported' | 'file
   // Most instances outside training are made only for their spaces. If those are known, an instance is not created before it is used.
   const make = (options: Exported): unknown => {
     const instance = new RemoteInstance(connection, options)
-    const facts = last !== undefined && (isMakingCopy() || isDeepStrictEqual(options, last.options)) ? last.facts : instance.created()!
-    if (typeof facts === 'string') return facts
+    const facts = last !== undefined && (isMakingCopy() || isDeepStrictEqual(options, last.options)) ? last.facts : instance.created()
+    if (typeof facts !== 'object') return facts
     last = { options, facts }
     return instance.asEnvironment(facts)
   }

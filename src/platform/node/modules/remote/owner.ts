@@ -1,13 +1,13 @@
 /** The owner's side of remote instances (protocol.ts): it creates and calls the instances of one environment for any number of clients. */
 import { DATA_MEMBERS, methodsOf } from '../../../../envs/module/members.ts'
 import { type Exported, moduleParts } from '../../../../envs/module/module.ts'
-import { isPromise } from '../../../../envs/module/promises.ts'
+import { isPromise, refuseUnawaited } from '../../../../envs/module/promises.ts'
 import { CLOSE_TIMEOUT_MS } from '../../../../envs/python/life/limits.ts'
 import type { EnvironmentEntry } from '../../../../envs/registry.ts'
 import { withSeededChance } from '../../../../envs/trials/variant.ts'
 import type { ResetOptions } from '../../../../envs/types.ts'
 import { within } from '../../../../util/deadline.ts'
-import { messageOf } from '../../../../util/errors.ts'
+import { GrapevineError, messageOf } from '../../../../util/errors.ts'
 import { showPrinted } from '../../../../util/prints.ts'
 import { seededRandom } from '../../../../util/random.ts'
 import { systemClock } from '../../clock.ts'
@@ -115,9 +115,13 @@ export class InstanceOwner {
       Atomics.add(words, PULSE, 1)
       Atomics.notify(words, PULSE)
     }
-    const succeed = (value: unknown): void => send({ id, value: plain(call.method === 'make' ? created(instance, value) : value) })
+    const succeed = (value: unknown): void => {
+      // A promise within a result would reach the client as an empty object.
+      if (call.method === 'reset' || call.method === 'step') refuseUnawaited(value, `${call.method}()`)
+      send({ id, value: plain(call.method === 'make' ? created(instance, value) : value) })
+    }
     const fail = (error: unknown): void => {
-      this.#onThrown?.(error)
+      if (!(error instanceof GrapevineError)) this.#onThrown?.(error)
       send({ id, error: { ...plainError(error), stack: error instanceof Error ? error.stack : undefined } })
     }
     try {
@@ -159,8 +163,8 @@ function settling({ own, busy }: Instance): Promise<unknown> {
 }
 
 /** Keeps what `make` returned. The client checks whether that is an environment. */
-function created(instance: Instance, made: unknown): InstanceFacts | string {
-  if (typeof made !== 'object' || made === null) return typeof made === 'function' ? 'a function' : String(made)
+function created(instance: Instance, made: unknown): InstanceFacts | string | undefined {
+  if (typeof made !== 'object' || made === null) return typeof made === 'function' ? 'a function' : made === undefined ? made : String(made)
   const own = made as Methods
   instance.own = own
   return { members: Object.fromEntries(DATA_MEMBERS.map((name) => [name, own[name]])), methods: methodsOf(own) }
