@@ -163,6 +163,8 @@ class ThreadLearner extends CalledByName implements Learner {
   /** Ends a learner whose start failed or was aborted. */
   async discard(): Promise<void> {
     this.#end(new GrapevineError('stopped', 'local', 'The learner was stopped before it was built.'))
+    // The thread may have finished building meanwhile. It then sleeps until a message comes, with its environments open.
+    this.#thread.post({ kind: 'stop' })
     await this.#thread.leave(0)
   }
 
