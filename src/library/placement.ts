@@ -20,7 +20,7 @@ import { warnOfChoice } from './saved.ts'
 import { ThreadDaemon } from './thread/daemon.ts'
 import { DeferredDaemon } from './thread/deferred.ts'
 import { LibraryThread, withNames } from './thread/thread.ts'
-import { requireUsableInThread } from './thread/usable.ts'
+import { customPartOf, requireUsableInThread } from './thread/usable.ts'
 
 /** The codes of errors that depend on the environment, which an agent could still replace. */
 const OF_TASK = ['action_space', 'unsupported_space', 'no_success']
@@ -53,7 +53,7 @@ export class Placement {
     const flags = this.#flags
     if (this.#isInThread && task === null) return this.#inThread()
     const registered = [flags.env, flags.evalEnv].filter((env): env is string => isId(env) && livesHere(env))
-    if (registered.length === 0 || task !== null) return daemonOf(flags, task)
+    if (registered.length === 0 || task !== null || customPartOf(flags) !== undefined) return daemonOf(flags, task)
     const here = unlessPromised(() => daemonOf(flags, null))
     return new DeferredDaemon(async () => {
       for (const id of registered) this.#isInThread ||= await isAsynchronous(id, flags)

@@ -4,10 +4,17 @@ import { isCustomStrategy } from '../../settings/strategy-names.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { livesHere, named } from '../environments.ts'
 
+type Choices = Readonly<Record<string, unknown>>
+
+/** The name of the algorithm or strategy among the choices that the program has registered, if there is one. */
+export function customPartOf({ algo, strategy }: Choices): string | undefined {
+  return isCustomAlgorithm(String(algo)) ? String(algo) : isCustomStrategy(String(strategy)) ? String(strategy) : undefined
+}
+
 /** Throws `usage`. */
-export function requireUsableInThread({ algo, strategy, hosts, env, evalEnv }: Readonly<Record<string, unknown>>): void {
-  const custom = [isCustomAlgorithm(String(algo)) && algo, isCustomStrategy(String(strategy)) && strategy].find(Boolean)
-  if (custom) {
+export function requireUsableInThread({ hosts, env, evalEnv, ...others }: Choices): void {
+  const custom = customPartOf(others)
+  if (custom !== undefined) {
     const message = `${custom} is registered only in this program's thread; to use it, give createPeer the id of a built-in environment, or of a synchronous one of registerEnv.`
     throw new GrapevineError('usage', 'local', message)
   }
