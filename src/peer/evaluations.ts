@@ -11,7 +11,7 @@ import type { EvaluationPlan, EvaluationReturns, ReplicaEvaluator } from '../por
 import type { Progress } from '../ports/learner.ts'
 import { withEvalEnvAdvice } from '../util/advice.ts'
 import { within } from '../util/deadline.ts'
-import { GrapevineError, messageOf } from '../util/errors.ts'
+import { messageOf } from '../util/errors.ts'
 import { seededRandom } from '../util/random.ts'
 import { carriedOver, judge, scoreOf, tryConstants, unjudged, type Verdict } from './evaluating/baselines.ts'
 import { BestPolicy, type BestStore } from './evaluating/best.ts'
@@ -308,8 +308,7 @@ export class Evaluations {
   #failed(error: unknown): void {
     if (this.#stopped) return
     const isLast = ++this.#failures === MOST_FAILURES && this.#options.everySteps === null
-    const what = error instanceof GrapevineError ? error.message : `The evaluation was given up because it threw "${messageOf(error)}".`
-    const message = `${what}${isLast ? ` After ${MOST_FAILURES} failures in a row, this peer trains on without evaluations.` : ''}`
+    const message = `${messageOf(error)}${isLast ? ` After ${MOST_FAILURES} failures in a row, this peer trains on without evaluations.` : ''}`
     this.#options.emit({ event: 'warning', code: 'evaluation_failed', message: this.#worded(message) })
   }
 

@@ -12,7 +12,7 @@ import type { Learner } from '../../ports/learner.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { ProgramSpec } from '../../ports/program.ts'
 import type { Workers } from '../../ports/workers.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { systemClock } from './clock.ts'
 import { startLearnerThread } from './learner/learner-thread.ts'
 import { startPlanned } from './learner/planned.ts'
@@ -89,13 +89,19 @@ async function inlineLearner(settings: LearnerSettings): Promise<Learner> {
   return new InlineLearner(core, systemClock, { updateMs: 0, sliceUpdates: 1, steps: new StepPace(settings.maxStepsPerSecond ?? null) })
 }
 
+/** The message of an environment's own error would not say that it ended an evaluation. */
+function explained(error: unknown): never {
+  if (error instanceof GrapevineError) throw error
+  throw new GrapevineError('evaluation_failed', 'local', `The evaluation was given up because it threw "${messageOf(error)}".`)
+}
+
 function inlineEvaluator(settings: LearnerSettings): ReplicaEvaluator {
   const loaded = import('../../learn/evaluate/replica-evaluation.ts').then(
     ({ InlineEvaluator }) => new InlineEvaluator(settings, systemClock),
   )
   return {
     describe: async () => (await loaded).describe(),
-    evaluate: async (...call) => (await loaded).evaluate(...call),
+    evaluate: async (...call) => (await loaded).evaluate(...call).catch(explained),
     stop: async () => (await loaded).stop(),
   }
 }
