@@ -33,7 +33,10 @@ export function refusePromise(returned: unknown, method: string): void {
 export function refuseUnawaited(returned: unknown, method: string): void {
   if (typeof returned !== 'object' || returned === null) return
   const { observation, reward, terminated, truncated, done } = returned as Readonly<Record<string, unknown>>
-  const parts = Array.isArray(returned) && returned.length <= PARTS.length ? returned : [observation, reward, terminated, truncated, done]
+  const isList = Array.isArray(returned) && returned.length <= PARTS.length
+  // This runs in every step, so the usual result makes no array.
+  if (!(isList || isPromise(observation) || isPromise(reward) || isPromise(terminated) || isPromise(truncated) || isPromise(done))) return
+  const parts = isList ? returned : [observation, reward, terminated, truncated, done]
   const at = parts.findIndex(isPromise)
   if (at < 0) return
   const message = `${method} returned a promise as its ${PARTS[at]}; declare ${method} async, and await that value.`
