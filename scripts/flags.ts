@@ -11,7 +11,7 @@ import { addPeerOptions } from '../src/cli/peer-options.ts'
 import { COMMAND_FLAGS, FLAGS, type Flag, LOCAL_FLAGS, REPEATABLE, RUN_FLAGS } from '../src/settings/flag-table.ts'
 import { settingsSchema } from '../src/settings/flags.ts'
 import { simulationSchema } from '../src/sim/options.ts'
-import { NOT_IN_TRAIN } from '../src/util/advice.ts'
+import { camelCase, NOT_IN_TRAIN } from '../src/util/advice.ts'
 import { trainHyperparameters } from './train-types.ts'
 
 type Fields = Readonly<Record<string, { safeParse(value: unknown): { readonly success: boolean } }>>
@@ -93,7 +93,7 @@ function declared(name: string, command: Command, fields: Fields, words: Readonl
     const flag = long?.slice(2) ?? ''
     const field = fields[flag]
     if (hidden || field === undefined) return []
-    const key = flag.replace(/-./g, (letters) => letters[1]!.toUpperCase())
+    const key = camelCase(flag)
     const help = HELP[flag] ?? description
     return [`  /** ${help[0]!.toUpperCase()}${help.slice(1)}. */`, `  readonly ${key}?: ${typeOf(flag, field, words[`--${flag}`] ?? [])}`]
   })

@@ -28,7 +28,7 @@ export interface PeerDaemon {
   /** The folder in use; null before it is open. */
   readonly dataDir: string | null
   /**
-   * The name of the file in the data folder through which a Python callback's `set_attr` calls reach the environments. Available once there
+   * The name of the file in the data folder through which a callback's `set_attr` calls reach the environments. Available once there
    * is a run.
    */
   readonly attributesName?: string | undefined

@@ -1,18 +1,13 @@
 /**
- * A Python callback can change the environment during training with `set_attr` and `env_method`, as in a curriculum. Those calls are
+ * A callback of `train` can change the environment during training with `set_attr` and `env_method`, as in a curriculum. Those calls are
  * written to a file. This watches the file and reports each change, so that the daemon can drop earlier episodes from its mean return.
  */
 import { unwatchFile, watchFile } from 'node:fs'
 import { readFile } from 'node:fs/promises'
+import { type Attributes, METHOD } from '../platform/node/modules/attributes.ts'
 
 /** The polling interval of the file, in milliseconds. Callbacks run up to four times a second. */
 const LOOK_EVERY_MS = 100
-
-/**
- * The file's contents, as attributes.py of the Python bridge writes them: for each attribute or method, the number of calls so far and the
- * last value. A method's name ends with `()`.
- */
-type Stored = Readonly<Record<string, readonly [calls: number, value: unknown]>>
 
 export class CurriculumWatch {
   /**
@@ -42,9 +37,9 @@ export class CurriculumWatch {
   }
 
   async #read(): Promise<void> {
-    const entries = Object.entries(JSON.parse(await readFile(this.#path, 'utf8').catch(() => '{}')) as Stored)
+    const entries = Object.entries(JSON.parse(await readFile(this.#path, 'utf8').catch(() => '{}')) as Attributes)
     const content = JSON.stringify(
-      entries.map(([name, [calls, value]]) => JSON.stringify([name, name.endsWith('()') ? calls : value])).sort(),
+      entries.map(([name, [calls, value]]) => JSON.stringify([name, name.endsWith(METHOD) ? calls : value])).sort(),
     )
     if (content !== (this.#content ?? content)) await this.#changed()
     this.#content = content

@@ -56,14 +56,14 @@ export class LibraryThread {
     try {
       return await this.#thread.call(name, args)
     } catch (error) {
-      throw error instanceof GrapevineError ? this.explained(error) : error
+      throw error instanceof GrapevineError ? this.#explained(error) : error
     } finally {
       for (let packet = receiveMessageOnPort(this.#port); packet; packet = receiveMessageOnPort(this.#port)) this.#listener(packet.message)
     }
   }
 
   /** The error in the program's terms, with the environment's own error as its cause if it mentions one. */
-  explained({ code, fault, message, data }: Pick<GrapevineError, 'code' | 'fault' | 'message' | 'data'>): GrapevineError {
+  #explained({ code, fault, message, data }: GrapevineError): GrapevineError {
     const cause = this.causeOf(message)
     return Object.assign(new GrapevineError(code, fault, withNames(message), data), cause === undefined ? {} : { cause })
   }

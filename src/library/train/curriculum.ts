@@ -1,7 +1,8 @@
 /** `setAttr` and `envMethod`: writes the file that training instances follow, and that a launcher copies to its hosts. Throws `usage`. */
-import { renameSync, writeFileSync } from 'node:fs'
+import { basename, dirname } from 'node:path'
 import { type Attributes, encoded, METHOD, readAttributes } from '../../platform/node/modules/attributes.ts'
 import { notedAttributes } from '../../platform/node/notes.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
 
@@ -37,10 +38,9 @@ export class Curriculum {
     this.#isOpen = true
     try {
       const result = await callback()
-      if (this.#values !== before) {
-        writeFileSync(`${this.#path}.draft`, JSON.stringify(this.#values), { mode: 0o600 })
-        renameSync(`${this.#path}.draft`, this.#path)
-      }
+      this.#isOpen = false
+      if (this.#values !== before)
+        await folderStorage(dirname(this.#path)).write(basename(this.#path), new TextEncoder().encode(JSON.stringify(this.#values)))
       return result
     } finally {
       this.#isOpen = false
