@@ -185,7 +185,7 @@ export const rl = {
 
 /**
  * Building blocks for a custom algorithm (`registerAlgorithm`). `COMMON` holds the definitions of the usual hyperparameters. `Rollout`
- * collects on-policy rollouts, and `SharedRollouts` collects them together with other peers. A policy head samples actions and computes
+ * collects on-policy rollouts, as does the deprecated `SharedRollouts`. A policy head samples actions and computes
  * their log-probabilities, after `forbidChoices` has applied the action masks.
  */
 export const learning = { COMMON, actorCriticNetwork, createPolicyHead, forbidChoices, Episodes, Rollout, SharedRollouts }

@@ -176,8 +176,6 @@ function switchedLearner(learner: Learner, gossip: { readonly on: boolean }): Le
     setShrink: (times, batchTimes) => learner.setShrink(times, batchTimes),
     offerExperience: (most) => learner.offerExperience(most),
     takeExperience: (author, experience) => learner.takeExperience(author, experience),
-    iterate: (iterations) => learner.iterate(iterations),
-    takeStart: (start) => learner.takeStart(start),
     search: async () => null,
     release: () => learner.release(),
     adopt: (replica) => learner.adopt(replica),

@@ -4,8 +4,8 @@
  */
 
 import { stringify } from 'yaml'
+import { chooseCooperation } from '../cooperation/choose.ts'
 import { cooperationText } from '../cooperation/texts.ts'
-import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import { requireFits } from '../learn/footprint.ts'
 import { explainRun } from '../peer/joining/create.ts'
 import { explainProgramRun } from '../peer/joining/program-run.ts'
@@ -23,6 +23,9 @@ import type { PeerSettings } from '../settings/settings.ts'
 /** The placeholder for the creator's peer id, which is unknown until its data folder is open. */
 const NO_PEER_YET = 'this peer'
 
+/** The released name, in the JSON output, of a run whose peers may form a group. */
+const GROUP_IN_JSON = 'rounds'
+
 /** Returns the output as YAML, or as one line of JSON. Throws the errors that creating the run would throw before it allocates anything. */
 export function dryRun(settings: PeerSettings, sources: Sources, json: boolean, machine?: MachineUse): string {
   const { run, typed: _, ...rest } = settings
@@ -35,7 +38,9 @@ export function dryRun(settings: PeerSettings, sources: Sources, json: boolean, 
   const printed = { ...which, settings: { ...local, ...asked }, derived: derivedOf(settings, sources) }
   if (json) return `${JSON.stringify({ choice, cooperation, machine, ...printed })}\n`
   // Printed as a YAML comment, because editing it would have no effect.
-  const comment = cooperation ? `# cooperation: ${wayShown(cooperation.way)} (${cooperation.reason})\n# ${cooperation.text}\n` : ''
+  const comment = cooperation
+    ? `# cooperation: ${cooperation.way === GROUP_IN_JSON ? 'group' : cooperation.way} (${cooperation.reason})\n# ${cooperation.text}\n`
+    : ''
   const chosen = choice ? `# algorithm: ${choice.algorithm}\n# ${choice.settings}\n` : ''
   return (
     stringify(printed, { aliasDuplicateObjects: false }) + chosen + (machine ? machineComment(machine, manifest?.algorithm) : '') + comment
@@ -59,11 +64,6 @@ function machineComment(
   return `# machine: ${summary}\n# rollout: ${size}${rollout} step${rollout === 1 ? '' : 's'} in fragments of ${fragment}, and minibatches of ${minibatch}\n`
 }
 
-/** The JSON output keeps the released name `rounds` for a run whose peers form a group, although most groups average gradients. */
-function wayShown(way: string): string {
-  return way === 'rounds' ? 'group' : way
-}
-
 function planned(run: ProposedRun, settings: PeerSettings) {
   const { plan, cooperation } =
     'program' in run
@@ -71,8 +71,9 @@ function planned(run: ProposedRun, settings: PeerSettings) {
       : explainRun(run.newRun, systemRandom, NO_PEER_YET, settings)
   if (!plan.program) requireFits(plan, settings, defaultMemoryLimit())
   const algorithm = plan.algorithm?.id ?? ''
-  const mayGroup = findAlgorithm(algorithm)?.averagesGradients && settings.averageGradients !== false
-  const text = cooperationText(cooperation, { algorithm, steps: 0, ...(mayGroup && { group: null }) })
+  const now = chooseCooperation(cooperation, settings.averageGradients === false ? { gradients: 'group_off' } : {})
+  const text = cooperationText(cooperation, { algorithm, steps: 0 }, now)
+  const way = cooperation.way === 'gradients' ? GROUP_IN_JSON : cooperation.way
   const choice = 'newRun' in run && !plan.program ? choiceText(run.newRun, plan.network) : undefined
-  return { choice, manifest: { ...plan, nonce: undefined }, cooperation: { way: cooperation.way, reason: cooperation.reason, text } }
+  return { choice, manifest: { ...plan, nonce: undefined }, cooperation: { way, reason: cooperation.reason, text } }
 }

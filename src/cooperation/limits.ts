@@ -1,8 +1,8 @@
 /** Thresholds for choosing how peers cooperate. */
 
 /**
- * Thresholds of gradient averaging. `mostExchanging` is the largest fraction of an iteration that all-reduces may take; beyond it, rounds
- * do better. `leastGain` is the smallest speed-up that a peer must bring to its group. The thresholds for staying are looser than those for
+ * Thresholds of gradient averaging. `mostExchanging` is the largest fraction of an iteration that all-reduces may take; beyond it, peers
+ * stay out. `leastGain` is the smallest speed-up that a peer must bring to its group. The thresholds for staying are looser than those for
  * joining.
  */
 export const GROUP = { joining: { mostExchanging: 0.4, leastGain: 1.02 }, staying: { mostExchanging: 0.6, leastGain: 0.95 } } as const
@@ -11,22 +11,10 @@ export const GROUP = { joining: { mostExchanging: 0.4, leastGain: 1.02 }, stayin
 export const TIMING_NOISE = 1.25
 
 /**
- * The largest fraction of its time that a peer may spend waiting in rounds with a common start. Rounds are sized so that it waits for an
- * eighth.
+ * The least work (`Facts.periodWork`) for which a new run of a fast built-in environment gets a group by default. It takes about 10 ms on
+ * one core, and a message between two processes takes a tenth of that.
  */
-export const MOST_WAITING = 0.25
-
-/**
- * The peers' changes count as agreeing if r (see average/rounds/step.ts) is less than this fraction of the way from 1 to the number of
- * peers. A longer common step would then gain almost nothing.
- */
-export const AGREEING_SHARE = 0.1
-
-/**
- * The least work per round (samples times epochs times parameters) for which a new run uses rounds with a common start by default. It takes
- * about 10 ms on one core, and a message between two processes takes a tenth of that.
- */
-export const LEAST_ROUND_WORK = 20_000_000
+export const LEAST_GROUP_WORK = 20_000_000
 
 /**
  * The wait before a peer retries a way of cooperating that did not help. It doubles from two minutes to half an hour, at which point
@@ -34,16 +22,10 @@ export const LEAST_ROUND_WORK = 20_000_000
  */
 export const BACKOFF_MS = { first: 120_000, last: 1_800_000 } as const
 
-/** The smallest predicted speed-up of two peers over one for which rollouts are shared. Below it, parameter averaging gains as much. */
+/** The smallest predicted speed-up of two peers over one for which transitions are shared. Below it, parameter averaging gains as much. */
 export const LEAST_TIMES_SOONER = 1.3
 
-/** The speed-up of two peers in rounds with a common start. If a run could use such rounds, shared rollouts must promise more than this. */
-export const ROUNDS_TIMES_SOONER = 1.6
-
-/**
- * The shortest environment step, in milliseconds, for which peers share rollouts by default. A rollout then takes half a second, far longer
- * than sending it.
- */
+/** The shortest environment step, in milliseconds, for which peers share transitions by default. Sending one takes far less. */
 export const LEAST_UNASKED_STEP_MS = 0.5
 
 /**
@@ -52,5 +34,5 @@ export const LEAST_UNASKED_STEP_MS = 0.5
  */
 export const MAX_SHARED_BYTES_PER_SECOND = { internet: 250_000, lan: 2_500_000 } as const
 
-/** The smallest measured speed-up for which a peer keeps sharing rollouts. A smaller one would not be noticeable. */
+/** The smallest measured speed-up for which a peer keeps sharing transitions. A smaller one would not be noticeable. */
 export const LEAST_GAIN = 1.1

@@ -2,15 +2,13 @@
 
 import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
-import { flag } from '../util/advice.ts'
+import { assignment, flag } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 import { timesSooner } from './choose.ts'
 import { LEAST_GAIN } from './limits.ts'
 import type { Cooperation, Reason } from './types.ts'
 
 const ORDINALS = ['a second', 'a third', 'a fourth', 'a fifth', 'a sixth', 'a seventh', 'an eighth']
-
-const STEPPING = 'take one common step after each iteration'
 
 function reasonText(reason: Reason, { times, changed = [] }: Partial<Cooperation> = {}, algorithm = ''): string {
   const step = times && `a step takes ${Number(times.stepMs.toPrecision(2))} ms`
@@ -24,67 +22,62 @@ function reasonText(reason: Reason, { times, changed = [] }: Partial<Cooperation
     turned_off: `that is turned off (${flag('share-experience', 'none')})`,
     custom_averaging: `the run has its own averaging settings (${listed(changed)})`,
     algorithm: `that is the default for ${algorithm}`,
-    training_loop: 'your training loop collects them',
+    training_loop: 'your training loop makes the updates',
     custom_model: 'the update time of a custom model is not known',
     recurrent: 'the network is recurrent',
     deterministic: 'a deterministic run is not timed',
     many_peers: 'there are too many peers for closer cooperation',
-    policy_lag: 'each collects its next rollout while it learns',
-    large_updates: 'its few, large updates suit a group',
     not_timed: 'the time of a step is not known',
     fast_steps: step ? `${step} only (${flag('share-experience', 'adaptive')} tries it anyway)` : 'steps take only microseconds',
     slow_updates: `${step ? `${step}, and ` : ''}updates take most of the time`,
     large_observations: 'observations are too large to send',
     bandwidth: `observations would take ${Math.ceil((8 * (times?.bytesPerSecond ?? 0)) / 1e6)} Mbit/s to each other peer`,
-    short_iterations: 'iterations are too short for rounds with a common start',
-    rising_rate: 'the learning rate rises with their number, so a longer common step would gain nothing',
-    changes_agree: "the peers' changes are nearly the same, so a longer common step would gain nothing",
-    untrusted: 'only trusted peers share rollouts, and no other peer has mutual trust with this one',
-    late_rollouts: "too few of the other peers' rollouts arrive in time",
+    short_iterations: 'iterations are too short for a group',
+    rising_rate: 'the learning rate rises with their number, and iterations are too short for a group',
+    changes_agree: "the peers' changes are nearly the same",
+    untrusted: 'only trusted peers share gradients or transitions, and no other peer has mutual trust with this one',
+    late_rollouts: "too few of the other peers' transitions arrive in time",
     observing: 'this peer only observes',
     none_ready: 'no other is ready for that yet',
-    no_iterations: 'a common step needs a training loop that calls updated() once after each rollout, with its steps',
-    slow_link: "the other peers' changes take too long to arrive for iterations this short",
-    slow_peer: 'it is too slow to finish an iteration with the other peers',
+    no_gradients: `${algorithm} cannot average gradients in a group`,
+    group_off: `gradient averaging is turned off (${assignment('averageGradients', false)})`,
+    own_pace: 'your program steps the agents at its own pace',
+    large_model: 'the model is too large for a group',
+    no_streams: 'its network cannot carry the messages of a group',
     fast_link: 'the link is fast beside an iteration',
     slow_exchange: 'gradients would take too long to travel for iterations this short',
     slows_group: 'this peer would slow the others down',
-    unheard: "no other peer's changes arrive",
   }
   const suggestsSearch = reason === 'changes_agree' && findAlgorithm(algorithm)?.search !== undefined
   return `${texts[reason]}${suggestsSearch ? `; ${flag('search')} would use the machines better` : ''}`
 }
 
 /** Describes how the peers of a run cooperate, and why. `now` is what this peer is doing at the moment. */
-export function cooperationText(run: Cooperation, status: Pick<PeerStatus, 'algorithm' | 'steps' | 'rounds' | 'group'>, now = run): string {
-  const { algorithm, steps, rounds, group } = status
+export function cooperationText(run: Cooperation, status: Pick<PeerStatus, 'algorithm' | 'steps' | 'group'>, now = run): string {
+  const { algorithm, steps, group } = status
   const why = reasonText(now.reason, now, algorithm)
-  const unshared = run.rejected?.rollouts && `; they share no rollouts, because ${reasonText(run.rejected.rollouts, run, algorithm)}`
+  const unshared = run.rejected?.rollouts && `; they share no transitions, because ${reasonText(run.rejected.rollouts, run, algorithm)}`
   switch (run.way) {
     case 'search':
       return `each member learns with its own values, and one that falls behind copies a better one (${flag('search')})`
     case 'samples':
       return `trusted peers share a sample of their experience (${flag('share-experience', run.experience?.share)})`
     case 'rollouts':
-      if (now.way !== run.way) return `this peer uses its own rollouts and averages: ${why}`
-      if (run.reason === 'asked') return `trusted peers share rollouts (${flag('share-experience', 'all')})`
+      if (now.way !== run.way) return `this peer uses its own transitions and averages: ${why}`
+      if (run.reason === 'asked') return `trusted peers share transitions (${flag('share-experience', 'all')})`
       // The forecast is shown only before the first step. After that, the peer reports one from its own measurements.
-      return `trusted peers share rollouts, because ${why}${run.times && steps === 0 ? `; ${forecastText(run.times.collecting, 1)}` : ''}`
-    case 'gradients':
-    case 'rounds': {
+      return `trusted peers share transitions, because ${why}${run.times && steps === 0 ? `; ${forecastText(run.times.collecting, 1)}` : ''}`
+    case 'gradients': {
       if (group) return groupText(group)
-      const against = now.rejected?.gradients ?? 'none_ready'
-      const ungrouped = against === 'none_ready' ? '' : `; no gradient averaging, because ${reasonText(against)}`
-      const does = group === null && !ungrouped ? `average gradients where their link is fast, and otherwise ${STEPPING}` : STEPPING
-      if (rounds) return roundsText(rounds) + ungrouped
-      if (now.way === run.way) return `trusted peers ${does}${unshared ?? `, because ${why}`}`
-      if (now.reason === 'none_ready' || now.reason === 'observing') return `trusted peers ${does} (${why})${ungrouped || (unshared ?? '')}`
-      return `this peer averages for now: ${why}${ungrouped}`
+      const does = 'trusted peers average gradients where their link is fast, and otherwise parameters'
+      if (now.way === run.way) return `${does}, because ${why}`
+      if (now.reason === 'none_ready' || now.reason === 'observing') return `${does} (${why})`
+      return `this peer averages parameters, and no gradients, because ${why}`
     }
     case 'averaging': {
       if (run.reason === 'no_averaging') return why
       if (run.reason === 'gossip') return gossipText(run, why)
-      const averages = `peers average: ${why}${run.times ? unshared : ''}`
+      const averages = `peers average: ${why}${run.times && run.rejected?.rollouts !== 'algorithm' ? unshared : ''}`
       // The updates from a replay buffer cannot be divided among peers.
       if (findAlgorithm(algorithm)?.sharing?.sampled !== 'replay') return averages
       if (run.rejected?.rollouts !== 'slow_updates') return `a swarm brings little where updates take the time; ${averages}`
@@ -121,13 +114,8 @@ export function staysOutWarning(reason: Reason): PeerEvent {
   return { event: 'warning', code: 'stays_out', message }
 }
 
-function roundsText({ peers, r, factor, waiting }: NonNullable<PeerStatus['rounds']>): string {
-  const changes = r - 1 > (peers - 1) / 2 ? 'mostly differ' : 'mostly agree'
-  return `${peers} trusted peers ${STEPPING}, ${factor.toFixed(1)} times their mean change; their changes ${changes} (r = ${r.toFixed(1)} of ${peers}), and this peer waits ${Math.round(100 * waiting)} % of its time`
-}
-
 /**
- * Describes the gain from one more peer, if `peers` share rollouts and spend the fraction `collecting` of their time stepping environments.
+ * Describes the gain from one more peer, if `peers` share transitions and spend the fraction `collecting` of their time stepping environments.
  */
 export function forecastText(collecting: number, peers: number): string {
   return oneMoreText(timesSooner(collecting, peers), peers, collecting < 0.5 ? reasonText('slow_updates') : undefined)
@@ -139,7 +127,7 @@ export function oneMoreText(times: number, peers: number, why = 'there are many 
   return times >= LEAST_GAIN ? `${machine}: about ${times.toFixed(1)} times sooner` : `${machine} would help little: ${why}`
 }
 
-/** Explains what another machine would bring to a peer that currently uses only its own rollouts. */
+/** Explains what another machine would bring to a peer that currently uses only its own transitions. */
 export function aloneForecastText(reason: Reason): string {
   if (reason === 'untrusted') return 'another machine would only be averaged with, unless it and this peer trust each other'
   return `another machine would only be averaged with: ${reasonText(reason)}`
@@ -148,7 +136,7 @@ export function aloneForecastText(reason: Reason): string {
 export function aloneWarning(reason: Reason): PeerEvent {
   const why =
     reason === 'untrusted'
-      ? `only trusted peers share rollouts, and it has no invite token with the run's secret; join with the token that grapevine invite prints on a trusted peer. In a run that has no secret, if you trust its peers, add ${flag('trust', true)}`
-      : `${reasonText(reason)}; it shares rollouts again when that pays`
-  return { event: 'warning', code: 'collects_alone', message: `This peer uses only its own rollouts and averages, because ${why}.` }
+      ? `only trusted peers share transitions, and it has no invite token with the run's secret; join with the token that grapevine invite prints on a trusted peer. In a run that has no secret, if you trust its peers, add ${flag('trust', true)}`
+      : `${reasonText(reason)}; it shares transitions again when that pays`
+  return { event: 'warning', code: 'collects_alone', message: `This peer uses only its own transitions and averages, because ${why}.` }
 }

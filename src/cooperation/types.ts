@@ -2,9 +2,8 @@
 
 import type { PeerStatus } from '../observe/events.ts'
 import type { Manifest } from '../wire/manifest.ts'
-import type { GroupFacts } from './group-time.ts'
 
-export type WayName = NonNullable<PeerStatus['way']>
+export type WayName = Exclude<NonNullable<PeerStatus['way']>, 'rounds'>
 
 /** Why a way of cooperating was chosen or rejected. texts.ts has a sentence for each reason. */
 export type Reason =
@@ -13,8 +12,8 @@ export type Reason =
   | ('turned_off' | 'custom_averaging' | 'algorithm' | 'training_loop' | 'custom_model' | 'recurrent' | 'deterministic' | 'many_peers')
   // Sizes and timings that rule out a way for the whole run.
   | (
-      | 'policy_lag'
-      | 'large_updates'
+      | 'no_gradients'
+      | 'own_pace'
       | 'not_timed'
       | 'fast_steps'
       | 'slow_updates'
@@ -25,7 +24,7 @@ export type Reason =
       | 'changes_agree'
     )
   // Why one peer cannot use the run's way at the moment.
-  | ('untrusted' | 'late_rollouts' | 'observing' | 'none_ready' | 'no_iterations' | 'slow_link' | 'slow_peer' | 'unheard')
+  | ('untrusted' | 'late_rollouts' | 'observing' | 'none_ready' | 'group_off' | 'large_model' | 'no_streams')
   | ('slow_exchange' | 'slows_group')
 
 export interface Cooperation extends Pick<Manifest, 'experience'> {
@@ -73,13 +72,13 @@ export interface TaskTimes {
   readonly collecting: number
   /** The rate at which experience would be sent to each other peer. */
   readonly bytesPerSecond: number
-  /** The largest size of one peer's part of a rollout, or of one transition. */
+  /** The largest size of one transition. */
   readonly partBytes: number
   /** The network between the peers. If absent, they are on one machine. */
   readonly link?: 'lan' | 'internet'
 }
 
-/** One peer's step counts and timing over one time window of shared rollouts. */
+/** One peer's step counts and timing over one time window of shared replay. */
 export interface SharingWindow {
   readonly ownSteps: number
   /** Other peers' steps that arrived in time to be learned from. */
@@ -88,43 +87,19 @@ export interface SharingWindow {
   readonly collecting: number
 }
 
-/** How a round with a common start went for one peer. */
-export interface RoundOutcome {
-  /** The common step that included this peer's change, or null if there was none. */
-  readonly step: { readonly r: number; readonly peers: number } | null
-  /** The number of other peers that take part. */
-  readonly heard: number
-  /** The fraction of its time that this peer has recently spent waiting. */
-  readonly waiting: number
-  /** True if this peer's rollouts are already at their minimum length. */
-  readonly isAtLeast: boolean
-}
-
-/** Measurements and observations. An absent fact never rules out a way, except that a new run needs `times` to share rollouts. */
+/** Measurements and observations. An absent fact never rules out a way, except that a new run needs `times` for shared replay. */
 export interface Facts {
   readonly times?: TaskTimes | null | undefined
   /**
-   * The work of one round: samples times epochs times parameters. It is 0 if the run raises its learning rate with the number of peers,
-   * which makes a longer common step unnecessary.
+   * The work between two averaging steps: samples times epochs times parameters. It is 0 if the run makes one update per rollout, and
+   * raises its learning rate with the number of peers.
    */
-  readonly roundWork?: number
-  /** Whether the run collects during its updates, which shared rollouts cannot. */
-  readonly hasPolicyLag?: boolean
-  /** Whether the run has so few and large updates that shards and groups serve it better than shared rollouts. */
-  readonly prefersGroup?: boolean
-  readonly observing?: boolean
+  readonly periodWork?: number
   /** The number of other trusted peers that are present. */
   readonly trustedPeers?: number | undefined
-  /** A group that this peer is in, or could join. */
-  readonly group?: GroupFacts
   /** `member` if this peer is currently averaging gradients, and otherwise the reason why not. */
   readonly gradients?: 'member' | Reason
   readonly window?: SharingWindow
-  readonly round?: RoundOutcome
   /** Why this peer has temporarily stopped using the run's way. */
   readonly backoff?: Reason | null | undefined
-  /** Whether this peer currently takes part in rounds with a common start. */
-  readonly inRounds?: boolean
-  /** Whether this peer's training loop reports its iterations. */
-  readonly iterates?: boolean
 }

@@ -50,7 +50,6 @@ export abstract class CalledByName implements LearnerCalls {
   readonly setShrink = this.#named('setShrink')
   readonly offerExperience = this.#named('offerExperience')
   readonly takeExperience = this.#named('takeExperience')
-  readonly takeStart = this.#named('takeStart')
   readonly release = this.#named('release')
   readonly search = this.#named('search')
   readonly adopt = this.#named('adopt')
@@ -108,10 +107,6 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
     setShrink: (times, batchTimes) => core.setShrink(times, batchTimes),
     offerExperience: (most) => core.offerExperience(most),
     takeExperience: (author, experience) => core.takeExperience(author, experience),
-    takeStart(start) {
-      requireLength('parameters', start.parameters, parameterCount)
-      core.takeStart(start)
-    },
     release: () => pacer.release(),
     search: (call) => core.search(call),
     adopt(replica) {

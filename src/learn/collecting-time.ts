@@ -1,5 +1,5 @@
 /**
- * Measures the share of a learner's time that goes into collecting, which is the work that other peers can take over with shared rollouts.
+ * Measures the share of a learner's time that goes into collecting, which is the work that other peers can take over with shared replay.
  * Collecting time is counted only when the updates that follow it are done, so the share does not swing within a long rollout. Old
  * measurements decay, so the share follows peers that join and leave.
  */

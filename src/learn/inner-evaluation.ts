@@ -4,9 +4,8 @@
  */
 import type { Engine } from '../engines/engine.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
-import type { RoundStart } from '../ports/learner.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
-import type { Normaliser } from '../ports/replica.ts'
+import type { Normaliser, Replica } from '../ports/replica.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
 import { type StepWatch, watchedEnvironments, workersEach } from './collect/environments.ts'
 import { evaluationEnvironments } from './evaluate/environments.ts'
@@ -20,7 +19,7 @@ export interface LearnerParts {
     readonly scheduleSteps: number
     learn(scheduleSteps: number): void
     normalisers(): { readonly all: readonly Normaliser[] }
-    takeStart(start: RoundStart): void
+    takeCandidate(candidate: Pick<Replica, 'parameters' | 'normalisers' | 'steps'>): void
   }
   readonly algorithm: Algorithm
   readonly engine: Engine

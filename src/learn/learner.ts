@@ -14,7 +14,7 @@ import type { RunningMoments } from '../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { SharedExperience } from '../ports/experience.ts'
 import type { GroupDescription } from '../ports/group.ts'
-import type { LearnerDescription, OthersSteps, Progress, RoundStart } from '../ports/learner.ts'
+import type { LearnerDescription, OthersSteps, Progress } from '../ports/learner.ts'
 import type { Horizon, LearnerSettings } from '../ports/learner-settings.ts'
 import type { LearnerState, MomentMix, Normaliser, Replica, SaveOptions } from '../ports/replica.ts'
 import type { SearchAnswer, SearchCall } from '../ports/search.ts'
@@ -287,7 +287,6 @@ export class LearnerCore {
     if (absurd.count > 0) statistics['environment/absurd_values'] = absurd.count
     const iteration = this.#sizer.run.rule && this.#algorithm.group?.describe?.(this.#sizer.inGroup(1))
     const { goalWarning } = this.#algorithm
-    const lateSteps = this.#algorithm.sharing?.lateSteps
     return {
       // If the next rollout is collected during the update, `within` includes its steps, which do not count yet.
       steps: within === null || this.#algorithm.actor ? this.steps : Math.max(this.steps, this.#stepsBefore + within),
@@ -308,7 +307,6 @@ export class LearnerCore {
       ...(iteration && { iteration: { ...iteration, growing: this.#sizer.growing } }),
       cpuMs,
       ...(goalWarning && { goalWarning }),
-      ...(lateSteps === undefined ? {} : { lateSteps }),
       ...(this.population && { search: this.population.progress() }),
     }
   }
@@ -381,9 +379,10 @@ export class LearnerCore {
     this.#algorithm.shrink?.(times, batchTimes)
   }
 
-  takeStart({ parameters, normalisers, scheduleSteps }: RoundStart): void {
+  /** Continues from a search's candidate, whose normaliser statistics replace all of this learner's. */
+  takeCandidate({ parameters, normalisers, steps }: Pick<Replica, 'parameters' | 'normalisers' | 'steps'>): void {
     this.#algorithm.network.write(this.#algorithm.parameters, parameters)
-    this.#adoptedSteps = scheduleSteps - this.steps
+    this.#adoptedSteps = steps - this.steps
     this.#adoptedNormalisers = []
     for (const [i, moments] of this.#normalisers.entries()) {
       moments.setOwn(normalisers[i]!)

@@ -148,21 +148,6 @@ export const MAX_FOREIGN_SHARE = 0.2
 export const MAX_AUTHOR_SHARE = 0.05
 
 /**
- * The most parts into which a shared rollout, which several peers collect together, is divided. Eight peers then contribute four each, and
- * few parts are in transit when the rollout is complete.
- */
-export const PARTS_OF_ROLLOUT = 32
-
-/** The fewest environment steps in a part of a shared rollout. Sending fewer costs more than collecting them. */
-export const PART_ROWS = 16
-
-/**
- * How many rollouts' worth of parts may wait to be learned from, in addition to one for each iteration that a part may lag (an algorithm's
- * MAX_PART_LAG). This room holds what other peers collect during a long update, and bounds the memory.
- */
-export const SPARE_WAITING_ROLLOUTS = 2
-
-/**
  * The most peers whose experience is kept; the one heard from least recently is dropped. Four peers at MAX_AUTHOR_SHARE already fill
  * MAX_FOREIGN_SHARE, so more peers take turns.
  */

@@ -4,21 +4,25 @@ import type { HyperValue } from '../ports/learner-settings.ts'
 import { assignedName, flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { listed } from '../util/listed.ts'
-import { algorithmNamed, algorithmsWith } from './algorithms/registry.ts'
+import { algorithmNamed, algorithmsWith, findAlgorithm } from './algorithms/registry.ts'
 import { MAX_AUTHOR_SHARE } from './limits.ts'
 import { foreignRows, sharesAll } from './sharing/sharing.ts'
+
+/** Whether the algorithm's peers can fill a replay buffer together. */
+export function sharesReplay(algorithm: string): boolean {
+  const { pooled, sampled } = findAlgorithm(algorithm)?.sharing ?? {}
+  return pooled === true && sampled === 'replay'
+}
 
 /** A sentence that says why the algorithm cannot use this `share`, or null if it can. `hyperparameters` must be valid. */
 export function sharingFault(algorithm: string, hyperparameters: Readonly<Record<string, HyperValue>>, share: number): string | null {
   const { pooled, sampled } = algorithmNamed(algorithm).sharing ?? {}
-  const able = (how: 'pooled' | 'sampled') => listed(algorithmsWith(({ sharing }) => sharing?.[how]))
   if (sharesAll(share)) {
     if (pooled) return null
-    return `Peers share rollouts (${flag('share-experience', 'all')}) with the algorithms ${able('pooled')} only; leave it out for ${algorithm}.`
+    return `Peers share all transitions (${flag('share-experience', 'all')}) with the algorithms ${listed(algorithmsWith(({ id }) => sharesReplay(id)))} only; leave it out for ${algorithm}.`
   }
   if (sampled === undefined) {
-    const instead = pooled ? `; peers that trust each other share all of it (${flag('share-experience', 'all')})` : ''
-    return `Experience is shared (${flag('share-experience')}) with the algorithms ${able('sampled')} only; ${algorithm} learns from nothing but what its own policy just did${instead}.`
+    return `Experience is shared (${flag('share-experience')}) with the algorithms ${listed(algorithmsWith(({ sharing }) => sharing?.sampled))} only; ${algorithm} learns from nothing but what its own policy just did.`
   }
   const { batchSize } = hyperparameters
   if (sampled !== 'replay' || typeof batchSize !== 'number' || foreignRows(share, batchSize).ofOne >= 1) return null

@@ -125,11 +125,11 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     unit: 'updates',
   },
   'train/foreign_dropped': {
-    meaning: "other peers' rollouts that waited too long and were dropped; with shared rollouts, parts of any peer",
+    meaning: "other peers' rollouts that waited too long and were dropped",
     unit: 'rollouts',
   },
   'train/foreign_share': {
-    meaning: 'share of the last rollout that other peers collected, with shared rollouts',
+    meaning: 'share of the last rollout that other peers collected: 0, except in the records of earlier releases',
     unit: '1',
   },
   'train/dropped_rollouts': {

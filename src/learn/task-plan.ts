@@ -116,8 +116,6 @@ export interface TaskPlan {
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
   /** Absent if the hyperparameters' sizes hold for the whole run. */
   readonly sizing?: Sizing
-  /** Set if PPO's general defaults train this run in a way that allows shards and groups. */
-  readonly prefersGroup?: true
 }
 
 /** Throws the errors of the registry, the wrappers and the networks, and `usage` for a choice that does not suit the environment. */
@@ -183,10 +181,8 @@ export function planTask(task: Task): TaskPlan {
     requireLayout(task, network)
     requireChosen(network, task.convolves, task.criticLayers !== undefined)
     const untunedValues = suited({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped)
-    const prefersGroup = fitted !== null && collectsAlone(task)
     return {
-      ...(prefersGroup && { prefersGroup }),
-      ...(prefersGroup && !task.given?.includes('rolloutLength') && { sizing: fitted.sizing }),
+      ...(fitted !== null && collectsAlone(task) && !task.given?.includes('rolloutLength') && { sizing: fitted.sizing }),
       wrappers: fitted === null ? wrappers : discounted(fitted.hyperparameters),
       network: withLogStd(withActivation(network, task.activation), task.logStdInit),
       hyperparameters: withDemonstrations(fitted?.hyperparameters ?? (tuned ? hyperparameters : untunedValues), task, chosen),

@@ -175,18 +175,13 @@ export interface PeerStatus extends InfoMetrics {
   readonly trusts?: TrustScope
   readonly cooperation?: string
   /**
-   * How the trusted peers cooperate, as a code: gradient averaging, shared rollouts, averaging with a sample of all experience, rounds with
-   * a common start, a search, or averaging alone. Absent from the status of older daemons.
+   * How the trusted peers cooperate, as a code: gradient averaging, shared replay (`rollouts`), averaging with a sample of all experience,
+   * a search, or averaging alone. Only daemons of earlier releases report `rounds`, and the oldest report no way.
    */
   readonly way?: 'gradients' | 'rollouts' | 'samples' | 'rounds' | 'search' | 'averaging'
   /** The reason for `way`, as a code such as `slow_steps`. */
   readonly reason?: string
-  /**
-   * In rounds with a common start, peers train separately from the same weights and then all take one common step. `r` measures how much
-   * their changes differ (1 if they are equal, about `peers` if they are independent), `factor` is the common step divided by the mean
-   * change, and `waiting` is the share of its time that this peer waits. Null if it is in no rounds at present, and absent if the run has
-   * none.
-   */
+  /** Null or absent, except in the status of an earlier release's daemon. */
   readonly rounds?: Readonly<Record<'peers' | 'r' | 'factor' | 'waiting', number>> | null
   /**
    * The group in which the peer averages gradients: the number of members, and this peer's share of each rollout. `times`, once measured,
@@ -209,7 +204,7 @@ export interface PeerStatus extends InfoMetrics {
   readonly contributions?: readonly Contribution[]
   /** Absent if the run is not a hyperparameter search. */
   readonly search?: SearchStatus
-  /** With shared rollouts, the share of the peer's time that is spent in environments. Absent if it is unknown. */
+  /** With shared replay, the share of the peer's time that is spent in environments. Absent if it is unknown. */
   readonly collecting?: number
   /** A sentence about what another machine would gain. Absent if that is unknown. */
   readonly forecast?: string

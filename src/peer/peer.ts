@@ -38,18 +38,17 @@ import { RunClock } from './membership/run-clock.ts'
 import { SwarmSteps } from './membership/steps.ts'
 import { type Granted, TrustedPeers, trustScope } from './membership/trusted.ts'
 import { Observer } from './observer.ts'
-import { roundsOf } from './rounds/rounds.ts'
+import { releasedFieldsOf } from './released-fields.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 import { Snapshots } from './run/snapshots.ts'
 import { searchOf } from './search/search.ts'
 import { sharingOf } from './sharing/sharing.ts'
 import { Stats } from './stats.ts'
 import { Training } from './training.ts'
-import { Turns } from './turns.ts'
 import type { Way, WayContext } from './way.ts'
 
 /** The ways of cooperating besides parameter averaging. Each factory returns null in a run that does not use its way. */
-const WAYS: readonly ((context: WayContext) => Way | null)[] = [sharingOf, gradientsOf, roundsOf, searchOf]
+const WAYS: readonly ((context: WayContext) => Way | null)[] = [releasedFieldsOf, sharingOf, gradientsOf, searchOf]
 
 export interface EvaluationChoice {
   /** The environment steps of this peer between two evaluations. If null, they run as often as `allowance` allows. */
@@ -182,7 +181,6 @@ export class Peer {
       onDisconnected: (peer) => this.#stateServer.forget(peer),
       onUsurped: () => options.onUsurped?.(),
     })
-    const turns = new Turns()
     this.#averaging = new Averaging({
       ...context,
       minPeriodMs,
@@ -192,7 +190,7 @@ export class Peer {
       driven,
       view: options.view,
       collectsAlone: () => run.cooperation.way === 'rollouts' && this.cooperation().way !== 'rollouts',
-      beside: () => (run.cooperation.way === 'rounds' ? turns : null),
+      beside: () => this.way(GradientAveraging) ?? null,
       onHeard: (author) => this.#membership.met(author),
       onUnreached: (id) => this.#membership.unreached(id),
     })
@@ -200,10 +198,8 @@ export class Peer {
       ...context,
       minPeriodMs,
       driven,
-      turns,
       averagesGradients: options.averageGradients !== false,
       membership: this.#membership,
-      scaler: this.#averaging.scaler,
       view: () => this.#averaging.view(),
       admits: (id) => this.#averaging.admits(id),
     }
@@ -334,10 +330,7 @@ export class Peer {
 
   /** How this peer currently cooperates, and why. */
   cooperation(): Cooperation {
-    return chooseCooperation(
-      this.run.cooperation,
-      Object.assign({ observing: this.#context.observing }, ...this.ways.map((way) => way.facts?.())),
-    )
+    return chooseCooperation(this.run.cooperation, Object.assign({}, ...this.ways.map((way) => way.facts?.())))
   }
 
   /**

@@ -9,12 +9,10 @@ import type { PeerId } from '../ports/network.ts'
 import type { Averaging } from './averaging/averaging.ts'
 import type { PeerContext } from './membership/context.ts'
 import type { Membership } from './membership/membership.ts'
-import type { Turns } from './turns.ts'
 
 /** The context of a way of cooperating. Every way runs alongside parameter averaging, and shares its list of peers. */
-export interface WayContext extends PeerContext, Pick<Averaging, 'scaler' | 'view' | 'admits'> {
+export interface WayContext extends PeerContext, Pick<Averaging, 'view' | 'admits'> {
   readonly membership: Membership
-  readonly turns: Turns
   /** False if the user has turned off gradient averaging for this peer. */
   readonly averagesGradients: boolean
   /** The least time between two averaging rounds. */

@@ -1,5 +1,4 @@
 /** The experience that learners share (transitions or rollouts), and the formats that describe its dimensions. */
-import type { Normaliser } from './replica.ts'
 
 /** The layout of shared experience. It is derived from the manifest, so all peers of a run agree on it. */
 export type ExperienceFormat = TransitionFormat | RolloutFormat
@@ -39,25 +38,6 @@ export interface RolloutFormat {
   readonly masked?: true
   /** For a multi-agent environment: the number of agents, each of which has its own row. */
   readonly agents?: number
-  /** Set for a turn-based two-player game. */
-  readonly players?: 2
-  /**
-   * Set for shared rollouts, where each message is one part of a joint rollout. It gives the number of values in each normaliser. If
-   * absent, each rollout is independent.
-   */
-  readonly parts?: readonly number[]
-}
-
-/** The position of one peer's part within a shared rollout. */
-export interface RolloutPart {
-  /** A random id of the collector that made the part. All peers sort the parts by it, and so get the same order. */
-  readonly collector: number
-  /** The part's sequence number. A collector's part with the next number continues the same episodes; after a gap, it does not. */
-  readonly number: number
-  /** The position of the hyperparameter schedules, in environment steps, for the policy that collected the part. */
-  readonly steps: number
-  /** The normaliser statistics from the collector's own environments, as in a snapshot. They let all peers normalise in the same way. */
-  readonly normalisers: readonly Normaliser[]
 }
 
 /** n transitions of m steps each, with d floats per observation, for algorithms with a replay buffer. */
@@ -96,19 +76,12 @@ export interface SharedRollout {
   readonly terminated: Uint8Array
   /** [T * B], 0 or 1 */
   readonly truncated: Uint8Array
-  /**
-   * [T * B]. 1 marks a step of an absent agent (also marked as terminated), or in a game a move that is left out of all loss terms. Omitted
-   * if there are no such steps.
-   */
+  /** [T * B]. 1 marks a step of an absent agent, which is also marked as terminated. Omitted if there are no such steps. */
   readonly absent?: Uint8Array
-  /** For a game, [T * B]. 1 means that the other player moves next. */
-  readonly handedOver?: Uint8Array
   /** The final observations of the k truncated rows, in row order, [k, d]. */
   readonly finalObservations: Float32Array
   /** The action masks, one row for each of the T * B steps. Present if the format is masked. */
   readonly masks?: Uint8Array
-  /** Present if the format has `parts`. */
-  readonly part?: RolloutPart
 }
 
 export type SharedExperience = SharedTransitions | SharedRollout

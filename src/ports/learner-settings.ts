@@ -86,7 +86,7 @@ export interface LearnerSettings {
   /** The mean unnormalised return of the last 100 training episodes at which `solved` is reported. If null, it is never reported. */
   readonly threshold: number | null
   /**
-   * The fraction of the learner's data that may come from other peers; 1 means shared rollouts. If absent, no experience is sent or
+   * The fraction of the learner's data that may come from other peers; 1 means shared replay. If absent, no experience is sent or
    * received.
    */
   readonly experienceShare?: number
@@ -127,8 +127,8 @@ export type HorizonCounts = 'peer' | 'total'
 export interface Horizon {
   readonly horizonSteps: number
   /**
-   * If absent, the schedules count the steps that the replica has learned from. If peers share rollouts or combine their parameter changes
-   * in synchronous rounds, that includes other peers' steps.
+   * If absent, the schedules count the steps that the replica has learned from. With shared replay or
+   * in a group, that includes other peers' steps.
    */
   readonly horizonCounts?: HorizonCounts
   /**

@@ -28,8 +28,6 @@ export interface LearnerDescription {
   readonly experience?: ExperienceFormat
   /** Absent if this learner cannot average gradients. */
   readonly group?: GroupDescription
-  /** False while `iterate` would decline, because a user's training loop does not mark its iterations. */
-  readonly iterates?: boolean
 }
 
 /**
@@ -67,10 +65,8 @@ export interface Progress extends TrainingInfo {
   readonly iteration?: GroupDescription
   /** The CPU time of the learner's shards in milliseconds, or null if it is unknown. */
   readonly cpuMs: number | null
-  /** With shared rollouts, the fraction of the learner's time spent stepping environments. Absent if it is unknown. */
+  /** With shared replay, the fraction of the learner's time spent stepping environments. Absent if it is unknown. */
   readonly collecting?: number
-  /** The total steps of shared rollouts that were discarded as too old. Absent if the learner never discards any. */
-  readonly lateSteps?: number
   readonly goalWarning?: GoalWarning | undefined
   /** Absent unless the run is a hyperparameter search. */
   readonly search?: SearchProgress
@@ -87,31 +83,6 @@ export interface LearningSigns {
   readonly window: { readonly count: number; readonly std: number }
   /** The fraction of recent continuous actions that are at the bounds of the action space. */
   readonly atBounds: number
-}
-
-/**
- * The state from which all peers begin a round. In a round, each peer trains alone from this state, and the peers then combine their
- * changes.
- */
-export interface RoundStart {
-  readonly parameters: Float32Array
-  /** These statistics completely replace those of the learner's normalisers. */
-  readonly normalisers: readonly Normaliser[]
-  /** The position of the hyperparameter schedules, in environment steps. */
-  readonly scheduleSteps: number
-}
-
-/** The result of a learner's training in one round. The caller owns the arrays. */
-export interface RoundWork {
-  /** The parameters before the round. `end` holds those after it. */
-  readonly start: Float32Array
-  readonly end: Float32Array
-  /** The environment steps that the learner made in the round. */
-  readonly steps: number
-  /** The position of the hyperparameter schedules before the round, in environment steps. */
-  readonly scheduleSteps: number
-  /** The complete normaliser statistics after the round. */
-  readonly normalisers: readonly Normaliser[]
 }
 
 /**
@@ -172,9 +143,7 @@ export interface LearnerCalls {
    * experience, if its rewards are implausible compared with those that this learner has seen.
    */
   takeExperience(author: string, experience: SharedExperience): Promise<boolean>
-  /** Sets the state for the next round, while the learner waits after `iterate`. The optimiser's moments are unchanged. */
-  takeStart(start: RoundStart): Promise<void>
-  /** Ends the control that `iterate` or `inGroup` took, so that the learner trains at its own pace again. */
+  /** Ends the control that `inGroup` took, so that the learner trains at its own pace again. */
   release(): Promise<void>
   /** A request to the search candidates in this learner. Returns null if the run is not a search. */
   search(call: SearchCall): Promise<SearchAnswer>
@@ -202,14 +171,10 @@ export interface Learner extends LearnerCalls {
   /** Resolves once the update count reaches `updates`, or immediately if the learner is paused. */
   reach(updates: number, signal?: AbortSignal): Promise<Progress>
   /**
-   * From the next update boundary, runs this many iterations (possibly 0). The learner then waits, still handling calls, until `iterate` is
-   * called again or `release` is called. Returns null if the learner is paused or pauses before it finishes, which also releases it.
-   */
-  iterate(iterations: number): Promise<RoundWork | null>
-  /**
-   * Like `iterate`, but for a group of peers that average their gradients. An iteration (`begin`) calls `allReduce` for each of its sums
-   * and gradients. A learner that is released in the middle of an iteration finishes it alone. Requires `group` in the learner's
-   * description.
+   * Answers a call of a group of peers that average their gradients, at the next update boundary. The learner then waits, still handling
+   * calls, until `inGroup` or `release` is called. An iteration (`begin`) calls `allReduce` for each of its sums and gradients. A learner
+   * that is released in the middle of an iteration finishes it alone. Returns null if the learner is paused or pauses before it finishes,
+   * which also releases it. Requires `group` in the learner's description.
    */
   inGroup?(call: GroupCall, allReduce?: AllReduce): Promise<GroupResult | null>
   /** Asks the learner to end the rollout of its group's current iteration with the steps that it has. */

@@ -1,12 +1,14 @@
 /**
- * Turns the settings of a new run into a request for `chooseCooperation`, and refuses settings that conflict with `--outer rounds` (rounds
- * in which all peers train from the same parameters and then combine their changes) or with `--cooperation gossip`.
+ * Turns the settings of a new run into a request for `chooseCooperation`, and refuses settings that conflict with `--outer rounds`, which
+ * asks for a group, or with `--cooperation gossip`.
  */
 
 import type { CooperationRequest } from '../cooperation/types.ts'
 import { sourceOf } from '../envs/source.ts'
 import { algorithmNamed, algorithmsWith } from '../learn/algorithms/registry.ts'
 import { CLASSIC_PRESET, hasPreset, MODERN_PRESET } from '../learn/presets.ts'
+import { sharesAll } from '../learn/sharing/sharing.ts'
+import { sharesReplay } from '../learn/sharing-support.ts'
 import { hasMemory, type Task } from '../learn/task-plan.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { flag } from '../util/advice.ts'
@@ -35,7 +37,7 @@ export function cooperationRequest(
     search: Boolean(given.search),
     ...(gossip && { gossip }),
     // Defaults were removed from `given`, so it holds `auto` only where the default is `none`. There, `auto` keeps its meaning from earlier
-    // releases, `adaptive`: share rollouts for as long as that helps.
+    // releases, `adaptive`: share transitions for as long as that helps.
     share: given['share-experience'] === 'auto' ? 'adaptive' : (given['share-experience'] ?? 'auto'),
     sharesByDefault: defaultShare(task) === 'auto',
     outer: given.outer ?? 'auto',
@@ -59,7 +61,7 @@ export function cooperationRequest(
 function onlyAveraging(given: GivenSettings, faults: Faults): GivenSettings {
   const { outer, strategy, 'share-experience': share = 'auto' } = given
   const conflicts = [
-    [outer === 'rounds', `${flag('outer', 'rounds')} makes peers wait for each other`],
+    [outer === 'rounds', `${flag('outer', 'rounds')} asks for a group, whose peers wait for each other`],
     [share !== 'auto' && share !== 'none', `${flag('share-experience')} makes peers learn from each other's experience`],
     [strategy === 'none', `${flag('strategy', 'none')} turns averaging off`],
     [strategy === 'server', `${flag('strategy', 'server')} makes all peers depend on one`],
@@ -77,6 +79,13 @@ function spansMachines({ hosts, rendezvous, lan, listen = [], expect = 1 }: Give
   return hosts !== undefined || rendezvous !== undefined || lan === true || expect > 1 || !listen.every(isLoopback)
 }
 
+/** An on-policy algorithm accepts `--share-experience all`, `adaptive` and `auto`, and cooperates as it does without the flag. */
+export function withoutPooling(given: GivenSettings, algorithm: string): GivenSettings {
+  const { 'share-experience': share, ...others } = given
+  const isSample = typeof share === 'number' && !sharesAll(share)
+  return isSample || sharesReplay(algorithm) || !algorithmNamed(algorithm).sharing?.pooled ? given : others
+}
+
 /** The default of `--share-experience`. */
 export function defaultShare(task: Task | null): 'auto' | 'none' {
   if (task === null) return 'auto'
@@ -86,10 +95,10 @@ export function defaultShare(task: Task | null): 'auto' | 'none' {
 }
 
 function checkRounds(given: GivenSettings, algorithm: string | undefined, faults: Faults): void {
-  const needs = (what: string) => faults.add('usage', `Rounds with a common start (${flag('outer', 'rounds')}) need ${what}.`)
+  const needs = (what: string) => faults.add('usage', `${flag('outer', 'rounds')} needs ${what}.`)
   if (algorithm !== undefined && algorithmNamed(algorithm).changes !== 'differ')
     needs(`${listed(algorithmsWith(({ changes }) => changes === 'differ'))}; with ${algorithm}, choose ${flag('outer', 'none')}`)
-  if (![undefined, 'broadcast', 'pairwise'].includes(given.strategy)) needs(`${flag('strategy', 'broadcast')} or pairwise beside them`)
+  if (![undefined, 'broadcast', 'pairwise'].includes(given.strategy)) needs(`${flag('strategy', 'broadcast')} or pairwise`)
   if ((given['share-experience'] ?? 'none') !== 'none') needs(`each peer's own rollouts; leave ${flag('share-experience')} out`)
   if (given.moments !== undefined) needs(`each peer's own optimiser moments; leave ${flag('moments')} out`)
 }

@@ -35,6 +35,7 @@ import { chooseAlgorithm } from './algorithm-choice.ts'
 import type { Asked } from './asked.ts'
 import { type Assigned, ENVIRONMENT_PREFIX, environmentOptions, OWN_ASSIGNMENTS } from './assignments.ts'
 import { type AveragingChoice, averagingChoice, DEFAULT_RATE_CAP, withoutDefaults } from './averaging.ts'
+import { withoutPooling } from './cooperation.ts'
 import type { Faults } from './faults.ts'
 import { RUN_FLAGS } from './flag-table.ts'
 import type { GivenSettings } from './flags.ts'
@@ -123,7 +124,7 @@ interface Proposal {
 
 function proposeFor(
   asked: Asked,
-  { given, environment, options, randomSeed, forGoals }: Proposal,
+  { given: typed, environment, options, randomSeed, forGoals }: Proposal,
   faults: Faults,
 ): { readonly newRun: NewRun } {
   const { sets } = asked
@@ -135,7 +136,8 @@ function proposeFor(
   const game = isMade && faults.try(() => takesTurns(environment, options)) === true
   const { algorithm, reason } = hindsight
     ? { algorithm: forGoals, reason: 'goals' as const }
-    : chooseAlgorithm(subject, given, sets.map(hyperparametersIn), game)
+    : chooseAlgorithm(subject, typed, sets.map(hyperparametersIn), game)
+  const given = withoutPooling(typed, algorithm)
   const isEntry = !faults.has('algo') && startsFromSb3(asked, algorithm)
   const usual =
     faults.has('env') || faults.has('algo')
@@ -236,7 +238,7 @@ function proposeFor(
     strategy: base?.swarm?.strategy ?? 'auto',
     period: (base?.period ?? 1) * (share === 0 ? 1 : SHARING_PERIOD_TIMES),
     target: consensusLevels(algorithm).target,
-    // Peers that share all their rollouts each make the same updates as one learner, so their learning rate is not scaled.
+    // Peers that share all their transitions each make the same updates as one learner, so their learning rate is not scaled.
     rate: sharesAll(share) ? null : (base?.swarm?.rate ?? null),
     shrink: 1,
     name: environment,

@@ -107,8 +107,8 @@ function hasOtherLayers(assigned: Assigned): boolean {
 function newRunOf(manifest: Map, settings: Map, { fitted }: Map) {
   const { name, seed, wrappers, network, averaging, environment, algorithm, experience } = manifest
   const { strategy, codec, robust, partner, period, periodTarget, moments, outer, rate, shrink = 1, stretch } = mapOf(averaging)
-  const hasRounds = outer !== undefined && isPlainAveraging(mapOf(outer) as unknown as OuterSettings)
-  const { learningRate, momentum } = mapOf(hasRounds ? {} : outer)
+  const hasMarker = outer !== undefined && isPlainAveraging(mapOf(outer) as unknown as OuterSettings)
+  const { learningRate, momentum } = mapOf(hasMarker ? {} : outer)
   const { rule = 'none', from, cap } = mapOf(rate)
   const { id: algo, hyperparameters, horizonSteps, horizonCounts, horizonSeconds, horizonOpen } = mapOf(algorithm)
   const [module] = listOf(settings.modules)
@@ -128,7 +128,7 @@ function newRunOf(manifest: Map, settings: Map, { fitted }: Map) {
     cooperation: settings.cooperation,
     ...{ env: mapOf(module).file ?? mapOf(environment).id, algo, name, seed, strategy, codec, robust, moments, ...served, expect: stretch },
     period: periodTarget === undefined ? period : 'auto',
-    outer: outer === undefined ? undefined : hasRounds ? 'rounds' : 'nesterov',
+    outer: outer === undefined ? undefined : hasMarker ? 'rounds' : 'nesterov',
     'share-experience': mapOf(experience).auto === true ? 'adaptive' : (mapOf(experience).share ?? unshared),
     set: {
       ...Object.fromEntries(given),
@@ -143,7 +143,7 @@ function newRunOf(manifest: Map, settings: Map, { fitted }: Map) {
   }
 }
 
-/** If the command line asks for gossip, drops the group or the shared rollouts that `auto` had chosen for the printed run. */
+/** If the command line asks for gossip, drops the group or the shared replay that `auto` had chosen for the printed run. */
 function withGossip(newRun: Map & { readonly set: Map }, onLine: unknown): Map & { readonly set: Map } {
   if (onLine !== 'gossip') return newRun
   return {

@@ -5,12 +5,11 @@
  * With `pairwise` and the partner rule `random`, a step is n/2 consecutive exchanges, each between a uniformly random pair. With other
  * partner rules, it is one exchange for each pair that the rule forms. With any other strategy, all peers make their round simultaneously.
  * Experience is shared at its own interval of updates, even within a round. Peers that form a synchronous group do one all-reduce after
- * another while they train: of every gradient, or (in rounds with a common start) of one parameter change per training iteration.
+ * another while they train.
  */
 
 import { matching, pairRuleNamed, partnerBy } from '../average/partners.ts'
 import { GradientAveraging } from '../peer/gradients/gradients.ts'
-import { CommonRounds } from '../peer/rounds/rounds.ts'
 import { SampledSharing } from '../peer/sharing/sampled.ts'
 import type { PeerId } from '../ports/network.ts'
 import { type SeededRandom, seededRandom } from '../util/random.ts'
@@ -76,7 +75,7 @@ async function learn(
     const look = between === null ? to : at + Math.max(1, between.updates())
     const share = (Math.floor(at / period) + 1) * period
     const next = Math.min(to, look, share)
-    await commonRounds(clock, hub, nodes, next)
+    await learnInGroups(clock, hub, nodes, next)
     await clock.during(Promise.all(nodes.map((node) => update(node, next))), Number.MAX_VALUE)
     if (next === share) await experience(clock, hub, nodes)
     if (next < to) between?.look(nodes)
@@ -91,18 +90,15 @@ async function experience(clock: VirtualClock, hub: LockstepHub, nodes: readonly
   for (const { peer } of nodes) await clock.during(peer!.way(SampledSharing)!.pull(), STEP_LIMIT_MS)
 }
 
-/**
- * Runs gradient averaging or rounds with a common start, until each participating peer has made as many environment steps as a peer that
- * trains alone makes in `number` updates.
- */
-async function commonRounds(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[], number: number): Promise<void> {
+/** Averages gradients until each member has made as many environment steps as a peer alone makes in `number` updates. */
+async function learnInGroups(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[], number: number): Promise<void> {
   const round = async ({ learner, peer }: SimulatedNode) => {
     await learner!.run()
-    const made = await (peer!.way(GradientAveraging) ?? peer!.way(CommonRounds))!.once()
+    const made = await peer!.way(GradientAveraging)!.once()
     await learner!.hold()
     return made
   }
-  for (let taking = nodes.filter(({ peer }) => peer!.way(CommonRounds)); taking.some(({ pacedUpdates }) => pacedUpdates < number); ) {
+  for (let taking = nodes.filter(({ peer }) => peer!.way(GradientAveraging)); taking.some(({ pacedUpdates }) => pacedUpdates < number); ) {
     hub.step()
     const made = await clock.during(Promise.all(taking.map(round)), Number.MAX_VALUE)
     taking = taking.filter((_, i) => made[i])

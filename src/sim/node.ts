@@ -1,6 +1,5 @@
 /** One simulated machine: its clock, its speed, its network address, and the real peer that runs on it. The peer can crash and restart. */
 
-import { hasRounds } from '../cooperation/manifest.ts'
 import type { PacedCore } from '../learn/calls.ts'
 import { StepPace } from '../learn/step-pace.ts'
 import type { PeerEvent } from '../observe/events.ts'
@@ -204,8 +203,8 @@ export class SimulatedNode {
       averageGradients: settings.averageGradients,
       knownAddresses,
       waitForPeers: 0,
-      // Synchronous rounds, in which all peers continue from the same parameters, are only for trusted peers, so an attacker stays out.
-      trust: this.honest || !hasRounds(run.manifest),
+      // A group is only for trusted peers, so an attacker stays out.
+      trust: this.honest || run.cooperation.way !== 'gradients',
       emit: (event) => emit(this.index, event),
     })
     this.#takeUp(this.#nextCore!)

@@ -4,7 +4,7 @@
  *
  * There are two modes. In lock step, the default, all peers make `period` updates and then one averaging step together, and only updates
  * take time. In free-running mode, peers run independently on a network with latency, joins, heartbeats and faults. `--latency`,
- * `--bandwidth`, `--slow`, `--scenario`, `--search` and `--share-experience all` need network time, so they select free-running mode unless
+ * `--bandwidth`, `--slow`, `--scenario`, `--search` and shared replay need network time, so they select free-running mode unless
  * `--mode` is given.
  */
 
@@ -162,7 +162,7 @@ export function resolveSimulation(flags: SimulateFlags, newRun: readonly Fault[]
   const isPaced = searched === null || peer.maxStepsPerSecond !== null
   const together = 'newRun' in peer.run && chooseCooperation(peer.run.newRun.cooperation, { times }).way === 'rollouts'
   if (given.mode === 'lockstep' && together) {
-    const message = '--share-experience all needs time, in which parts of rollouts travel, and in lock step none passes; add --mode free.'
+    const message = '--share-experience all needs time, in which transitions travel, and in lock step none passes; add --mode free.'
     throw new GrapevineError('usage', 'local', message)
   }
   const graph = 'newRun' in peer.run && peer.run.newRun.partner !== null ? graphNamed(peer.run.newRun.partner) : null

@@ -5,7 +5,7 @@
 
 import { layout } from '../engines/layout/layout.ts'
 import type { PacedCore } from '../learn/calls.ts'
-import type { LearnerDescription, Progress, RoundStart } from '../ports/learner.ts'
+import type { LearnerDescription, Progress } from '../ports/learner.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { LearnerState, Normaliser, Replica } from '../ports/replica.ts'
 
@@ -78,10 +78,6 @@ export class StillCore implements PacedCore {
 
   takeExperience(): boolean {
     return false
-  }
-
-  takeStart({ parameters }: RoundStart): void {
-    this.#parameters.set(parameters)
   }
 
   search(): null {

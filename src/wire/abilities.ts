@@ -2,8 +2,8 @@
  * Chooses the protocol version that a manifest (a run's shared settings) declares. The minor versions mean:
  *
  *   1.0  A reader rejects a manifest with a field that it does not know.
- *   1.1  As 1.0, but the version number itself means that a PPO run shares rollouts whenever that is faster. A field for this would make
- *        1.0 peers reject the manifest; without one, they can join and average parameters.
+ *   1.1  As 1.0, but the version number itself stands for `experience: { share: 1, auto: true }` in a PPO run. Only stored runs
+ *        have this version.
  *   1.2  From here on, unknown fields are skipped, and `needs` lists the abilities (features) that a joining peer must have.
  *
  * From 1.2 on, the version number implies no setting. A new run declares the lowest version that can describe it.
@@ -12,7 +12,7 @@ import type { StatedEnvironment } from '../ports/files.ts'
 import type { LayerSpec, NetworkSpec } from '../ports/model.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 
-/** The minor version that implies shared rollouts for PPO. Stored runs depend on this number. */
+/** The minor version that implies an `experience` field for PPO. Stored runs depend on this number. */
 const SHARING_MINOR = 1
 
 /** The first minor version in which readers skip unknown manifest fields. */
@@ -87,7 +87,7 @@ export function withProtocol<Planned extends Plan>(plan: Planned): Planned {
   // so these fields need protocol 1.2 but no ability.
   if (plan.environment?.coversData !== undefined || plan.algorithm?.sizing !== undefined)
     return { ...plan, protocol: [major, GROWING_MINOR] }
-  return { ...plan, protocol: isPpo(plan) && sharesWhilePaying(plan) ? [major, SHARING_MINOR] : PROTOCOL_VERSION }
+  return { ...plan, protocol: PROTOCOL_VERSION }
 }
 
 /** Whether readers skip unknown fields in a manifest of this minor version. */
@@ -100,7 +100,7 @@ export function lackedAbilities(needs: readonly string[]): string[] {
   return needs.filter((name) => !Object.hasOwn(ABILITIES, name))
 }
 
-/** For decoding: adds the shared rollouts that protocol 1.1 implies, unless the manifest has its own `experience` field. */
+/** For decoding: adds the value that protocol 1.1 implies, unless the manifest has its own `experience` field. */
 export function withImplied<Manifest extends Plan>(manifest: Manifest): Manifest {
   return impliesSharing(manifest) ? { ...manifest, experience: manifest.experience ?? { share: 1, auto: true } } : manifest
 }

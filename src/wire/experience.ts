@@ -11,14 +11,11 @@
  *
  * Layout: one byte for the kind, then the fields, little-endian. Arrays are float32, discrete actions uint32, and observations bytes if the
  * format sets `bytes`. Masks come last, with one byte per entry. In a multi-agent format, the `terminated` byte is ABSENT for a step of an
- * absent agent. In a two-player game, ABSENT and HANDED_OVER (the other player moves next) are bits added to that byte. With shared
- * rollouts (a format with `parts`), each peer collects one part of a common rollout, and the data begins with a `RolloutPart` that
- * identifies the part.
+ * absent agent.
  */
 import type {
   ExperienceFormat,
   RolloutFormat,
-  RolloutPart,
   SharedExperience,
   SharedRollout,
   SharedTransitions,
@@ -29,7 +26,6 @@ import { Reader, Writer } from './binary.ts'
 import { readFloats, writeFloats } from './floats.ts'
 import { RUN_PREFIX_BYTES } from './frame.ts'
 import { MAX_EXPERIENCE_BYTES, MAX_EXPERIENCE_VALUE, MAX_REQUEST_BYTES } from './limits.ts'
-import { normaliserBytes, readNormalisers, writeNormalisers } from './normaliser.ts'
 
 /** Identifies one batch that a peer offers. A peer never uses the same pair of numbers twice. */
 export interface OfferNumber {
@@ -63,18 +59,14 @@ const NOTHING = 2
 const SEVERAL = 3
 const ERROR = 255
 
-/** ABSENT and HANDED_OVER are stored in a step's `terminated` byte. */
+/** Marks an absent agent in a step's `terminated` byte. */
 const ABSENT = 2
-const HANDED_OVER = 4
 
 const REFUSALS: readonly ExperienceRefusal[] = ['refused', 'unknown_request']
 
 const REQUEST_BYTES = 1 + 16
 /** A response's header: kind, run id prefix, offer number and count. */
 const HEADER_BYTES = 1 + RUN_PREFIX_BYTES + 16 + 4
-
-/** The `collector`, `number` and `steps` fields of a `RolloutPart`. */
-const PART_BYTES = 4 + 8 + 8
 
 /** The size of a response in bytes. `count` is the number of transitions, or for a rollout the number of truncated steps. */
 export function experienceBytes(format: ExperienceFormat, count: number): number {
@@ -91,10 +83,9 @@ function transitionBytes(format: TransitionFormat): number {
 }
 
 function rolloutBytes(format: RolloutFormat, finals: number): number {
-  const { steps, environments, observationSize, actionWidth, parts } = format
+  const { steps, environments, observationSize, actionWidth } = format
   const rows = steps * environments
-  const part = parts === undefined ? 0 : PART_BYTES + normaliserBytes(parts)
-  return part + 4 * ((rows + environments + finals) * observationSize + rows * (actionWidth + 2)) + rows * (2 + maskBytes(format))
+  return 4 * ((rows + environments + finals) * observationSize + rows * (actionWidth + 2)) + rows * (2 + maskBytes(format))
 }
 
 /** The size of one action mask in bytes, or 0 if the format has no masks. */
@@ -191,22 +182,13 @@ function writeTransitions(writer: Writer, experience: SharedTransitions, bytes: 
 }
 
 function writeRollout(writer: Writer, experience: SharedRollout): void {
-  const { observations, lastObservations, finalObservations, actions, logProbs, rewards, terminated, truncated, masks, part } = experience
-  if (part !== undefined) {
-    writer.u32(part.collector)
-    writer.u53(part.number)
-    writer.u53(part.steps)
-    writeNormalisers(writer, part.normalisers)
-  }
+  const { observations, lastObservations, finalObservations, actions, logProbs, rewards, terminated, truncated, masks, absent } = experience
   for (const values of [observations, lastObservations, finalObservations]) writeVector(writer, values)
   if (actions instanceof Int32Array) writeActions(writer, actions)
   else writeVector(writer, actions)
   writeVector(writer, logProbs)
   writeVector(writer, rewards)
-  const { absent, handedOver } = experience
-  if (handedOver !== undefined)
-    writer.set(terminated.map((flag, row) => flag + ABSENT * (absent?.[row] ?? 0) + HANDED_OVER * handedOver[row]!))
-  else writer.set(absent === undefined ? terminated : terminated.map((flag, row) => (absent[row] === 1 ? ABSENT : flag)))
+  writer.set(absent === undefined ? terminated : terminated.map((flag, row) => (absent[row] === 1 ? ABSENT : flag)))
   writer.set(truncated)
   if (masks !== undefined) writer.set(masks)
 }
@@ -267,7 +249,6 @@ function readRollout(reader: Reader, format: RolloutFormat, finals: number): Sha
   const rows = steps * environments
   const experience: SharedRollout = {
     kind: 'rollout',
-    ...(format.parts === undefined ? {} : { part: readPart(reader, format.parts) }),
     observations: readObservations(reader, rows * observationSize),
     lastObservations: readObservations(reader, environments * observationSize),
     finalObservations: readObservations(reader, finals * observationSize),
@@ -284,14 +265,6 @@ function readRollout(reader: Reader, format: RolloutFormat, finals: number): Sha
   for (const flag of experience.truncated) truncated += flag
   if (truncated !== finals) throw badMessage(`${truncated} of its steps are truncated and it brings ${finals} final observations`)
   return experience
-}
-
-function readPart(reader: Reader, sizes: readonly number[]): RolloutPart {
-  const place = { collector: reader.u32(), number: reader.u53(), steps: reader.u53() }
-  const normalisers = readNormalisers(reader, badMessage)
-  const fits = normalisers.length === sizes.length && normalisers.every(({ mean }, i) => mean.length === sizes[i])
-  if (!fits) throw badMessage('its normalisers are not those of this run')
-  return { ...place, normalisers }
 }
 
 /**
@@ -339,17 +312,7 @@ function readActions(reader: Reader, length: number, choices: number): Int32Arra
   return actions
 }
 
-function readTerminated(
-  reader: Reader,
-  rows: number,
-  { agents, players }: RolloutFormat,
-): Pick<SharedRollout, 'terminated' | 'absent' | 'handedOver'> {
-  if (players !== undefined) {
-    const sums = readFlags(reader, rows, 1 + ABSENT + HANDED_OVER)
-    const flagsOf = (bit: number) => sums.map((sum) => (sum & bit ? 1 : 0))
-    const absent = flagsOf(ABSENT)
-    return { terminated: flagsOf(1), handedOver: flagsOf(HANDED_OVER), ...(absent.includes(1) ? { absent } : {}) }
-  }
+function readTerminated(reader: Reader, rows: number, { agents }: RolloutFormat): Pick<SharedRollout, 'terminated' | 'absent'> {
   const flags = readFlags(reader, rows, agents === undefined ? 1 : ABSENT)
   if (!flags.includes(ABSENT)) return { terminated: flags }
   return { terminated: flags.map((flag) => Math.min(flag, 1)), absent: flags.map((flag) => (flag === ABSENT ? 1 : 0)) }

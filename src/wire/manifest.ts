@@ -90,12 +90,12 @@ export interface Manifest extends Agreed {
   readonly network: NetworkSpec
   /**
    * Experience sharing; if absent, none is shared. `share` is the fraction of a learner's data that may come from other peers, and 1 means
-   * shared rollouts.
+   * shared replay. With an on-policy algorithm, which only stored runs combine with it, 1 stands for a group.
    */
   readonly experience?:
     | {
         readonly share: number
-        /** If set, a peer shares rollouts only while that is faster, and otherwise averages parameters as `averaging` specifies. */
+        /** If set, a peer shares transitions only while that is faster, and otherwise averages parameters as `averaging` specifies. */
         readonly auto?: true | undefined
       }
     | undefined

@@ -71,9 +71,6 @@ export function parameterTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/params`
 }
 
-/** What a group of synchronously training peers combines by all-reduce: every gradient, or one parameter change in each round. */
-export type GroupWay = 'gradients' | 'rounds'
-
 /**
  * The version of the group messages, which is part of their topic and protocol names. Grapevine 0.2.0 and 0.3.0 use other names and
  * messages, so their peers never form a group with newer ones, and only average parameters with them.
@@ -81,11 +78,11 @@ export type GroupWay = 'gradients' | 'rounds'
 const GROUP_VERSION = 3
 
 /** Gossip topic on which a run's peers announce that they can be in a group: see group/messages.ts. */
-export function groupTopic(run: string, way: GroupWay): string {
-  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/${GROUP_VERSION}/${way}`
+export function groupTopic(run: string): string {
+  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/${GROUP_VERSION}/gradients`
 }
 
 /** The protocol for all messages of a group that are not gossiped. */
-export function groupProtocol(run: string, way: GroupWay): string {
-  return `/grapevine/${way}/${GROUP_VERSION}/${run.slice(0, 16)}`
+export function groupProtocol(run: string): string {
+  return `/grapevine/gradients/${GROUP_VERSION}/${run.slice(0, 16)}`
 }

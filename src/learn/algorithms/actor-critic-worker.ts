@@ -7,7 +7,7 @@ import type { Arena, EngineNetwork } from '../../engines/engine.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import type { EpisodeRecord } from '../collect/collector.ts'
-import { Rollout, type RolloutSource } from '../collect/rollout.ts'
+import { Rollout } from '../collect/rollout.ts'
 import { ofPresent, standardisePresent } from '../maths/absent.ts'
 import { explainedVariance } from '../maths/returns.ts'
 import { weighByImportance } from '../maths/vtrace.ts'
@@ -34,11 +34,11 @@ export interface ActorCriticWorkerOptions {
   /** Environment i is seeded with `seed` + i. */
   readonly seed: number
   /** The source of rollouts. By default the worker steps `environment` itself. */
-  readonly rollout?: RolloutSource | null
+  readonly rollout?: Rollout
 }
 
 export class ActorCriticWorker {
-  rollout!: RolloutSource
+  rollout!: Rollout
   /** The gradient from the last call of `differentiate`. */
   readonly gradient: Arena
   loss!: ActorCriticLoss
@@ -59,8 +59,8 @@ export class ActorCriticWorker {
     this.use(rollout ?? new Rollout({ environment, network, policy, episodes, random, length, gamma, seed }))
   }
 
-  /** Switches to another rollout source, which must not have more rows than the network accepts. */
-  use(rollout: RolloutSource): void {
+  /** Switches to another rollout, which must not have more rows than the network accepts. */
+  use(rollout: Rollout): void {
     if (rollout === this.rollout) return
     const { rows } = rollout
     this.rollout = rollout

@@ -46,7 +46,10 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
      * with an off-policy correction.
      */
     readonly sampled?: 'replay' | 'rollouts'
-    /** Set if an experience share of 1 is supported, with which all peers learn from all experience. */
+    /**
+     * Set if `--share-experience all` is accepted. With `sampled: 'replay'`, all peers then learn from all transitions. Any other algorithm
+     * cooperates as it does without the flag.
+     */
     readonly pooled?: true
     /**
      * Set if a new run measures whether pooling experience pays, unless its creator has chosen. With `modern`, it does not for
@@ -56,8 +59,8 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
     readonly automatic?: 'always' | 'modern'
   }
   /**
-   * Whether peers that start from the same parameters make similar updates. If they `differ`, peers work in rounds: all start from the same
-   * parameters, train separately, and then combine their changes. Absent if this was not measured.
+   * Whether peers that start from the same parameters make similar updates. `--outer rounds` is accepted only if they `differ`. Absent if
+   * this was not measured.
    */
   readonly changes?: 'differ' | 'agree'
   /** Set if the algorithm implements `Algorithm.group`. */

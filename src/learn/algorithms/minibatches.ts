@@ -60,7 +60,7 @@ export class Minibatches {
   /** The number of minibatches per epoch. */
   readonly count: number
   readonly #source: Samples
-  #random: SeededRandom
+  readonly #random: SeededRandom
   /** The positions in `#order` at which each minibatch begins, followed by the end of the last one. */
   readonly #bounds: readonly number[]
   /** The number of samples that stay together: one environment's steps for a recurrent network, otherwise 1. */
@@ -101,12 +101,6 @@ export class Minibatches {
       const batch = rowsOf(this.#dealt, first, end)
       return isLong ? { ...batch, observations: inputs.subarray(0, (end - first) * width) } : batch
     })
-  }
-
-  /** Resets the order, so that later shuffles depend only on `random`. */
-  begin(random: SeededRandom): void {
-    this.#random = random
-    for (let i = 0; i < this.#order.length; i++) this.#order[i] = i
   }
 
   /** Takes over the order of `before`, if that has the same length. */

@@ -24,44 +24,6 @@ export interface RolloutMemory extends Required<Pick<Memory, 'states' | 'begins'
   readonly steps: number
 }
 
-/** An on-policy algorithm's source of rollouts: its own environments, or those of several peers. */
-export interface RolloutSource {
-  /** The discount factor for the next rollout. Absent if it cannot be changed. */
-  gamma?: number
-  /** Absent if the rollout is made of parts that several peers collected. */
-  readonly trajectory?: Trajectory
-  readonly rows: number
-  /** Observations in which a policy acted [rows, d] */
-  readonly observations: Float32Array
-  /** Actions as sampled [rows, a] */
-  readonly actions: Actions
-  /** The action masks [rows, m], or null if all actions are always allowed. */
-  readonly masks: Uint8Array | null
-  /** 1 for a step that no loss counts, such as that of an agent that took no part in it [rows]. Null for a single-agent environment. */
-  readonly absent: Uint8Array | null
-  /** The values of the observations under the current parameters [rows]. */
-  readonly values: Float32Array
-  /**
-   * The log-probabilities of the actions under the policies that took them [rows]. Null if this peer's current policy took all actions and
-   * log-probabilities were not requested.
-   */
-  readonly logProbs: Float32Array | null
-  /** With a policy lag: the log-probabilities of the actions under the current parameters [rows]. */
-  readonly currentLogProbs?: Float32Array | null
-  /** Null if the network is not recurrent. */
-  readonly memory: RolloutMemory | null
-  /** Steps the environments, and returns true if a rollout is then complete. `steps` is the schedules' position in environment steps. */
-  collect(parameters: Arena, steps: number): boolean
-  /** The steps by which the last `collect` advances the schedules beyond this peer's own steps. May be negative. */
-  readonly othersSteps: number
-  /** Whether any episode in the completed rollout terminated, as opposed to being truncated. */
-  readonly terminates: boolean
-  /** Generalised advantages and value targets of the complete rollout [rows]. */
-  estimate(lambda: number, advantages: Float32Array, returns: Float32Array, units?: ValueUnits): void
-  state(fields: StateFields): boolean
-  dispose(): void
-}
-
 export interface RolloutOptions extends Pick<CollectorOptions, 'noise'> {
   readonly environment: TrainingVector
   readonly network: EngineNetwork
@@ -104,18 +66,28 @@ const PER_STEP = [
   'nextValues',
 ] as const
 
-export class Rollout implements RolloutSource {
+export class Rollout {
   readonly trajectory: Trajectory
   readonly rows: number
+  /** Observations in which a policy acted [rows, d] */
   readonly observations: Float32Array
+  /** Actions as sampled [rows, a] */
   readonly actions: Actions
+  /** The action masks [rows, m], or null if all actions are always allowed. */
   readonly masks: Uint8Array | null
+  /** 1 for a step that no loss counts, such as that of an agent that took no part in it [rows]. Null for a single-agent environment. */
   readonly absent: Uint8Array | null
+  /** The values of the observations under the current parameters [rows]. */
   readonly values: Float32Array
+  /** The log-probabilities of the actions under the policy that took them [rows]. Null if they were not requested. */
   readonly logProbs: Float32Array | null
+  /** With a policy lag: the log-probabilities of the actions under the current parameters [rows]. */
   readonly currentLogProbs: Float32Array | null
+  /** Null if the network is not recurrent. */
   readonly memory: RolloutMemory | null
+  /** Custom algorithms of earlier releases copy this to their iteration. */
   readonly othersSteps = 0
+  /** The discount factor for the next rollout. */
   gamma: number
   readonly #options: RolloutOptions
   readonly #collector: Collector
@@ -162,7 +134,7 @@ export class Rollout implements RolloutSource {
   }
 
   /** Steps the environments T times; afterwards every array of this rollout and its trajectory is complete. */
-  collect(parameters: Arena): true {
+  collect(parameters: Arena, _steps?: number): true {
     this.collectUntil(parameters)
     return true
   }
@@ -211,10 +183,12 @@ export class Rollout implements RolloutSource {
     }
   }
 
+  /** Whether any episode in the completed rollout terminated, as opposed to being truncated. */
   get terminates(): boolean {
     return this.#experience.terminated.includes(1)
   }
 
+  /** Generalised advantages and value targets of the complete rollout [rows]. */
   estimate(lambda: number, advantages: Float32Array, returns: Float32Array, units?: ValueUnits): void {
     generalisedAdvantages(this.trajectory, lambda, advantages, returns, null, units)
   }

@@ -16,9 +16,8 @@ export interface LagFacts {
   readonly environment: string
   readonly search?: unknown
   readonly survey?: { readonly stepMs?: number | null } | null
-  /** `share` is the value of `--share-experience`. `spansMachines` is set if the settings expect peers on other machines. */
+  /** `spansMachines` is set if the settings expect peers on other machines. */
   readonly cooperation?: {
-    readonly share: number | string
     readonly deterministic: boolean
     readonly spansMachines?: boolean
     readonly gossip?: true
@@ -46,9 +45,8 @@ export function requireLagFits(task: LagFacts, policyLag: unknown): void {
   if (conflict !== null) throw new GrapevineError('usage', 'local', `${conflict}; leave ${assignment('policyLag', 1)} out.`)
 }
 
-function conflictOf({ environment, search, cooperation }: LagFacts): string | null {
-  const share = cooperation?.share ?? 'auto'
+function conflictOf({ environment, search }: LagFacts): string | null {
   if (search !== undefined) return `The candidates of ${flag('search')} take turns in the same environments, so none can collect ahead`
   if (sourceOf(environment).kind === 'program') return 'Agents in your own loop already act while the peer learns'
-  return share === 'auto' || share === 'none' ? null : `Shared rollouts (${flag('share-experience')}) have no fixed policy lag`
+  return null
 }

@@ -37,7 +37,7 @@ export class Trainee {
     const { algorithm, core } = this.#parts
     const { network, update } = algorithm
     const { length } = parameters
-    core.takeStart({ parameters, normalisers, scheduleSteps: steps })
+    core.takeCandidate({ parameters, normalisers, steps })
     if (target !== null) network.write(algorithm.target!, target)
     for (const [i, moment] of update.optimiser.moments.entries())
       network.write(moment, moments.values.subarray(i * length, (i + 1) * length))

@@ -9,17 +9,7 @@ import { Experience, type ExperienceShape } from '../collect/experience.ts'
 import { MAX_AUTHOR_SHARE, MAX_FOREIGN_SHARE } from '../limits.ts'
 import { arePlausible, fill, forgetOldest, formatOf, largestReward, type Sharing, sharedRollout } from './sharing.ts'
 
-/** The interface through which an algorithm gets other peers' rollouts. */
-export interface OthersRollouts extends Sharing {
-  /** Reports one of this peer's own rollouts, which was or will be used for an update. */
-  saw(experience: Experience): void
-  /** Reports that an update was made, from any rollout. */
-  updated(): void
-  /** Another peer's rollout for the next update, or null if none is due. */
-  next(): Experience | null
-}
-
-export interface ForeignRolloutsOptions {
+interface ForeignRolloutsOptions {
   readonly shape: ExperienceShape
   readonly actionSpace: Space
   /** Share of the updates that may be made from others' rollouts. */
@@ -34,7 +24,7 @@ interface Waiting {
   readonly since: number
 }
 
-export class ForeignRollouts implements OthersRollouts {
+export class ForeignRollouts implements Sharing {
   readonly format: RolloutFormat
   readonly #options: ForeignRolloutsOptions
   readonly #spacing: number
@@ -60,16 +50,19 @@ export class ForeignRollouts implements OthersRollouts {
     this.#own = new Experience(shape)
   }
 
+  /** Reports one of this peer's own rollouts, which was or will be used for an update. */
   saw(experience: Experience): void {
     this.#largestReward = largestReward(experience.rewards, this.#largestReward)
     fill(this.#own, experience)
     this.#isNew = true
   }
 
+  /** Reports that an update was made, from any rollout. */
   updated(): void {
     this.#updates++
   }
 
+  /** Another peer's rollout for the next update, or null if none is due. */
   next(): Experience | null {
     const next = this.#updates + 1
     if (next - this.#last < this.#spacing) return null

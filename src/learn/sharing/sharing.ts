@@ -11,12 +11,9 @@ import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Experience, ExperienceShape } from '../collect/experience.ts'
 import { MAX_AUTHOR_SHARE, MAX_FOREIGN_AUTHORS, MAX_FOREIGN_SHARE, MAX_REWARD_RATIO } from '../limits.ts'
-import type { Actions } from '../networks/heads/head.ts'
 
 export interface Sharing {
   readonly format: ExperienceFormat
-  /** The steps that were dropped because they arrived too late (`Progress.lateSteps`). */
-  readonly lateSteps?: number
   /** This peer's experience that is ready to be sent to others, or null if there is none. `most` limits the number of transitions. */
   offer(most: number): SharedExperience | null
   take(author: string, experience: SharedExperience): boolean
@@ -32,44 +29,24 @@ export function formatOf(shape: ExperienceShape, actionSpace: Space): RolloutFor
     ...(actionSpace.kind === 'composite' ? { choices: actionSpace.choices } : {}),
     ...(maskSize === 0 ? {} : { masked: true }),
     ...(shape.agents === undefined ? {} : { agents: shape.agents }),
-    ...(shape.players === undefined ? {} : { players: shape.players }),
   }
 }
 
-/** A copy of what other peers need to learn from a rollout, for `count` of its environments starting at `first`. */
-export function sharedRollout(experience: Experience, first = 0, count = experience.shape.environments): SharedRollout {
-  const { observations, lastObservations, actions, masks, logProbs, rewards, terminated, truncated, finalObservations, shape } = experience
-  const { environments, observationSize } = shape
-  const own = <T extends Actions | Uint8Array>(values: T, steps = shape.steps): T => {
-    const width = values.length / (steps * environments)
-    const copy = values.slice(0, steps * count * width) as T
-    for (let t = 0, from = first; t < steps && count < environments; t++, from += environments)
-      copy.set(values.subarray(from * width, (from + count) * width), t * count * width)
-    return copy
-  }
-  const cut = own(truncated)
-  const finals = new Float32Array(cut.reduce((sum, flag) => sum + flag, 0) * observationSize)
-  for (let row = 0, from = 0, to = 0; to < finals.length; row++) {
-    if (truncated[row] !== 1) continue
-    from += observationSize
-    if (row % environments < first || row % environments >= first + count) continue
-    finals.set(finalObservations.subarray(from - observationSize, from), to)
-    to += observationSize
-  }
-  const absent = experience.absent && own(experience.absent)
+/** A copy of what other peers need to learn from a rollout. */
+export function sharedRollout(experience: Experience): SharedRollout {
+  const { masks, absent, truncated, shape } = experience
   return {
     kind: 'rollout',
-    observations: own(observations),
-    lastObservations: own(lastObservations, 1),
-    actions: own(actions),
-    logProbs: own(logProbs),
-    rewards: own(rewards),
-    terminated: own(terminated),
-    truncated: cut,
-    finalObservations: finals,
-    ...(masks === null ? {} : { masks: own(masks) }),
-    ...(absent?.includes(1) ? { absent } : {}),
-    ...(experience.handedOver === null ? {} : { handedOver: own(experience.handedOver) }),
+    observations: experience.observations.slice(),
+    lastObservations: experience.lastObservations.slice(),
+    actions: experience.actions.slice(),
+    logProbs: experience.logProbs.slice(),
+    rewards: experience.rewards.slice(),
+    terminated: experience.terminated.slice(),
+    truncated: truncated.slice(),
+    finalObservations: experience.finalObservations.slice(0, truncated.reduce((sum, flag) => sum + flag, 0) * shape.observationSize),
+    ...(masks === null ? {} : { masks: masks.slice() }),
+    ...(absent?.includes(1) ? { absent: absent.slice() } : {}),
   }
 }
 
@@ -109,11 +86,6 @@ export function forgetOldest<Author>(byAuthor: Map<Author, unknown>): void {
 /** Whether this experience share means that all peers learn from all experience. */
 export function sharesAll(share: number | undefined): boolean {
   return share === 1
-}
-
-/** Whether this format belongs to a run in which all peers learn from all experience. */
-export function sharesRollouts(format: ExperienceFormat): boolean {
-  return format.kind === 'rollout' ? format.parts !== undefined : format.together === true
 }
 
 /** The rows of a batch that may come from other peers in total, and from any one of them. */

@@ -28,7 +28,7 @@ export const METRICS = {
   grapevine_updates_total: spec('counter', 'Optimiser steps of this peer.'),
   grapevine_episodes_total: spec('counter', 'Completed training episodes of this peer.'),
   grapevine_steps_per_second: spec('gauge', 'Environment steps per second of this peer, over the last two seconds.'),
-  grapevine_swarm_steps: spec('gauge', 'Environment steps of all known peers together, this one included; shared rollouts count once.'),
+  grapevine_swarm_steps: spec('gauge', 'Environment steps of all known peers together, this one included; shared steps count once.'),
   grapevine_swarm_steps_per_second: spec('gauge', 'Environment steps per second of all living peers together, this one included.'),
   grapevine_return_mean: spec(
     'gauge',

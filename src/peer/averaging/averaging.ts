@@ -9,7 +9,6 @@ import { isPlainAveraging, NO_OUTER_STEP } from '../../average/outer.ts'
 import { isMutual, pairRuleNamed, partnerBy } from '../../average/partners.ts'
 import { consensusLevels } from '../../average/period.ts'
 import { Sketcher } from '../../average/sketch.ts'
-import { pooling } from '../../cooperation/manifest.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { encodedFrameBytes } from '../../wire/frame.ts'
 import type { PeerContext } from '../membership/context.ts'
@@ -36,12 +35,9 @@ interface AveragingOptions extends PeerContext, Pick<GateOptions, 'strictQuotas'
   /** The number of peers above which `broadcast` rounds get longer. It applies if the manifest gives none. */
   readonly stretch: number | undefined
   readonly keepDeltas: boolean
-  /** Whether this peer currently uses only its own rollouts, in a run where each peer decides whether to share them. */
+  /** Whether this peer currently uses only its own transitions, in a run where each peer decides whether to share them. */
   readonly collectsAlone: () => boolean
-  /**
-   * The group with which this peer trains in step, by averaging gradients (peer/gradients) or parameter changes (peer/rounds). Null if the
-   * run has no such groups.
-   */
+  /** The group with which this peer averages gradients. Null if this peer can be in none. */
   readonly beside: () => Beside | null
   /** Called when a partner does not respond or cannot be connected to. */
   readonly onUnreached: (peer: PeerId) => void
@@ -99,9 +95,8 @@ export class Averaging {
   /** Subscribes to the topics and serves the protocols that the strategy needs. */
   start(): void {
     if (this.#options.observing) return
-    const { run, network, authors, keepDeltas, driven, refuse, onFailure, beside, collectsAlone } = this.#options
+    const { run, network, authors, keepDeltas, driven, refuse, onFailure, beside } = this.#options
     const { averaging } = run.manifest
-    const isPooled = pooling(run.manifest) === 'adaptive' && run.learner.describe().experience?.kind === 'rollout'
     const [frames, consensus, gate, scaler] = [this.#frames, this.#consensus, this.#gate, this.scaler]
     const mixing = new Mixing({ ...this.#context, consensus, scaler, peers: () => this.view().length, beside })
     const otherMembers = () => beside()?.otherMembers() ?? []
@@ -113,7 +108,7 @@ export class Averaging {
       keepDeltas,
       view: () => this.view(),
       isMate: (id) => otherMembers().includes(id),
-      poolsWith: (id) => isPooled && !collectsAlone() && authors.get(id)?.experience != null,
+      poolsWith: () => false,
       epoch: () => this.epoch,
       partner: () => this.#partner(),
       ownFrame: (epoch = this.epoch) => frames.take(epoch),

@@ -1,8 +1,6 @@
 /**
- * Parameter averaging for a peer that also trains in step with a group (peer/gradients and peer/rounds). A peer does not average with the
- * other members of its synchronous group, which already have the same parameters. It averages with outside peers between two synchronous
- * rounds, so their contribution becomes part of the next round's start and is never multiplied by the factor with which a round enlarges
- * the members' mean change.
+ * Parameter averaging for a peer that also trains in step with a group (peer/gradients). A peer does not average with the other members,
+ * which already have the same parameters. It averages with outside peers between two of the group's iterations.
  *
  * Clipping (clip.ts) limits how far an outside peer can move this one, and synchronous steps weaken it in two ways. They move a replica
  * further than its own updates do, which widens the clip radius, and the other members are missing from the outlier comparison. So each
@@ -16,9 +14,9 @@ import type { PeerId } from '../../ports/network.ts'
 export interface Beside {
   /** The other members of this peer's synchronous group. */
   otherMembers(): readonly PeerId[]
-  /** Waits until no synchronous round is in progress. It then either calls `add`, or keeps `delta` for all members to add together. */
+  /** Waits until no iteration of the group is in progress. It then either calls `add`, or keeps `delta` for all members to add together. */
   mix(delta: Float32Array, add: () => Promise<void>): Promise<void>
-  /** The distance that this peer's own updates covered in synchronous rounds since the last call. */
+  /** The distance that this peer's own updates covered in the group's iterations since the last call. */
   takeOwnMove(): number
 }
 

@@ -50,15 +50,3 @@ export const RATE_MEMORY_ROUNDS = 10
  * longer to be averaged.
  */
 export const MOST_AUTO_PERIOD_UPDATES = 10_000
-
-/**
- * In rounds with a common start (peer/rounds), peers train separately from the same weights and then combine their changes. This is the
- * largest factor by which each peer's rollouts are then shortened. A factor of 8 learned worse than 4 on Reacher and MinAtar.
- */
-export const MAX_SPLIT = 4
-
-/**
- * Rounds with a common start (peer/rounds) do not shrink a minibatch below this many samples, because the optimiser step would then cost
- * more than the gradient.
- */
-export const LEAST_SPLIT_BATCH = 128

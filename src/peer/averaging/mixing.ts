@@ -48,7 +48,7 @@ interface MixingOptions extends FrameContext {
 export class Mixing {
   readonly #options: MixingOptions
   #velocity: Float32Array | null = null
-  /** The distance that this peer's own updates covered in synchronous rounds, during the last averaging period that had any. */
+  /** The distance that this peer's own updates covered in a group's iterations, during the last averaging period that had any. */
   #ownMove = 0
 
   constructor(options: MixingOptions) {

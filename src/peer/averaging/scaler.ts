@@ -3,7 +3,7 @@
  * averaged with in the last RATE_MEMORY_ROUNDS rounds and are still present. When the learning-rate multiplier or the rollout size changes,
  * it tells the learner, which applies the change from its next update.
  */
-import { hasRounds } from '../../cooperation/manifest.ts'
+import { hasMarker } from '../../cooperation/manifest.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { RATE_MEMORY_ROUNDS } from './limits.ts'
@@ -18,18 +18,17 @@ interface ScalerOptions {
   readonly present: () => number
   /** False if that peer has left, gone silent or been muted. */
   readonly isThere: (author: PeerId) => boolean
-  readonly measure: () => Omit<Measurements, 'rateFactor' | 'common'>
+  readonly measure: () => Omit<Measurements, 'rateFactor'>
 }
 
 /** The values last sent to the learner. */
-type Told = Pick<Scaling, 'rateFactor' | 'shrink' | 'batchShrink'>
+type Told = Pick<Scaling, 'rateFactor' | 'shrink'>
 
 export class Scaler {
   readonly #options: ScalerOptions
   /** For each sender, the last round in which this peer averaged with it. */
   readonly #lastMixed = new Map<PeerId, number>()
-  #told: Told = { rateFactor: 1, shrink: 1, batchShrink: 1 }
-  #common: Measurements['common']
+  #told: Told = { rateFactor: 1, shrink: 1 }
 
   constructor(options: ScalerOptions) {
     this.#options = options
@@ -38,7 +37,7 @@ export class Scaler {
   /** What `scaling` gives at this moment. */
   now(mixed = 1 + this.#lastMixed.size): Scaling {
     const { manifest, present, measure } = this.#options
-    return scaling(manifest, { present: present(), mixed }, { ...measure(), rateFactor: this.#told.rateFactor, common: this.#common })
+    return scaling(manifest, { present: present(), mixed }, { ...measure(), rateFactor: this.#told.rateFactor })
   }
 
   /**
@@ -48,34 +47,16 @@ export class Scaler {
   async begin(): Promise<void> {
     const { manifest, learner, present } = this.#options
     const { shrink } = this.now(present())
-    this.#told = { ...this.#told, shrink, batchShrink: shrink }
+    this.#told = { ...this.#told, shrink }
     // Sent even if it is 1, because a restored checkpoint may come from a time with more peers.
-    if (manifest.averaging.shrink !== undefined || hasRounds(manifest)) await learner.setShrink(shrink)
+    if (manifest.averaging.shrink !== undefined || hasMarker(manifest)) await learner.setShrink(shrink)
   }
 
-  /**
-   * Call after a round with a common start (peer/rounds), in which peers train from the same weights and then all take one common step, and
-   * before the learner continues. `peers` is the number of peers in the common step, or null to keep the previous number. `work` is how
-   * many iterations the next round has time for, and may be fractional. Returns the number of iterations to run.
-   */
-  async stepped(peers: number | null, work: number): Promise<number> {
-    this.#common = { peers: peers ?? this.#common?.peers ?? 1, work }
-    const next = this.now()
-    await this.#tell(next)
-    return next.iterations
-  }
-
-  /** Call when rounds with a common start end. The learning rate and the rollout size then follow parameter averaging again. */
-  async left(): Promise<void> {
-    this.#common = undefined
-    await this.#tell(this.now())
-  }
-
-  async #tell({ rateFactor, shrink, batchShrink }: Told): Promise<void> {
+  async #tell({ rateFactor, shrink }: Told): Promise<void> {
     const { learner } = this.#options
     const last = this.#told
-    this.#told = { rateFactor, shrink, batchShrink }
-    if (shrink !== last.shrink || batchShrink !== last.batchShrink) await learner.setShrink(shrink, batchShrink)
+    this.#told = { rateFactor, shrink }
+    if (shrink !== last.shrink) await learner.setShrink(shrink)
     if (rateFactor !== last.rateFactor) await learner.setRateFactor(rateFactor)
   }
 
@@ -90,9 +71,8 @@ export class Scaler {
     for (const [author, round] of this.#lastMixed) {
       if (now - round >= RATE_MEMORY_ROUNDS || !isThere(author)) this.#lastMixed.delete(author)
     }
-    if (this.#common !== undefined) return
     const next = this.now()
     const allowed = (name: 'shrink' | 'rateFactor') => (within ? Math.min(next[name], this.#told[name]) : next[name])
-    await this.#tell({ shrink: allowed('shrink'), batchShrink: allowed('shrink'), rateFactor: allowed('rateFactor') })
+    await this.#tell({ shrink: allowed('shrink'), rateFactor: allowed('rateFactor') })
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Decides whether this peer should be in a gradient-averaging group, by passing its measurements to `chooseCooperation`. Backoff keeps the
+ * Decides whether this peer should be in a gradient-averaging group, by passing its measurements to `againstGroup`. Backoff keeps the
  * peer from repeatedly joining and leaving.
  */
-import { chooseCooperation } from '../../cooperation/choose.ts'
+import { againstGroup } from '../../cooperation/choose.ts'
 import { withBestGrowth } from '../../cooperation/group-growth.ts'
 import type { GroupFacts, Link } from '../../cooperation/group-time.ts'
 import { BACKOFF_MS } from '../../cooperation/limits.ts'
@@ -60,7 +60,7 @@ export class GroupChoice {
    */
   against(group: GroupFacts | null): Reason | null {
     if (group === null || !Number.isFinite(group.link.latencyMs)) return 'none_ready'
-    return this.#options.driven ? null : (chooseCooperation(this.#options.run.cooperation, { group }).rejected?.gradients ?? null)
+    return this.#options.driven ? null : againstGroup(group)
   }
 
   /** Measures the link to `others` in the background. */

@@ -12,17 +12,26 @@ import type { PeerId } from '../../ports/network.ts'
 import { MAX_GROUP_PEERS, type MemberStatus } from '../../wire/group/messages.ts'
 import type { Exchange } from '../group/exchange.ts'
 import { Group, type StateSummary } from '../group/group.ts'
-import { DEADLINE, DECIDING_MS, GATHERING, MAX_PARAMETERS, PATIENCE, STATE_BYTES_PER_PARAMETER } from '../group/limits.ts'
+import { DEADLINE, GATHERING, MAX_PARAMETERS, PATIENCE, STATE_BYTES_PER_PARAMETER } from '../group/limits.ts'
 import type { Way, WayContext } from '../way.ts'
 import { GroupChoice } from './choice.ts'
 import { agreeOnState, learnInGroup, mixOutsiders } from './iteration.ts'
 import { Times } from './times.ts'
 
 export function gradientsOf(context: WayContext): Way | null {
-  const { run, learner, network, trusted, observing, averagesGradients } = context
-  const isAble = learner.describe().group !== undefined && network.channel !== undefined && run.parameterCount <= MAX_PARAMETERS
-  const isWanted = run.cooperation.way === 'rounds' && averagesGradients && !observing && trusted.scope !== 'none'
-  return isAble && isWanted ? new GradientAveraging(context) : null
+  if (context.run.cooperation.way !== 'gradients') return null
+  const gradients = whyNever(context)
+  return gradients === null ? new GradientAveraging(context) : { facts: () => ({ gradients }) }
+}
+
+/** Why this peer can be in no group for as long as it runs, or null if it can be in one. */
+function whyNever({ run, learner, network, trusted, observing, averagesGradients }: WayContext): Reason | null {
+  if (observing) return 'observing'
+  if (!averagesGradients) return 'group_off'
+  if (trusted.scope === 'none') return 'untrusted'
+  if (learner.describe().group === undefined) return 'no_gradients'
+  if (network.channel === undefined) return 'no_streams'
+  return run.parameterCount > MAX_PARAMETERS ? 'large_model' : null
 }
 
 export class GradientAveraging extends Group {
@@ -41,23 +50,16 @@ export class GradientAveraging extends Group {
   #stateDigest: StateDigest | null = null
   #beganAtMs = 0
   #hasWarned = false
-  /** When another peer last appeared. */
-  #metAtMs = Number.NEGATIVE_INFINITY
   /** For each join request, when this member first saw it, and after how many of its iterations. */
   readonly #requested = new WeakMap<MemberStatus, { readonly atMs: number; readonly iterations: number }>()
 
   constructor(options: WayContext) {
     const { engine, group } = options.learner.describe()
     // Released peers do not follow a rule for the sizes. Under another name, their groups and ours stay apart, and average parameters.
-    super(options, 'gradients', `${engine.split(' ')[0]}${options.run.manifest.algorithm?.sizing ? '-sized' : ''}`)
+    super(options, `${engine.split(' ')[0]}${options.run.manifest.algorithm?.sizing ? '-sized' : ''}`)
     this.#times = new Times(group!)
     this.#choice = new GroupChoice(options, this.presence, this.#times)
     if (options.driven) this.#times.iterationMs = 1
-    else options.turns.isReserved = () => options.clock.now() - this.#metAtMs < DECIDING_MS && this.#whyAlone() === 'none_ready'
-  }
-
-  onAlive(): void {
-    this.#metAtMs = this.options.clock.now()
   }
 
   override async run(): Promise<void> {
@@ -185,7 +187,7 @@ export class GradientAveraging extends Group {
   }
 
   protected async iterate(exchange: Exchange): Promise<boolean> {
-    const { clock, turns, driven, network } = this.options
+    const { clock, driven, network } = this.options
     const { cards, isNew, tag, source } = exchange.plan
     const cardOf = (peer: PeerId): MemberStatus | undefined => cards.find(({ id }) => id === peer)
     if (this.#stateDigest === null) {
@@ -215,12 +217,12 @@ export class GradientAveraging extends Group {
     this.#counts.groupAheadMs += ahead
     this.#counts.groupAllReduces += allReduceMs.length
     for (const [i, ms] of allReduceMs.entries()) this.#counts[i === 0 ? 'groupFirstMs' : 'groupLaterMs'] += ms
-    turns.moved(stateDigest.movedSquares * this.share)
+    this.ownSquares += stateDigest.movedSquares * this.share
     if (exchange.isSteady && !driven) {
       this.#times.together(spent, ownSteps, Math.max(ownSteps, steps - (cardOf(source)?.steps ?? steps)))
       this.#choice.judge(exchange.otherMembers)
     }
-    this.report(exchange, () => 0)
+    this.report(exchange)
     return true
   }
 }

@@ -62,14 +62,6 @@ export class Exchange {
     return !this.plan.isNew && this.lost.length === 0
   }
 
-  /** Drops the members that have already continued without this peer, and returns whether there were any. */
-  dropParted(): boolean {
-    const isParting = (message: Message) => message.kind === 'parted' && sameTag(message.tag, this.plan.tag)
-    const parted = this.otherMembers.filter((id) => this.#options.mailbox.of(id).messages.some(isParting))
-    this.drop(parted)
-    return parted.length > 0
-  }
-
   /** Resolves with true if most other members wait `ms` for this peer's next contribution, and with false if it is sent before that. */
   async isAwaited(ms: number): Promise<boolean> {
     const [{ mailbox }, number] = [this.#options, this.#number]
@@ -81,17 +73,12 @@ export class Exchange {
     return !isSent()
   }
 
-  /** The valid contributions of all members that arrive in time, in rank order, for a caller that reduces them by its own rule. */
-  async allGather(own: Part, inHalves = false): Promise<Map<PeerId, Part>> {
-    const same = () => own
-    return (await this.#swap(same, same, inHalves)).parts
-  }
-
   /** The all-reduce: combines `own` with the contributions of all members that arrive in time. */
   async total(own: Part): Promise<Part> {
     const { inHalves, isScattered } = allReduceOf(this.#members.length, own.values.length, this.link)
     if (isScattered) return this.#scattered(own, inHalves)
-    return sumOf([...(await this.allGather(own, inHalves)).values()], own)
+    const same = () => own
+    return sumOf([...(await this.#swap(same, same, inHalves)).parts.values()], own)
   }
 
   async #scattered(own: Part, inHalves: boolean): Promise<Part> {

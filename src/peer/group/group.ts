@@ -1,6 +1,6 @@
 /**
- * A group of trusted peers that train in step. This class keeps its members together; a subclass says what they reduce in an iteration:
- * every gradient (peer/gradients), or one parameter change (peer/rounds). Before each iteration:
+ * A group of trusted peers that train in step. This class keeps its members together; its subclass (peer/gradients) runs their
+ * iterations, between which parameter averaging is applied. Before each iteration:
  *
  * 1. A peer that is in no group, or hears of a larger one (presence.ts), sends a join request to that group's members, and trains on.
  * 2. The members exchange their statuses: state digests, speeds, and the join requests that they have received.
@@ -13,9 +13,8 @@ import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import { seededRandom } from '../../util/random.ts'
 import { MAX_GROUP_PEERS, type MemberStatus, type Plan } from '../../wire/group/messages.ts'
-import type { GroupWay } from '../../wire/protocol.ts'
+import type { Beside } from '../averaging/beside.ts'
 import { tellMixed } from '../averaging/mixing.ts'
-import type { TurnTaker } from '../turns.ts'
 import type { Way, WayContext } from '../way.ts'
 import { Exchange } from './exchange.ts'
 import { requestToJoin } from './join-request.ts'
@@ -27,13 +26,12 @@ import { outranks } from './prospect.ts'
 
 export type StateSummary = Pick<MemberStatus, 'digest' | 'steps' | 'scheduleAt' | 'aloneMs' | 'growth'>
 
-export abstract class Group implements Way, TurnTaker {
+export abstract class Group implements Way, Beside {
   protected readonly options: WayContext
   protected readonly mailbox: Mailbox
   protected readonly presence: Presence
   /** The number of times that another member was lost. */
   protected missed = 0
-  readonly #way: GroupWay
   readonly #self: PeerId
   protected readonly random: Random
   /** The all-reduces of the current or last iteration. Null if this peer is in no group. */
@@ -43,18 +41,23 @@ export abstract class Group implements Way, TurnTaker {
   #outside: Float32Array | null = null
   /** While this peer asks to join: the peers with which it expects to be in a group. */
   readonly #expected = new Set<PeerId>()
+  /** Whether the group decides when the learner trains. */
+  #hasLearner = false
+  /** The last of the iterations and averaging steps, which run one at a time. */
+  #lastTurn: Promise<unknown> = Promise.resolve()
+  /** The squared distance by which this peer's own updates have moved its parameters, since `takeOwnMove`. */
+  protected ownSquares = 0
   #requestAtMs = Number.NEGATIVE_INFINITY
   #requestAgainMs = JOIN_REQUEST_AGAIN_MS.first
   #reportedAtMs = Number.NEGATIVE_INFINITY
 
-  /** Only peers with the same `way` (whether they reduce gradients or parameter changes) and the same compute `engine` form a group. */
-  constructor(options: WayContext, way: GroupWay, engine = '') {
+  /** Only peers with the same compute `engine` form a group. */
+  constructor(options: WayContext, engine: string) {
     this.options = options
-    this.#way = way
     this.#self = options.network.id
     this.random = seededRandom(this.#self, options.incarnation)
-    this.mailbox = new Mailbox(options, way)
-    this.presence = new Presence(options, this.mailbox, way, engine)
+    this.mailbox = new Mailbox(options)
+    this.presence = new Presence(options, this.mailbox, engine)
   }
 
   /** The iteration time that this peer announces. */
@@ -103,19 +106,33 @@ export abstract class Group implements Way, TurnTaker {
 
   /** Runs one iteration with other peers. Returns false if there is none to take part in. */
   async once(): Promise<boolean> {
-    const { turns, clock, driven } = this.options
+    const { clock, driven } = this.options
     this.look()
     // When a simulation drives them in lock step, peers announce themselves and then send join requests within one instant of virtual time.
     // Yield twice to let both arrive.
     for (let turn = 0; driven && turn < 2 && !this.#isCalled(); turn++) await clock.sleep(0)
-    if (!this.#isCalled() && turns.holder !== this) return false
-    return turns.take(
-      this,
-      () => this.#isCalled(),
-      () => this.#make(),
-    )
+    const isIdle = () => !this.#isCalled() && !this.#hasLearner
+    if (isIdle()) return false
+    return this.#inTurn(async () => {
+      if (isIdle()) return false
+      let isMade = false
+      try {
+        isMade = this.#isCalled() && (await this.#make())
+        return isMade
+      } finally {
+        this.#hasLearner = isMade
+        if (!isMade) await this.leave()
+      }
+    })
   }
 
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#lastTurn.then(work)
+    this.#lastTurn = done.catch(() => undefined)
+    return done
+  }
+
+  /** Lets the learner train without waiting. */
   async leave(): Promise<void> {
     const { learner, onFailure } = this.options
     const outside = this.takeOutside()
@@ -128,7 +145,19 @@ export abstract class Group implements Way, TurnTaker {
     return this.#exchange?.otherMembers ?? []
   }
 
-  absorb(delta: Float32Array): void {
+  /** The learner answers calls in order, so the next turn need not wait until the learner has ended its iteration and added `delta`. */
+  async mix(delta: Float32Array, add: () => Promise<void>): Promise<void> {
+    const { added } = await this.#inTurn(async () => ({ added: this.#hasLearner ? this.#absorb(delta) : add() }))
+    await added
+  }
+
+  takeOwnMove(): number {
+    const move = Math.sqrt(this.ownSquares)
+    this.ownSquares = 0
+    return move
+  }
+
+  #absorb(delta: Float32Array): void {
     this.#outside = this.#outside?.map((value, i) => value + delta[i]!) ?? delta.slice()
   }
 
@@ -148,15 +177,15 @@ export abstract class Group implements Way, TurnTaker {
   }
 
   /** Emits one `mix` event per other member, no more often than parameter averaging would. */
-  protected report({ otherMembers, bytes }: Exchange, distanceTo: (peer: PeerId) => number | null): void {
+  protected report({ otherMembers, bytes }: Exchange): void {
     const { clock, authors, minPeriodMs } = this.options
     const receivedAtMs = clock.now()
     if (receivedAtMs - this.#reportedAtMs < minPeriodMs) return
     this.#reportedAtMs = receivedAtMs
     for (const id of otherMembers) {
       const author = authors.hear(id, receivedAtMs)
-      const mixed = { author, version: author.beacon?.version ?? 0, distance: distanceTo(id), bytes: bytes.get(id) ?? 0, receivedAtMs }
-      tellMixed(mixed, this.#way, this.options)
+      const mixed = { author, version: author.beacon?.version ?? 0, distance: 0, bytes: bytes.get(id) ?? 0, receivedAtMs }
+      tellMixed(mixed, 'gradients', this.options)
     }
   }
 

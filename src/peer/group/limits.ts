@@ -40,9 +40,6 @@ export const DEADLINE = { iterations: 2, leastMs: 1_000, firstMs: 5_000, timesAl
  */
 export const GATHERING = { iterations: 0.125, mostMs: 3_000, groupMs: 2_000, rollouts: 2 }
 
-/** For this many milliseconds after another peer appears, rounds wait for the decision on a gradient-averaging group. */
-export const DECIDING_MS = 5_000
-
 /**
  * How long most members wait for another member's rollout before that member ends it early: the time of `iterations` iterations plus
  * `leastMs`. Ending it sooner would not pay, because waiting members can collect their next rollout meanwhile, and every new rollout length

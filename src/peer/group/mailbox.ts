@@ -14,7 +14,7 @@ import {
   type Message,
 } from '../../wire/group/messages.ts'
 import { normaliserBytes } from '../../wire/normaliser.ts'
-import { type GroupWay, groupProtocol } from '../../wire/protocol.ts'
+import { groupProtocol } from '../../wire/protocol.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { KEPT_MESSAGES, STATE_BYTES_PER_PARAMETER, SUMS_BYTES } from './limits.ts'
 
@@ -35,21 +35,19 @@ export class Mailbox {
   /** The number of messages and contributions that were rejected. */
   refused = 0
   readonly #options: MailboxOptions
-  readonly #way: GroupWay
   readonly #boxes = new Map<PeerId, Box>()
   readonly #echoes = new Map<PeerId, number>()
   readonly #waiters = new Set<() => void>()
   #channel: Channel | null = null
 
-  constructor(options: MailboxOptions, way: GroupWay) {
-    this.#way = way
+  constructor(options: MailboxOptions) {
     this.#options = options
   }
 
   /** The connections to peers for which `isMember` is true, and to peers that ask to join, are never pruned. */
   open(isMember: (peer: PeerId) => boolean): void {
     const { network, run, trusted, signal } = this.#options
-    this.#channel = network.channel!(groupProtocol(run.id, this.#way), {
+    this.#channel = network.channel!(groupProtocol(run.id), {
       maxBytes: MAX_HEADER_BYTES + SUMS_BYTES + normaliserBytes(run.normaliserSizes) + STATE_BYTES_PER_PARAMETER * run.parameterCount,
       admits: (peer) => trusted.may(peer, 'give', 'group'),
       needs: (peer) => isMember(peer) || this.joinRequests.has(peer),

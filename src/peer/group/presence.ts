@@ -5,7 +5,7 @@
 import type { Link } from '../../cooperation/group-time.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'
 import { decodeMessage, encodeMessage, type Message } from '../../wire/group/messages.ts'
-import { type GroupWay, groupTopic } from '../../wire/protocol.ts'
+import { groupTopic } from '../../wire/protocol.ts'
 import { reachPeer } from '../membership/reach-peer.ts'
 import type { WayContext } from '../way.ts'
 import { MAX_PRESENCE_BYTES, PRESENCE, PROBE } from './limits.ts'
@@ -28,11 +28,11 @@ export class Presence {
   #probeAtMs = Number.NEGATIVE_INFINITY
   #probeAgainMs = PROBE.againMs.first
 
-  constructor(options: WayContext, mailbox: Mailbox, way: GroupWay, engine: string) {
+  constructor(options: WayContext, mailbox: Mailbox, engine: string) {
     this.#options = options
     this.#mailbox = mailbox
     this.#engine = engine
-    this.#topic = groupTopic(options.run.id, way)
+    this.#topic = groupTopic(options.run.id)
     if (options.driven) this.link = { latencyMs: 0, msPerByte: 0 }
   }
 

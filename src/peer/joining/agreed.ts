@@ -1,9 +1,9 @@
 /**
  * Builds the fields that the manifest of every new run has, whether a built-in learner or a custom training loop trains it. Some depend on
- * how the peers will cooperate (sharing rollouts, averaging and so on), so that is chosen here too.
+ * how the peers will cooperate (a group, averaging and so on), so that is chosen here too.
  */
 import { isPlainAveraging } from '../../average/outer.ts'
-import { chooseCooperation, takesPresetShrink } from '../../cooperation/choose.ts'
+import { chooseCooperation, takesMarker, takesPresetShrink } from '../../cooperation/choose.ts'
 import type { Cooperation, Facts } from '../../cooperation/types.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
@@ -27,7 +27,7 @@ export function agreedBy(
   const request = isUnchanged ? { ...newRun.cooperation, changed: [] } : newRun.cooperation
   const direct = request.gossip && strategy !== 'broadcast' && { direct: { strategy, isTooLarge: newRun.strategy === 'auto' } }
   const cooperation: Cooperation = { ...chooseCooperation(request, facts), ...direct }
-  const shrink = newRun.shrink ?? (takesPresetShrink(request, cooperation) ? newRun.presetShrink : undefined) ?? 1
+  const shrink = newRun.shrink ?? (takesPresetShrink(request) ? newRun.presetShrink : undefined) ?? 1
   const agreed = {
     protocol: PROTOCOL_VERSION,
     name: newRun.name,
@@ -42,7 +42,7 @@ export function agreedBy(
       ...(shrink === 1 ? {} : { shrink }),
       ...(stretch === undefined ? {} : { stretch }),
       ...(newRun.moments === undefined ? {} : { moments: newRun.moments }),
-      ...(isPlainAveraging(newRun.outer) && cooperation.way !== 'rounds' ? {} : { outer: newRun.outer }),
+      ...(isPlainAveraging(newRun.outer) && !takesMarker(request, cooperation) ? {} : { outer: newRun.outer }),
     },
     seed: newRun.seed,
     nonce: nonce(random),

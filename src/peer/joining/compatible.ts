@@ -4,7 +4,7 @@
  */
 
 import { ROBUST_RULES } from '../../average/combine.ts'
-import { pooling } from '../../cooperation/manifest.ts'
+import { needsTrust } from '../../cooperation/manifest.ts'
 import { ENGINES, engineWith } from '../../engines/capabilities.ts'
 import { layout } from '../../engines/layout/layout.ts'
 import { isFileOf } from '../../envs/files/listing.ts'
@@ -23,6 +23,7 @@ import { MAX_FOREIGN_SHARE } from '../../learn/limits.ts'
 import { describeDifference } from '../../learn/networks/difference.ts'
 import { fitted } from '../../learn/networks/fit.ts'
 import { spaceFaults } from '../../learn/search/ranges.ts'
+import { sharesAll } from '../../learn/sharing/sharing.ts'
 import { sharingFault } from '../../learn/sharing-support.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { againWith, type CommandSettings } from '../../settings/machines/commands.ts'
@@ -116,10 +117,10 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
 function checkExperience(manifest: Manifest, trust: boolean): void {
   if (manifest.experience === undefined) return
   const { share } = manifest.experience
-  if (pooling(manifest) === 'never' && share > MAX_FOREIGN_SHARE)
+  if (!sharesAll(share) && share > MAX_FOREIGN_SHARE)
     throw cannotJoin('experience', `a share of ${share} of others' experience is over ${MAX_FOREIGN_SHARE}`)
   const fault = sharingFault(manifest.algorithm.id, manifest.algorithm.hyperparameters, share)
-  if (pooling(manifest) === 'always' && !trust)
+  if (needsTrust(manifest) && !trust)
     throw cannotJoin(
       'experience',
       `every peer of it decides what the others learn from (${flag('share-experience', 'all')}); join with the invite token that grapevine invite prints, or if you know them all, add ${flag('trust', true)}`,

@@ -50,16 +50,11 @@ export function planRun(newRun: NewRun, random: Random, self: PeerId, files: Fil
 export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: FileChoice): { plan: RunPlan; cooperation: Cooperation } {
   const environment = findEnvironment(newRun.environment, newRun.environmentOptions)
   const { algorithm } = newRun
-  const { wrappers, network, hyperparameters, sizing, prefersGroup = false } = planTask(newRun)
+  const { wrappers, network, hyperparameters, sizing } = planTask(newRun)
   const { parameterCount, slices } = layout(network)
   const moments = newRun.moments === 'averaged' ? momentsOf(algorithm, hyperparameters) : []
   const model = { parameterCount, slices: slices.map(({ length }) => length), moments }
-  const facts = {
-    times: newRun.times,
-    hasPolicyLag: hyperparameters.policyLag === 1,
-    prefersGroup,
-    roundWork: samplesPerRound(newRun, hyperparameters) * parameterCount,
-  }
+  const facts = { times: newRun.times, periodWork: samplesPerPeriod(newRun, hyperparameters) * parameterCount }
   const { agreed, cooperation } = agreedBy(newRun, model, facts, random, self)
   const listing = listFiles(environment, newRun.environmentOptions, files)
   const plan: RunPlan = {
@@ -94,12 +89,8 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
   return { plan: horizonAsRead(horizonAsWritten(withProtocol(plan))), cooperation }
 }
 
-/**
- * The samples times epochs in one round with a common start, in which peers train from the same weights and then take one enlarged common
- * step. For an algorithm with one update per rollout, that step only acts like a higher learning rate. If such a run already raises its
- * learning rate with the number of peers, these rounds gain nothing, so the result is 0.
- */
-function samplesPerRound({ algorithm, period, rate }: NewRun, { environments, rolloutLength, epochs }: NewRun['hyperparameters']): number {
+/** The samples times epochs of `Facts.periodWork`. */
+function samplesPerPeriod({ algorithm, period, rate }: NewRun, { environments, rolloutLength, epochs }: NewRun['hyperparameters']): number {
   const passes = algorithmNamed(algorithm).shrinks ? Number(epochs) : rate === null ? period : 0
   return Number(environments) * Number(rolloutLength) * passes
 }

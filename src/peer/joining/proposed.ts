@@ -3,7 +3,7 @@
  * settings and meet at one address (a rendezvous), where one creates the run and the others join it.
  */
 
-import { hasRounds, pooling } from '../../cooperation/manifest.ts'
+import { experienceOf, hasMarker, needsTrust, pooling } from '../../cooperation/manifest.ts'
 import { fewestDifferences } from '../../settings/alternatives.ts'
 import type { ProposedRun } from '../../settings/run-choice.ts'
 import { spaceText } from '../../settings/search/read.ts'
@@ -70,10 +70,14 @@ function leftOpen(proposed: ProposedRun, manifest: RunManifest, { rendezvous }: 
   const { cooperation, presetShrink } = 'program' in proposed ? proposed.program : proposed.newRun
   const { outer, shrink = presetShrink } = manifest.averaging
   const isTimed = cooperation.share === 'auto' || cooperation.share === 'adaptive'
+  // In a stored on-policy run, `--share-experience all` also chose the period and the learning rate's rule.
+  const isOfFlag = needsTrust(manifest) && pooling(manifest) === 'never'
   return {
+    'averaging.period': isOfFlag && !cooperation.changed.includes('period'),
+    'averaging.rate': isOfFlag && !cooperation.changed.includes('rateRule'),
     [flag('seed')]: rendezvous?.seeded !== true,
-    [flag('share-experience')]: isTimed && (manifest.experience === undefined || pooling(manifest) === 'adaptive'),
-    'averaging.outer': cooperation.outer === 'auto' && (outer === undefined || hasRounds(manifest)),
+    [flag('share-experience')]: isTimed && (experienceOf(manifest) === undefined || pooling(manifest) === 'adaptive'),
+    'averaging.outer': cooperation.outer === 'auto' && (outer === undefined || hasMarker(manifest)),
     policyLag: 'newRun' in proposed && !proposed.newRun.given?.includes('policyLag'),
     'averaging.shrink': presetShrink !== undefined && shrink === presetShrink,
   }

@@ -1,6 +1,6 @@
 /**
  * The swarm's total environment steps and steps per second, computed from heartbeats. Each peer reports only its own environments' steps,
- * so shared rollouts count once. The steps of a peer that has left stay in the total for as long as it is remembered.
+ * so shared steps count once. The steps of a peer that has left stay in the total for as long as it is remembered.
  */
 import type { SwarmTotals } from '../../observe/events.ts'
 import type { Beacon } from '../../wire/beacon.ts'

@@ -4,7 +4,7 @@
  * rejected messages.
  */
 
-import { pooling } from '../../cooperation/manifest.ts'
+import { needsTrust } from '../../cooperation/manifest.ts'
 import type { TrustScope } from '../../observe/events.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
@@ -17,14 +17,14 @@ import { MAX_AUTHORS } from './limits.ts'
 export type Granted = boolean | 'loopback'
 
 /**
- * Whom this peer can trust: all peers, those that prove the run's secret (`invited`), or none. A run that always shares rollouts needs
+ * Whom this peer can trust: all peers, those that prove the run's secret (`invited`), or none. A run that shares all experience needs
  * trust, so a peer without the secret can only have joined it by trusting all peers. Such a peer keeps trusting all of them when it
  * resumes.
  */
 export function trustScope(manifest: RunManifest, trustsAll: boolean, hasSecret: boolean): TrustScope {
   if (trustsAll) return 'all'
   if (hasSecret) return 'invited'
-  return pooling(manifest) === 'always' ? 'all' : 'none'
+  return needsTrust(manifest) ? 'all' : 'none'
 }
 
 /**

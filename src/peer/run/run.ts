@@ -3,7 +3,7 @@
  */
 
 import { fromString as decodeText } from 'uint8arrays/from-string'
-import { cooperationOf, hasRounds } from '../../cooperation/manifest.ts'
+import { cooperationOf, experienceOf } from '../../cooperation/manifest.ts'
 import type { Cooperation } from '../../cooperation/types.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
@@ -115,6 +115,7 @@ export function learnerSettings(
   const manifest = requireOwn(run)
   const { id, opponent } = manifest.environment
   const options = asTrained(manifest.environment, optionsHere(manifest.environment, settings.environmentOptions))
+  const experience = experienceOf(manifest)
   const members = settings.plannedPeers ?? ('newRun' in settings.run ? settings.run.newRun.expect : undefined)
   return {
     modules: settings.modules,
@@ -136,7 +137,7 @@ export function learnerSettings(
       ? { observes: true }
       : { cores: settings.cores, chosen: settings.chosen, memoryLimitBytes: settings.memoryLimitBytes }),
     // Peers that only average, or train the candidates of a search, do not divide the environments among them.
-    ...(members !== undefined && (hasRounds(manifest) || manifest.experience !== undefined) && { members }),
+    ...(members !== undefined && (cooperationOf(manifest).way === 'gradients' || experience !== undefined) && { members }),
     threads: settings.threads,
     // A hyperparameter search trains its candidates in turn. It uses no actor threads, because they would keep the previous candidate's
     // hyperparameters.
@@ -145,7 +146,7 @@ export function learnerSettings(
     maxStepsPerSecond: settings.maxStepsPerSecond,
     threshold: settings.threshold ?? thresholdOf(id, options),
     ...(manifest.averaging.moments === undefined ? {} : { moments: manifest.averaging.moments }),
-    ...(manifest.experience && { experienceShare: manifest.experience.share }),
+    ...(experience && { experienceShare: experience.share }),
     untilSteps: ('steps' in settings.until ? settings.until.steps : null) ?? null,
     ...('total' in settings.until ? { untilTotal: settings.until.total } : {}),
   }

@@ -1,5 +1,5 @@
 /**
- * Stops sharing rollouts once `chooseCooperation` has found that sharing did not help in several time windows in a row, and retries later.
+ * Stops sharing transitions once `chooseCooperation` has found that sharing did not help in several time windows in a row, and retries later.
  * The caller measures the windows.
  */
 import { chooseCooperation } from '../../cooperation/choose.ts'
@@ -8,20 +8,19 @@ import type { Reason, SharingWindow } from '../../cooperation/types.ts'
 import { POOR_WINDOWS, SHARING_WINDOW_MS } from './limits.ts'
 
 export class SharingBackoff {
-  /** Why this peer uses only its own rollouts, or null if it also uses other peers'. */
+  /** Why this peer uses only its own transitions, or null if it also uses other peers'. */
   against: Reason | null = null
   /** While sharing, the number of consecutive poor windows. Otherwise, the number of windows since sharing stopped. */
   #windows = 0
   #backoffMs: number = BACKOFF_MS.first
   #wasAsked = false
 
-  /** Judges one time window. `asked` is true if another peer fetched rollout parts from this one during it. */
+  /** Judges one time window. `asked` is true if another peer fetched transitions from this one during it. */
   judge({ asked, ...window }: SharingWindow & { readonly asked: boolean }): void {
     const isSharing = this.against === null
     const facts = { window: isSharing ? window : { ownSteps: 1, othersSteps: 0, collecting: window.collecting } }
     const { way, reason } = chooseCooperation({ way: 'rollouts', reason: 'manifest' }, facts)
-    // Retry as soon as another peer starts asking for our rollouts, so that all peers retry together. Retrying alone would fail: the policy
-    // of a peer that does not share falls behind, so its rollouts soon become too old to use.
+    // Retry as soon as another peer starts asking for our transitions, so that all peers retry together.
     const isDue = ++this.#windows * SHARING_WINDOW_MS >= this.#backoffMs || (asked && !this.#wasAsked)
     this.#wasAsked = asked
     if (way === 'rollouts') this.#reset(null, BACKOFF_MS.first)

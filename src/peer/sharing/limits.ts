@@ -1,6 +1,6 @@
 /**
- * Limits of sharing experience. With sampled experience, peers exchange a small selection of their data now and then. With shared rollouts,
- * each peer sends all that it collects, in "parts" of a few steps, from which every peer assembles its rollouts.
+ * Limits of sharing experience. With sampled experience, peers exchange a small selection of their data now and then. With shared replay,
+ * each peer sends all that it collects, in "parts" of a few steps.
  */
 
 /**
@@ -24,20 +24,20 @@ export const EXPERIENCE_PULLS = 4
 /** The rate limit for one peer's requests for experience, each of which can return 256 KiB. It is five times what an honest peer needs. */
 export const EXPERIENCE_REQUEST_RATE = { perSecond: 5, burst: 20 }
 
-/** With shared rollouts, the most peers whose parts are fetched. It is about the number of connections that a peer keeps. */
+/** With shared replay, the most peers whose parts are fetched. It is about the number of connections that a peer keeps. */
 export const MAX_COLLECTORS = 20
 
-/** The most rollout parts kept for other peers to fetch. One rollout has no more parts than this. */
+/** The most parts kept for other peers to fetch. They take at most 8 MiB. */
 export const KEPT_PARTS = 32
 
 /**
- * The rate limit for one peer's requests for rollout parts. Older versions send one request per part, and workers produce several parts
+ * The rate limit for one peer's requests for parts. Older versions send one request per part, and workers produce several parts
  * every PART_PACE_MS. The rate is below the network's limit on a peer's requests of all kinds.
  */
 export const PART_REQUEST_RATE = { perSecond: 350, burst: 700 }
 
 /**
- * The shortest interval at which a peer offers new rollout parts, in milliseconds. If parts come faster than this, updates dominate the
+ * The shortest interval at which a peer offers new parts, in milliseconds. If parts come faster than this, updates dominate the
  * time and sharing saves none.
  */
 export const PART_PACE_MS = 10
@@ -61,8 +61,8 @@ export const MAX_PARTS_UNSEEN = 64
 
 /**
  * The timeout of a request for parts is `times` the longest recent wait, which decays by `fading` per response. It is at least `leastMs`,
- * because a busy machine can stall for that long. If a lost request were repeated only after the usual 5 s timeout, its parts would be too
- * old to learn from.
+ * because a busy machine can stall for that long. If a lost request were repeated only after the usual 5 s timeout, the sender may no
+ * longer keep its parts.
  */
 export const PART_DEADLINE = { times: 2, fading: 0.9, leastMs: 250 } as const
 
@@ -70,7 +70,7 @@ export const PART_DEADLINE = { times: 2, fading: 0.9, leastMs: 250 } as const
 export const QUICK_RETRIES = 2
 
 /**
- * Milliseconds over which a peer judges whether sharing rollouts helps. The learner's measure of the time that it spends collecting covers
+ * Milliseconds over which a peer judges whether shared replay helps. The learner's measure of the time that it spends collecting covers
  * the same span.
  */
 export const SHARING_WINDOW_MS = 10_000

@@ -35,8 +35,6 @@ interface Offer {
   readonly bytes: Uint8Array
   /** The number of transitions, or of rollout steps. */
   readonly size: number
-  /** For a part of a shared rollout: the schedule position of the policy that collected it, which identifies that policy. */
-  readonly policy: number | undefined
 }
 
 export class Offers {
@@ -78,8 +76,7 @@ export class Offers {
       // Validate the offer as a receiver would. Invalid values from an environment are withheld, because other peers would reject them.
       decodeExperienceResponse(bytes, format)
       this.#sequence++
-      const policy = experience.kind === 'rollout' ? experience.part?.steps : undefined
-      this.#offers = [...this.#offers, { number, bytes, size: experience.rewards.length, policy }].slice(-this.#limits.kept)
+      this.#offers = [...this.#offers, { number, bytes, size: experience.rewards.length }].slice(-this.#limits.kept)
       this.#next.resolve()
       this.#next = Promise.withResolvers()
     } catch {
@@ -109,13 +106,11 @@ export class Offers {
 
   /**
    * The offers to send. A requester names the last offer that it has (`after`). With `all` it gets every newer offer, and otherwise the
-   * oldest of those. A new requester gets the newest offer, or with `all`, every offer that the newest policy collected. If it missed
-   * those, it would complete each shared rollout later than the other peers, from then on.
+   * oldest of those. A new requester gets the newest offer, or with `all`, every offer that is kept.
    */
   #due({ after, all = false }: ExperienceRequest): readonly Offer[] {
     const offers = this.#offers
-    if (after.incarnation !== this.#options.incarnation)
-      return all ? offers.filter(({ policy }) => policy === offers.at(-1)!.policy) : offers.slice(-1)
+    if (after.incarnation !== this.#options.incarnation) return all ? offers : offers.slice(-1)
     return offers.filter(({ number }) => isNewer(number, after)).slice(0, all ? undefined : 1)
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Shared rollouts: peers send each other what they collect, in parts of a few steps, and each learns from all parts. A part reaches every
+ * Shared replay: peers send each other what they collect, in parts of a few steps, and each learns from all parts. A part reaches every
  * trusted peer as soon as it is collected, because a request for new parts is held until there is one. A response contains all parts
  * collected since the last, so a slow link or a busy machine delays parts by one round trip without building up a queue. A request's
- * timeout adapts to recent response times, so a lost request costs only a few parts' time. Unless the run always shares rollouts, parts are
+ * timeout adapts to recent response times, so a lost request costs only a few parts' time. Unless the run always shares, parts are
  * fetched only while that speeds up training (backoff.ts). Untrusted peers are neither asked nor answered.
  */
 
@@ -34,7 +34,7 @@ import type { SharingOptions } from './options.ts'
 import { Pulls } from './pulls.ts'
 
 /**
- * The counters at the start or end of a time window. `taken` counts other peers' steps that arrived in time, and `given` counts the steps
+ * The counters at the start or end of a time window. `taken` counts other peers' steps that arrived, and `given` counts the steps
  * sent to other peers.
  */
 type Counts = Readonly<Record<'atMs' | 'updates' | 'steps' | 'taken' | 'given', number>>
@@ -44,7 +44,7 @@ export class PooledSharing implements Way {
   readonly #offers: Offers
   readonly #pulls: Pulls
   readonly #followed = new Set<PeerId>()
-  /** Null if the run always shares rollouts. */
+  /** Null if the run always shares. */
   readonly #backoff: SharingBackoff | null
   #before: Counts | null = null
   /** The number of parts queued for the learner. */
@@ -118,7 +118,7 @@ export class PooledSharing implements Way {
     for (const release of releases) release()
   }
 
-  /** Keeps fetching parts from peer `id` while it is present and this peer shares rollouts. */
+  /** Keeps fetching parts from peer `id` while it is present and this peer shares transitions. */
   async #follow(id: PeerId): Promise<void> {
     const { clock, signal } = this.#options
     const { times, leastMs, fading } = PART_DEADLINE
@@ -150,8 +150,8 @@ export class PooledSharing implements Way {
   #judge(backoff: SharingBackoff): void {
     const { learner, clock, authors, emit } = this.#options
     // `collecting` is the share of the learner's time that it spends collecting. A learner in the simulator does not report it.
-    const { steps, updates, holding, collecting = 1, lateSteps = 0 } = learner.progress()
-    const [taken, given] = [this.#pulls.counts.experienceIn - lateSteps, this.#offers.counts.experienceOut]
+    const { steps, updates, holding, collecting = 1 } = learner.progress()
+    const [taken, given] = [this.#pulls.counts.experienceIn, this.#offers.counts.experienceOut]
     const now = { atMs: clock.now(), steps, updates, taken, given }
     if (this.#before === null || holding || this.#pulls.others().every((id) => authors.get(id)?.beacon?.holding === true))
       this.#before = now
@@ -161,7 +161,7 @@ export class PooledSharing implements Way {
     const wasPooling = backoff.against === null
     backoff.judge({
       ownSteps: steps - before.steps,
-      othersSteps: Math.max(0, taken - before.taken),
+      othersSteps: taken - before.taken,
       collecting,
       asked: given > before.given,
     })

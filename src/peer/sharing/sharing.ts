@@ -1,4 +1,4 @@
-/** Shared experience as a way of cooperating: a sample (sampled.ts) or whole rollouts (pooled.ts). Learning never waits for it. */
+/** Shared experience as a way of cooperating: a sample (sampled.ts) or all transitions (pooled.ts). Learning never waits for it. */
 import { aloneWarning } from '../../cooperation/texts.ts'
 import type { Way, WayContext } from '../way.ts'
 import { PooledSharing } from './pooled.ts'
@@ -7,7 +7,7 @@ import { SampledSharing } from './sampled.ts'
 export function sharingOf(context: WayContext): Way | null {
   const { run, learner, trusted, observing, emit } = context
   const isPooled = run.cooperation.way === 'rollouts'
-  // A peer that can never trust another neither serves nor requests rollouts.
+  // A peer that can never trust another neither serves nor requests transitions.
   if (isPooled && trusted.scope === 'none')
     return { facts: () => ({ trustedPeers: 0 }), start: () => (observing ? undefined : emit(aloneWarning('untrusted'))) }
   const format = learner.describe().experience

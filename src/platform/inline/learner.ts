@@ -1,7 +1,6 @@
 /**
  * The Learner port in the caller's own thread, paced by an injected clock. Every update takes `updateMs` on that clock, however long it
- * really takes. The simulator runs peers this way on virtual time, so a slow peer is one with a larger `updateMs`. There are two exceptions
- * for peers that train in step. In rounds that start from common parameters, a shortened rollout takes proportionally less time. In
+ * really takes. The simulator runs peers this way on virtual time, so a slow peer is one with a larger `updateMs`. However, in
  * gradient averaging, an iteration is divided into stages by its all-reduces: the first stage takes `updateMs` times this member's share of
  * the group's rollout, and the others take no time. If the member may collect its next rollout while it waits for the group (a policy lag),
  * that wait is deducted from the first stage, up to the fraction USUAL_COLLECTING of the stage.
@@ -23,7 +22,7 @@ import type { StepPace } from '../../learn/step-pace.ts'
 import { WorkTime } from '../../learn/work-time.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { AllReduce, GroupAnswer, GroupCall, GroupOrder, GroupResult, Share } from '../../ports/group.ts'
-import type { Learner, LearnerDescription, Progress, RoundWork } from '../../ports/learner.ts'
+import type { Learner, LearnerDescription, Progress } from '../../ports/learner.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 export interface Pace {
@@ -60,7 +59,6 @@ export class InlineLearner extends CalledByName implements Learner {
   #stopped = false
   #cancel: () => void = () => undefined
   #sliceStartMs = 0
-  #shrink = 1
   #reportedAtMs = Number.NEGATIVE_INFINITY
   #solvedReported = false
 
@@ -103,15 +101,6 @@ export class InlineLearner extends CalledByName implements Learner {
       this.#schedule(this.#sliceStartMs)
       signal?.addEventListener('abort', abort, { once: true })
     })
-  }
-
-  async iterate(iterations: number): Promise<RoundWork | null> {
-    this.#requireAlive()
-    if (!this.#running) return null
-    this.#cancel()
-    const work = new Promise<RoundWork | null>((settle) => this.#control.order(iterations, settle))
-    this.#next()
-    return work
   }
 
   async inGroup(call: GroupCall, allReduce?: AllReduce): Promise<GroupResult | null> {
@@ -157,7 +146,6 @@ export class InlineLearner extends CalledByName implements Learner {
 
   protected override async call<Name extends CallName>(name: Name, args: CallArguments<Name>): Promise<CallAnswer<Name>> {
     this.#requireAlive()
-    if (name === 'setShrink') this.#shrink = args[0] as number
     return answer(this.#answers, name, args)
   }
 
@@ -192,7 +180,7 @@ export class InlineLearner extends CalledByName implements Learner {
     if (this.#control.stands) return
     const { isOn, stage } = this.#control
     const share = stage?.kind === 'begin' ? partOf(stage) : 0
-    const updateMs = stage === null ? this.#pace.updateMs / (isOn ? this.#shrink : 1) : share * this.#pace.updateMs - this.#ahead.ms
+    const updateMs = stage === null ? this.#pace.updateMs : share * this.#pace.updateMs - this.#ahead.ms
     let updates = isOn ? 1 : this.#pace.sliceUpdates
     const due = updateMs === 0 ? 0 : Math.floor((this.#clock.now() - startMs) / updateMs)
     for (const waiter of this.#waiters) updates = Math.min(updates, Math.max(1, due, waiter.updates - this.#core.updates))
@@ -209,7 +197,6 @@ export class InlineLearner extends CalledByName implements Learner {
       this.#fail(error)
       return
     }
-    this.#control.iterated()
     if (this.#core.exhausted) {
       this.#halt()
       return

@@ -28,8 +28,8 @@ ANSWER_SECONDS = 1.0
 #: Seconds between two calls of `updated` below which the next one takes the answer, instead of waiting for it.
 QUICK_SECONDS = 1.0
 
-#: Steps and seconds from which what comes between two calls of `updated` is an iteration, after which trusted peers take a common step. With fewer
-#: steps a loop learns from a replay buffer, or peers learn too little; in less time the messages of a round would take longer than the iteration.
+#: Steps and seconds from which what comes between two calls of `updated` is an iteration. With fewer steps a loop learns from a replay buffer,
+#: or peers learn too little; in less time an exchange with the daemon would take longer than the iteration.
 ITERATION_STEPS = 64
 ITERATION_SECONDS = 0.01
 
@@ -140,8 +140,8 @@ class Swarm:
         self._every = _every_for(self._parameters.size) if every is None else every
         # A longer step would overshoot the running statistics that buffers hold.
         self._takes_rounds = every is None and not any(entry.is_buffer for entry in self._parameters.entries.values())
-        #: Calls of `updated` in a row that ended an iteration; the daemon is in a round; what `shrink` was rounded down by.
-        self._iterations, self._waits, self._finer = 0, False, 1.0
+        #: Calls of `updated` in a row that ended an iteration; what `shrink` was rounded down by.
+        self._iterations, self._finer = 0, 1.0
         self._flags = [*(["--lan"] if lan else []), *flags]
         if rendezvous is not None:
             self._flags += ["--rendezvous", rendezvous]
@@ -201,8 +201,6 @@ class Swarm:
     def updated(self, steps: int | None = None, returns: Iterable[float] = (), infos: Iterable[Mapping[str, Any]] | None = None) -> bool:
         """To be called after each update of the parameters, or after each optimiser's step. True: something of others was added to them.
 
-        Where each call ends an iteration on a rollout of `steps`, trusted peers wait here for each other, briefly, and take one common step.
-
         steps: environment steps made since the last call
         returns: of the episodes that have ended since
         infos: the last info of each of them; its numbers and booleans become metrics, `is_success` the success rate
@@ -214,7 +212,7 @@ class Swarm:
         before, self._called = self._called, time.perf_counter()
         is_iteration = self._takes_rounds and (steps or 0) >= ITERATION_STEPS and self._called - before >= ITERATION_SECONDS
         self._iterations = self._iterations + 1 if is_iteration else 0
-        if self._called < self._due and not self._waits:
+        if self._called < self._due:
             return False
         return self._boundary(is_quick=self._called - before < QUICK_SECONDS)
 
@@ -230,7 +228,7 @@ class Swarm:
             self._save(mixes=False)
         finally:
             self._line = None
-            self._begun = self._asked = self._held = self._saving = self._waits = self.alive = False
+            self._begun = self._asked = self._held = self._saving = self.alive = False
             line.close(LEAVING_SECONDS + self._patience + self._stopping_seconds)
             self._has_hosts &= not (self._over == CLOSED and line.has_left_well)
             self._stop_hosts()
@@ -301,7 +299,7 @@ class Swarm:
             return False
         try:
             paused = self._exchange(self._line, is_quick)
-            self._spent += 0.0 if self._waits else time.perf_counter() - self._called - paused
+            self._spent += time.perf_counter() - self._called - paused
             if self._asked:
                 # The next call looks for the answer.
                 self._due = 0.0
@@ -324,11 +322,11 @@ class Swarm:
         paused = time.perf_counter() - began
         if self._asked and time.perf_counter() - self._asked_at > HANGING_SECONDS + self._patience:
             raise EOFError
-        if self._asked or (owed and not self._waits) or not self._begun:
+        if self._asked or owed or not self._begun:
             return paused
         self._tell(line)
         # A loop that comes again soon does not wait for the answer; one that collects for a while begins with what others know.
-        until = time.perf_counter() + (HANGING_SECONDS if self._waits else 0.0 if is_quick else ANSWER_SECONDS)
+        until = time.perf_counter() + (0.0 if is_quick else ANSWER_SECONDS)
         while self._asked and time.perf_counter() < until:
             # On Windows Ctrl-C takes effect only between two waits.
             self._hear(min(ANSWER_SECONDS, max(0.0, until - time.perf_counter())))
@@ -339,7 +337,7 @@ class Swarm:
         line, self._line = self._line, None
         assert line is not None
         had_run, self.alive, self.peers, self.rate, self.shrink = self._begun, False, 0, 1.0, 1
-        self._begun = self._asked = self._held = self._saving = self._waits = False
+        self._begun = self._asked = self._held = self._saving = False
         self._finer = 1.0
         error, self._error = self._error, None
         if error is not None and error["code"] == "program":
@@ -411,9 +409,9 @@ class Swarm:
             answer = message["answer"]
             self._asked = False
             self.rate, self.shrink = answer["rate"], 1 << int(math.log2(answer["shrink"]))
-            self._finer, self._waits = answer["shrink"] / self.shrink, answer.get("waits", False)
+            self._finer = answer["shrink"] / self.shrink
             if mixes and answer["mixes"] > 0:
-                (self._parameters.set if answer.get("taken") else self._parameters.add)(line.theirs)
+                self._parameters.add(line.theirs)
                 self.mixes += answer["mixes"]
             take(self._normalisers, answer)
         elif "begin" in message:

@@ -68,7 +68,7 @@ export interface CellResult {
 const EVALUATION_SEED = 1_000_000
 
 /**
- * Shared rollouts are meant for slow environments, and can be simulated only if steps take virtual time. So a step takes 5 ms unless the
+ * Shared replay is meant for slow environments, and can be simulated only if steps take virtual time. So a step takes 5 ms unless the
  * flags say otherwise.
  */
 const SLOW_TASK = { 'set.maxStepsPerSecond': '200' }

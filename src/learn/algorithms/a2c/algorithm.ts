@@ -13,7 +13,6 @@ import { LaggingActor } from '../../collect/lagging-actor.ts'
 import { SizedRollouts } from '../../collect/sized-rollouts.ts'
 import { ofPresent } from '../../maths/absent.ts'
 import { createPolicyHead } from '../../networks/policy-head.ts'
-import { SharedRollouts } from '../../sharing/shared-rollouts.ts'
 import type { Sizer } from '../../sizes/sizer.ts'
 import type { IterationSizes } from '../../sizes/sizes.ts'
 import type { StateFields } from '../../state.ts'
@@ -24,23 +23,15 @@ import { withDefaults } from '../rules.ts'
 import type { Iteration, UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS } from './hyperparameters.ts'
 
-/**
- * With shared rollouts, each peer collects parts of a rollout and sends them to the others. A part is dropped once it is this many
- * iterations old. A2C's updates are small, and about thirty of them pass while a lost message is requested again.
- */
-const MAX_PART_LAG = 32
-
 export class A2C implements Algorithm {
   readonly network: EngineNetwork
   readonly parameters: Arena
   readonly target = null
   readonly update: UpdateStep
   readonly episodes: Episodes
-  readonly sharing: SharedRollouts | null
   readonly actor: LaggingActor | null
-  readonly group: GroupAlgorithm | null
-  /** Null if rollouts are shared with other peers. */
-  readonly #rollouts: SizedRollouts | null
+  readonly group: GroupAlgorithm
+  readonly #rollouts: SizedRollouts
   readonly #sizer: Sizer
   readonly #worker: ActorCriticWorker
 
@@ -63,19 +54,16 @@ export class A2C implements Algorithm {
     }
     const sized = { ...acting, length: sizer.alone().fragment, gamma: own.gamma }
     const policy = createPolicyHead(this.network, environment.actionSpace, rows)
-    this.sharing = SharedRollouts.of(settings, { ...sized, maxRows: rows, maxLag: MAX_PART_LAG })
     this.actor = own.policyLag === 1 ? new LaggingActor(engine, acting, overlap) : null
-    this.#rollouts = this.sharing
-      ? null
-      : new SizedRollouts({ ...sized, policy, actor: this.actor, tempo: overlap.tempo }, own.environments, remaking)
-    this.#worker = new ActorCriticWorker({ ...acting, settings: own, rollout: this.#rollouts?.next(sizer.alone()) ?? this.sharing })
+    this.#rollouts = new SizedRollouts({ ...sized, policy, actor: this.actor, tempo: overlap.tempo }, own.environments, remaking)
+    this.#worker = new ActorCriticWorker({ ...acting, settings: own, rollout: this.#rollouts.next(sizer.alone()) })
     const description = { steps: rows, updates: 1, exchanges: own.normaliseAdvantages ? 2 : 1 }
-    this.group = this.#rollouts && { description, iterate: (steps, portion) => this.#iterateInGroup(steps, portion) }
+    this.group = { description, iterate: (steps, portion) => this.#iterateInGroup(steps, portion) }
   }
 
   *#iterateInGroup(steps: number, { sizes, inGroup, rateFactor }: Portion): Reducing<Iteration> {
     const iteration = this.update.begin(steps, rateFactor)
-    this.#collect(this.#rollouts!, sizes, inGroup)
+    this.#collect(sizes, inGroup)
     const { rollout, gradient, loss } = this.#worker
     if (!(yield* this.#worker.differentiateInGroup(this.parameters))) this.update.skip(loss.badTerms())
     // A loss that is not finite makes all of this peer's shards skip the update. A group leaves such a peer out of the average.
@@ -91,19 +79,16 @@ export class A2C implements Algorithm {
 
   iterate(steps: number, rateFactor: number): Iteration {
     const iteration = this.update.begin(steps, rateFactor)
-    if (this.#rollouts !== null) this.#collect(this.#rollouts, this.#sizer.alone(), false)
-    const { rollout, gradient, loss } = this.#worker
-    const complete = this.sharing?.collect(this.parameters, steps) ?? true
-    iteration.othersSteps = rollout.othersSteps
-    if (!complete) return iteration
+    this.#collect(this.#sizer.alone(), false)
+    const { gradient, loss } = this.#worker
     if (this.#worker.differentiate(this.parameters)) this.update.apply(gradient)
     else this.update.skip(loss.badTerms())
     return iteration
   }
 
-  #collect(rollouts: SizedRollouts, sizes: IterationSizes, inGroup: boolean): void {
-    rollouts.next(sizes)
-    this.#worker.use(rollouts.collect(this.parameters, inGroup))
+  #collect(sizes: IterationSizes, inGroup: boolean): void {
+    this.#rollouts.next(sizes)
+    this.#worker.use(this.#rollouts.collect(this.parameters, inGroup))
   }
 
   tune(hyperparameters: object): void {
@@ -113,7 +98,6 @@ export class A2C implements Algorithm {
   statistics(): Record<string, number> {
     const statistics = this.update.statistics()
     this.#worker.describe(statistics)
-    this.sharing?.describe(statistics)
     return statistics
   }
 

@@ -24,14 +24,6 @@ export const a2c: AlgorithmDefinition<Hyperparameters> = {
   // on CartPole, A2C is about five times as sensitive to this distance as PPO.
   consensus: { target: 0.03, danger: 0.1 },
   widens: 'rollouts',
-  statistics: [
-    'train/policy_loss',
-    'train/value_loss',
-    'train/entropy_loss',
-    'train/explained_variance',
-    'train/std',
-    'train/foreign_dropped',
-    'train/foreign_share',
-  ],
+  statistics: ['train/policy_loss', 'train/value_loss', 'train/entropy_loss', 'train/explained_variance', 'train/std'],
   load: async () => (await import('./algorithm.ts')).A2C,
 }

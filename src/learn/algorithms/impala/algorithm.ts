@@ -27,9 +27,8 @@ import { ofPresent, standardisePresent } from '../../maths/absent.ts'
 import { discountsOf, explainedVariance, type Trajectory } from '../../maths/returns.ts'
 import { vtrace } from '../../maths/vtrace.ts'
 import { createPolicyHead, forbidChoices, requireOutput } from '../../networks/policy-head.ts'
-import { EveryRollout } from '../../sharing/every-rollout.ts'
-import { ForeignRollouts, type OthersRollouts } from '../../sharing/foreign-rollouts.ts'
-import { requireSharedScale, sharesAll } from '../../sharing/sharing.ts'
+import { ForeignRollouts } from '../../sharing/foreign-rollouts.ts'
+import { requireSharedScale } from '../../sharing/sharing.ts'
 import type { StateFields } from '../../state.ts'
 import { ActorCriticLoss } from '../actor-critic-loss.ts'
 import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
@@ -44,9 +43,7 @@ export class Impala implements Algorithm {
   readonly target = null
   readonly update: UpdateStep
   readonly episodes: Episodes
-  readonly sharing: OthersRollouts | null
-  /** True if all peers learn from all rollouts. Other peers' rollouts then advance the schedules too. */
-  readonly #together: boolean
+  readonly sharing: ForeignRollouts | null
   readonly #settings: Hyperparameters
   readonly #actionSpace: Space
   readonly #gradient: Arena
@@ -74,7 +71,6 @@ export class Impala implements Algorithm {
     this.#settings = own
     this.#actionSpace = environment.actionSpace
     this.sharing = othersRollouts(settings, own, environment, shape)
-    this.#together = sharesAll(settings.experienceShare)
     if (threads === null) {
       this.network = engine.build(settings.network, rows)
       this.#source = inlineActors(own, settings, environment, this.network)
@@ -121,8 +117,9 @@ export class Impala implements Algorithm {
     const iteration = this.update.begin(steps, rateFactor)
     this.#source.publish(this.parameters, this.#version)
     const experience = this.#source.take()
-    if (experience !== null) this.#learn(experience)
-    if (experience !== null || this.#together) this.#learnFromOthers()
+    if (experience === null) return iteration
+    this.#learn(experience)
+    this.#learnFromOthers()
     return iteration
   }
 
@@ -142,7 +139,6 @@ export class Impala implements Algorithm {
   #learnFromOthers(): void {
     for (let foreign = this.sharing?.next() ?? null; foreign !== null; foreign = this.sharing!.next()) {
       this.#descend(foreign)
-      if (this.#together) this.update.iteration.othersSteps! += foreign.rewards.length
     }
   }
 
@@ -261,14 +257,13 @@ export class Impala implements Algorithm {
 
 /** Returns null if no experience is shared. */
 function othersRollouts(
-  { experienceShare: share = 0, actorSeed }: LearnerSettings,
+  { experienceShare: share = 0 }: LearnerSettings,
   own: Hyperparameters,
   { actionSpace, moments }: WrappedVector,
   shape: ExperienceShape,
-): OthersRollouts | null {
+): ForeignRollouts | null {
   if (share === 0) return null
   requireSharedScale(moments)
-  if (sharesAll(share)) return new EveryRollout({ shape, actionSpace, maxLag: own.maxPolicyLag }, actorSeed)
   return new ForeignRollouts({ shape, actionSpace, share, maxLag: own.maxPolicyLag })
 }
 

@@ -3,7 +3,7 @@
  * statistics are summed in one all-reduce, so all members normalise and adapt identically.
  */
 import type { Episodes } from '../../collect/episodes.ts'
-import type { RolloutSource } from '../../collect/rollout.ts'
+import type { Rollout } from '../../collect/rollout.ts'
 import type { StateFields } from '../../state.ts'
 import { powerSums, type Reducing, standardiseBy, summed, varianceOf } from '../reducing.ts'
 import type { Adaptation, Observed } from './adaptation.ts'
@@ -30,7 +30,7 @@ export class Advantages {
   }
 
   /** Call this before `rollout` is collected. */
-  prepare(rollout: RolloutSource): void {
+  prepare(rollout: Rollout): void {
     rollout.gamma = this.#adaptation.gamma
     this.#popArt?.remember()
   }
@@ -40,7 +40,7 @@ export class Advantages {
    * learning rate divided by the initial one.
    */
   *estimate(
-    { rollout, samples, normalise }: PpoSamples<RolloutSource>,
+    { rollout, samples, normalise }: PpoSamples,
     rateShare: number,
     inGroup: boolean,
   ): Reducing<Pick<Observed, 'steps' | 'terminated' | 'isUnrewarded' | 'gains'>> {
@@ -49,7 +49,7 @@ export class Advantages {
     const { advantages, returns, tails, absent = null } = samples
     if (trace && tails) rollout.estimate(trace.testedLambda, tails, returns, popArt?.units)
     rollout.estimate(adaptation.lambda, advantages, returns, popArt?.units)
-    if (tails) subtractShorter(tails, advantages, rollout.trajectory?.environments ?? 1)
+    if (tails) subtractShorter(tails, advantages, rollout.trajectory.environments)
     popArt?.count(returns, absent)
 
     const { returnMean, haveOneReturn } = this.#episodes
@@ -73,8 +73,7 @@ export class Advantages {
       divisor = standardiseBy(advantages, spread, (variance) => Math.max(least, adaptation.atLeastRecent(variance)), unit)
     else if (unit !== 1) for (let i = 0; i < advantages.length; i++) advantages[i]! /= unit
     if (trace) trace.advantageUnit = normalise ? Math.sqrt(varianceOf(spread)) : divisor
-    if (novelty && rollout.trajectory && adaptation.noveltyWeight > 0)
-      novelty.add(rollout.trajectory, samples.observations, adaptation.noveltyWeight, advantages)
+    if (novelty && adaptation.noveltyWeight > 0) novelty.add(rollout.trajectory, samples.observations, adaptation.noveltyWeight, advantages)
     const lengthsVary = popArt?.lengthsVary
     return {
       steps,

@@ -9,12 +9,11 @@
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { GroupDescription } from '../../../ports/group.ts'
-import { exp } from '../../../util/maths.ts'
 import { type SeededRandom, seededRandom } from '../../../util/random.ts'
 import { CorrelatedNoise } from '../../collect/correlated-noise.ts'
 import { Episodes } from '../../collect/episodes.ts'
 import { LaggingActor } from '../../collect/lagging-actor.ts'
-import type { RolloutSource } from '../../collect/rollout.ts'
+import type { Rollout } from '../../collect/rollout.ts'
 import { SizedRollouts } from '../../collect/sized-rollouts.ts'
 import type { Tempo } from '../../collect/tempo.ts'
 import { ofPresent, standardisePresent } from '../../maths/absent.ts'
@@ -23,7 +22,6 @@ import { linearSchedule } from '../../maths/schedules.ts'
 import type { PolicyHead } from '../../networks/heads/head.ts'
 import { createPolicyHead, forbidChoices, requireOutput } from '../../networks/policy-head.ts'
 import { hasTables } from '../../networks/tables.ts'
-import { SharedRollouts } from '../../sharing/shared-rollouts.ts'
 import type { Sizer } from '../../sizes/sizer.ts'
 import type { IterationSizes } from '../../sizes/sizes.ts'
 import type { StateFields } from '../../state.ts'
@@ -45,12 +43,6 @@ import { TraceLength } from './trace-length.ts'
 /** The updates on a rollout stop early at this multiple of `targetKl`, so the policy may overshoot a little. [Stable-Baselines3] */
 const KL_TOLERANCE = 1.5
 
-/**
- * With shared rollouts, each peer collects parts of a rollout and sends them to the others. A part is dropped once it is this many
- * iterations old, because by then the policy has moved so far that PPO's clipping leaves little of the part's gradient.
- */
-const MAX_PART_LAG = 2
-
 /** Ends the updates of a learner for which a group waits. Its rollout may have been cut after a few steps, too few to learn from. */
 const GIVEN_UP = 'given up'
 
@@ -60,23 +52,20 @@ export class PPO implements Algorithm {
   readonly target = null
   readonly update: UpdateStep
   readonly episodes: Episodes
-  readonly sharing: SharedRollouts | null
   readonly actor: LaggingActor | null
-  readonly group: GroupAlgorithm | null
+  readonly group: GroupAlgorithm
   readonly #settings: Hyperparameters
   readonly #horizonSteps: number
-  /** The seed for draws that must be the same on all peers of a run. */
-  readonly #commonSeed: number
   readonly #gradient: Arena
   readonly #policy: PolicyHead
   readonly #noise: CorrelatedNoise | null
   readonly #sizer: Sizer
-  readonly #source: SizedRollouts | SharedRollouts
+  readonly #source: SizedRollouts
   readonly #tempo: Tempo | undefined
   readonly #shuffling: SeededRandom
   /** The most samples of a minibatch that the buffers hold. */
   readonly #batchRows: number
-  #at!: PpoSamples<RolloutSource>
+  #at!: PpoSamples
   /** The sizes that `#at` was made for, as text. */
   #dealing = ''
   readonly #loss: PpoLoss
@@ -88,8 +77,6 @@ export class PPO implements Algorithm {
   readonly #policyRate: PolicyRate | null
   readonly #advantages: Advantages
   readonly #sums = new Sums()
-  /** The updates on the current rollout stop when a minibatch's approximate KL exceeds this. */
-  #mostKl = Number.POSITIVE_INFINITY
 
   constructor({ settings, engine, makeEnvironments, remaking, makeUpdateStep, overlap, sizer }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
@@ -101,7 +88,6 @@ export class PPO implements Algorithm {
     this.#batchRows = batchRows
     this.#settings = own
     this.#horizonSteps = settings.algorithm.horizonSteps
-    this.#commonSeed = settings.weightsSeed
     this.network = engine.build(settings.network, Math.max(batchRows, count))
     this.parameters = this.network.allocate()
     this.#gradient = this.network.allocate()
@@ -120,14 +106,12 @@ export class PPO implements Algorithm {
       gamma: own.gamma,
       seed: settings.actorSeed,
     }
-    const clipped = { policy: this.#policy, rows: batchRows }
-    this.sharing = SharedRollouts.of(settings, { ...acting, clipped, maxRows: this.network.maxBatch, maxLag: MAX_PART_LAG })
     this.actor = own.policyLag === 1 ? new LaggingActor(engine, acting, overlap) : null
     this.#shuffling = seededRandom(settings.actorSeed, 'minibatches')
     // With one environment, log-probabilities are computed later in batches, because the engine rounds differently for a single row than
     // for a batch, and PPO's probability ratios should be exactly 1 before the first update.
     const sized = { ...acting, policy: this.#policy, scores: count > 1, actor: this.actor, tempo: overlap.tempo }
-    this.#source = this.sharing ?? new SizedRollouts(sized, own.environments, remaking)
+    this.#source = new SizedRollouts(sized, own.environments, remaking)
     this.#resize(null)
     this.#loss = new PpoLoss(this.network, this.#policy, batchRows)
     const trace = own.adaptiveLambda ? new TraceLength(own, this.network, this.#policy, batchRows) : null
@@ -138,13 +122,12 @@ export class PPO implements Algorithm {
     this.#advantages = new Advantages(own, this.#adaptation, this.episodes, popArt, count)
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own
     this.#coefficients = { clipRange, valueClipRange, valueCoefficient, entropyCoefficient }
-    const group: GroupAlgorithm = {
+    this.group = {
       description: this.#describe(sizer.stated),
       describe: (sizes) => this.#describe(sizes),
       adapted: this.#adaptation,
       iterate: (steps, portion) => this.#iterate(steps, portion.rateFactor, portion),
     }
-    this.group = this.sharing ? null : group
   }
 
   iterate(steps: number, rateFactor: number): Iteration {
@@ -152,7 +135,7 @@ export class PPO implements Algorithm {
   }
 
   *#iterate(steps: number, rateFactor: number, portion: Portion | null): Reducing<Iteration> {
-    const { clipRange, finalClipRange, learningRate, entropyCoefficient, targetKl, noiseCorrelation, noiseFadeSteps } = this.#settings
+    const { clipRange, finalClipRange, learningRate, entropyCoefficient, noiseCorrelation, noiseFadeSteps } = this.#settings
     const adaptation = this.#adaptation
     this.#warmth = adaptation.warmth(steps)
     const sizes = this.#resize(portion)
@@ -163,18 +146,11 @@ export class PPO implements Algorithm {
       this.#noise.nextShare = linearSchedule(noiseCorrelation, 0, noiseFadeSteps, this.update.scheduleSteps)
 
     this.#advantages.prepare(this.#at.rollout)
-    if (this.#source instanceof SizedRollouts) this.#deal(this.#source.collect(this.parameters, portion?.inGroup === true), sizes, portion)
-    const complete = this.sharing?.collect(this.parameters, steps) ?? true
-    const { rollout, minibatches } = this.#at
-    iteration.othersSteps = rollout.othersSteps
-    if (!complete) return iteration
+    this.#deal(this.#source.collect(this.parameters, portion?.inGroup === true), sizes, portion)
     const rateShare = this.update.learningRate / learningRate
     const collected = yield* this.#advantages.estimate(this.#at, rateShare, portion !== null)
     weighSamples(this.#at)
-    if (rollout.logProbs === null) this.#recordLogProbs()
-    if (targetKl !== null) this.#mostKl = KL_TOLERANCE * targetKl + (this.sharing === null ? 0 : this.#klOfActors())
-    // Peers that learn from the same rollout shuffle it identically, and so make the same updates.
-    if (this.sharing !== null) minibatches.begin(seededRandom(this.#commonSeed, 'minibatches', steps))
+    if (this.#at.rollout.logProbs === null) this.#recordLogProbs()
     yield* this.#learn(portion)
 
     const { approximateKl, klSamples, firstKl, entropy, updates } = this.#sums
@@ -207,7 +183,6 @@ export class PPO implements Algorithm {
     }
     if (this.#settings.noveltyBonus > 0) statistics['train/novelty_bonus'] = this.#adaptation.noveltyWeight
     this.#policy.describe(statistics)
-    this.sharing?.describe(statistics)
     return statistics
   }
 
@@ -247,18 +222,16 @@ export class PPO implements Algorithm {
 
   /** Fits the buffers to the next iteration, and returns its sizes. */
   #resize(portion: Portion | null): IterationSizes {
-    const source = this.#source
     const sizes = portion?.sizes ?? this.#sizer.alone()
-    this.#deal(source instanceof SizedRollouts ? source.next(sizes) : source, sizes, portion)
+    this.#deal(this.#source.next(sizes), sizes, portion)
     return sizes
   }
 
   /** Divides `rollout` into minibatches. With a `portion`, each minibatch is spread over all shards and members. */
-  #deal(rollout: RolloutSource, sizes: IterationSizes, portion: Portion | null): void {
+  #deal(rollout: Rollout, sizes: IterationSizes, portion: Portion | null): void {
     const sizer = this.#sizer
     const dealing = String([sizes.minibatch, portion ? [sizes.minibatches, portion.rank] : sizer.shrink])
-    if (dealing !== this.#dealing) this.sharing?.shrink(sizes.usualFragment / sizes.fragment)
-    else if (rollout === this.#at.rollout) return
+    if (dealing === this.#dealing && rollout === this.#at.rollout) return
     this.#dealing = dealing
     const spread = portion ? { count: sizes.minibatches, rank: portion.rank, normalise: this.#normalises(sizes) } : undefined
     const size = spread ? this.#batchRows : Math.min(sizes.minibatch, rollout.rows)
@@ -275,27 +248,6 @@ export class PPO implements Algorithm {
       forbidChoices(this.network, masks)
       this.#policy.evaluate(actions, logProbs)
     }
-  }
-
-  /**
-   * The approximate KL from the behaviour policies to this policy, before any update. It is added to the `targetKl` limit. Otherwise a peer
-   * whose policy is already that far from the other peers' would stop before every first update, and never catch up.
-   */
-  #klOfActors(): number {
-    let sum = 0
-    let count = 0
-    for (const { observations, actions, masks, absent, logProbs } of this.#at.stretches) {
-      const now = new Float32Array(logProbs.length)
-      this.network.forward(this.parameters, observations, now.length)
-      forbidChoices(this.network, masks)
-      this.#policy.evaluate(actions, now)
-      for (const [i, then] of logProbs.entries()) {
-        if (absent?.[i] === 1) continue
-        sum += exp(now[i]! - then) - 1 - (now[i]! - then)
-        count++
-      }
-    }
-    return sum / Math.max(1, count)
   }
 
   *#learn(portion: Portion | null): Reducing<void> {
@@ -361,7 +313,8 @@ export class PPO implements Algorithm {
       return true
     }
     this.#sums.addKl(terms.surrogate.approximateKl)
-    if (terms.surrogate.approximateKl > this.#mostKl) return false
+    const { targetKl } = this.#settings
+    if (targetKl !== null && terms.surrogate.approximateKl > KL_TOLERANCE * targetKl) return false
     const step = () => {
       this.actor?.keepUp()
       const isTaken = this.update.apply(this.#gradient)

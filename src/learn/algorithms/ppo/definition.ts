@@ -15,7 +15,7 @@ export const ppo: AlgorithmDefinition<Hyperparameters> = {
   network: actorCriticNetwork,
   optimiser: adamSpec,
   actions: 'any',
-  sharing: { pooled: true, automatic: 'always' },
+  sharing: { pooled: true },
   changes: 'differ',
   averagesGradients: true,
   games: true,
@@ -28,7 +28,7 @@ export const ppo: AlgorithmDefinition<Hyperparameters> = {
   widens: 'rollouts',
   statistics: [
     ...['train/loss', 'train/policy_gradient_loss', 'train/value_loss', 'train/entropy_loss', 'train/explained_variance', 'train/std'],
-    ...['train/approx_kl', 'train/clip_fraction', 'train/clip_range', 'train/epochs', 'train/foreign_dropped', 'train/foreign_share'],
+    ...['train/approx_kl', 'train/clip_fraction', 'train/clip_range', 'train/epochs'],
     ...['train/policy_learning_rate', 'train/gamma', 'train/gae_lambda', 'train/entropy_bonus', 'train/novelty_bonus'],
     ...['game/elo', 'game/exploitability', 'game/snapshot_share'],
   ],

@@ -4,7 +4,7 @@
  */
 import { exp } from '../../../util/maths.ts'
 import type { SeededRandom } from '../../../util/random.ts'
-import type { RolloutSource } from '../../collect/rollout.ts'
+import type { Rollout } from '../../collect/rollout.ts'
 import { type Dealing, Minibatches, rowsOf, type Samples } from '../minibatches.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 
@@ -17,8 +17,8 @@ const NORMALISED_SAMPLES = 64
 /** The largest importance weight, which bounds the variance that one sample can add. [Hilton et al. 2021, arXiv 2110.00641] */
 const MAX_WEIGHT = 100
 
-export interface PpoSamples<Source extends RolloutSource> {
-  readonly rollout: Source
+export interface PpoSamples {
+  readonly rollout: Rollout
   readonly samples: Samples
   /** The unshuffled samples, in views of minibatch size. They cannot be used with a recurrent network. */
   readonly stretches: readonly Samples[]
@@ -36,14 +36,14 @@ export interface Spread extends Dealing {
 }
 
 /** `inputs` is the input buffer of the network that learns. */
-export function samplesOf<Source extends RolloutSource>(
-  rollout: Source,
+export function samplesOf(
+  rollout: Rollout,
   batchSize: number,
   { normaliseAdvantages: normalise, adaptiveLambda }: Pick<Hyperparameters, 'normaliseAdvantages' | 'adaptiveLambda'>,
   random: SeededRandom,
   inputs: Float32Array,
   spread?: Spread,
-): PpoSamples<Source> {
+): PpoSamples {
   const { rows, observations, actions, masks, memory, logProbs, values, absent } = rollout
   const samples = {
     ...{ observations, actions, masks, absent, memory, values },
@@ -71,7 +71,7 @@ export function normalises(setting: Hyperparameters['normaliseAdvantages'], samp
  * Sets the weights of the decoupled loss, which corrects for a rollout that older parameters collected. PPO then clips against the policy
  * at the start of the update, and weights each sample by that policy's probability over the actor's. [Hilton et al. 2021, arXiv 2110.00641]
  */
-export function weighSamples({ rollout, samples: { logProbs, weights, tails } }: PpoSamples<RolloutSource>): void {
+export function weighSamples({ rollout, samples: { logProbs, weights, tails } }: PpoSamples): void {
   if (!weights) return
   for (let i = 0; i < weights.length; i++) {
     weights[i] = Math.min(MAX_WEIGHT, exp(logProbs[i]! - rollout.logProbs![i]!))

@@ -61,7 +61,7 @@ export function infoPanels(statistics) {
     .map((key) => statistic(key, key.slice(INFO.length), 'Value in the last info of an episode, mean of the last 100 episodes.'))
 }
 
-/** All zero, these show nothing: no traffic without peers, no staleness in rounds with a common start. @type {readonly Panel[]} */
+/** All zero, these show nothing: no traffic without peers, no staleness in a group. @type {readonly Panel[]} */
 export const SWARM = [
   {
     key: 'time/steps_per_second',

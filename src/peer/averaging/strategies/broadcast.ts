@@ -116,12 +116,7 @@ async function mix(context: StrategyContext, own: OwnFrame, { evenly, earlier, e
   const { authors, clock, clip, robust } = context
   const heard = heardBy(context)
   const pending = authors.takePending(clock.now(), MAX_FRAME_AGE_MS, except)
-  // Peers that share rollouts make the same updates. Averaging with an older snapshot that cannot be extrapolated would only undo some of
-  // them.
-  const isOutdated = (id: PeerId, { version }: PendingFrame) => !evenly && context.poolsWith(id) && version < own.snapshot.version
-  const received = pending.filter(
-    ({ author: { id }, frame }) => (heard?.includes(id) ?? true) && !context.isMate(id) && !isOutdated(id, frame),
-  )
+  const received = pending.filter(({ author: { id } }) => (heard?.includes(id) ?? true) && !context.isMate(id))
   const { mine } = own
   if (received.length === 0) {
     // Apply an empty step to close the round, so that its earlier averaging steps are not counted towards the next one.

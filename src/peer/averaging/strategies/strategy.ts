@@ -73,7 +73,7 @@ export interface StrategyContext extends Pick<FrameContext, SharedWithStrategies
   view(): readonly PeerId[]
   /** Whether `peer` is in this peer's synchronous group. If so, the two already have the same parameters and need not average. */
   isMate(peer: PeerId): boolean
-  /** Whether this peer currently shares rollouts with `peer`. The two then make the same updates, many of them between two rounds. */
+  /** @deprecated Always false. Custom strategies of earlier releases may call it. */
   poolsWith(peer: PeerId): boolean
   /** The number of the current round, aligned with the other peers' round numbers. */
   epoch(): number

@@ -20,10 +20,9 @@ import { CollectingTime } from '../../../learn/collecting-time.ts'
 import { IterationControl } from '../../../learn/iteration-control.ts'
 import { createLearner, type LearnerCore } from '../../../learn/learner.ts'
 import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
-import { sharesRollouts } from '../../../learn/sharing/sharing.ts'
 import { WorkTime } from '../../../learn/work-time.ts'
 import type { GroupAnswer, GroupOrder } from '../../../ports/group.ts'
-import type { Progress, RoundWork } from '../../../ports/learner.ts'
+import type { Progress } from '../../../ports/learner.ts'
 import type { LearnerState } from '../../../ports/replica.ts'
 import { type LearningSide, learningSide } from '../agents/learning-side.ts'
 import { actorThreads } from '../learner/actor-threads.ts'
@@ -59,7 +58,7 @@ interface Waiter {
 }
 
 /** Calls that change the learner's state. */
-const CHANGING: readonly ThreadCallName[] = ['mix', 'mergeNormalisers', 'takeStart', 'adopt', 'restoreState']
+const CHANGING: readonly ThreadCallName[] = ['mix', 'mergeNormalisers', 'adopt', 'restoreState']
 
 /** Calls that return the learner's state, so the state need not also be published in shared memory. */
 const TELLING: readonly ThreadCallName[] = ['snapshot', 'saveState']
@@ -100,7 +99,7 @@ class LearnerThread {
     this.#watch = watch
     watch.onProgress = (steps) => this.#report(steps + (link?.followersSteps ?? 0))
     const { experience } = core.description
-    this.#together = experience !== undefined && sharesRollouts(experience)
+    this.#together = experience?.kind === 'transitions' && experience.together === true
     const pacer = { holding: () => this.#holding, run: () => this.#run(), hold: () => this.#hold(), release: () => this.#control.release() }
     this.#control = new IterationControl(core)
     this.#answers = answersOf(core, pacer, sharedVector)
@@ -119,7 +118,6 @@ class LearnerThread {
         else if (this.#together) this.#timedUpdate()
         else core.update()
         this.#changed = true
-        this.#control.iterated()
         if (core.exhausted) this.#hold()
         else if (!core.member?.isIterating) await this.#afterUpdate()
       }
@@ -171,7 +169,7 @@ class LearnerThread {
     if (nowMs >= this.#leaveAtMs) this.#leave()
     this.#watch.begun(nowMs)
     const solvedNow = core.solved !== null && !this.#solvedReported
-    // If a user's program supplies the steps and rollouts are shared, report each update at once. A later report may never come, because
+    // If a user's program supplies the steps and the replay is shared, report each update at once. A later report may never come, because
     // the next call of `update` waits for that program's steps.
     const isLastNews = this.#agents !== null && this.#together && core.updates > this.#reportedUpdates
     if (!solvedNow && !isLastNews && nowMs - this.#reportedAtMs < PROGRESS_INTERVAL_MS) return
@@ -203,10 +201,6 @@ class LearnerThread {
       this.#orderStage(id, args[0])
       return
     }
-    if (name === 'iterate') {
-      this.#iterate(id, args[0])
-      return
-    }
     try {
       const value = answer(this.#answers, name, args)
       if (CHANGING.includes(name) || (name === 'search' && value === 'better')) this.#changed = true
@@ -236,15 +230,6 @@ class LearnerThread {
     }
     if (this.#holding) settle(null)
     else this.#control.orderStage(order, settle)
-  }
-
-  #iterate(id: number, iterations: number): void {
-    const settle = (value: RoundWork | null) => {
-      const handedOver = value === null ? [] : [value.start, value.end].map(({ buffer }) => buffer as ArrayBuffer)
-      post({ kind: 'answer', id, value, progress: this.#progress() }, handedOver)
-    }
-    if (this.#holding) settle(null)
-    else this.#control.order(iterations, settle)
   }
 
   #stop(): void {

@@ -8,7 +8,7 @@ import type { MessagePort } from 'node:worker_threads'
 import type { KernelBuild } from '../../../engines/wasm/kernels/load.ts'
 import type { knownDescriptions } from '../../../envs/python/tasks/description.ts'
 import type { GroupCall, GroupResult } from '../../../ports/group.ts'
-import type { Learner, LearnerCalls, LearnerDescription, Progress } from '../../../ports/learner.ts'
+import type { LearnerCalls, LearnerDescription, Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { ShardData } from '../shards/protocol.ts'
 import type { PlainError } from '../threads/thread-errors.ts'
@@ -38,10 +38,10 @@ export interface LearnerThreadData {
 }
 
 /**
- * The calls that the thread accepts: those answered between updates, and those that wait for an update count (`reach`), a round's
- * iterations (`iterate`) or a group's iteration (`inGroup`).
+ * The calls that the thread accepts: those answered between updates, and those that wait for an update count (`reach`)
+ * or a group's iteration (`inGroup`).
  */
-export interface ThreadCalls extends LearnerCalls, Pick<Learner, 'iterate'> {
+export interface ThreadCalls extends LearnerCalls {
   inGroup(call: GroupCall): Promise<GroupResult | null>
   reach(updates: number): Promise<Progress>
 }

@@ -121,8 +121,6 @@ class ThreadLearner extends CalledByName implements Learner {
     return this.#calls.make('reach', [updates], signal)
   }
 
-  readonly iterate: Learner['iterate'] = (iterations) => this.#calls.make('iterate', [iterations])
-
   async inGroup(call: GroupCall, allReduce?: AllReduce): Promise<GroupResult | null> {
     this.#allReduce = allReduce
     const answer = this.#calls.make('inGroup', [call])

@@ -103,7 +103,7 @@ function warmed(cost: StepCost): StepCost {
 
 /** See `Circumstances.whyOneShard`. */
 function whyNoShards(settings: LearnerSettings): string | null {
-  const { algorithm, environment, engine, deterministic, search, experienceShare, chosen } = settings
+  const { algorithm, environment, engine, deterministic, search, chosen } = settings
   const without = (what: string): string => `${what}, without which shards would use more`
   if (runsInline(settings)) return "this program's thread, in which the environment or the algorithm was registered"
   if (settings.modules.some(({ file }) => lentName(file) !== null))
@@ -111,7 +111,6 @@ function whyNoShards(settings: LearnerSettings): string | null {
   if (!algorithmNamed(algorithm.id).averagesGradients) return `${algorithm.id}, which has no shards; ${flag('actors')} would use more`
   if (deterministic) return without(flag('deterministic', true))
   if (search) return `${flag('search')}, whose candidates take turns; more peers would use more`
-  if (experienceShare) return `shared rollouts; with ${flag('share-experience', 'none')}, shards would use more`
   if (!ENGINES[engine].threads) return `the engine ${engine}, which has no shards`
   if (chosen?.includes('actors') && !sourceOf(environment.id).inPython) return without(flag('actors'))
   return Number.isFinite(spareAddresses()) ? without('ulimit -v') : null

@@ -1,8 +1,7 @@
 /**
  * The Learner port for a user's training loop (the "program"). After an update, at a "boundary", the program writes its parameters to the
  * shared memory and gets an immediate answer with the pending averaging steps ("mixes"), which it adds to its parameters. Between
- * boundaries, the daemon's replica is the program's last parameters plus the mixes since. So neither side waits for the other, except in
- * rounds with a common start (rounds.ts), in which all peers train from the same parameters and then combine their changes.
+ * boundaries, the daemon's replica is the program's last parameters plus the mixes since. So neither side waits for the other.
  */
 import * as z from 'zod'
 import { programSlices } from '../../../engines/layout/slices.ts'
@@ -10,9 +9,8 @@ import { infoStatistics } from '../../../envs/infos/metrics.ts'
 import { readInfo } from '../../../envs/infos/read.ts'
 import { RunningMoments } from '../../../envs/wrappers/moments.ts'
 import { Episodes } from '../../../learn/collect/episodes.ts'
-import type { ControlledCore } from '../../../learn/iteration-control.ts'
 import { restoreFields, type StateFields, saveFields } from '../../../learn/state.ts'
-import type { Learner, LearnerDescription, Progress, RoundStart, RoundWork } from '../../../ports/learner.ts'
+import type { Learner, LearnerDescription, Progress } from '../../../ports/learner.ts'
 import type { Slice } from '../../../ports/model.ts'
 import type { ProgramOffer, ProgramSpec } from '../../../ports/program.ts'
 import type { LearnerState, Normaliser, Replica, Snapshot } from '../../../ports/replica.ts'
@@ -20,7 +18,6 @@ import { allocateFloats } from '../../../util/memory.ts'
 import { arrange } from './arrangement.ts'
 import type { ProgramLine, ToldMoments } from './link.ts'
 import { faultOfValues, refused } from './offer.ts'
-import { ProgramRounds } from './rounds.ts'
 
 /** The number of characters of a malformed line that the error message quotes. */
 const SHOWN_CHARACTERS = 100
@@ -56,7 +53,6 @@ export class ProgramLearner implements Learner {
   readonly #lent: Float32Array
   readonly #normalisers: readonly RunningMoments[]
   readonly #episodes: Episodes
-  readonly #rounds: ProgramRounds
   readonly #listeners = new Set<(progress: Progress) => void>()
   #waiters: readonly Waiter[] = []
   #mixes = 0
@@ -65,13 +61,9 @@ export class ProgramLearner implements Learner {
   #updates = 0
   #adopted = { version: 0, steps: 0 }
   #isNewsOfOthers = false
-  /** Whether a round has replaced the statistics of the program's own normalisers, and the program has not been told yet. */
-  #isNewsOfOwn = false
   /** Whether the replica was adopted or restored, so the program must replace its parameters with it at the start. */
   #isTaken = false
   #isRestored = false
-  /** Whether the program's last boundary ended an iteration. */
-  #iterates = false
   #begun = false
   #holding = true
 
@@ -96,12 +88,11 @@ export class ProgramLearner implements Learner {
     this.#lent = allocateFloats(this.#replica.length)
     this.#normalisers = offer.spec.normalisers.map((values) => new RunningMoments(values))
     this.#episodes = new Episodes(0, threshold)
-    this.#rounds = new ProgramRounds(this.#controlled(), (waits, waited) => this.#answer(waits, waited))
     link.onLine((line) => this.#take(line))
   }
 
   describe(): LearnerDescription {
-    return { slices: this.#slices, parameterCount: this.#replica.length, engine: this.#offer.engine, iterates: this.#iterates }
+    return { slices: this.#slices, parameterCount: this.#replica.length, engine: this.#offer.engine }
   }
 
   async run(): Promise<void> {
@@ -119,7 +110,7 @@ export class ProgramLearner implements Learner {
         steps: this.#episodes.steps,
         updates: this.#updates,
         taken: this.#isTaken,
-        ...(this.#isRestored ? this.#own() : {}),
+        ...(this.#isRestored ? { own: this.#normalisers.map((moments) => told(moments.own())) } : {}),
         ...this.#news(),
       },
     })
@@ -128,7 +119,6 @@ export class ProgramLearner implements Learner {
   async hold(): Promise<void> {
     if (this.#begun && !this.#holding) this.#link.say({ hold: true })
     this.#holding = true
-    this.#rounds.release()
     this.#settle(Number.POSITIVE_INFINITY)
     this.#tell()
   }
@@ -205,10 +195,6 @@ export class ProgramLearner implements Learner {
     this.#rateFactor = factor
   }
 
-  async iterate(iterations: number): Promise<RoundWork | null> {
-    return this.#holding || !this.#iterates ? null : this.#rounds.iterate(iterations)
-  }
-
   async search(): Promise<null> {
     return null
   }
@@ -220,19 +206,7 @@ export class ProgramLearner implements Learner {
   async shortenSchedules(): Promise<void> {}
   async restartEpisodeWindow(): Promise<void> {}
 
-  async takeStart({ parameters, normalisers, scheduleSteps }: RoundStart): Promise<void> {
-    for (let i = 0; i < parameters.length; i++) this.#pending[i]! += parameters[i]! - this.#replica[i]!
-    this.#replica.set(parameters)
-    this.#mixes++
-    this.#adopted.steps = scheduleSteps - this.#episodes.steps
-    for (const [i, moments] of this.#normalisers.entries()) moments.setOwn(normalisers[i]!)
-    this.#isNewsOfOwn = true
-    await this.mergeNormalisers([])
-  }
-
-  async release(): Promise<void> {
-    this.#rounds.release()
-  }
+  async release(): Promise<void> {}
 
   async offerExperience(): Promise<null> {
     return null
@@ -264,25 +238,8 @@ export class ProgramLearner implements Learner {
   }
 
   async stop(): Promise<void> {
-    this.#rounds.release()
     this.#settle(Number.POSITIVE_INFINITY)
     this.#listeners.clear()
-  }
-
-  #controlled(): ControlledCore {
-    const [episodes, adoptedSteps] = [this.#episodes, () => this.#adopted.steps]
-    return {
-      description: this.describe(),
-      exhausted: false,
-      get steps() {
-        return episodes.steps
-      },
-      get scheduleSteps() {
-        return adoptedSteps() + episodes.steps
-      },
-      snapshot: ({ parameters }) => parameters.set(this.#replica),
-      normalisers: () => ({ own: [], all: this.#normalisers.map((moments) => moments.all()) }),
-    }
   }
 
   #state(fields: StateFields): void {
@@ -316,7 +273,7 @@ export class ProgramLearner implements Learner {
     const values = this.#link.memory.read()
     const fault = faultOfValues(values, this.#slices)
     if (fault !== null) throw refused(fault)
-    const { updates, steps, returns, infos = [], normalisers, save, iteration = false } = said.data
+    const { updates, steps, returns, infos = [], normalisers, save } = said.data
     for (const [i, { count: samples, mean, m2 }] of normalisers.entries())
       this.#normalisers[i]?.setOwn({ count: samples, mean: Float64Array.from(mean), m2: Float64Array.from(m2) })
     const [pending, replica] = [this.#pending, this.#replica]
@@ -325,26 +282,19 @@ export class ProgramLearner implements Learner {
     this.#updates += updates
     this.#episodes.steps += steps
     for (const [i, each] of returns.entries()) this.#episodes.recordFinished(each, 0, readInfo(infos.at(i - returns.length)))
-    this.#iterates = iteration
-    this.#rounds.boundary(iteration)
+    this.#answer()
     this.#settle(this.#updates)
     this.#tell()
     if (save === true) void Promise.resolve(this.#link.save?.()).then(() => this.#link.say({ saved: true }))
   }
 
-  #answer(waits: boolean, waited: boolean): void {
+  #answer(): void {
     if (this.#mixes > 0) {
-      this.#link.memory.hand(waited ? this.#replica : this.#pending)
+      this.#link.memory.hand(this.#pending)
       this.#pending.fill(0)
     }
-    const round = { ...(waits ? { waits } : {}), ...(waited ? { taken: waited } : {}), ...(this.#isNewsOfOwn ? this.#own() : {}) }
-    this.#link.say({ answer: { mixes: this.#mixes, rate: this.#rateFactor, shrink: this.#shrink, ...round, ...this.#news() } })
-    this.#isNewsOfOwn = false
+    this.#link.say({ answer: { mixes: this.#mixes, rate: this.#rateFactor, shrink: this.#shrink, ...this.#news() } })
     this.#mixes = 0
-  }
-
-  #own(): { readonly own: readonly ToldMoments[] } {
-    return { own: this.#normalisers.map((moments) => told(moments.own())) }
   }
 
   #news(): { readonly others?: readonly ToldMoments[] } {

@@ -17,7 +17,7 @@
  *   {"updates": 3, "steps": 2048, "returns": [21.5], "normalisers": [...]}
  * The counts and returns are those since the previous boundary, and the parameters are in the shared memory. "infos" may hold the final
  * infos of the most recent of those episodes. "save": true asks for a checkpoint. "iteration": true says that the program has just learned
- * from a whole rollout, so it can take part in rounds, in which all peers update from the same parameters and then combine their changes.
+ * from a whole rollout.
  */
 import { once } from 'node:events'
 import { rmdir } from 'node:fs/promises'
@@ -69,14 +69,8 @@ export interface Answer extends Others {
   readonly mixes: number
   /** Factor for the learning rate. */
   readonly rate: number
-  /** The factor by which the program may shorten its rollouts. In rounds with a common start it need not be an integer. */
+  /** The factor by which the program may shorten its rollouts. */
   readonly shrink: number
-  /** Set in rounds with a common start: the program must send its next boundary after its next iteration, and wait for the answer. */
-  readonly waits?: true
-  /** The program must replace its parameters with the shared memory's values instead of adding them. */
-  readonly taken?: true
-  /** Replaces the statistics of the program's own normalisers. */
-  readonly own?: readonly ToldMoments[]
 }
 
 export type Said =

@@ -6,7 +6,6 @@ import { timeDescribedTasks } from '../../../envs/python/tasks/description.ts'
 import { findEnvironment, makeVectorEnv } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { type Holder, requireFits } from '../../../learn/footprint.ts'
-import { stepsOfPart } from '../../../learn/sharing/shared-rollouts.ts'
 import { planTask, type Task } from '../../../learn/task-plan.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import type { StepCost } from '../../../ports/machine.ts'
@@ -18,10 +17,7 @@ import { stepMsOf } from './preflight.ts'
 /** The bytes of a step besides its observation: the action, its log-probability, the reward, and the end-of-episode flags. */
 const STEP_BYTES = 16
 
-/**
- * A part of a shared rollout (the steps that a peer sends in one message) is at most this many times the size of its steps, because it also
- * holds next observations, action masks and normaliser statistics.
- */
+/** A transition is at most this many times the size of its step, because it also holds the next observation and an action mask. */
 const PART_ROOM = 3
 
 /** A built-in environment is timed in a vector of `rows`, for `steps` steps. */
@@ -31,13 +27,12 @@ type Sizes = {
   readonly environments: number
   readonly rolloutLength: number
   readonly batchSize?: number
-  readonly epochs?: number
   readonly updatesPerStep?: number
   readonly byteObservations?: boolean
 }
 
 /**
- * Measures what is needed to decide whether peers should share experience. Returns null if the environment failed while it was timed.
+ * Measures what is needed to decide whether peers should share their replay. Returns null if the environment failed while it was timed.
  * Throws if the task does not fit into memory.
  */
 export async function timeTask(
@@ -53,18 +48,16 @@ export async function timeTask(
   if (stepMs === null) return null
   const own = hyperparameters as Sizes
   const rows = own.environments * own.rolloutLength
-  const { batch, updates } = updatesOf(own)
-  const updatesMs = updates * (await timeUpdate(network, batch))
+  const { batchSize = rows, updatesPerStep = 1 / batchSize } = own
+  const updatesMs = rows * updatesPerStep * (await timeUpdate(network, batchSize))
   const rolloutMs = (settings.modules[0]?.isRemote ? own.rolloutLength : rows) * stepMs
   const stepBytes = (own.byteObservations ? 1 : Float32Array.BYTES_PER_ELEMENT) * sizeOf(network.input) + STEP_BYTES
-  // A replay transition can be sent on its own, and includes its next observation.
-  const [partSteps, copies] =
-    own.updatesPerStep === undefined ? [stepsOfPart(own.rolloutLength, own.environments) * own.environments, 1] : [1, 2]
   return {
     stepMs,
     collecting: rolloutMs / (rolloutMs + updatesMs),
-    bytesPerSecond: (1_000 * rows * copies * stepBytes) / (rolloutMs + updatesMs),
-    partBytes: PART_ROOM * partSteps * stepBytes,
+    // A transition includes its next observation.
+    bytesPerSecond: (1_000 * rows * 2 * stepBytes) / (rolloutMs + updatesMs),
+    partBytes: PART_ROOM * stepBytes,
   }
 }
 
@@ -91,17 +84,6 @@ export function builtinStepCost(id: string, options: Task['environmentOptions'])
   }
   vector.close()
   return { stepMs: least, cpuMs: least, workerBytes: 0 }
-}
-
-/** The number of optimiser steps per rollout, and their batch size. */
-function updatesOf(hyperparameters: object): { readonly batch: number; readonly updates: number } {
-  const own = hyperparameters as Sizes
-  const rows = own.environments * own.rolloutLength
-  const { batchSize = rows, epochs = 1, updatesPerStep } = own
-  // With a replay buffer, the batch size is not limited by the rollout's size.
-  if (updatesPerStep !== undefined) return { batch: batchSize, updates: rows * updatesPerStep }
-  const batch = Math.min(batchSize, rows)
-  return { batch, updates: epochs * Math.ceil(rows / batch) }
 }
 
 /** Milliseconds of one optimiser step on `batch` samples. */
