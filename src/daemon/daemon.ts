@@ -19,7 +19,7 @@ import { obtainRun } from '../peer/joining/obtain.ts'
 import { storeOnceConfirmed } from '../peer/joining/secret.ts'
 import { Keeper } from '../peer/keeper.ts'
 import { Peer } from '../peer/peer.ts'
-import { attributesName } from '../peer/run/run.ts'
+import { attributesName, learnerSettings } from '../peer/run/run.ts'
 import { peerStatus } from '../peer/status.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { systemLog } from '../platform/node/log.ts'
@@ -242,6 +242,7 @@ class Daemon implements PeerDaemon {
       knownAddresses,
       knownSteps,
       endsAtTotal: 'total' in settings.until,
+      threshold: (run.manifest.program ? settings : learnerSettings(run.manifest, settings, network.id, run.joined)).threshold,
       waitForPeers: settings.waitForPeers,
       trust,
       credential: { secret, name },

@@ -2,7 +2,7 @@
 import { Curves } from '../observe/dashboard/history.ts'
 import type { PeerStatus } from '../observe/events.ts'
 import { endOf, type ResultNotes, resultLine, type SummaryFigures, withLines } from '../observe/summary-text.ts'
-import { summaryOfHosts } from '../observe/whole-run.ts'
+import { stepsOfRun, summaryOfHosts } from '../observe/whole-run.ts'
 import { RISING } from '../peer/evaluating/limits.ts'
 import { isImproving, type Measured } from '../peer/evaluating/trend.ts'
 import type { Judged } from '../peer/evaluations.ts'
@@ -43,17 +43,18 @@ export class Summariser {
   }
 
   /** `reason` is that of the `stopped` event, or null while the peer runs. Undefined if nobody has trained. */
-  of({ swarm, launched = [], observing }: PeerStatus, reason: string | null): RunSummary | undefined {
+  of(status: PeerStatus, reason: string | null): RunSummary | undefined {
     const { evaluations, run } = this.#peer
     const progress = run.learner.progress()
-    const steps = swarm?.steps ?? progress.steps
+    const { launched = [], observing } = status
+    const steps = stepsOfRun(status)
     if (observing) return summaryOfHosts(launched, steps, launched.every(hasEnded), this.#taking)
     if (progress.steps === 0 || run.manifest.program) return undefined
     const { history = [], latest = null, earlierBest = null } = evaluations ?? {}
     const judged = latest !== null && latest.steps >= RECENT * progress.steps ? latest : null
     const ofRun = {
       improving: this.#isImproving(judged, history),
-      steps,
+      ...steps,
       reason: reason && endOf(reason),
       ...(evaluations?.inEvalEnv && { inEvalEnv: true }),
     }

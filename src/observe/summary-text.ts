@@ -1,7 +1,8 @@
 /** A run's summary in sentences. */
 import type { RunSummary } from '../ports/summary.ts'
 import { byCaller } from '../util/advice.ts'
-import { mean, plural } from './format.ts'
+import { listed } from '../util/listed.ts'
+import { count, mean, plural } from './format.ts'
 
 export type SummaryFigures = Omit<RunSummary, 'lines'>
 
@@ -18,6 +19,9 @@ export interface ResultNotes {
   /** For the last policy: the mean return of the earlier one that has beaten it. */
   readonly bestMean?: number | undefined
 }
+
+/** The most peers whose steps are listed one by one, which fills a line. */
+const LISTED_PEERS = 8
 
 const ENDS: Readonly<Record<string, string>> = {
   steps: 'it reached its limit of steps',
@@ -37,12 +41,19 @@ export function endOf(reason: string): string {
 /** `result` is the first line. `taking` says how to get the best policy. */
 export function withLines(figures: SummaryFigures, result: string, taking: string): RunSummary {
   const { steps, reason, improving } = figures
+  const peerSteps = figures.peerSteps?.filter((made) => made > 0).sort((a, b) => b - a) ?? []
   const trend = improving === null ? '' : `; the return was ${improving ? 'still' : 'no longer'} rising`
   const ending = reason && [
-    `The run ended after ${plural(steps, 'step')}, because ${ENDS[reason] ?? 'it was stopped'}${trend}.`,
+    `The run ended after ${plural(steps, 'step')}, because ${ENDS[reason] ?? 'it was stopped'}${trend}.${sharesText(peerSteps)}`,
     `Next: ${nextStep(figures, taking)}`,
   ]
-  return { ...figures, lines: [result, ...(ending || [])] }
+  return { ...figures, peerSteps, lines: [result, ...(ending || [])] }
+}
+
+function sharesText(peerSteps: readonly number[]): string {
+  const shares = peerSteps.map((made) => count(made))
+  const made = shares.length > LISTED_PEERS ? `${shares.at(-1)} to ${shares[0]} steps each` : `${listed(shares)} steps`
+  return shares.length < 2 ? '' : ` Its ${plural(shares.length, 'peer')} made ${made}.`
 }
 
 export function resultLine(figures: SummaryFigures, notes: ResultNotes): string {

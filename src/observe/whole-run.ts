@@ -63,6 +63,15 @@ export function ofWholeRun(status: PeerStatus, contributions: readonly Contribut
   return { ...status, contributions, swarm: { stepsPerSecond: status.swarm?.stepsPerSecond ?? null, steps } }
 }
 
+type RunSteps = Pick<RunSummary, 'steps' | 'peerSteps'>
+
+/** The steps of the whole run and of each peer, guests included, from a status that `ofWholeRun` has widened. */
+export function stepsOfRun({ peer, steps, swarm, peers, contributions }: PeerStatus): RunSteps {
+  const trusted = contributions ?? [{ id: peer, steps }]
+  const guests = peers.filter(({ id, state, muted }) => state !== 'banned' && !muted && !trusted.some((each) => each.id === id))
+  return { steps: swarm?.steps ?? steps, peerSteps: [...trusted, ...guests].map((each) => each.steps ?? 0) }
+}
+
 /** Whether a peer launched with `--hosts` has made so many more steps than its launcher that its results are shown as those of the run. */
 export function isFarAhead(hostSteps: number, launcherSteps: number): boolean {
   return hostSteps > 2 * launcherSteps
@@ -75,7 +84,7 @@ export function isFarAhead(hostSteps: number, launcherSteps: number): boolean {
  */
 export function summaryOfHosts(
   peers: readonly Pick<HostRow, 'state' | 'givenBack' | 'steps' | 'summary'>[],
-  steps: number,
+  steps: RunSteps,
   isOver: boolean,
   taking: string,
 ): RunSummary | undefined {
@@ -85,6 +94,6 @@ export function summaryOfHosts(
   const ended = ranked.find(({ state, givenBack }) => state !== 'failed' && !givenBack) ?? furthest
   const reason = hasRunFailed(peers) ? 'failed' : (ended.summary!.reason ?? 'stopped')
   const widened = ({ lines, last, ...theirs }: RunSummary): RunSummary =>
-    withLines({ ...theirs, ...(last && { last: widened(last) }), steps, reason: isOver ? reason : null }, lines[0] ?? '', taking)
+    withLines({ ...theirs, ...(last && { last: widened(last) }), ...steps, reason: isOver ? reason : null }, lines[0] ?? '', taking)
   return widened(furthest.summary!)
 }

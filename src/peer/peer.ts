@@ -35,6 +35,7 @@ import type { PeerContext } from './membership/context.ts'
 import type { OwnCredential } from './membership/credentials.ts'
 import { Membership, muted } from './membership/membership.ts'
 import { RunClock } from './membership/run-clock.ts'
+import { Solved } from './membership/solved.ts'
 import { SwarmSteps } from './membership/steps.ts'
 import { type Granted, TrustedPeers, trustScope } from './membership/trusted.ts'
 import { Observer } from './observer.ts'
@@ -73,10 +74,12 @@ export interface PeerOptions {
   readonly stretch?: number
   /** Addresses to keep trying: those given to `join` and those stored earlier. */
   readonly knownAddresses: readonly string[]
-  /** Other peers' steps, as stored earlier. */
+  /** Other peers' steps, as stored earlier. If absent, as in the simulator, the peer does not ask its neighbours for them either. */
   readonly knownSteps?: StepsByPeer
   /** True if the learner stops at a total number of steps across all peers. */
   readonly endsAtTotal?: boolean
+  /** The mean return at which the episodes of all trusted peers solve the run. Without it, only the learner decides. */
+  readonly threshold?: number | null
   /** Training does not start until this many other peers are alive. */
   readonly waitForPeers: number
   /** Who is trusted without proof. If false, only peers that prove the secret in `credential` are trusted. */
@@ -117,6 +120,7 @@ export class Peer {
   /** Parameter averaging, and the other ways of cooperating that the run uses. */
   readonly ways: readonly Way[]
   readonly swarmSteps: SwarmSteps
+  readonly solved: Solved
   /** null: the run's schedules do not follow the clock. */
   readonly runClock: RunClock | null
   readonly evaluations: Evaluations | null
@@ -166,6 +170,7 @@ export class Peer {
       this.#learnerFailed = true
     })
     this.swarmSteps = new SwarmSteps(context, options.knownSteps)
+    this.solved = new Solved(context, options.threshold)
     this.runClock = run.manifest.algorithm?.horizonSeconds === undefined ? null : new RunClock(context)
     this.#membership = new Membership({
       ...context,
@@ -227,18 +232,20 @@ export class Peer {
               ),
             }),
           })
-    this.#stats = new Stats({ ...context, peers: () => this.alive, consensusDistance: () => this.consensusDistance() })
+    const othersSteps = () => this.swarmSteps.byPeer()
+    this.#stats = new Stats({ ...context, othersSteps, peers: () => this.alive, consensusDistance: () => this.consensusDistance() })
   }
 
   async start(): Promise<void> {
     const driven = this.#options.pace === 'driven'
     for (const way of this.ways) way.start?.()
     this.#stateServer.serve()
-    this.#releases = [this.#membership.watch(), this.#training.watch()]
+    this.#releases = [this.#membership.watch(), this.#training.watch(this.solved), this.solved.watch()]
     if (this.evaluations !== null) this.#releases.push(this.evaluations.watch())
     this.#loops = [...this.#membership.run(), this.#stats.run()]
     if (!driven) this.#loops.push(...this.ways.flatMap((way) => way.run?.() ?? []))
     if (!driven && this.#observer !== null) this.#loops.push(this.#observer.run())
+    if (this.#options.knownSteps) this.#loops.push(this.swarmSteps.exchange())
     for (const loop of this.#loops) loop.catch((error: unknown) => this.#loopFailed(error))
     this.#averaging.begin((await this.#context.snapshots.take()).parameters)
     this.#arrive()

@@ -1,6 +1,7 @@
 /** Emits the `stats` event, with this peer's training progress, every STATS_PERIOD_MS. */
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import type { SwarmTotals } from '../observe/events.ts'
+import type { StepsByPeer } from '../store/steps.ts'
 import { STATS_PERIOD_MS } from './limits.ts'
 import type { PeerContext } from './membership/context.ts'
 import { roundedRate, swarmTotals } from './membership/totals.ts'
@@ -8,6 +9,7 @@ import { roundedRate, swarmTotals } from './membership/totals.ts'
 interface StatsOptions extends PeerContext {
   /** The number of other live peers that train and average. */
   readonly peers: () => number
+  readonly othersSteps: () => StepsByPeer
   readonly consensusDistance: () => number | null
 }
 
@@ -52,11 +54,11 @@ export class Stats {
   }
 
   swarm(): SwarmTotals {
-    const { learner, authors, clock } = this.#options
+    const { learner, authors, clock, othersSteps } = this.#options
     const { steps, totalSteps = 0 } = learner.progress()
-    const heard = swarmTotals({ steps, stepsPerSecond: this.stepsPerSecond }, authors, clock.now())
+    const heard = swarmTotals({ steps, stepsPerSecond: this.stepsPerSecond }, othersSteps(), authors, clock.now())
     // The learner's `totalSteps`, which it counts to end the run at a step budget, can be higher than the sum from heartbeats. That count
-    // includes peers that left before this one resumed, and steps that a peer reported but then lost in a crash.
+    // includes steps that a peer reported but then lost in a crash.
     return { ...heard, steps: Math.max(heard.steps, totalSteps) }
   }
 

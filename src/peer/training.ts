@@ -2,8 +2,8 @@
  * Controls when a peer trains: once enough other peers are alive, and not while it is paused. An observer never trains. It also emits the
  * `solved` event, once.
  */
-import type { Progress } from '../ports/learner.ts'
 import type { PeerContext } from './membership/context.ts'
+import type { Solved } from './membership/solved.ts'
 
 interface TrainingOptions extends PeerContext {
   /** Whether enough other peers are alive for training to start. */
@@ -29,10 +29,14 @@ export class Training {
   }
 
   /** Starts watching for the task to be solved. The returned function stops watching. */
-  watch(): () => void {
-    const { learner, clock } = this.#options
+  watch(solved: Solved): () => void {
+    const { clock, emit } = this.#options
     this.#startedAtMs = clock.now()
-    return learner.onProgress((progress) => this.#onProgress(progress))
+    return solved.on(({ steps, returnMean }) => {
+      if (this.#solvedReported) return
+      this.#solvedReported = true
+      emit({ event: 'solved', steps, seconds: (clock.now() - this.#startedAtMs) / 1_000, returnMean })
+    })
   }
 
   /** Starts training, unless it has already started or may not start yet. */
@@ -60,12 +64,5 @@ export class Training {
     this.#paused = false
     if (this.#begun) await this.#run()
     else await this.begin()
-  }
-
-  #onProgress(progress: Progress): void {
-    if (progress.solved === null || this.#solvedReported) return
-    this.#solvedReported = true
-    const seconds = (this.#options.clock.now() - this.#startedAtMs) / 1_000
-    this.#options.emit({ event: 'solved', steps: progress.solved.steps, seconds, returnMean: progress.solved.returnMean })
   }
 }

@@ -29,8 +29,10 @@ export interface RunSummary {
   readonly learned: boolean | null
   /** Whether the return was still rising. Null if that is not known. */
   readonly improving: boolean | null
-  /** The steps of all trusted peers. */
+  /** The steps of all peers. */
   readonly steps: number
+  /** The steps of each peer that made any, most first, whether it is running or has left. Absent in earlier releases. */
+  readonly peerSteps?: readonly number[] | undefined
   /** The end that was reached: `steps`, `minutes`, `plateau`, `solved`, `success`, `stopped` or `failed`. Null while the run continues. */
   readonly reason: string | null
   /** This summary in sentences for the user. Once the run has ended, the last sentence suggests what to do next. */

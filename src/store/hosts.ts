@@ -29,7 +29,7 @@ const flag = z.nullable(z.boolean())
 const summaryFields = {
   ...{ source: z.enum(['evaluation', 'training']), mean: number, std: number, episodes: z.number(), steps: z.number(), reason: text },
   ...{ randomMean: number, constantMean: number, learned: flag, improving: flag, lines: z.array(z.string()) },
-  ...{ trainingMean: z.optional(number), inEvalEnv: z.optional(z.boolean()) },
+  ...{ trainingMean: z.optional(number), inEvalEnv: z.optional(z.boolean()), peerSteps: z.optional(z.array(z.number())) },
   ...{ cutEpisodes: z.optional(z.number()), sampled: z.optional(z.boolean()), version: z.optional(z.number()) },
 }
 

@@ -11,6 +11,11 @@ export type StepsByPeer = Readonly<Record<string, number>>
 
 const schema = z.record(z.string(), z.int().check(z.nonnegative()))
 
+export const encodeSteps = (steps: StepsByPeer): Uint8Array => new TextEncoder().encode(JSON.stringify(steps))
+
+/** Throws if `bytes` are malformed. */
+export const decodeSteps = (bytes: Uint8Array): StepsByPeer => schema.parse(JSON.parse(new TextDecoder().decode(bytes)))
+
 const fileOf = (run: string) => `steps/${run}.json`
 
 /** The stored step counts, updated with any higher ones that launched hosts have reported since. */
@@ -23,12 +28,12 @@ export async function loadSteps(storage: Storage, run: string): Promise<StepsByP
 async function savedSteps(storage: Storage, run: string): Promise<StepsByPeer> {
   const bytes = await storage.read(fileOf(run))
   try {
-    return bytes === null ? {} : schema.parse(JSON.parse(new TextDecoder().decode(bytes)))
+    return bytes === null ? {} : decodeSteps(bytes)
   } catch {
     return {}
   }
 }
 
 export async function saveSteps(storage: Storage, run: string, steps: StepsByPeer): Promise<void> {
-  if (Object.keys(steps).length > 0) await storage.write(fileOf(run), new TextEncoder().encode(JSON.stringify(steps)))
+  if (Object.keys(steps).length > 0) await storage.write(fileOf(run), encodeSteps(steps))
 }

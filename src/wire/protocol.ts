@@ -36,6 +36,11 @@ export function plateauProtocol(run: string): string {
   return `/grapevine/plateau/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
+/** Asks for the steps of the other trusted peers, also those that have left. The request is one byte; the response is JSON, by peer id. */
+export function stepsProtocol(run: string): string {
+  return `/grapevine/steps/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
+}
+
 /** Exchanges of parameters: see exchange.ts. */
 export const EXCHANGE_PROTOCOL = `/grapevine/exchange/${PROTOCOL_VERSION[0]}`
 
@@ -64,6 +69,11 @@ export function beaconTopic(run: string): string {
 /** Gossip topic of a run's credentials; `run` is the run id in hex. */
 export function credentialTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/credential`
+}
+
+/** Gossip topic of the returns of a run's training episodes: see peer/membership/solved.ts. */
+export function returnsTopic(run: string): string {
+  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/returns`
 }
 
 /** Gossip topic of a run's parameter frames; `run` is the run id in hex. */

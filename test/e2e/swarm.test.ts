@@ -18,6 +18,9 @@ const TOGETHER = ['--wait-for-peers', '2']
 /** The last hundred episodes of who has solved CartPole take 50,000 steps. */
 const QUICK = { stepsPerSecond: 30_000 }
 
+/** The event `solved` may come from other peers' episodes. */
+const hasSolvedAlone = (stats: { episodes: number; returnMean: number | null }) => stats.episodes >= 100 && stats.returnMean! >= 475
+
 const idOf = async (daemon: TestDaemon): Promise<string> => (await daemon.event('listening', START_DEADLINE_MS)).peer
 const addressOf = async (daemon: TestDaemon): Promise<string> => {
   const [address] = (await daemon.event('listening', START_DEADLINE_MS)).addresses
@@ -44,6 +47,7 @@ test('three daemons solve CartPole together, survive their founder, and take in 
   await assertSameWeights(third, founder)
 
   await Promise.all(daemons.map((daemon) => daemon.event('solved', SOLVE_DEADLINE_MS)))
+  await Promise.all(daemons.map((daemon) => daemon.event('stats', SOLVE_DEADLINE_MS, hasSolvedAlone)))
   for (const [index, daemon] of daemons.entries()) {
     const others = ids.filter((id) => id !== ids[index])
     await daemon.event('stats', HEAR_DEADLINE_MS, (stats) => stats.peers === 2)
@@ -72,6 +76,7 @@ test('three daemons solve CartPole together, survive their founder, and take in 
   const fourth = TestDaemon.spawn(context, ['join', await addressOf(third)], QUICK)
   await assertSameWeights(fourth, third)
   await fourth.event('solved', SOLVE_DEADLINE_MS)
+  await fourth.event('stats', SOLVE_DEADLINE_MS, hasSolvedAlone)
   await fourth.event('mix', HEAR_DEADLINE_MS)
   const living = [second, third, fourth]
   assert.deepEqual(await Promise.all(living.map((daemon) => daemon.terminate())), [0, 0, 0])

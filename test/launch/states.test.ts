@@ -21,7 +21,7 @@ const hostsOf = (peers: readonly HostPeer[]): HostStatus[] => [{ host: 'a', peer
 const [killed, lent] = [peer('failed', 500), { ...peer('stopped', 20, 'stopped'), givenBack: true }]
 
 test('a run has failed if its peers have, apart from those that were given back', () => {
-  const ending = (...peers: HostPeer[]) => [stateOf(hostsOf(peers)), summaryOfHosts(peers, 1, true, '')!.reason]
+  const ending = (...peers: HostPeer[]) => [stateOf(hostsOf(peers)), summaryOfHosts(peers, { steps: 1 }, true, '')!.reason]
   assert.deepEqual(ending(killed, lent), ['failed', 'failed'])
   assert.deepEqual(ending(lent), ['stopped', 'stopped'])
   assert.deepEqual(ending(killed, lent, peer('stopped', 10, 'minutes')), ['stopped', 'minutes'])

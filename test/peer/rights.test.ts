@@ -10,7 +10,7 @@ import { BEST, POLICY_PROTOCOL } from '../../src/peer/policies/protocol.ts'
 import { Search } from '../../src/peer/search/search.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { saveAddresses } from '../../src/store/addresses.ts'
-import { STATE_PROTOCOL } from '../../src/wire/protocol.ts'
+import { returnsTopic, STATE_PROTOCOL } from '../../src/wire/protocol.ts'
 import { MEMBER, SEARCH_PROTOCOL } from '../../src/wire/search/messages.ts'
 import { encodeStateRequest } from '../../src/wire/state.ts'
 import { type VirtualPeer, type VirtualPeerOptions, VirtualSwarm } from '../support/virtual-swarm.ts'
@@ -54,6 +54,17 @@ const movesClock: Probe = async (owner, other) => {
   await owner.ports.clock.sleep(31_000)
   return owner.peer.runClock!.elapsedMs >= claimedMs
 }
+const givesReturns: Probe = async (owner, other) => {
+  await other.network.publish(returnsTopic(owner.peer.run.id), new Uint8Array(24))
+  await owner.ports.clock.sleep(100)
+  return owner.peer.authors.get(other.network.id)!.returns !== null
+}
+const givesSteps: Probe = async (owner, other) => {
+  const departed = (owner.peer.swarmSteps.byPeer().departed ?? 0) + 1
+  other.peer.swarmSteps.byPeer = () => ({ departed })
+  await owner.ports.clock.sleep(31_000)
+  return owner.peer.swarmSteps.byPeer().departed === departed
+}
 const membersOf = (owner: Member, of: Member) =>
   owner.peer
     .way(Search)!
@@ -90,6 +101,8 @@ const TABLE: Record<Exclude<MessageKind, `${string}replica`> | 'open', readonly 
     ['gets', 'search', offers(SEARCH_PROTOCOL, (owner) => Uint8Array.of(MEMBER, membersOf(owner, owner)[0]!.member))],
     ["takes the place of the creator's", 'search', (owner) => membersOf(owner, owner).length < 4],
   ],
+  returns: [['gives', 'sampled', givesReturns]],
+  totals: [['gives', 'timed', givesSteps]],
   time: [['gives', 'timed', movesClock]],
   name: [
     ['gives', 'sampled', (owner, other) => owner.peer.names().has(other.network.id)],

@@ -19,7 +19,12 @@ async function ratesOf(stepsAt: (seconds: number) => number, events: number): Pr
     signal: over.signal,
     emit: (event: PeerEvent) => event.event === 'stats' && rates.push(event.stepsPerSecond),
   }
-  const stats = new Stats({ ...(context as unknown as PeerContext), peers: () => 0, consensusDistance: () => null })
+  const stats = new Stats({
+    ...(context as unknown as PeerContext),
+    othersSteps: () => ({}),
+    peers: () => 0,
+    consensusDistance: () => null,
+  })
   const run = stats.run()
   await clock.run(2_000 * events + 1)
   over.abort()

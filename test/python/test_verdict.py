@@ -97,6 +97,7 @@ class Verdicts(unittest.TestCase):
         self.assertEqual((summary.learned, summary.sampled), (True, True))
         self.assertGreater(summary.mean, 12)
         self.assertIn("deterministic=False", summary.text)
+        self.assertEqual(summary.peer_steps, (summary.steps,))
 
     def test_the_best_of_nine_constant_actions_is_found(self):
         summary = self.train(Gears, 2_500).summary

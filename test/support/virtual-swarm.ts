@@ -119,6 +119,7 @@ export class VirtualSwarm {
       knownAddresses: [...(options.join ?? []), ...(await loadAddresses(ports.storage, run.id))],
       knownSteps: await loadSteps(ports.storage, run.id),
       endsAtTotal: 'total' in settings.until,
+      threshold: learnerSettings(run.manifest, settings, network.id, run.joined).threshold,
       waitForPeers: settings.waitForPeers,
       trust: await grantedTrust(settings, run.id, ports.storage),
       ...(options.credential === undefined ? {} : { credential: options.credential }),

@@ -104,7 +104,8 @@ function factsOf(own: ListedRun | undefined, launcher: PeerStatus | undefined, h
   const swarm = { steps: peers.reduce((sum, peer) => sum + peer.steps, steps) }
   const speaksForRun = launcher?.summary?.reason && state === 'stopped' && !peers.some((peer) => isFarAhead(peer.steps, steps))
   const isOver = state === 'stopped' || state === 'failed'
-  const summary = summaryOfHosts(speaksForRun ? [{ state, steps, summary: launcher.summary }] : peers, swarm.steps, isOver, taking)
+  const made = { ...swarm, peerSteps: [steps, ...peers.map((peer) => peer.steps)] }
+  const summary = summaryOfHosts(speaksForRun ? [{ state, steps, summary: launcher.summary }] : peers, made, isOver, taking)
   return { run, name, environment, algorithm, launcher: false, state, swarm, ...(summary && { summary }) }
 }
 

@@ -5,7 +5,7 @@
 import { addCurves, loadHostRecords, type PeerRecord } from '../../daemon/host-records.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import { RunRecord } from '../../observe/reports/run-record.ts'
-import { contributionsOf, hasRunFailed, isFarAhead, ofWholeRun, summaryOfHosts } from '../../observe/whole-run.ts'
+import { contributionsOf, hasRunFailed, isFarAhead, ofWholeRun, stepsOfRun, summaryOfHosts } from '../../observe/whole-run.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { Contribution } from '../../ports/summary.ts'
 import { listCheckpoints } from '../../store/checkpoints.ts'
@@ -68,7 +68,7 @@ export async function statusOfRun(
   const contributions = contributionsOf(status, await loadSteps(storage, run)).map((each) => ({ ...each, state: stateOf(each) }))
   const whole = ofWholeRun(status, contributions)
   const isOver = contributions.every(({ state }) => state === 'finished' || state === 'failed')
-  const ofHosts = summaryOfHosts(launched, whole.swarm!.steps, isOver, await exportAdvice(storage, run, folder))
+  const ofHosts = summaryOfHosts(launched, stepsOfRun(whole), isOver, await exportAdvice(storage, run, folder))
   const isBehind = launched.some(({ steps = 0 }) => isFarAhead(steps, recorded.steps))
   return ofHosts !== undefined && (isBehind || hasRunFailed(launched, recorded) || !recorded.summary)
     ? { ...whole, summary: ofHosts }

@@ -84,7 +84,7 @@ export function watchUntil(
   const { steps, total, minutes }: { readonly kind: string; readonly total?: number; readonly steps?: number; readonly minutes?: number } =
     until
   const ends: (() => void)[] = []
-  if (until.kind === 'solved') ends.push(learner.onProgress((progress) => progress.solved !== null && stop('solved')))
+  if (until.kind === 'solved') ends.push(peer.solved.on(() => void stop('solved')))
   if (until.kind === 'success') {
     const stopAtGoal = (reason: string) => {
       // Record the rate that met the goal. The learner still finishes its iteration, whose episodes can lower the rate again.

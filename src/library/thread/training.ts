@@ -24,7 +24,7 @@ export interface Trained {
 /** A daemon that is stopped in its first rollout gives no summary. */
 const UNTRAINED: RunSummary = {
   ...{ source: 'training', mean: null, std: null, episodes: 0, randomMean: null, constantMean: null, learned: null, improving: null },
-  ...{ steps: 0, reason: 'stopped', lines: ['Training was stopped in its first rollout, so the policy may be untrained.'] },
+  ...{ steps: 0, peerSteps: [], reason: 'stopped', lines: ['Training was stopped in its first rollout, so the policy may be untrained.'] },
 }
 
 /** Resolves with null if `leaving` aborted before training began. */

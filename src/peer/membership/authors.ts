@@ -46,6 +46,8 @@ export interface Author {
   pace: Pace | null
   /** The number of the last batch of experience accepted from the peer. */
   experience: Order | null
+  /** The number of the last list of returns accepted from the peer. */
+  returns: Order | null
   pending: PendingFrame | null
   /** The normaliser statistics from the peer's last averaged frame, or null if there has been none. */
   normalisers: readonly Normaliser[] | null
@@ -105,6 +107,7 @@ export class Authors {
         beacon: null,
         pace: null,
         experience: null,
+        returns: null,
         pending: null,
         normalisers: null,
         lastMixMs: null,

@@ -10,25 +10,13 @@ import { Reader, Writer } from '../../wire/binary.ts'
 import { runTimeProtocol } from '../../wire/protocol.ts'
 import type { PeerContext } from './context.ts'
 import { REQUEST_TIMEOUT_MS } from './limits.ts'
+import { pollNeighbours, repeat } from './polling.ts'
 
-/**
- * Milliseconds between two reports of the time to the learner, and between two checks for peers that are due to be asked. This is about a
- * thousandth of a four-minute run.
- */
-const LOOK_PERIOD_MS = 250
-/**
- * Milliseconds until a peer is asked for its time again. This can be long, because the peers' times diverge only if a machine has slept.
- */
-const ASK_PERIOD_MS = 30_000
-/** Milliseconds until a peer is asked again after a failed request. This is short, because the peer may just not have finished starting. */
-const RETRY_MS = 3_000
 const TIME_BYTES = 8
 const REQUEST = Uint8Array.of(0)
 
 export class RunClock {
   readonly #context: PeerContext
-  /** When each connected peer is asked next. */
-  readonly #dueAtMs = new Map<PeerId, number>()
   #source: PeerId | undefined
   #knownMs: number
   /**
@@ -59,7 +47,7 @@ export class RunClock {
       writer.u53(Math.round(this.elapsedMs))
       return writer.bytes
     })
-    if (source !== undefined) await this.#ask(source)
+    if (source !== undefined) await this.#ask(source).catch(() => undefined)
     await learner.setRunTime(this.elapsedMs)
   }
 
@@ -68,22 +56,8 @@ export class RunClock {
     const { learner } = this.#context
     // The loops are separate so that asking peers never waits for the learner, which answers only between updates. Those may be minutes
     // apart.
-    await Promise.all([this.#repeat(() => this.#askDue()), this.#repeat(() => learner.setRunTime(this.elapsedMs))])
-  }
-
-  async #repeat(work: () => Promise<void> | void): Promise<void> {
-    const { clock, signal } = this.#context
-    while (!signal.aborted) {
-      await work()
-      await clock.sleep(LOOK_PERIOD_MS, signal).catch(() => undefined)
-    }
-  }
-
-  #askDue(): void {
-    const { network, clock } = this.#context
-    const connected = network.peers().map(({ id }) => id)
-    for (const id of this.#dueAtMs.keys()) if (!connected.includes(id)) this.#dueAtMs.delete(id)
-    for (const id of connected) if (this.#believes(id) && (this.#dueAtMs.get(id) ?? 0) <= clock.now()) void this.#ask(id)
+    const asking = pollNeighbours(this.#context, this.#believes.bind(this), this.#ask.bind(this))
+    await Promise.all([asking, repeat(this.#context, () => learner.setRunTime(this.elapsedMs))])
   }
 
   #believes(peer: PeerId): boolean {
@@ -91,20 +65,15 @@ export class RunClock {
     return trusted.may(peer, 'give', 'time') || (trusted.scope === 'none' && peer === this.#source)
   }
 
-  /** Asks `peer` for the run's time, and adopts it if it is later than ours. Never rejects. Peers up to version 0.3.0 do not answer. */
+  /** Asks `peer` for the run's time, and adopts it if it is later than ours. Peers up to version 0.3.0 do not answer. */
   async #ask(peer: PeerId): Promise<void> {
-    const { network, run, clock, signal } = this.#context
-    this.#dueAtMs.set(peer, clock.now() + ASK_PERIOD_MS)
-    try {
-      const options = { maxResponseBytes: TIME_BYTES, timeoutMs: REQUEST_TIMEOUT_MS, signal }
-      const answer = await network.request(peer, runTimeProtocol(run.id), REQUEST, options)
-      const theirsMs = new Reader(
-        answer,
-        (problem) => new GrapevineError('bad_message', 'peer', `A peer's time was refused: ${problem}.`),
-      ).u53()
-      this.#knownMs += Math.max(0, theirsMs - this.elapsedMs)
-    } catch {
-      this.#dueAtMs.set(peer, clock.now() + RETRY_MS)
-    }
+    const { network, run, signal } = this.#context
+    const options = { maxResponseBytes: TIME_BYTES, timeoutMs: REQUEST_TIMEOUT_MS, signal }
+    const answer = await network.request(peer, runTimeProtocol(run.id), REQUEST, options)
+    const theirsMs = new Reader(
+      answer,
+      (problem) => new GrapevineError('bad_message', 'peer', `A peer's time was refused: ${problem}.`),
+    ).u53()
+    this.#knownMs += Math.max(0, theirsMs - this.elapsedMs)
   }
 }

@@ -1,8 +1,9 @@
 /**
  * The swarm's total environment steps and steps per second, computed from heartbeats. Each peer reports only its own environments' steps,
- * so shared steps count once. The steps of a peer that has left stay in the total for as long as it is remembered.
+ * so shared steps count once. The steps of a guest that has left stay in the total for as long as it is remembered.
  */
 import type { SwarmTotals } from '../../observe/events.ts'
+import type { StepsByPeer } from '../../store/steps.ts'
 import type { Beacon } from '../../wire/beacon.ts'
 import type { Author, Authors, Pace } from './authors.ts'
 import { PACE_FADING } from './limits.ts'
@@ -17,13 +18,17 @@ export function paceAfter({ pace, beacon: last }: Pick<Author, 'pace' | 'beacon'
   }
 }
 
-/** Adds the other peers' figures to this peer's (`own`). Peers that are banned, or muted for sending invalid messages, are not counted. */
-export function swarmTotals(own: SwarmTotals, authors: Authors, nowMs: number): SwarmTotals {
+/**
+ * Adds the other peers' figures to this peer's (`own`): the steps of `trusted` peers, and the rest from heartbeats. Heartbeats of peers that
+ * are banned, or muted for sending invalid messages, are not counted.
+ */
+export function swarmTotals(own: SwarmTotals, trusted: StepsByPeer, authors: Authors, nowMs: number): SwarmTotals {
   let { steps, stepsPerSecond } = own
+  for (const made of Object.values(trusted)) steps += made
   for (const author of authors.values()) {
     const { state, beacon, pace } = author
     if (beacon === null || state === 'banned' || authors.isMuted(author, nowMs)) continue
-    steps += beacon.steps
+    if (!(author.id in trusted)) steps += beacon.steps
     if (state === 'alive' && pace !== null && pace.tookMs > 0) stepsPerSecond = (stepsPerSecond ?? 0) + (1_000 * pace.steps) / pace.tookMs
   }
   return { steps, stepsPerSecond: stepsPerSecond === null ? null : roundedRate(stepsPerSecond) }

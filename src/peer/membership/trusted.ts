@@ -29,9 +29,9 @@ export function trustScope(manifest: RunManifest, trustsAll: boolean, hasSecret:
 
 /**
  * `mutual` means trusted peers that also trust this one. `trusted if any` means trusted peers, or any peer if this one cannot trust
- * anybody.
+ * anybody. `as strict` is `mutual` without those that trust all peers while this one does not, which could pass on a guest's claims.
  */
-type Circle = 'trusted' | 'mutual' | 'trusted if any'
+type Circle = 'trusted' | 'mutual' | 'trusted if any' | 'as strict'
 
 /**
  * For each kind of message, who may send it to this peer (`give`) and who may receive it from this peer (`get`). The messages needed for
@@ -56,6 +56,10 @@ export const RIGHTS = {
   name: { give: 'trusted' },
   /** The run's elapsed time, which drives the hyperparameter schedules and the end of a run with a time budget. */
   time: { give: 'trusted' },
+  /** The returns of the sender's own training episodes, which count towards `solved`. */
+  returns: { give: 'mutual' },
+  /** What the sender has gathered from the peers that it trusts: their steps, and that their episodes have solved the run. */
+  totals: { give: 'as strict' },
 } as const satisfies Record<string, { give: Circle; get?: Circle }>
 
 export type MessageKind = keyof typeof RIGHTS
@@ -86,6 +90,7 @@ export class TrustedPeers {
 
   may<Kind extends MessageKind>(peer: PeerId, way: keyof (typeof RIGHTS)[Kind], kind: Kind): boolean {
     const circle = RIGHTS[kind][way] as Circle
+    if (circle === 'as strict') return this.isMutual(peer) && (this.all || this.#trustOf(peer)?.trustsAll === false)
     if (circle === 'mutual') return this.isMutual(peer)
     return this.has(peer) || (circle === 'trusted if any' && this.scope === 'none')
   }

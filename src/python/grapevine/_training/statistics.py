@@ -81,7 +81,7 @@ class Summary:
     learned: bool | None
     #: Whether the return was still rising. None if that is not known.
     improving: bool | None
-    #: Of all trusted peers.
+    #: Of all peers.
     steps: int
     #: "steps", "minutes", "plateau", "solved", "success" or "stopped".
     reason: str
@@ -96,6 +96,8 @@ class Summary:
     cut_episodes: int = 0
     #: The mean return of the last training episodes when the policy was taken, to compare with `mean`. None if it is not known.
     training_mean: float | None = None
+    #: The steps of each peer that made any, most first.
+    peer_steps: tuple[int, ...] = ()
 
     def __str__(self) -> str:
         return self.text
@@ -106,6 +108,7 @@ def summary_of(said: Mapping[str, Any]) -> Summary:
     mean, std, random, constant = (None if said[name] is None else float(said[name]) for name in ("mean", "std", "randomMean", "constantMean"))
     same = {name: said[name] for name in ("learned", "improving", "steps", "reason", "episodes", "source")}
     same["training_mean"] = None if said.get("trainingMean") is None else float(said["trainingMean"])
+    same["peer_steps"] = tuple(said.get("peerSteps", ()))
     return Summary(mean, std, random, constant, text="\n".join(said["lines"]), sampled=said.get("sampled", False), cut_episodes=said.get("cutEpisodes", 0), **same)
 
 

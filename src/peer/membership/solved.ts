@@ -1,0 +1,123 @@
+/**
+ * Decides when the run is solved: the last 100 episodes of all trusted peers together reach the threshold, or those of one of them do.
+ * Peers gossip their new returns, and also the mean that solved the run, because each receives the returns in a different order.
+ *
+ * A message is a list of little-endian float64: incarnation, sequence, that mean (NaN while unsolved), and the returns.
+ */
+import { Episodes } from '../../learn/collect/episodes.ts'
+import { EPISODE_WINDOW } from '../../learn/limits.ts'
+import type { Progress } from '../../ports/learner.ts'
+import type { PeerId, Verdict } from '../../ports/network.ts'
+import { Gcra } from '../../util/gcra.ts'
+import { Writer } from '../../wire/binary.ts'
+import { returnsTopic } from '../../wire/protocol.ts'
+import { isNewer } from './authors.ts'
+import type { PeerContext } from './context.ts'
+import { BEACON_PERIOD_MS, BEACON_PERIOD_PER_PEER_MS, TOTAL_BEACON_RATE } from './limits.ts'
+
+const HEAD_BYTES = 24
+
+type Listener = (solved: NonNullable<Progress['solved']>) => void
+
+export class Solved {
+  readonly #context: PeerContext
+  readonly #threshold: number | null
+  /** False in an observer, and where the replicas are meant to differ, so that one's returns say nothing of another's. */
+  readonly #pools: boolean
+  readonly #window: Episodes
+  readonly #listeners = new Set<Listener>()
+  readonly #forwarded = new Gcra(TOTAL_BEACON_RATE)
+  #solved: Progress['solved'] = null
+  #othersMean: number | undefined
+  /** A peer without a threshold reports its returns only once another peer does. */
+  #isWanted: boolean
+  #reported = 0
+  #sequence = 0
+  #dueAtMs = 0
+
+  constructor(context: PeerContext, threshold: number | null = null) {
+    const { search, averaging } = context.run.manifest
+    this.#context = context
+    this.#threshold = threshold
+    this.#pools = !context.observing && search === undefined && averaging.strategy !== 'none'
+    this.#window = new Episodes(0, threshold)
+    this.#isWanted = threshold !== null
+  }
+
+  /** The returned function stops watching the learner. */
+  watch(): () => void {
+    const { network, run, learner, clock, onFailure } = this.#context
+    network.subscribe(returnsTopic(run.id), HEAD_BYTES + 8 * EPISODE_WINDOW, (author, bytes) => this.#receive(author, bytes))
+    return learner.onProgress((progress) => {
+      this.#judge(progress)
+      if (clock.now() >= this.#dueAtMs && this.#isHeard) this.#report().catch(onFailure)
+    })
+  }
+
+  /** Calls `listener` when the run is solved, and with all progress after that. The returned function unsubscribes. */
+  on(listener: Listener): () => void {
+    this.#listeners.add(listener)
+    return () => void this.#listeners.delete(listener)
+  }
+
+  get #isHeard(): boolean {
+    return this.#pools && this.#isWanted && this.#context.trusted.alive().length > 0
+  }
+
+  #judge({ solved, steps }: Progress): void {
+    if (this.#solved === null) {
+      const returnMean = this.#window.solved?.returnMean ?? this.#othersMean
+      this.#solved = solved ?? (returnMean === undefined || steps === 0 ? null : { steps, returnMean })
+      if (this.#solved === null) return
+      if (this.#isHeard) this.#publish([]).catch(this.#context.onFailure)
+    }
+    for (const listener of this.#listeners) listener(this.#solved)
+  }
+
+  async #report(): Promise<void> {
+    const { learner, clock, authors } = this.#context
+    this.#dueAtMs = Number.POSITIVE_INFINITY
+    // Only the learner's state has the single returns. If it cannot be saved, the next checkpoint reports that.
+    const state = await learner.saveState({ replay: false }).catch(() => null)
+    this.#dueAtMs = clock.now() + Math.max(BEACON_PERIOD_MS, BEACON_PERIOD_PER_PEER_MS * authors.aliveCount)
+    const recorded = state?.['episodes/counters']?.[2] ?? this.#reported
+    // The learner has emptied its window, because its environment has changed.
+    if (recorded < this.#reported) this.#window.clear()
+    const length = Math.min(EPISODE_WINDOW, recorded < this.#reported ? recorded : recorded - this.#reported)
+    const returns = Array.from({ length }, (_, i) => state!['episodes/returns']![(recorded - length + i) % EPISODE_WINDOW]!)
+    this.#reported = recorded
+    await this.#publish(returns)
+    this.#count(returns)
+  }
+
+  async #publish(returns: readonly number[]): Promise<void> {
+    const { network, run, incarnation } = this.#context
+    const writer = new Writer(HEAD_BYTES + 8 * returns.length)
+    for (const value of [incarnation, ++this.#sequence, this.#solved?.returnMean ?? Number.NaN, ...returns]) writer.f64(value)
+    await network.publish(returnsTopic(run.id), writer.bytes)
+  }
+
+  #receive(id: PeerId, bytes: Uint8Array): Verdict {
+    const { authors, trusted, clock } = this.#context
+    if (bytes.length < HEAD_BYTES || bytes.length % 8 !== 0) return 'reject'
+    const author = authors.get(id)
+    // Others may trust an author that this peer does not.
+    if (!this.#pools || !author || !trusted.may(id, 'give', 'returns')) return this.#forwarded.take(clock.now()) > 0 ? 'ignore' : 'accept'
+    const view = new DataView(bytes.buffer, bytes.byteOffset)
+    const [incarnation = 0, sequence = 0, mean = 0, ...returns] = Array.from({ length: bytes.length / 8 }, (_, i) =>
+      view.getFloat64(8 * i, true),
+    )
+    if (!isNewer({ incarnation, sequence }, author.returns)) return 'ignore'
+    author.returns = { incarnation, sequence }
+    this.#isWanted = true
+    if (this.#threshold !== null && Number.isFinite(mean) && mean >= this.#threshold && trusted.may(id, 'give', 'totals'))
+      this.#othersMean = mean
+    this.#count(returns)
+    return 'accept'
+  }
+
+  #count(returns: readonly number[]): void {
+    for (const each of returns) this.#window.recordFinished(each, 0)
+    if (!this.#context.signal.aborted) this.#judge(this.#context.learner.progress())
+  }
+}
