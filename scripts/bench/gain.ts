@@ -1,5 +1,5 @@
 /**
- * What shared rollouts gain on tasks without a preset, simulated at 5 ms a step and 20 ms of latency. Peers that share rollouts make --steps together,
+ * What a group or shared replay gains on tasks without a preset, simulated at 5 ms a step and 20 ms of latency. Such peers make --steps together,
  * and peers that only average make them each. inverted, lake and reacher need Gymnasium and MuJoCo. A side takes about an hour of one core.
  */
 import { EVALUATIONS_OF_A_RUN } from '../../src/sim/compare/limits.ts'

@@ -20,7 +20,7 @@ export const study: Study<Run<'env' | 'steps'> & { readonly fault?: 'kill' | 'pa
   figure: { name: 'greedy', better: 'higher' },
   measure: ({ env, steps, seed, fault }) =>
     withNamespaces(({ prefix, setLink }) => {
-      const flags = { ...LISTEN, 'share-experience': 'none', 'set.horizonSteps': String(steps) }
+      const flags = { ...LISTEN, 'set.horizonSteps': String(steps) }
       const suffixes = [1, 1, fault === 'slow' ? 3 : 1].map((times) => [`--set=maxStepsPerSecond=${STEPS_PER_SECOND / times}`])
       return withDaemons({ env, seed, peers: 3, flags, prefixes: [0, 0, 1].map(prefix), suffixes }, async ([creator, , third]) => {
         while ((await creator.status()).group?.peers !== 3 || !(await creator.status()).group?.times) await sleep(LOOK_MS)

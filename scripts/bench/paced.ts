@@ -1,8 +1,7 @@
 /**
  * Real processes with the defaults that share one total, each held to `pace` steps a second so that all fit on two cores. `timesSooner` is over the time
  * that the total takes at that pace, and `busy` is the machine's load. The side `one` runs at full speed, and gives the return to compare with. It needs
- * MuJoCo; `internet4`, in network namespaces at 40 ms one way and 20 Mbit/s, also needs root. `slow-group` and `slow-rollouts` compare the two ways of
- * cooperating at 5 ms a step.
+ * MuJoCo; `internet4`, in network namespaces at 40 ms one way and 20 Mbit/s, also needs root. `slow-group` runs at 5 ms a step.
  */
 import { LISTEN, type SlowLink, withSlowLinks } from './measures/namespaces.ts'
 import { type WallTimeRun, wallTime } from './measures/wall-time.ts'
@@ -18,7 +17,6 @@ export const study: Study<WallTimeRun & { readonly pace?: number; readonly link?
     eight: { peers: 8, pace: 65 },
     internet4: { peers: 4, pace: 200, link: { delayMs: 40, megabits: 20 }, flags: LISTEN },
     'slow-group': SLOW,
-    'slow-rollouts': { ...SLOW, flags: { 'share-experience': 'all' } },
   },
   seeds: { first: 1, count: 1 },
   figure: { name: 'finalReturn', better: 'higher' },

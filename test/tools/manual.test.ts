@@ -21,7 +21,7 @@ const DIALECT: readonly (readonly [RegExp, string])[] = [
   [/(with|without|network|have) a memory(?! limit)/, 'a recurrent layer (GRU)'],
   [/pictures?(?!\/)/, 'image observation'],
   [/choices/, 'discrete actions'],
-  [/collect(s|ed|ing)? together/, 'shared rollouts'],
+  [/collect(s|ed|ing)? together/, 'shared replay'],
   [/found(ers?|ed|ing|s)|found (a|the) run/, 'create a run, its creator'],
   [/donors?/, 'source peer'],
   [/strangers?/, 'untrusted peer'],

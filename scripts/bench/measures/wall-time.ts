@@ -36,7 +36,7 @@ export async function wallTime(run: WallTimeRun): Promise<Result> {
     }
     const tookMs = Date.now() - beganMs
     const { returnMean, counters, group, rounds } = await creator.status()
-    const { groupIterations = 0, groupWaitMs = 0, commonRounds = 0, commonWaitMs = 0 } = counters
+    const { groupIterations = 0, groupWaitMs = 0 } = counters
     const { groupAllReduces = 0, groupFirstMs = 0, groupLaterMs = 0, groupAheadMs = 0 } = counters
     const figures = {
       ...{
@@ -44,7 +44,7 @@ export async function wallTime(run: WallTimeRun): Promise<Result> {
         allSeconds: (tookMs * run.steps) / steps / 1_000,
         trainingReturn: returnMean ?? Number.NaN,
       },
-      ...{ groupIterations, commonRounds, waiting: (groupWaitMs + commonWaitMs) / tookMs },
+      ...{ groupIterations, waiting: groupWaitMs / tookMs },
       busy: 1 - (idleMs() - idleBefore) / tookMs,
       members: (group ?? rounds)?.peers ?? 1,
       collectingAhead: groupAheadMs / tookMs,

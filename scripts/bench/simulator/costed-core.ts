@@ -65,10 +65,13 @@ export class CostedCore extends StillCore {
 
   /** Answers the group's calls in the place of `learner`, which runs this core. */
   serve(learner: Learner): void {
+    const stand = learner.inGroup!.bind(learner)
+    // The learner waits after this member's answer, until the group releases it.
+    Object.assign(this, { member: { answer: () => null, finishAlone: () => undefined, nextSteps: () => 0 } })
     learner.inGroup = async (call, allReduce) => {
       const sizer = this.#sizer
       if (call.kind === 'begin') return { stateDigest: await this.#iterate(call, allReduce!) }
-      if (call.kind === 'stand') await learner.iterate(0)
+      if (call.kind === 'stand') await stand(call)
       if (call.kind === 'load') [this.#steps.all, sizer.groupDemand] = [call.state.sums[0]!, [call.state.sums[1]!, call.state.sums[2]!]]
       if (call.kind !== 'save') return { stateDigest: this.#digest() }
       const values = new Float32Array(3 * this.description.parameterCount)

@@ -127,8 +127,8 @@ async function simulate(settings: SimulateSettings, curve: Curve): Promise<Resul
     const { core, clock, peer } = nodes[0]!
     while (nodes.reduce((sum, node) => sum + node.core!.steps, 0) >= curve.due) curve.add(core!, clock.now() / 1_000)
     if (curve.due < Infinity || over.signal.aborted) return
-    const { groupIterations = 0, commonRounds = 0 } = peer!.counters()
-    figures = { groupIterations, commonRounds }
+    const { groupIterations = 0 } = peer!.counters()
+    figures = { groupIterations }
     over.abort()
   }
   await runSimulation(settings, { signal: over.signal, between: { updates: () => 1, look } })
