@@ -85,7 +85,8 @@ export function hyperparameterReference(): string {
           ACTIONS[actions],
           yes(recurrent),
           yes(loadActor),
-          [...(sharing?.sampled ? ['a share'] : []), ...(sharing?.pooled && sharing.sampled === 'replay' ? ['`all`'] : [])].join(', ') || 'no',
+          [...(sharing?.sampled ? ['a share'] : []), ...(sharing?.pooled && sharing.sampled === 'replay' ? ['`all`'] : [])].join(', ') ||
+            'no',
           normalisesWith === undefined ? NORMALISED[normalisation ?? 'none'] : NORMALISED.optional,
         ),
       ),

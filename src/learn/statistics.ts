@@ -129,7 +129,8 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     unit: 'rollouts',
   },
   'train/foreign_share': {
-    meaning: 'share of the last rollout that other peers collected: 0, except in the records of earlier releases',
+    meaning:
+      'share of the last rollout that other peers collected: 0 in a stored on-policy run that asks for sharing, and otherwise absent',
     unit: '1',
   },
   'train/dropped_rollouts': {

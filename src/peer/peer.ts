@@ -312,7 +312,8 @@ export class Peer {
 
   /** The named statistics of the last update and of the latest evaluation. */
   statistics(): Readonly<Record<string, number>> {
-    return { ...this.run.learner.progress().statistics, ...this.evaluations?.statistics }
+    const ofWays = Object.assign({}, ...this.ways.map((way) => way.statistics))
+    return { ...ofWays, ...this.run.learner.progress().statistics, ...this.evaluations?.statistics }
   }
 
   /**

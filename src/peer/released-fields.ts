@@ -1,4 +1,4 @@
-/** The status field and the counters that programs of earlier releases read in a run of an on-policy algorithm. They never change. */
+/** The status field, counters and metrics that programs of earlier releases read in a run of an on-policy algorithm. */
 import { asksForGroup } from '../cooperation/manifest.ts'
 import type { Way, WayContext } from './way.ts'
 
@@ -7,6 +7,9 @@ const COUNTERS = {
   ...{ experienceIn: 0, experienceOut: 0, experienceRefused: 0, experienceUnanswered: 0, experienceWithheld: 0 },
 }
 
-export function releasedFieldsOf({ run }: WayContext): Way | null {
-  return asksForGroup(run.manifest) ? { status: () => ({ rounds: null }), counters: () => COUNTERS } : null
+const STATISTICS = { 'train/foreign_share': 0, 'train/foreign_dropped': 0, 'train/foreign_rollouts': 0 }
+
+export function releasedFieldsOf({ run: { manifest } }: WayContext): Way | null {
+  if (!asksForGroup(manifest)) return null
+  return { status: () => ({ rounds: null }), counters: () => COUNTERS, ...(manifest.experience && { statistics: STATISTICS }) }
 }

@@ -83,7 +83,9 @@ function spansMachines({ hosts, rendezvous, lan, listen = [], expect = 1 }: Give
 export function withoutPooling(given: GivenSettings, algorithm: string): GivenSettings {
   const { 'share-experience': share, ...others } = given
   const isSample = typeof share === 'number' && !sharesAll(share)
-  return isSample || sharesReplay(algorithm) || !algorithmNamed(algorithm).sharing?.pooled ? given : others
+  // Gossip and a search contradict the flag, which must stay so that they refuse it.
+  const isRefused = share !== 'auto' && (given.cooperation === 'gossip' || Boolean(given.search))
+  return isSample || isRefused || sharesReplay(algorithm) || !algorithmNamed(algorithm).sharing?.pooled ? given : others
 }
 
 /** The default of `--share-experience`. */

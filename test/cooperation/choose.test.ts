@@ -3,9 +3,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decode, encode } from 'cborg'
 import { chooseCooperation } from '../../src/cooperation/choose.ts'
-import { cooperationOf, pooling } from '../../src/cooperation/manifest.ts'
+import { cooperationOf } from '../../src/cooperation/manifest.ts'
 import { cooperationText } from '../../src/cooperation/texts.ts'
 import type { TaskTimes } from '../../src/cooperation/types.ts'
+import { makeEnv, registerEnv } from '../../src/index.ts'
 import { defaultLag } from '../../src/learn/defaults/policy-lag.ts'
 import { explainRun } from '../../src/peer/joining/create.ts'
 import { withTimes } from '../../src/peer/joining/timed.ts'
@@ -18,7 +19,11 @@ import { decodeManifest, encodeManifest } from '../../src/wire/manifest.ts'
 import { said } from '../cli/fake.ts'
 
 const SLOW: TaskTimes = { stepMs: 5, collecting: 0.9, bytesPerSecond: 4_000, partBytes: 2_000 }
-const ADAPTIVE = { 'share-experience': 'adaptive' }
+const ADAPTIVE = { algo: 'apex', 'share-experience': 'adaptive' }
+
+registerEnv('Custom-v0', () => makeEnv('MountainCar-v0'))
+/** A run that shares its replay by default. */
+const REPLAY = { algo: 'apex', env: 'Custom-v0' }
 
 /** PPO without a preset, unless `flags` say otherwise. Without `times`, timing fails the test. */
 async function chosen(flags: object, times?: TaskTimes | null) {
@@ -35,49 +40,55 @@ async function chosen(flags: object, times?: TaskTimes | null) {
   const manifest = { ...plan, initialDigest: '0'.repeat(64) }
   assert.equal(cooperationOf(manifest).way, cooperation.way)
   const text = cooperationText(cooperation, { algorithm: plan.algorithm.id, steps: 0 })
-  return { manifest, settings, text, answer: `${cooperation.way} ${cooperation.reason}` }
+  return { manifest, settings, text, rejected: cooperation.rejected, answer: `${cooperation.way} ${cooperation.reason}` }
 }
 
 test('these settings decide without timing the environment', async () => {
   const { id } = declareAgent({ observationSpace: { kind: 'box', shape: [2], low: -1, high: 1 }, actionSpace: { kind: 'discrete', n: 2 } })
   for (const [flags, answer] of [
     [{ search: true }, 'search asked'],
-    [{ 'share-experience': 'all' }, 'rollouts asked'],
-    [{ env: id, lan: true }, 'rollouts driven'],
+    [{ algo: 'apex', 'share-experience': 'all' }, 'rollouts asked'],
+    [{ env: id, ...ADAPTIVE }, 'rollouts driven'],
+    [{ env: id, lan: true }, 'averaging own_pace'],
     [{ algo: 'apex', 'share-experience': 0.2 }, 'samples asked'],
-    [{ outer: 'rounds', period: 8 }, 'rounds asked'],
-    [{ 'share-experience': 'none' }, 'rounds turned_off'],
-    [{ env: 'LunarLander-v3' }, 'rounds fast_steps'],
-    [{ deterministic: true }, 'rounds deterministic'],
-    [{ set: ['memory=8'] }, 'rounds recurrent'],
-    [{ expect: 16 }, 'rounds many_peers'],
+    [{ outer: 'rounds', period: 8 }, 'gradients asked'],
+    [{ outer: 'rounds', algo: 'impala' }, 'averaging no_gradients'],
+    [{}, 'gradients algorithm'],
+    [{ 'share-experience': 'all' }, 'gradients algorithm'],
+    [{ env: 'LunarLander-v3' }, 'gradients algorithm'],
+    [{ deterministic: true }, 'gradients algorithm'],
+    [{ set: ['memory=8'] }, 'gradients algorithm'],
+    [{ expect: 16 }, 'gradients algorithm'],
     [{ expect: 17 }, 'averaging many_peers'],
     [{ period: 8 }, 'averaging custom_averaging'],
     [{ strategy: 'none' }, 'averaging no_averaging'],
     [{ env: 'CartPole-v1' }, 'averaging short_iterations'],
     [{ env: 'CartPole-v1', algo: 'a2c' }, 'averaging rising_rate'],
     [{ env: 'Pendulum-v1', algo: 'sac' }, 'averaging changes_agree'],
-    [{ algo: 'a3c', ...ADAPTIVE }, 'averaging algorithm'],
+    [{ ...ADAPTIVE, algo: 'a3c' }, 'averaging no_gradients'],
   ] as const)
     assert.equal((await chosen(flags)).answer, answer, JSON.stringify(flags))
 })
 
-test('rollouts are shared where steps are slow and the link carries them, also from a printed file', async () => {
-  for (const [flags, times, shrink] of [
+test('the replay is shared where steps are slow and the link carries them, also from a printed file', async () => {
+  for (const [flags, times] of [
     [{}, SLOW],
     [{ lan: true }, { ...SLOW, bytesPerSecond: 1e6 }],
     [{ env: 'CartPole-v1', ...ADAPTIVE }, SLOW],
-    [ADAPTIVE, { ...SLOW, stepMs: 0.1 }, 8],
+    [ADAPTIVE, { ...SLOW, stepMs: 0.1 }],
   ] as const) {
-    const { manifest, settings, text } = await chosen(flags, times)
-    assert.deepEqual([manifest.experience, manifest.averaging.shrink], [{ share: 1, auto: true }, shrink])
-    assert.equal(text, 'trusted peers share rollouts, because environments take most of the time; a second machine: about 1.8 times sooner')
+    const { manifest, settings, text } = await chosen({ ...REPLAY, ...flags }, times)
+    assert.deepEqual([manifest.experience, manifest.averaging.shrink], [{ share: 1, auto: true }, undefined])
+    assert.equal(
+      text,
+      'trusted peers share transitions, because environments take most of the time; a second machine: about 1.8 times sooner',
+    )
     assert.deepEqual((await chosen(Object(settingsIn({ manifest, settings })), times)).manifest, manifest)
   }
 })
 
 test('otherwise the run is as without sharing, and says why', async () => {
-  const without = await chosen({ 'share-experience': 'none' })
+  const without = await chosen({ ...REPLAY, 'share-experience': 'none' })
   for (const [times, flags, code, why] of [
     [{ ...SLOW, stepMs: 0.0123, collecting: 0.4 }, ADAPTIVE, 'slow_updates', 'a step takes 0.012 ms, and updates take most of the time'],
     [{ ...SLOW, stepMs: 0.1 }, {}, 'fast_steps', 'a step takes 0.1 ms only (--share-experience adaptive tries it anyway)'],
@@ -86,16 +97,16 @@ test('otherwise the run is as without sharing, and says why', async () => {
     [{ ...SLOW, partBytes: 300_000 }, {}, 'large_observations', 'observations are too large to send'],
     [null, {}, 'not_timed', 'the time of a step is not known'],
   ] as const) {
-    const { answer, text, manifest } = await chosen(flags, times)
-    assert.deepEqual([answer, manifest], [`rounds ${code}`, without.manifest])
-    assert.equal(text, `trusted peers take one common step after each iteration; they share no rollouts, because ${why}`)
+    const { rejected, text, manifest } = await chosen({ ...REPLAY, ...flags }, times)
+    assert.deepEqual([rejected?.rollouts, manifest], [code, without.manifest])
+    assert.equal(text.includes(`, because ${why}`), times !== null, text)
   }
 })
 
 test('SAC and Ape-X say that a swarm brings little where updates take the time', async () => {
   for (const flags of [{ algo: 'apex' }, { algo: 'sac', env: 'Pendulum-v1' }]) {
     assert.match((await chosen(flags)).text, /^a swarm brings little where updates take the time; peers average/)
-    const { text } = await chosen({ ...flags, ...ADAPTIVE }, { ...SLOW, collecting: 0.3 })
+    const { text } = await chosen({ ...ADAPTIVE, ...flags }, { ...SLOW, collecting: 0.3 })
     assert.match(text, /^a swarm brings little, because a step takes 5 ms, and updates take most of the time; peers average/)
   }
 })
@@ -105,10 +116,8 @@ test("a running peer keeps its run's way, or averages for a reason", () => {
     ['rollouts', { trustedPeers: 1 }, 'rollouts asked'],
     ['rollouts', { trustedPeers: 0 }, 'averaging untrusted'],
     ['rollouts', { backoff: 'late_rollouts' }, 'averaging late_rollouts'],
-    ['rounds', { trustedPeers: 15 }, 'rounds asked'],
-    ['rounds', { trustedPeers: 16 }, 'averaging many_peers'],
-    ['rounds', { trustedPeers: 1, inRounds: false }, 'averaging none_ready'],
-    ['rounds', { observing: true }, 'averaging observing'],
+    ['gradients', { gradients: 'member' }, 'gradients fast_link'],
+    ['gradients', { gradients: 'none_ready' }, 'averaging none_ready'],
     ['search', { trustedPeers: 0 }, 'search asked'],
   ] as const) {
     const now = chooseCooperation({ way, reason: 'asked' }, facts)
@@ -123,28 +132,30 @@ test('--dry-run prints the answer and its reason', async () => {
   assert.deepEqual(JSON.parse((await said([...line, '--json'])).out).cooperation, { way: 'averaging', reason: 'custom_averaging', text })
 })
 
-test('the manifest of a run with shared rollouts has no field that released peers refuse, and is read as it was created', async () => {
-  const { manifest } = await chosen({ set: ['horizonSteps=1000000'] }, SLOW)
+test('a stored manifest of protocol 1.1 keeps its bytes, and gets a group', async () => {
+  const { manifest: plain } = await chosen({ outer: 'none', set: ['horizonSteps=1000000'] })
+  const manifest = { ...plain, protocol: [1, 1], experience: { share: 1, auto: true } } as const
+  assert.equal(cooperationOf(manifest).way, 'gradients')
   const bytes = encodeManifest(manifest)
   const written = decode(bytes)
   assert.deepEqual([written.protocol, 'experience' in written], [[1, 1], false])
   assert.deepEqual(decodeManifest(bytes), manifest)
   // A run of 1.0 keeps what its manifest says, and a run has one id.
   assert.equal('experience' in decodeManifest(encode({ ...written, protocol: [1, 0] })), false)
-  assert.deepEqual(pooling(decodeManifest(encode({ ...manifest, protocol: [1, 0] }))), 'adaptive')
+  assert.deepEqual(decodeManifest(encode({ ...manifest, protocol: [1, 0] })).experience, manifest.experience)
   assert.throws(() => decodeManifest(encode(manifest)), /not in canonical form/)
 })
 
 test('a simulation decides alike, by the time that it gives a step', () => {
   const share = (flags: Readonly<Record<string, unknown>>) => {
-    const { run } = resolveSimulation({ env: 'MountainCar-v0', algo: 'ppo', ...flags }).peer
+    const { run } = resolveSimulation({ ...REPLAY, ...flags }).peer
     return 'newRun' in run ? chooseCooperation(run.newRun.cooperation, run.newRun).way : null
   }
   const slow = { set: ['maxStepsPerSecond=200'] }
   assert.equal(share({ ...slow, latency: '20ms' }), 'rollouts')
   assert.equal(share({ ...slow, latency: '20ms', 'share-experience': 'auto' }), 'rollouts')
   for (const flags of [slow, { latency: '20ms' }, { ...slow, mode: 'free', 'share-experience': 'none' }])
-    assert.equal(share(flags), 'rounds')
+    assert.equal(share(flags), 'averaging')
 })
 
 const GOSSIP = { cooperation: 'gossip' }

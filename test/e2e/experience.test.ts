@@ -30,12 +30,12 @@ test('two daemons with Ape-X learn from each other without averaging', async (co
   assert.deepEqual(await Promise.all([joiner.terminate(), founder.terminate()]), [0, 0])
 })
 
-test('two daemons with PPO collect each rollout together, keep a stranger out, and say what a third would bring', async (context) => {
+test('two daemons with Ape-X share their replay, keep a stranger out, and say what a third would bring', async (context) => {
   const folder = scratchFolder()
   const key = ['--swarm-key', join(folder, 'swarm.key')]
   await said(['keygen', key[1]!])
-  const rollouts = ['environments=4', 'rolloutLength=64', 'batchSize=64'].flatMap((assignment) => ['--set', assignment])
-  const flags = ['--algo', 'ppo', '--share-experience', 'all', '--seed', '1', '--no-http', ...rollouts, ...key]
+  const rollouts = ['environments=4', 'learningStarts=64', 'batchSize=16', 'layers=16'].flatMap((assignment) => ['--set', assignment])
+  const flags = ['--algo', 'apex', '--share-experience', 'all', '--seed', '1', '--no-http', ...rollouts, ...key]
   const pace = { stepsPerSecond: 400 }
   const founder = TestDaemon.spawn(context, ['start', ...flags], pace)
   const [address] = (await founder.event('listening', START_DEADLINE_MS)).addresses
@@ -62,6 +62,6 @@ test('an algorithm that cannot share says so in a sentence and leaves with 2', a
   assert.equal(code, 2)
   assert.match(
     err,
-    /^.*Experience is shared \(--share-experience\) with the algorithms apex, impala and sac only; ppo learns from nothing but what its own policy just did; peers that trust each other share all of it \(--share-experience all\)\.$/m,
+    /^.*Experience is shared \(--share-experience\) with the algorithms apex, impala and sac only; ppo learns from nothing but what its own policy just did\.$/m,
   )
 })

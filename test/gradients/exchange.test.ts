@@ -31,7 +31,7 @@ async function three(length: number, untrusted = '') {
   await clock.during(Promise.all(networks.map((network, i) => network.dial(`/memory/${(i + 1) % 3}`, signal))), 100)
   const mailboxes = networks.map((network) => {
     const known = { run: { id: 'run', parameterCount: length, normaliserSizes: [] }, trusted: { may: (id: string) => id !== untrusted } }
-    const mailbox = new Mailbox({ ...known, network, clock, signal, refuse() {} } as unknown as MailboxOptions, 'gradients')
+    const mailbox = new Mailbox({ ...known, network, clock, signal, refuse() {} } as unknown as MailboxOptions)
     mailbox.open((id) => IDS.includes(id))
     return mailbox
   })

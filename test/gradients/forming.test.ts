@@ -29,11 +29,11 @@ async function swarmOf(count: number, scenario: object[] = []) {
   return { nodes, after }
 }
 
-test('paced peers are one group before any has made a rollout, without rounds, and show their true gain', async () => {
+test('paced peers are one group before any has made a rollout, and show their true gain', async () => {
   const { after } = await swarmOf(4)
   assert.deepEqual((await after(6)).sizes, [4, 4, 4, 4])
-  for (const { group, counters, steps } of (await after(32)).statuses) {
-    assert.deepEqual([counters.commonRounds, steps], [0, 96])
+  for (const { group, steps } of (await after(32)).statuses) {
+    assert.equal(steps, 96)
     assert.deepEqual([group!.speedup!.factor.toFixed(1), group!.times!.waiting.toFixed(2)], ['4.0', '0.00'])
   }
 })

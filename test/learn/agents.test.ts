@@ -80,13 +80,11 @@ for (const [algorithm, space, variant] of [
   ['ppo', 'Discrete'],
   ['ppo', 'Tuple'],
   ['ppo', 'Discrete', 'a recurrent layer'],
-  ['ppo', 'Discrete', 'shared rollouts'],
   ['a2c', 'Box'],
-  ['a2c', 'Discrete', 'shared rollouts'],
   ['a3c', 'Discrete'],
   ['impala', 'Discrete'],
   ['impala', 'Discrete', 'a recurrent layer'],
-  ['impala', 'Discrete', 'shared rollouts'],
+  ['impala', 'Discrete', 'shared experience'],
   ['apex', 'Discrete'],
   ['sac', 'Box'],
 ] as const) {
@@ -97,10 +95,10 @@ for (const [algorithm, space, variant] of [
       const settings = {
         ...base,
         ...(variant === 'a recurrent layer' ? { network: { ...base.network, memory: 4 } } : {}),
-        ...(variant === 'shared rollouts' ? { experienceShare: 1 } : {}),
+        ...(variant === 'shared experience' ? { experienceShare: 0.2 } : {}),
       }
       const learner = await createLearner(settings)
-      const other = variant === 'shared rollouts' ? await createLearner({ ...settings, actorSeed: 9 }) : null
+      const other = variant === 'shared experience' ? await createLearner({ ...settings, actorSeed: 9 }) : null
       const before = parametersOf(learner)
       while (learner.steps < 400) {
         learner.update()

@@ -13,7 +13,6 @@ import { samplingPolicy } from '../../src/learn/collect/sampling-policy.ts'
 import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
 import { keepsEnvironments, runSizesOf } from '../../src/learn/machine/run-sizes.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
-import type { SharedRollout } from '../../src/ports/experience.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
 import type { NetworkSpec } from '../../src/ports/model.ts'
 import { seededRandom } from '../../src/util/random.ts'
@@ -121,7 +120,6 @@ function train(learner: LearnerCore, steps: number): void {
 
 for (const [id, changes, widening] of [
   ['ppo', {}, 1],
-  ['ppo', { experienceShare: 1 }, 1],
   ['impala', {}, 1],
   ['apex', {}, 1],
   ['sac', {}, 8],
@@ -138,29 +136,6 @@ for (const [id, changes, widening] of [
     assert.ok(lanes < lockStep / 3, `${lanes} ms against ${lockStep} ms`)
   })
 }
-
-test("a peer with more environments shares parts in the manifest's format, and alone learns only from its current policy", async () => {
-  const make = (widening: number) => createLearner(settingsOf('ppo', new LaneWorld(8, jitter()), { experienceShare: 1 }, widening))
-  const [wide, usual] = [await make(4), await make(1)]
-  assert.deepEqual(wide.description.experience, usual.description.experience)
-  for (let iteration = 0; iteration < 2; iteration++) {
-    while (wide.updates === iteration) wide.update()
-    assert.equal(wide.steps, (iteration + 1) * 1_024)
-    const parts = Array.from({ length: 32 }, () => wide.offerExperience(1) as SharedRollout)
-    assert.deepEqual(new Set(parts.map(({ part }) => part!.steps)), new Set([iteration * 1_024]))
-    for (const [i, { observations, truncated, finalObservations }] of parts.entries()) {
-      const rows = [...truncated.keys()].map((row) => (8 * (i % 4) + (row % 8)) / 8)
-      assert.deepEqual([...observations.filter((_, at) => at % 2 === 0)], rows)
-      assert.deepEqual(
-        [...finalObservations.filter((_, at) => at % 2 === 0)],
-        rows.filter((_, row) => truncated[row] === 1),
-      )
-    }
-    for (const part of parts) assert.ok(usual.takeExperience('wide', part))
-    usual.update()
-    assert.deepEqual([usual.updates, usual.steps], [iteration + 1, 0])
-  }
-})
 
 for (const id of ['ppo', 'apex'] as const) {
   test(`${id} resumes with another number of environments, also where rollouts have shrunk`, async () => {

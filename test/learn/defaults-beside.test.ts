@@ -10,7 +10,7 @@ import './toy.ts'
 
 const STEPS = 4_000
 
-for (const more of [{ engine: 'tfjs', set: ['layers=16'] }, { set: ['memory=8'] }, { 'share-experience': 'all' }])
+for (const more of [{ engine: 'tfjs', set: ['layers=16'] }, { set: ['memory=8'] }])
   test(`with ${JSON.stringify(more)}`, async () => {
     const flags = { env: 'Toy/Choice', until: `steps=${STEPS}`, ...more }
     const settings = resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 1 })

@@ -167,13 +167,13 @@ test('a share that is less than a row is a fault in words, and so is an algorith
   assert.equal(sharingFault('impala', {}, 0.2), null)
   assert.equal(
     sharingFault('ppo', {}, 0.1),
-    'Experience is shared (--share-experience) with the algorithms apex, impala and sac only; ppo learns from nothing but what its own policy just did; peers that trust each other share all of it (--share-experience all).',
+    'Experience is shared (--share-experience) with the algorithms apex, impala and sac only; ppo learns from nothing but what its own policy just did.',
   )
   assert.equal(sharingFault('ppo', {}, 1), null)
   assert.equal(sharingFault('apex', { batchSize: 64 }, 1), null)
   assert.equal(
     sharingFault('a3c', {}, 1),
-    'Peers share rollouts (--share-experience all) with the algorithms a2c, apex, impala, ppo and sac only; leave it out for a3c.',
+    'Peers share all transitions (--share-experience all) with the algorithms apex and sac only; leave it out for a3c.',
   )
 })
 
@@ -263,7 +263,7 @@ test('the newest own rollout is offered, once', () => {
   assert.equal(foreign.offer(), null)
   for (const value of [3, 4]) {
     const own = new Experience(SHAPE)
-    const { kind: _, part: __, ...arrays } = rollout(value)
+    const { kind: _, ...arrays } = rollout(value)
     for (const [name, array] of Object.entries(arrays)) (Reflect.get(own, name) as Float32Array).set(array)
     foreign.saw(own)
   }

@@ -8,19 +8,16 @@ import { registerModule } from '../../src/envs/module/module.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import { type WrapperUse, wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { Episodes } from '../../src/learn/collect/episodes.ts'
-import { Rollout, type RolloutSource } from '../../src/learn/collect/rollout.ts'
+import { Rollout } from '../../src/learn/collect/rollout.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { createPolicyHead } from '../../src/learn/networks/policy-head.ts'
 import { SharedRollouts } from '../../src/learn/sharing/shared-rollouts.ts'
 import { checkCompatible } from '../../src/peer/joining/compatible.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
-import type { SharedRollout } from '../../src/ports/experience.ts'
 import type { NetworkSpec } from '../../src/ports/model.ts'
 import type { PeerId } from '../../src/ports/network.ts'
 import { type PeerSettings, resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
-import { decodeExperienceResponse, encodeExperienceResponse } from '../../src/wire/experience.ts'
-import { RUN_PREFIX_BYTES } from '../../src/wire/frame.ts'
 import * as boxes from '../support/boxes.ts'
 import { parametersOf, toySettings } from './toy.ts'
 
@@ -65,8 +62,8 @@ function acting(length: number, options = {}, wrappers: readonly WrapperUse[] = 
 }
 
 /** With lambda 0.5. */
-function estimated(source: RolloutSource, { parameters }: ReturnType<typeof acting>) {
-  while (!source.collect(parameters, 0));
+function estimated(source: Rollout, { parameters }: ReturnType<typeof acting>) {
+  source.collect(parameters)
   const [advantages, returns] = [new Float32Array(source.rows), new Float32Array(source.rows)]
   source.estimate(0.5, advantages, returns)
   return { advantages: [...advantages], returns: [...returns] }
@@ -94,25 +91,10 @@ test('returns and advantages turn their sign with the mover, and keep it over a 
   assert.deepEqual(of(64).advantages, Array(16).fill(WHOLE.advantages).flat(), 'a rollout that is collected in pieces')
 })
 
-test("the signs are the same in another peer's rollout, whose moves may be left out of the loss", () => {
-  for (const [options, expected] of [
-    [{}, WHOLE],
-    [{ maxEpisodeSteps: 2 }, CUT],
-  ] as const) {
-    const [there, here] = [acting(4, options), acting(4)]
-    const [sender, receiver] = [new SharedRollouts(there, 1), new SharedRollouts(here, 2)]
-    assert.deepEqual(estimated(sender, there), expected)
-    const experience: SharedRollout = { ...sender.offer()!, absent: Uint8Array.of(0, 1, 0, 1) }
-    const answer = { kind: 'experience', runPrefix: new Uint8Array(RUN_PREFIX_BYTES), number: { incarnation: 1, sequence: 1 } } as const
-    const bytes = encodeExperienceResponse({ ...answer, experience }, sender.format)
-    assert.deepEqual(decodeExperienceResponse(bytes, receiver.format), { ...answer, experience })
-    assert.ok(receiver.take('sender', experience))
-    assert.deepEqual(estimated(receiver, here), expected)
-    assert.deepEqual([receiver.offer(), [...receiver.absent!]], [null, [0, 1, 0, 1]])
-    // The flags `terminated` and `truncated` of four steps are last.
-    bytes[bytes.length - 8] = 8
-    assert.throws(() => decodeExperienceResponse(bytes, receiver.format), { code: 'bad_message' })
-  }
+test('the released SharedRollouts collects as a Rollout does, and offers nothing', () => {
+  const options = acting(4)
+  const rollout = new SharedRollouts(options, 1)
+  assert.deepEqual([estimated(rollout, options), rollout.logProbs.length, rollout.offer()], [WHOLE, 4, null])
 })
 
 function settingsOf(flags: Record<string, unknown>): PeerSettings {

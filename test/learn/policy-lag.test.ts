@@ -189,7 +189,7 @@ test('the lag is the default where workers step the environments on several mach
   const slow = { environment: 'CartPole-v1', survey: { stepMs: 2 }, cooperation }
   const refused = [
     { ...python, search: {} },
-    { ...python, cooperation: { ...cooperation, share: 1 } },
+    { ...python, environment: 'program:agent' },
   ]
   const without = [
     ...refused,

@@ -47,7 +47,7 @@ function settings(algorithm: string, environment: string, actors: number): Learn
 function sharing(algorithm: string): LearnerSettings {
   const base = settings(algorithm, algorithm === 'sac' ? 'Toy/Target' : 'Toy/Choice', 0)
   const hyperparameters = { ...base.algorithm.hyperparameters, ...(algorithm === 'apex' ? { batchSize: 20 } : {}) }
-  return { ...base, algorithm: { ...base.algorithm, hyperparameters }, experienceShare: ['a2c', 'ppo'].includes(algorithm) ? 1 : 0.1 }
+  return { ...base, algorithm: { ...base.algorithm, hyperparameters }, experienceShare: 0.1 }
 }
 
 /** No Python runs here, nothing is evaluated, no environment has an info (infos.test.ts), and none is a game (opponents.test.ts). */
@@ -57,6 +57,8 @@ const ELSEWHERE = [
   'environment/restarts',
   'environment/absurd_values',
   'rollout/success_rate',
+  // Only the peer of a stored run reports it.
+  'train/foreign_share',
   'game/elo',
   'game/exploitability',
   'game/snapshot_share',
@@ -68,7 +70,7 @@ test('every algorithm reports exactly what the table says of it', { timeout: 60_
     const names = new Set(hasChoices ? await reported(settings(algorithm, 'Toy/Choice', 0)) : [])
     if (algorithm !== 'apex') for (const name of await reported(settings(algorithm, 'Toy/Target', 0))) names.add(name)
     if (hasChoices) for (const name of await reported(settings(algorithm, 'Test/Faulty-v0', 1))) names.add(name)
-    if (algorithm !== 'a3c') for (const name of await reported(sharing(algorithm))) names.add(name)
+    if (algorithmNamed(algorithm).sharing?.sampled) for (const name of await reported(sharing(algorithm))) names.add(name)
     const ofAll = (name: string) => algorithmsWith(({ statistics }) => statistics?.includes(name)).length === 0
     const expected = [...Object.keys(STATISTICS).filter(ofAll), ...algorithmNamed(algorithm).statistics!]
     for (const name of expected) assert.ok(name in STATISTICS, name)

@@ -134,7 +134,7 @@ for (const [rollout, seconds, strategy] of [
     await swarm.during(Promise.all([one.peer.stop(), two.peer.stop()]))
   })
 
-test('programs that do not mark iterations average in a run with rounds, and say why', async () => {
+test('programs with the default averaging have the marker, average, and say why', async () => {
   const swarm = new VirtualSwarm()
   const one = await start(swarm, 1, [])
   const two = await start(swarm, 2, one.network.addresses())
@@ -143,7 +143,10 @@ test('programs that do not mark iterations average in a run with rounds, and say
     one.program.update(() => 0.01)
     two.program.update(() => -0.01)
   }
-  assert.deepEqual(one.peer.cooperation(), { way: 'averaging', reason: 'no_iterations', rejected: { rounds: 'no_iterations' } })
+  for (const { peer } of [one, two]) {
+    const { way, reason } = peer.cooperation()
+    assert.deepEqual([way, reason, peer.run.manifest.averaging.outer], ['averaging', 'training_loop', { learningRate: 1, momentum: 0 }])
+  }
   assert.ok(one.events.some((event) => event.event === 'mix' && event.strategy === 'broadcast'))
   await swarm.during(Promise.all([one.peer.stop(), two.peer.stop()]))
 })

@@ -20,8 +20,12 @@ const SMALL = ['layers=4', 'environments=2', 'rolloutLength=16']
 const PPO = { algo: 'ppo', period: 2, set: [...SMALL, 'batchSize=16', 'epochs=1', 'horizonSteps=5120'] }
 const RUNS = {
   sampled: { algo: 'impala', 'share-experience': 0.2, period: 2, set: SMALL },
-  pooled: { ...PPO, 'share-experience': 'adaptive' },
-  rounds: { algo: 'impala', period: 2, set: SMALL, outer: 'rounds' },
+  pooled: {
+    algo: 'apex',
+    period: 2,
+    set: [...SMALL, 'learningStarts=32', 'batchSize=16', 'updatesPerStep=0.0625'],
+    'share-experience': 'adaptive',
+  },
   gradients: { ...PPO, env: 'Pendulum-v1', outer: 'rounds' },
   search: { algo: 'ppo', set: PPO.set, search: true },
   timed: { algo: 'impala', set: [...SMALL, 'horizonSeconds=600'] },
@@ -87,8 +91,6 @@ const TABLE: Record<Exclude<MessageKind, `${string}replica`> | 'open', readonly 
     ['gets', 'pooled', counted('experienceOut')],
   ],
   group: [
-    ['gives', 'rounds', counted('commonRounds')],
-    ['gets', 'rounds', (owner, other) => counted('commonRounds')(other, owner)],
     ['gives', 'gradients', counted('groupIterations')],
     ['gets', 'gradients', (owner, other) => counted('groupIterations')(other, owner)],
   ],

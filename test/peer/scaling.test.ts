@@ -8,7 +8,7 @@ const rule: RateRule = { rule: 'sqrt', from: 1, cap: 3 }
 const PLAIN = { strategy: 'broadcast', period: 4, codec: 'f32', partner: 'all', robust: 'clip' }
 const SCALED = { ...PLAIN, rate: rule, shrink: 8, stretch: 8, outer: { learningRate: 1.5, momentum: 0.5 } }
 const STEADY: Measurements = { replicasAgree: true, collectsAlone: false, period: 4, rateFactor: 3 }
-const WHOLE = { shrink: 1, batchShrink: 1, split: 1, iterations: 1 }
+const WHOLE = { shrink: 1 }
 const PEERS = { present: 12, mixed: 4 }
 
 test('a manifest without rules scales nothing', () => {
@@ -17,7 +17,7 @@ test('a manifest without rules scales nothing', () => {
 
 test('rate and rollouts follow the peers that were mixed, rounds those that are there', () => {
   // sqrt(4 / 1) = 2, and 12 / 8 = 1.5.
-  const expected = { ...WHOLE, rateFactor: 2, shrink: 4, batchShrink: 4, period: 4, stretch: 1.5, stepFactor: 1.5 }
+  const expected = { ...WHOLE, rateFactor: 2, shrink: 4, period: 4, stretch: 1.5, stepFactor: 1.5 }
   assert.deepEqual(scaling({ averaging: SCALED }, PEERS, STEADY), expected)
   assert.deepEqual(scaling({ averaging: SCALED, experience: { share: 0.2 } }, PEERS, STEADY), expected)
   assert.deepEqual(scaling({ averaging: SCALED }, { present: 5, mixed: 4 }, STEADY), { ...expected, stretch: 1 })
@@ -31,9 +31,10 @@ test('rollouts shrink by powers of two, up to the cap', () => {
   )
 })
 
-test('peers that pool rollouts for now learn as one and average ten times as seldom; those that always do keep whole rollouts', () => {
-  const of = (auto: true | undefined, collectsAlone: boolean) => {
-    const { rateFactor, shrink, period } = scaling({ averaging: SCALED, experience: { share: 1, auto } }, PEERS, {
+test('peers that share their replay for now learn as one and average ten times as seldom; on-policy peers never share', () => {
+  const of = (auto: true | undefined, collectsAlone: boolean, id = 'sac') => {
+    const algorithm = { id, horizonSteps: 1, hyperparameters: {} }
+    const { rateFactor, shrink, period } = scaling({ averaging: SCALED, algorithm, experience: { share: 1, auto } }, PEERS, {
       ...STEADY,
       collectsAlone,
     })
@@ -41,7 +42,7 @@ test('peers that pool rollouts for now learn as one and average ten times as sel
   }
   assert.deepEqual(of(true, false), [1, 1, 40])
   assert.deepEqual(of(true, true), [2, 4, 4])
-  assert.deepEqual(of(undefined, false), [2, 1, 4])
+  assert.deepEqual(of(true, false, 'ppo'), [2, 4, 4])
 })
 
 /** The rate factor after each of these numbers of peers. */

@@ -29,8 +29,6 @@ async function three(until: string, { flags, set, ...more }: VirtualPeerOptions,
 
 const WAYS = {
   gradients: { outer: 'rounds' },
-  rounds: { outer: 'rounds', set: ['averageGradients=false'] },
-  rollouts: { 'share-experience': 'all' },
   averaging: { 'share-experience': 'none', outer: 'none' },
 }
 
@@ -62,7 +60,7 @@ for (const [way, flags] of Object.entries(WAYS)) {
 }
 
 test('a horizon that is given alone counts what the replica learned from', async () => {
-  const { first, wait, leave } = await three('steps=1200', { flags: WAYS.rounds, set: { horizonSteps: 1_200 } })
+  const { first, wait, leave } = await three('steps=1200', { flags: WAYS.gradients, set: { horizonSteps: 1_200 } })
   await wait(() => progressOf(first).steps >= 600)
   assert.ok(scheduleLeft(first) < 0.06)
   await leave()

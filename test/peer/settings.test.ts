@@ -379,7 +379,7 @@ test("the learning rate's rule is the preset's, and --set changes it, takes it a
 
 test('all peers are trusted with a key, an allow-list, --trust, or on loopback', () => {
   const given = (flags: Record<string, unknown>) =>
-    ({ command: 'start', addresses: [], flags: { algo: 'ppo', 'share-experience': 'all', ...flags }, file: null, randomSeed: 1 }) as const
+    ({ command: 'start', addresses: [], flags: { algo: 'apex', 'share-experience': 'all', ...flags }, file: null, randomSeed: 1 }) as const
   for (const flags of [{}, { lan: true, trust: true }, { lan: true, allow: 'peers.txt' }, { lan: true, 'swarm-key': 'swarm.key' }]) {
     const { run, trust } = resolveSettings(given(flags))
     assert.ok('newRun' in run && run.newRun.cooperation.share === 1 && trust)
@@ -410,7 +410,7 @@ test('how far rollouts shrink is a choice of the founder, for PPO', () => {
   }
   // Released peers know no such field, so a founder who says nothing of peers gets none.
   assert.deepEqual([untuned({}), untuned({ expect: 1 }), untuned({ expect: 4, outer: 'none' })], [undefined, undefined, 8])
-  // Rounds with a common start divide the rollouts themselves.
+  // A group divides the rollouts itself.
   assert.equal(untuned({ expect: 4 }), undefined)
   assert.deepEqual(faults(given({ algo: 'a2c', set: ['shrink=4'] })).lines, [
     'shrink (--set) is for ppo; a2c learns from short rollouts anyway.',
@@ -436,12 +436,9 @@ test('sharing experience is a choice of the founder, for algorithms that can, wi
     const { run: sharing } = resolveSettings(given({ algo: 'apex', 'share-experience': 0.1, ...flags }))
     assert.ok('newRun' in sharing && sharing.newRun.period === period)
   }
-  for (const [algo, instead] of [
-    ['a2c', '; peers that trust each other share all of it (--share-experience all)'],
-    ['a3c', ''],
-  ] as const) {
+  for (const algo of ['a2c', 'a3c']) {
     assert.deepEqual(faults(given({ algo, 'share-experience': 0.1 })).lines, [
-      `Experience is shared (--share-experience) with the algorithms apex, impala and sac only; ${algo} learns from nothing but what its own policy just did${instead}.`,
+      `Experience is shared (--share-experience) with the algorithms apex, impala and sac only; ${algo} learns from nothing but what its own policy just did.`,
     ])
   }
   for (const share of ['0', '0.21', 'half', 'NaN']) {

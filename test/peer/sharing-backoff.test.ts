@@ -1,4 +1,4 @@
-/** When a running peer stops sharing rollouts, and when it retries. */
+/** When a running peer stops sharing transitions, and when it retries. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SharingBackoff } from '../../src/peer/sharing/backoff.ts'

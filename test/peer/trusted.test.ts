@@ -1,4 +1,4 @@
-/** Trust by the run's secret, on virtual time: who trusts whom, who shares rollouts, names, and the swarm's totals. */
+/** Trust by the run's secret, on virtual time: who trusts whom, who shares transitions, names, and the swarm's totals. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -18,16 +18,16 @@ import { examplePeerId } from '../support/peer-ids.ts'
 import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
 
 const secret = new Uint8Array(16).fill(7)
-const RUN = { flags: { env: 'MountainCar-v0', algo: 'ppo', lan: true, 'share-experience': 'adaptive', period: 1 } }
-const SMALL = { environments: 4, rolloutLength: 128, batchSize: 512, epochs: 1, layers: 8 }
+const RUN = { flags: { env: 'MountainCar-v0', algo: 'apex', lan: true, 'share-experience': 'adaptive', period: 32 } }
+const SMALL = { environments: 4, rolloutLength: 4, batchSize: 16, learningStarts: 32, updatesPerStep: 1 / 16, layers: 8 }
 /** A part of 16 steps every 160 ms. */
-const PACE = { updateMs: 160, sliceUpdates: 1 }
+const PACE = { stepsPerSecond: 100, updateMs: 1, sliceUpdates: 1 }
 const PROVED = { incarnation: 1, trustsAll: false, name: null, proved: true }
 
 const idsOf = (...peers: VirtualPeer[]) => peers.map(({ network }) => network.id).sort()
 const codesOf = (peer: VirtualPeer) => peer.of('warning').map(({ code }) => code)
 
-test('peers with the secret share rollouts; a bare address, a wrong secret and --trust alone get none and give none', async () => {
+test('peers with the secret share transitions; a bare address, a wrong secret and --trust alone get none and give none', async () => {
   const swarm = new VirtualSwarm()
   const statusOf = ({ peer, network }: VirtualPeer) => peerStatus(peer, { network, clock: swarm.clock }, 0)
   const a = await swarm.add({ ...RUN, set: SMALL, ...PACE, credential: { secret, name: 'lab' } })
@@ -41,7 +41,7 @@ test('peers with the secret share rollouts; a bare address, a wrong secret and -
   await swarm.until(() => a.peer.trusted.has(b.network.id) && b.peer.trusted.has(a.network.id), 1_000, 'they trust each other')
   await swarm.clock.run(30_000)
   assert.deepEqual([a.peer.trusted.alive(), b.peer.trusted.alive(), a.peer.cooperation().way], [idsOf(b), idsOf(a), 'rollouts'])
-  assert.ok(Math.abs(a.peer.run.learner.progress().statistics['train/foreign_share']! - 0.5) <= 0.25)
+  assert.ok(Math.abs(a.peer.run.learner.progress().statistics['replay/foreign_share']! - 0.5) <= 0.25)
   assert.ok(a.peer.counters().experienceIn! <= b.peer.counters().experienceOut!)
   for (const guest of guests) {
     const { experienceIn = 0, experienceOut = 0 } = guest.peer.counters()
@@ -65,7 +65,7 @@ test('peers with the secret share rollouts; a bare address, a wrong secret and -
     [status.peerName, status.trusts, status.peers.filter(({ trusted, name }) => trusted || name !== undefined).map(({ name }) => name)],
     [named(a), 'invited', [named(b)]],
   )
-  assert.match(status.cooperation!, /^trusted peers share rollouts, because/)
+  assert.match(status.cooperation!, /^trusted peers share transitions, because/)
   assert.equal(status.way, 'rollouts')
   // Five peers make 100 steps a second each, and beacons are at most 2.2 s old.
   const made = [a, b, ...guests].reduce((sum, { peer }) => sum + peer.run.learner.progress().steps, 0)

@@ -14,4 +14,4 @@ test('statistics that peers share are those of all samples, each counted once', 
 
 test('loops that are started together with one rendezvous make one run', { skip }, () => runPython('test_rendezvous'))
 
-test('loops that mark their iterations take rounds with a common start', { skip }, () => runPython('test_rounds'))
+test('loops that mark their iterations average, and wait for nobody', { skip }, () => runPython('test_iterations'))

@@ -42,7 +42,7 @@ for (const release of RELEASES) {
   })
 }
 
-test('two peers of 0.2.0 and two of this version take rounds in pairs, and the pairs average with each other', async (context) => {
+test('two peers of 0.2.0 take their rounds, and average with two of this version', async (context) => {
   const before = { launcher: installed('95b1df5').launcher }
   const flags = ['--no-http', '--set', 'maxStepsPerSecond=200']
   const run = ['--env', 'Acrobot-v1', '--algo', 'ppo', '--outer', 'auto', '--set', 'layers=8', '--set', 'environments=1']
@@ -51,14 +51,18 @@ test('two peers of 0.2.0 and two of this version take rounds in pairs, and the p
   const theirs = [creator, TestDaemon.spawn(context, joining, before)]
   const ours = [0, 1].map(() => TestDaemon.spawn(context, [...joining, '--set', 'averageGradients=false']))
   for (const daemon of [...ours, ...theirs]) {
-    await daemon.status(DEADLINE_MS, ({ rounds, peers }) => rounds?.peers === 2 && peers.filter(({ mixes }) => mixes > 2).length === 3)
+    const members = ours.includes(daemon) ? 1 : 2
+    await daemon.status(
+      DEADLINE_MS,
+      ({ rounds, peers }) => (rounds?.peers ?? 1) === members && peers.filter(({ mixes }) => mixes > 2).length === 3,
+    )
     const otherMembers = daemon.all('mix').flatMap((mix) => (mix.strategy === 'rounds' ? [mix.with] : []))
-    assert.deepEqual([new Set(otherMembers).size, daemon.all('refused')], [1, []])
+    assert.deepEqual([new Set(otherMembers).size, daemon.all('refused')], [members - 1, []])
   }
   await Promise.all([...ours, ...theirs].map((daemon) => daemon.terminate()))
 })
 
-test('peers of all releases join a run that shares the rollouts of a slow environment, and average with its peers', async (context) => {
+test('peers of all releases join a classic PPO run of a slow environment, and average with its peers', async (context) => {
   const releases = RELEASES.map(installed)
   const task = join(releases[0]!.folder, 'slow.ts')
   copyFileSync(join(import.meta.dirname, 'slow-env.ts'), task)
@@ -68,7 +72,6 @@ test('peers of all releases join a run that shares the rollouts of a slow enviro
   const { addresses, peer: creatorId } = await creator.event('listening', DEADLINE_MS)
   const ours = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags])
   const theirs = releases.map(({ launcher }) => TestDaemon.spawn(context, ['join', addresses[0]!, ...flags], { launcher }))
-  await creator.status(DEADLINE_MS, ({ counters }) => (counters.experienceIn ?? 0) > 0)
   for (const daemon of [ours, ...theirs]) {
     const { peer } = await daemon.event('listening', DEADLINE_MS)
     await daemon.event('mix', DEADLINE_MS, (mix) => mix.with === creatorId)
@@ -77,6 +80,32 @@ test('peers of all releases join a run that shares the rollouts of a slow enviro
   for (const daemon of [creator, ...theirs]) assert.deepEqual(daemon.all('refused'), [])
   await Promise.all([creator, ours, ...theirs].map((daemon) => daemon.terminate()))
 })
+
+for (const [release, algo, share, way] of [
+  ['6a90513', 'ppo', 'auto', 'gradients'],
+  ['c3625b9', 'a2c', 'all', 'gradients'],
+  ['c3625b9', 'impala', 'all', 'averaging'],
+] as const)
+  test(`${algo} with --share-experience ${share} of ${release} averages with this version, which resumes it with ${way}`, async (context) => {
+    const { folder, launcher } = installed(release)
+    const task = join(folder, 'slow.ts')
+    copyFileSync(join(import.meta.dirname, 'slow-env.ts'), task)
+    const flags = ['--env', task, '--no-http']
+    const sizes = ['env.ms=5', 'rolloutLength=16', 'layers=8'].flatMap((each) => ['--set', each])
+    const asked = ['--algo', algo, '--share-experience', share, '--period', '2']
+    const creator = TestDaemon.spawn(context, ['start', ...flags, ...sizes, ...asked], { launcher })
+    const { addresses, run } = await creator.event('listening', DEADLINE_MS)
+    const ours = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags])
+    for (const daemon of [creator, ours]) await daemon.status(DEADLINE_MS, ({ peers }) => peers.some(({ mixes }) => mixes > 2))
+    // The released peer asks for rollouts in vain, and neither side takes that for a fault.
+    await creator.status(DEADLINE_MS, ({ counters }) => counters.experienceUnanswered! > 0)
+    assert.deepEqual([creator.all('refused'), ours.all('refused'), await creator.terminate()], [[], [], 0])
+    const resumed = TestDaemon.spawn(context, ['start', '--resume', ...flags], { dataDir: creator.dataDir })
+    await resumed.event('mix', DEADLINE_MS)
+    const status = await resumed.status(DEADLINE_MS, (now) => now.way === way)
+    assert.deepEqual([status.run, status.counters.experienceIn], [run, 0])
+    await Promise.all([ours.terminate(), resumed.terminate()])
+  })
 
 test("released peers are told that PPO's adaptive defaults need a newer version", async (context) => {
   const creator = TestDaemon.spawn(context, ['start', '--preset', 'modern', '--no-http', '--set', 'maxStepsPerSecond=100'])

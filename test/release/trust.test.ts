@@ -11,7 +11,7 @@ import { installed } from './released.ts'
 const DEADLINE_MS = 90_000
 const skip = NatNetwork.missing() ?? false
 
-test('a peer with the token shares rollouts, also after --resume; a released peer joins by address and only averages', {
+test('a peer with the token shares its replay, also after --resume; a released peer joins by address and only averages', {
   skip,
 }, async (context) => {
   const network = new NatNetwork()
@@ -21,11 +21,24 @@ test('a peer with the token shares rollouts, also after --resume; a released pee
   const task = join(folder, 'slow.ts')
   copyFileSync(join(import.meta.dirname, 'slow-env.ts'), task)
   const flags = ['--env', task, '--no-http', '--listen', `${host}:0`]
-  const sizes = ['env.ms=2', 'rolloutLength=16', 'epochs=32', 'layers=8'].flatMap((each) => ['--set', each])
-  const creator = TestDaemon.spawn(context, ['start', ...flags, ...sizes, '--preset', 'classic', '--peer-name', 'first'], { before })
+  const sizes = ['env.ms=2', 'learningStarts=64', 'batchSize=16', 'layers=8'].flatMap((each) => ['--set', each])
+  const creator = TestDaemon.spawn(
+    context,
+    [
+      'start',
+      ...flags,
+      ...sizes,
+      ...['--algo', 'apex', '--share-experience', 'adaptive', '--period', '2'],
+      '--preset',
+      'classic',
+      '--peer-name',
+      'first',
+    ],
+    { before },
+  )
   const { addresses } = await creator.event('listening', DEADLINE_MS)
 
-  // With --trust it offers its rollouts and asks for the others'.
+  // With --trust it offers its transitions and asks for the others'.
   const guest = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags, '--trust'], { before, launcher })
   await Promise.all([creator, guest].map((daemon) => daemon.event('mix', DEADLINE_MS)))
   const token = (await said(['invite', '--data-dir', creator.dataDir])).out.trim()

@@ -132,8 +132,8 @@ test('with no flags, a game and a training loop', async () => {
 })
 
 test('--share-experience auto still shares where it is not the default', async () => {
-  for (const algo of ['a2c', 'impala', 'sac']) {
-    const { manifest } = await planned({ env: 'Pendulum-v1', algo, 'share-experience': 'auto' }, null)
+  for (const algo of ['apex', 'sac']) {
+    const { manifest } = await planned({ env: algo === 'sac' ? 'Pendulum-v1' : 'CartPole-v1', algo, 'share-experience': 'auto' }, null)
     assert.deepEqual(manifest.experience, { share: 1, auto: true })
   }
 })

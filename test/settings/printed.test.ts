@@ -28,7 +28,7 @@ async function save(line: string, edit: (values: ReturnType<typeof parse>) => un
 
 const loaded = (line = '') => printed(line, '--config', file)
 
-const SHARING = '--algo ppo --share-experience all'
+const SHARING = '--algo apex --share-experience all'
 const OPEN = '--listen /ip4/0.0.0.0/tcp/0'
 
 test('it prints the same again', async () => {

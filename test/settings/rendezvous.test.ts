@@ -56,7 +56,7 @@ test('a joiner names the settings that differ, and a seed only where it was give
   assert.equal(refusal({ outer: 'rounds' }, { outer: 'auto' }), null)
   assert.match(refusal({ outer: 'rounds' }, { outer: 'none' })!, /^averaging.outer is/)
   assert.match(refusal({ outer: 'nesterov' }, {})!, /^averaging.outer is/)
-  assert.match(refusal({ 'share-experience': 'all' }, {})!, /--share-experience is/)
+  assert.match(refusal({ algo: 'apex', 'share-experience': 'all' }, { algo: 'apex' })!, /--share-experience is/)
   assert.equal(refusal({ seed: 5 }, { seed: 6 }), '--seed is 5 there and 6 here')
   assert.equal(refusal({ set: ['gamma=0.9'] }, { set: ['gamma=0.8'] }), 'gamma is 0.9 there and 0.8 here')
   assert.equal(refusal({ set: ['env.length=1'] }, {}), 'env.length is 1 there and not set here')

@@ -115,12 +115,12 @@ test('compare keeps ranges together, and takes off,on as two values', () => {
 
 test('a search is suggested where changes agree and the algorithm can search', () => {
   const stopped = (algorithm: string, reason: Reason) =>
-    cooperationText({ way: 'rounds', reason: 'asked' }, { algorithm, steps: 1 }, { way: 'averaging', reason })
+    cooperationText({ way: 'gradients', reason: 'asked' }, { algorithm, steps: 1 }, { way: 'averaging', reason })
   const texts = [
     cooperationText({ way: 'averaging', reason: 'changes_agree' }, { algorithm: 'sac', steps: 1 }),
     stopped('ppo', 'changes_agree'),
     stopped('impala', 'changes_agree'),
-    stopped('ppo', 'slow_link'),
+    stopped('ppo', 'slow_exchange'),
   ]
   assert.deepEqual(
     texts.map((text) => text.endsWith('; --search would use the machines better')),

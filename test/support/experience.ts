@@ -1,5 +1,5 @@
 /** Small formats of shared experience, one of each kind, and an offer in each. */
-import type { ExperienceFormat, RolloutFormat, RolloutPart, SharedExperience, TransitionFormat } from '../../src/ports/experience.ts'
+import type { ExperienceFormat, RolloutFormat, SharedExperience, TransitionFormat } from '../../src/ports/experience.ts'
 import { encodeExperienceResponse } from '../../src/wire/experience.ts'
 import { RUN_PREFIX_BYTES } from '../../src/wire/frame.ts'
 
@@ -11,9 +11,6 @@ export const CONTINUOUS_ROLLOUT: RolloutFormat = { ...ROLLOUT, actions: null, ac
 export const COMPOSITE_ROLLOUT: RolloutFormat = { ...ROLLOUT, actions: null, actionWidth: 3, choices: [2, 3], masked: true }
 export const MASKED_TRANSITIONS: TransitionFormat = { ...TRANSITIONS, masked: true }
 export const MASKED_ROLLOUT: RolloutFormat = { ...ROLLOUT, masked: true }
-
-/** A part of a rollout that peers collect together, with one normaliser of two values. */
-export const PART: RolloutFormat = { ...ROLLOUT, parts: [2] }
 
 export function exampleExperience(format: ExperienceFormat): SharedExperience {
   if (format.kind === 'transitions') {
@@ -42,12 +39,7 @@ export function exampleExperience(format: ExperienceFormat): SharedExperience {
     truncated: Uint8Array.of(0, 1, 0, 0),
     finalObservations: Float32Array.of(13, 14),
     ...(format.masked ? { masks: exampleMasks(format) } : {}),
-    ...(format.parts === undefined ? {} : { part: examplePart() }),
   }
-}
-
-function examplePart(): RolloutPart {
-  return { collector: 9, number: 3, steps: 4_096, normalisers: [{ count: 5, mean: Float64Array.of(1, -2), m2: Float64Array.of(0, 0.5) }] }
 }
 
 /** Of a mask the first flags are those of the first choice. */

@@ -4,6 +4,7 @@
 
 import assert from 'node:assert/strict'
 import type { WrapperUse } from '../../src/envs/wrappers/wrap.ts'
+import { StepPace } from '../../src/learn/step-pace.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { createRun } from '../../src/peer/joining/create.ts'
 import { joinRun } from '../../src/peer/joining/join.ts'
@@ -49,6 +50,8 @@ export interface VirtualPeerOptions {
   readonly updateMs?: number
   /** Updates that a learner makes at one tick of the clock, 20 when absent. */
   readonly sliceUpdates?: number
+  /** Limits the environment steps in a virtual second. */
+  readonly stepsPerSecond?: number
   readonly set?: Readonly<Record<string, string | number>>
   readonly flags?: Readonly<Record<string, unknown>>
   /** The data folder: with it the peer keeps checkpoints and addresses. */
@@ -88,7 +91,8 @@ export class VirtualSwarm {
     const { clock } = this
     const events: PeerEvent[] = []
     const emit = (event: PeerEvent) => void events.push(event)
-    const workers = inlineWorkers(clock, { updateMs: options.updateMs ?? 10, sliceUpdates: options.sliceUpdates ?? 20 })
+    const paced = options.stepsPerSecond !== undefined && { steps: new StepPace(options.stepsPerSecond) }
+    const workers = inlineWorkers(clock, { ...paced, updateMs: options.updateMs ?? 10, sliceUpdates: options.sliceUpdates ?? 20 })
     const log = { debug() {}, info() {}, warn() {}, error() {} }
     const ports: PeerPorts = {
       network,

@@ -18,7 +18,6 @@ test('a new run names the lowest protocol that can describe it', () => {
     return [protocol, needs, experience]
   }
   assert.deepEqual(named(PPO), [[1, 0], undefined, undefined])
-  assert.deepEqual(named({ ...PPO, experience: AUTO }), [[1, 1], undefined, undefined])
   assert.deepEqual(named(CUSTOM), [[1, 2], ['environment-files'], undefined])
   assert.deepEqual(named({ ...CUSTOM, experience: AUTO }), [[1, 2], ['environment-files'], AUTO])
   const game = (options: Manifest['environment']['options']) => ({ ...PPO, environment: { ...PPO.environment, options } })
@@ -26,7 +25,7 @@ test('a new run names the lowest protocol that can describe it', () => {
   assert.deepEqual(named(game({ atariPreprocessing: true, fireReset: false })), [[1, 2], ['atari-lives'], undefined])
 })
 
-test('only minor 1 implies shared rollouts', () => {
+test('only minor 1 implies an experience field', () => {
   const sharing = [0, 1, 2, 3].map((minor) => requireOwn(decodeManifest(encode({ ...PPO, protocol: [1, minor] }))).experience)
   assert.deepEqual(sharing, [undefined, AUTO, undefined, undefined])
 })

@@ -20,22 +20,19 @@ import {
   exampleOffer,
   MASKED_ROLLOUT,
   MASKED_TRANSITIONS,
-  PART,
   ROLLOUT,
   TRANSITIONS,
 } from '../support/experience.ts'
 import { accepts, refusal } from '../support/refusal.ts'
 
 const MASKED = [MASKED_TRANSITIONS, MASKED_ROLLOUT, COMPOSITE_ROLLOUT]
-const FORMATS = [TRANSITIONS, BYTE_TRANSITIONS, ROLLOUT, CONTINUOUS_ROLLOUT, ...MASKED, PART]
+const FORMATS = [TRANSITIONS, BYTE_TRANSITIONS, ROLLOUT, CONTINUOUS_ROLLOUT, ...MASKED]
 
 test('what was written is read, and takes the bytes it should', () => {
   // Header 37. Two transitions: 2 x 2 observations, action, reward, discount, error. A rollout: 8 + 4 + 2 numbers of observations, 4 rows.
   const sizes = [37 + 2 * (16 + 16), 37 + 2 * (4 + 16), 37 + 56 + 4 * 12 + 8, 37 + 56 + 4 * 16 + 8]
   // Masks of two transitions or four rows: a byte for each of 3 choices, or of 2 + 3.
   sizes.push(sizes[0]! + 2 * 3, sizes[2]! + 4 * 3, 37 + 56 + 4 * 20 + 8 + 4 * 5)
-  // Where a part belongs takes 20 bytes, its normaliser 1 + 12 + 2 x 16.
-  sizes.push(sizes[2]! + 20 + 45)
   for (const [i, format] of FORMATS.entries()) {
     const bytes = exampleOffer(format)
     assert.equal(bytes.length, sizes[i])
@@ -66,16 +63,6 @@ test('several answers travel as one, as far as they fit', () => {
   assert.deepEqual(splitAnswers(largest, 2), [largest])
   assert.equal(refusal(() => splitAnswers(bytes, 1)).code, 'bad_message')
   for (const length of [0, 1, 6, 13]) assert.equal(refusal(() => splitAnswers(bytes.subarray(0, length), 2)).code, 'bad_message')
-})
-
-test('a part with the normalisers of another run is refused', () => {
-  const other = { ...PART, parts: [1, 1] }
-  assert.match(
-    refusal(() => decodeExperienceResponse(exampleOffer(PART), other)).message,
-    /its normalisers are not those of this run|bytes/,
-  )
-  const longer = { ...PART, steps: 2, parts: [1] }
-  assert.throws(() => decodeExperienceResponse(exampleOffer(PART), longer), { code: 'bad_message' })
 })
 
 test('every truncation and everything behind the end is refused', () => {

@@ -104,7 +104,7 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
       status: () => ({
         ...fake.status(),
         ...{ peerName: 'atlas', returnMean: 0.94712, successRate: 0.875, cooperation: 'the reason' },
-        ...{ way: 'rounds', rounds: { peers: 3, r: 2.5, factor: 1.7, waiting: 0.1 } },
+        way: 'rollouts',
         peers: fake.status().peers.map((peer, i) => ({ ...peer, returnMean: 8.254, ...(named[i] && { name: named[i] }) })),
       }),
     }))
@@ -117,8 +117,7 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
       `${HOSTILE} 8.25`,
       `${unnamed} 8.25`,
     ])
-    assert.deepEqual(await texts(page, '#swarm-way, #swarm-line'), ['Rounds with a common start', 'The reason.'])
-    assert.match((await texts(page, '#swarm-r'))[0]!, /3 peers learn is worth r = 2\.5 independent changes/)
+    assert.deepEqual(await texts(page, '#swarm-way, #swarm-line'), ['Shared replay', 'The reason.'])
     const first = ['Evaluation', 'Exploitability', 'Elo rating', 'Episode length', 'Approximate KL divergence', 'Explained variance']
     assert.deepEqual((await texts(page, '#training h3')).slice(0, 6), first)
     const known = await page.evaluate(async (path) => (await import(path)).TRAINING.map(({ key }: { key: string }) => key), '/panels.js')
@@ -151,16 +150,7 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
     await page.waitForSelector('.action')
     assert.deepEqual(await texts(page, '#training h3'), ['Entropy coefficient', 'Critic loss'])
     assert.deepEqual(await texts(page, '#swarm-way'), ['No other peers yet'])
-    for (const absent of [
-      '#success-title',
-      '#info-title',
-      '#policy',
-      '#swarm',
-      '#swarm-r',
-      '#swarm-times',
-      '#peers-title',
-      '#tile-distance',
-    ]) {
+    for (const absent of ['#success-title', '#info-title', '#policy', '#swarm', '#swarm-times', '#peers-title', '#tile-distance']) {
       assert.equal(await page.locator(absent).isVisible(), false, absent)
     }
   })

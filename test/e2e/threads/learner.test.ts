@@ -77,20 +77,16 @@ test('requests are served while it runs, in order, and it goes on', async () => 
   })
 })
 
-test('in a round a thread makes the iterations asked for, stands, and goes on from the start that it is given', async () => {
+test('for a group a thread stands, makes the iteration asked for, and trains on when it is released', async () => {
   await withLearner({}, async (learner) => {
-    assert.equal(await learner.iterate(1), null)
+    assert.equal(await learner.inGroup!({ kind: 'stand' }), null)
     await learner.run()
-    const work = (await learner.iterate(3))!
-    const stood = await learner.snapshot()
-    assert.deepEqual([work.steps, Float32Array.from(stood.parameters), stood.steps], [120, work.end, work.scheduleSteps + 120])
-    await learner.takeStart({ parameters: work.start, normalisers: [], scheduleSteps: 7 })
-    const next = (await learner.iterate(1))!
-    assert.deepEqual([next.start, next.scheduleSteps, learner.progress().holding], [work.start, 7, false])
+    await learner.inGroup!({ kind: 'stand' })
+    const { steps } = await learner.snapshot()
+    await learner.inGroup!({ kind: 'begin', rank: 0, share: 1, scheduleAt: 0 }, async (own) => structuredClone(own))
+    assert.deepEqual([(await learner.snapshot()).steps, learner.progress().holding], [steps + 40, false])
     await learner.release()
     await learner.reach(learner.progress().updates + 5)
-    const [unfinished] = await Promise.all([learner.iterate(1e9), learner.hold()])
-    assert.equal(unfinished, null)
   })
 })
 

@@ -87,12 +87,12 @@ test('on as many shards, a checkpoint continues the episodes of all', async (con
 })
 
 test('without a budget, a shard sleeps until the rollout has grown enough for its environments', async (context) => {
-  const learner = await started(context, inShards(exact(GROWING, 1e9), 2, 16))
   const stepsAt = async (steps: number) => {
-    await learner.hold()
+    // The limit of one step ends training after one iteration.
+    const learner = await started(context, inShards(exact(GROWING, 1), 2, 16))
     await learner.adopt({ ...(await learner.snapshot()), steps })
-    const [, work] = await Promise.all([learner.run(), learner.iterate(1)])
-    return [work!.steps, 'shard/1/algorithm/random' in (await learner.saveState({ replay: false }))]
+    await finished(learner)
+    return [learner.progress().steps, 'shard/1/algorithm/random' in (await learner.saveState({ replay: false }))]
   }
   assert.deepEqual(await stepsAt(0), [8 * 16, false])
   assert.deepEqual(await stepsAt(300_000), [16 * 128, true])

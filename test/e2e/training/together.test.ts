@@ -1,4 +1,4 @@
-/** Peers that collect rollouts together, each at its own pace, on virtual time. */
+/** Peers that share their replay, each at its own pace, on virtual time. */
 import assert from 'node:assert/strict'
 import { suite, test } from 'node:test'
 import { FaultyWires } from '../../../src/sim/network/faulty-wires.ts'
@@ -10,26 +10,26 @@ import { decodeExperienceRequest } from '../../../src/wire/experience.ts'
 import { EXPERIENCE_PROTOCOL } from '../../../src/wire/protocol.ts'
 import { type VirtualPeer, VirtualSwarm } from '../../support/virtual-swarm.ts'
 
-/** A rollout of 512 steps in 32 parts; 10 ms of virtual time for each part. */
-const FLAGS = { env: 'CartPole-v1', algo: 'ppo', 'share-experience': 'all' }
-const SET = { environments: 4, rolloutLength: 128, batchSize: 128, epochs: 2, targetKl: 'null', learningRate: 0.0005 }
+/** A part has 16 steps, which earn an update. */
+const FLAGS = { env: 'CartPole-v1', algo: 'apex', 'share-experience': 'all' }
+const SET = { environments: 4, rolloutLength: 4, batchSize: 16, layers: 8, learningStarts: 64, updatesPerStep: 1 / 16 }
 
 /** A part each so many milliseconds; what others made arrives between two. */
-const paced = (updateMs: number) => ({ updateMs, sliceUpdates: 1 })
+const paced = (partMs: number) => ({ stepsPerSecond: 16_000 / partMs, updateMs: 1, sliceUpdates: 1 })
 
-const share = ({ peer }: VirtualPeer) => peer.run.learner.progress().statistics['train/foreign_share'] ?? 0
+const share = ({ peer }: VirtualPeer) => peer.run.learner.progress().statistics['replay/foreign_share'] ?? 0
 const updates = ({ peer }: VirtualPeer) => peer.run.learner.progress().updates
 
-/** Own steps for each update in the next `ms`. */
-async function stepsPerUpdate(swarm: VirtualSwarm, { peer }: VirtualPeer, ms: number): Promise<number> {
+/** Own steps among 64 that the peer learns from in the next `ms`. */
+async function ownOf64(swarm: VirtualSwarm, { peer }: VirtualPeer, ms: number): Promise<number> {
   const before = peer.run.learner.progress()
   await swarm.clock.run(ms)
   const after = peer.run.learner.progress()
-  return (after.steps - before.steps) / (after.updates - before.updates)
+  return (4 * (after.steps - before.steps)) / (after.updates - before.updates)
 }
 
 suite('collecting together', { timeout: 60_000 }, () => {
-  test('three peers bring a third of each rollout; one that leaves costs nothing, and one that comes brings its part', async () => {
+  test('three peers bring a third of the steps; one that leaves costs nothing, and one that comes brings its part', async () => {
     const swarm = new VirtualSwarm()
     const a = await swarm.add({ flags: FLAGS, set: SET, ...paced(50) })
     const b = await swarm.add({ join: a.network.addresses(), ...paced(50) })
@@ -40,15 +40,15 @@ suite('collecting together', { timeout: 60_000 }, () => {
       assert.equal(peer.peer.counters().experienceRefused, 0)
       assert.ok(!peer.events.some(({ event }) => event === 'refused' || event === 'warning'))
     }
-    // Eight updates of each 512 steps, a third of which are its own.
-    const perUpdate = await stepsPerUpdate(swarm, a, 20_000)
-    assert.ok(perUpdate > 18 && perUpdate < 28, `${perUpdate} own steps for each update`)
+    const own = await ownOf64(swarm, a, 20_000)
+    assert.ok(own > 18 && own < 28, `${own} own steps of 64`)
     await c.crash()
     const before = updates(a)
     await swarm.until(() => updates(a) > before + 16, 5_000, 'the others go on at once')
-    await swarm.until(() => share(a) > 0.35 && share(a) < 0.6, 60_000, 'half are the other one')
+    assert.ok(Math.abs((await ownOf64(swarm, a, 10_000)) - 32) < 3)
     const d = await swarm.add({ join: a.network.addresses(), ...paced(50) })
-    await swarm.until(() => share(a) > 0.55 && share(d) > 0.55, 60_000, 'the newcomer takes its part')
+    await swarm.clock.run(5_000)
+    for (const peer of [a, d]) assert.ok(Math.abs((await ownOf64(swarm, peer, 10_000)) - 64 / 3) < 3)
     for (const peer of [a, b, d]) await peer.leave()
   })
 
@@ -81,21 +81,9 @@ test('where a twentieth of all messages is lost, nine tenths of what the other c
   const b = await swarm.add({ join: a.network.addresses(), ...paced(100) })
   await swarm.clock.run(5_000)
   wires.peers[0]!.loss = 0.05
-  const perUpdate = await stepsPerUpdate(swarm, a, 60_000)
-  // 64 steps for an update, of which 1 / 1.9 are its own.
-  assert.ok(wires.counts.stalled > 20 && perUpdate < 33.7, `${perUpdate} own steps for each update`)
-  for (const peer of [a, b]) await peer.leave()
-})
-
-test("A2C's short rollouts outlast a lost message: nine tenths of the other's still count", { timeout: 60_000 }, async () => {
-  const { swarm, wires } = faultySwarm()
-  const a = await swarm.add({ flags: { ...FLAGS, algo: 'a2c' }, set: { environments: 8, rolloutLength: 5 }, ...paced(50) })
-  const b = await swarm.add({ join: a.network.addresses(), ...paced(50) })
-  await swarm.clock.run(2_000)
-  wires.peers[0]!.loss = 0.05
-  const perUpdate = await stepsPerUpdate(swarm, a, 30_000)
-  // 40 steps for an update, of which 1 / 1.9 are its own.
-  assert.ok(wires.counts.stalled > 20 && perUpdate < 21.1, `${perUpdate} own steps for each update`)
+  const own = await ownOf64(swarm, a, 60_000)
+  // Of 64 steps, 1 / 1.9 are its own.
+  assert.ok(wires.counts.stalled > 20 && own < 33.7, `${own} own steps of 64`)
   for (const peer of [a, b]) await peer.leave()
 })
 
@@ -105,28 +93,9 @@ test('where parts are made faster than a request travels, an answer brings sever
   const b = await swarm.add({ join: a.network.addresses(), ...paced(20) })
   await swarm.clock.run(2_000)
   wires.peers[0]!.latencyMs = [50, 50]
-  const dropped = () => a.peer.run.learner.progress().lateSteps
-  const before = dropped()
-  const perUpdate = await stepsPerUpdate(swarm, a, 6_000)
-  assert.ok(Math.abs(perUpdate - 32) < 3, `${perUpdate} own steps for each update`)
-  assert.equal(dropped(), before)
+  const own = await ownOf64(swarm, a, 6_000)
+  assert.ok(Math.abs(own - 32) < 3, `${own} own steps of 64`)
   for (const peer of [a, b]) await peer.leave()
-})
-
-test('snapshots from before training began undo none of the updates that all peers have made', { timeout: 60_000 }, async () => {
-  const swarm = new VirtualSwarm()
-  const a = await swarm.add({ flags: { ...FLAGS, 'share-experience': 'adaptive', period: 4 }, set: SET, waitForPeers: 2, ...paced(20) })
-  const join = () => swarm.add({ join: a.network.addresses(), waitForPeers: 2, ...paced(20) })
-  const all = [a, await join()]
-  await swarm.until(() => a.of('mix').length > 2, 10_000, 'the two that wait average')
-  all.push(await join())
-  await swarm.until(() => all.every((peer) => updates(peer) > 0), 10_000, 'all learn')
-  const before = all.map((peer) => peer.of('mix').length)
-  await swarm.until(() => all.every((peer) => updates(peer) > 80), 10_000, 'two periods pass')
-  const waitedMs = all.flatMap((peer, i) => peer.of('mix').slice(before[i])).map(({ stalenessMs }) => stalenessMs!)
-  // A period takes a second.
-  assert.ok(waitedMs.length > 0 && Math.max(...waitedMs) < 500, `${waitedMs}`)
-  for (const peer of all) await peer.leave()
 })
 
 test('a released peer, which knows no request for several parts, is asked for one at a time', { timeout: 60_000 }, async () => {
@@ -150,39 +119,38 @@ test('in an adaptive run, peers average while their line is too slow for parts, 
 }, async () => {
   const { swarm, wires } = faultySwarm()
   const flags = { ...FLAGS, 'share-experience': 'adaptive', period: 8 }
-  const a = await swarm.add({ flags, set: { ...SET, shrink: 8 }, ...paced(100) })
+  const a = await swarm.add({ flags, set: SET, ...paced(100) })
   const b = await swarm.add({ join: a.network.addresses(), ...paced(100) })
   const both = [a, b]
   const periods = () => both.map(({ peer }) => peer.counters().period)
   await swarm.clock.run(40_000)
   assert.deepEqual([periods(), a.of('warning')], [[80, 80], []])
 
-  wires.peers[0]!.latencyMs = [2_000, 2_000]
+  wires.peers[0]!.latencyMs = [3_000, 3_000]
   await swarm.until(() => both.every(({ peer }) => peer.cooperation().way === 'averaging'), 60_000, 'both give it up')
-  assert.match(a.of('warning')[0]!.message, /only its own rollouts and averages, because too few of the other peers' rollouts arrive/)
+  assert.match(a.of('warning')[0]!.message, /only its own transitions and averages, because too few of the other peers' transitions arrive/)
   await swarm.clock.run(45_000)
   const [taken, mixes] = [a.peer.counters().experienceIn, a.of('mix').length]
-  // Rollouts and batches are half as large.
-  assert.ok(Math.abs((await stepsPerUpdate(swarm, a, 20_000)) - 32) < 3)
-  assert.deepEqual([periods(), a.peer.counters().experienceIn, share(a)], [[8, 8], taken, 0])
+  assert.ok(Math.abs((await ownOf64(swarm, a, 20_000)) - 64) < 3)
+  assert.deepEqual([periods(), a.peer.counters().experienceIn], [[8, 8], taken])
   assert.ok(a.of('mix').length >= mixes + 5)
 
   wires.peers[0]!.latencyMs = null
-  await swarm.until(() => both.every((peer) => share(peer) > 0.4), 120_000, 'both take it up again')
+  await swarm.until(() => both.every(({ peer }) => peer.cooperation().way === 'rollouts'), 120_000, 'both take it up again')
   await swarm.clock.run(40_000)
-  assert.ok(Math.abs((await stepsPerUpdate(swarm, a, 20_000)) - 32) < 3)
+  assert.ok(Math.abs((await ownOf64(swarm, a, 20_000)) - 32) < 3)
   assert.deepEqual([periods(), a.of('warning').length], [[80, 80], 1])
   for (const peer of both) await peer.leave()
 })
 
 test('a peer that does not know the others joins such a run, takes and gives no parts, and averages', { timeout: 60_000 }, async () => {
   const swarm = new VirtualSwarm()
-  const a = await swarm.add({ flags: { env: 'MountainCar-v0', algo: 'ppo' }, set: { ...SET, epochs: 4 }, ...paced(50) })
+  const a = await swarm.add({ flags: { ...FLAGS, 'share-experience': 'adaptive', period: 8 }, set: SET, ...paced(50) })
   const b = await swarm.add({ join: a.network.addresses(), ...paced(50) })
   const stranger = await swarm.add({ join: a.network.addresses(), flags: { lan: true }, ...paced(50) })
   await swarm.until(() => share(a) > 0.35 && share(a) < 0.6, 60_000, 'half are the other one')
   await swarm.until(() => [a, stranger].every((peer) => peer.of('mix').length > 0), 120_000, 'both average')
-  assert.match(stranger.of('warning')[0]!.message, /only its own rollouts and averages, .* add --trust\.$/)
+  assert.match(stranger.of('warning')[0]!.message, /only its own transitions and averages, .* add --trust\.$/)
   assert.deepEqual([share(stranger), stranger.peer.counters().experienceOut, a.of('refused')], [0, undefined, []])
   for (const peer of [a, b, stranger]) await peer.leave()
 })
@@ -216,21 +184,6 @@ test('a slow simulated peer makes fewer steps, also where steps set the pace', a
   assert.equal(Math.round(steps[0]! / steps[1]!), 5)
 })
 
-test('with IMPALA every peer makes an update of every rollout', { timeout: 60_000 }, async () => {
-  const swarm = new VirtualSwarm()
-  const a = await swarm.add({ flags: { ...FLAGS, algo: 'impala' }, ...paced(100) })
-  const b = await swarm.add({ join: a.network.addresses(), ...paced(100) })
-  const rollouts = ({ peer }: VirtualPeer) => peer.run.learner.progress().statistics['train/foreign_rollouts'] ?? 0
-  await swarm.until(() => rollouts(a) > 20 && rollouts(b) > 20, 60_000, 'both learn from the other')
-  const [made, foreign] = [updates(a), rollouts(a)]
-  await swarm.clock.run(20_000)
-  const ratio = (rollouts(a) - foreign) / (updates(a) - made)
-  assert.ok(ratio > 0.45 && ratio < 0.55, `${ratio} of the updates are of the other's rollouts`)
-  assert.equal(a.peer.run.learner.progress().statistics['train/foreign_dropped'], 0)
-  await b.leave()
-  await a.leave()
-})
-
 for (const [algo, env] of [
   ['apex', 'CartPole-v1'],
   ['sac', 'Pendulum-v1'],
@@ -238,8 +191,8 @@ for (const [algo, env] of [
   test(`with ${algo} every peer learns from every step`, { timeout: 60_000 }, async () => {
     const set = { environments: 8, learningStarts: 64, updatesPerStep: 0.125, batchSize: 16 }
     const swarm = new VirtualSwarm()
-    const a = await swarm.add({ flags: { ...FLAGS, algo, env }, set, ...paced(20) })
-    const b = await swarm.add({ join: a.network.addresses(), ...paced(20) })
+    const a = await swarm.add({ flags: { ...FLAGS, algo, env }, set, updateMs: 20, sliceUpdates: 1 })
+    const b = await swarm.add({ join: a.network.addresses(), updateMs: 20, sliceUpdates: 1 })
     const others = ({ peer }: VirtualPeer) => peer.run.learner.progress().statistics['replay/foreign_size'] ?? 0
     await swarm.until(() => others(a) > 100 && others(b) > 100 && updates(a) > 20 && updates(b) > 20, 60_000, 'both learn from the other')
     const before = [a, b].map(({ peer }) => peer.run.learner.progress())
@@ -259,6 +212,6 @@ test('a simulation of it lets time pass', () => {
   assert.equal(resolveSimulation(FLAGS).mode, 'free')
   assert.throws(() => resolveSimulation({ ...FLAGS, mode: 'lockstep' }), {
     code: 'usage',
-    message: '--share-experience all needs time, in which parts of rollouts travel, and in lock step none passes; add --mode free.',
+    message: '--share-experience all needs time, in which transitions travel, and in lock step none passes; add --mode free.',
   })
 })

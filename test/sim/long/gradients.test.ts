@@ -75,7 +75,6 @@ test('throttled members keep steady shares', async () => {
     ...LAN,
     rounds: 200,
     'update-time': '1ms',
-    'share-experience': 'none',
     set: [...SET, 'maxStepsPerSecond=256'],
   })
   assert.deepEqual(new Set(seconds.slice(-50).flatMap((all) => all.map(({ group }) => Math.round(1 / group!.share)))), new Set([4]))
@@ -88,18 +87,18 @@ test('a peer behind a slow link stays out and says so; all members add what it b
     scenario: [{ at: '0s', do: 'latency', peers: 2, latency: '200ms' }],
   })
   assert.deepEqual(sizes(-1), [3, 3, 1, 3])
-  assert.match(end[2]!.cooperation!, /no gradient averaging, because gradients would take too long/)
+  assert.match(end[2]!.cooperation!, /and no gradients, because gradients would take too long/)
   assert.deepEqual(warnings, ['2 stays_out'])
   assert.ok(end[0]!.peers.find(({ id }) => id === end[2]!.peer)!.mixes > 10)
   assert.deepEqual(counts('groupCopies'), counts('groupCopies', 15))
 })
 
-test('peers change to rounds when their link gets slow, and back when it is fast again', async () => {
+test('peers change to parameter averaging when their link gets slow, and back when it is fast again', async () => {
   const scenario = [{ at: '8s', do: 'latency', latency: '150ms', for: '60s' }]
   const { seconds } = await simulated({ ...LAN, nodes: 2, rounds: 210, scenario, set: [...SET, 'environments=1'] })
   assert.deepEqual(
     [7, 65, 210].map((second) => seconds[second]![0]!.way),
-    ['gradients', 'rounds', 'gradients'],
+    ['gradients', 'averaging', 'gradients'],
   )
 })
 

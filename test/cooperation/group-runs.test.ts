@@ -1,0 +1,79 @@
+/** Which runs may have a group, including those with the flags and manifests of earlier releases. */
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { cooperationOf, experienceOf, hasMarker, needsTrust } from '../../src/cooperation/manifest.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
+import { requireProposed } from '../../src/peer/joining/proposed.ts'
+import { withTimes } from '../../src/peer/joining/timed.ts'
+import { resolveSettings } from '../../src/settings/settings.ts'
+import { seededRandom } from '../../src/util/random.ts'
+
+async function planned(flags: Readonly<Record<string, unknown>>) {
+  const asked = resolveSettings({ command: 'start', addresses: [], file: null, randomSeed: 1, flags: { algo: 'ppo', ...flags } })
+  const { run } = await withTimes(asked, async () => assert.fail('timed'))
+  assert.ok('newRun' in run)
+  return planRun(run.newRun, seededRandom(1), 'this peer')
+}
+
+test('a new run may have a group unless its creator chose how peers average, or its iterations are tiny', async () => {
+  const lander = { env: 'LunarLander-v3' }
+  for (const flags of [lander, { ...lander, 'share-experience': 'none', expect: 8 }, { outer: 'rounds', strategy: 'pairwise' }])
+    assert.ok(hasMarker(await planned(flags)), JSON.stringify(flags))
+  const chosen = [{ outer: 'none' }, { outer: 'nesterov' }, { strategy: 'broadcast' }, { period: 5 }, { partner: 'ring' }]
+  for (const flags of [...chosen, { preset: 'swarm' }, { set: ['shrink=4'] }, { expect: 50 }, { env: 'CartPole-v1' }])
+    assert.ok(!hasMarker(await planned({ ...lander, ...flags })), JSON.stringify(flags))
+  const a2c = async (env: string) => hasMarker(await planned({ algo: 'a2c', env }))
+  // A2C has no preset for LunarLander, so its steps may be slow enough for gradient averaging.
+  assert.deepEqual([await a2c('MinAtar/Breakout-v0'), await a2c('CartPole-v1'), await a2c('LunarLander-v3')], [true, false, true])
+})
+
+test('its manifest differs only by an outer step that does nothing, so released peers can join', async () => {
+  const [rounds, plain] = [await planned({ env: 'LunarLander-v3' }), await planned({ env: 'LunarLander-v3', outer: 'none' })]
+  assert.deepEqual(rounds, { ...plain, protocol: [1, 0], averaging: { ...plain.averaging, outer: { learningRate: 1, momentum: 0 } } })
+})
+
+const STORED = { env: 'MountainCar-v0', outer: 'none' }
+
+for (const [algo, way] of [
+  ['ppo', 'gradients'],
+  ['a2c', 'gradients'],
+  ['impala', 'averaging'],
+]) {
+  test(`${algo}: --share-experience all, adaptive and auto give the manifest of a run without the flag`, async () => {
+    const flags = { env: 'MountainCar-v0', algo }
+    const usual = await planned(flags)
+    assert.equal(cooperationOf(usual).way, way)
+    for (const share of ['all', 'adaptive', 'auto']) assert.deepEqual(await planned({ ...flags, 'share-experience': share }), usual)
+  })
+
+  test(`${algo}: a stored run that asks to share all experience shares none, and gets ${way}`, async () => {
+    for (const auto of [true, undefined] as const) {
+      const stored = { ...(await planned({ ...STORED, algo })), experience: { share: 1, auto } }
+      assert.deepEqual([cooperationOf(stored).way, experienceOf(stored), needsTrust(stored)], [way, undefined, !auto])
+    }
+  })
+}
+
+test('such a stored run only averages if its averaging does not suit a group', async () => {
+  for (const flags of [{ strategy: 'push-sum' }, { moments: 'reset' }, { outer: 'nesterov' }])
+    assert.equal(cooperationOf({ ...(await planned({ ...STORED, ...flags })), experience: { share: 1 } }).way, 'averaging')
+})
+
+test('the command of a cluster job still matches the run that an earlier release created with it', async () => {
+  const stored = { ...(await planned({ ...STORED, period: 800, set: ['rateRule=none'] })), experience: { share: 1 }, initialDigest: '' }
+  const flags = { env: STORED.env, algo: 'ppo', 'share-experience': 'all' }
+  const { run, ...settings } = resolveSettings({ command: 'start', addresses: [], file: null, randomSeed: 1, flags })
+  assert.ok('newRun' in run)
+  assert.doesNotThrow(() => requireProposed(stored, run, settings))
+})
+
+test('--outer rounds says what it does not go with', async () => {
+  for (const [flags, message] of [
+    [{ algo: 'sac', env: 'Pendulum-v1' }, /with sac, choose --outer none/],
+    [{ strategy: 'push-sum' }, /--strategy broadcast or pairwise/],
+    [{ algo: 'impala', 'share-experience': 0.2 }, /leave --share-experience out/],
+    [{ moments: 'reset' }, /leave --moments out/],
+  ] as const)
+    await assert.rejects(planned({ outer: 'rounds', ...flags }), { code: 'usage', message })
+})
