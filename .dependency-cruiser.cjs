@@ -12,7 +12,7 @@ const allowed = {
   average: ['engines/wasm/kernels', 'wire', 'learn/algorithms/registry.ts'],
   engines: [],
   learn: ['engines', 'envs'],
-  cooperation: ['average', 'learn', 'wire', 'observe/events.ts'],
+  cooperation: ['average', 'learn', 'wire', 'envs/source.ts', 'observe/events.ts'],
   policies: ['learn', 'engines', 'envs', 'wire', 'store', 'platform/node'],
   store: ['wire'],
   swarm: ['wire', 'store/formats'],
