@@ -2,8 +2,9 @@
  * The calls that a learner answers between two updates. They are dispatched by name, whether the learner runs in its own thread or in the
  * caller's. A new call needs only its signature in the Learner port, and one line each in `CalledByName` and `answersOf`.
  */
+import { arrayMaths } from '../engines/wasm/kernels/arrays.ts'
 import type { LearnerCalls, LearnerDescription } from '../ports/learner.ts'
-import type { MomentMix, Replica } from '../ports/replica.ts'
+import type { MomentMix, Replica, Snapshot } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { requireLength } from '../util/shapes.ts'
 import type { LearnerCore, SnapshotTarget } from './learner.ts'
@@ -127,13 +128,19 @@ export function answer<Name extends CallName>(answers: Answers, name: Name, args
   return does(...args)
 }
 
+/** Adds to `snapshot`, in place, the averaging steps that wait for the learner's next update boundary. */
+export function withWaiting(snapshot: Snapshot, deltas: readonly Float32Array[]): Snapshot {
+  for (const delta of deltas) arrayMaths().axpy(snapshot.parameters, 1, delta)
+  return snapshot
+}
+
 function requireHolding(pacer: Pacer): void {
   if (!pacer.holding())
     throw new GrapevineError('not_holding', 'local', 'A replica can only be replaced while the learner is paused; call hold() first.')
 }
 
 /** Throws the GrapevineError `shape` unless the vectors of an averaging step have the lengths in the learner's description. */
-function requireMix({ parameterCount, moments = [] }: LearnerDescription, delta: Float32Array, mixed: MomentMix | undefined): void {
+export function requireMix({ parameterCount, moments = [] }: LearnerDescription, delta: Float32Array, mixed: MomentMix | undefined): void {
   requireLength('delta', delta, parameterCount)
   if (mixed !== undefined) requireLength('delta of moments', mixed.delta, moments.length * parameterCount)
 }

@@ -101,7 +101,8 @@ export interface LearnerCalls {
   snapshot(): Promise<Snapshot>
   /**
    * Applies an averaging step at the next update boundary: adds `delta` to the parameters, and `moments` to the optimiser's moments. The
-   * caller may reuse the arrays once the promise resolves.
+   * promise does not wait for that boundary, unless there are `moments` or very many steps are waiting. The caller may reuse the arrays
+   * once the promise resolves.
    */
   mix(delta: Float32Array, moments?: MomentMix): Promise<void>
   /**

@@ -29,6 +29,7 @@ export interface NodeContext {
   readonly seed: number
   readonly settings: PeerSettings
   readonly updateMs: number
+  readonly learning: boolean
   readonly makeCore: (settings: LearnerSettings) => Promise<PacedCore>
   readonly network: (node: SimulatedNode) => Network
   readonly peerOptions: Partial<Pick<PeerOptions, 'pace' | 'view' | 'keepDeltas'>>
@@ -166,6 +167,7 @@ export class SimulatedNode {
         return updateMs * slowness()
       },
       sliceUpdates: 1,
+      isSimulated: this.#context.learning,
       steps: {
         // Each step of a slow machine counts as several.
         waitMs(nowMs, steps, next = 0) {

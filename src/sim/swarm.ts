@@ -66,6 +66,7 @@ export async function populate(context: SwarmContext, { known, ...surroundings }
     seed,
     settings: settings.peer,
     updateMs: settings.updateMs,
+    learning: settings.learning,
     makeCore,
     emit,
     attack,

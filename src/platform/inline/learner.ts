@@ -6,6 +6,7 @@
  * that wait is deducted from the first stage, up to the fraction USUAL_COLLECTING of the stage.
  */
 
+import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
 import {
   type Answers,
   answer,
@@ -15,6 +16,7 @@ import {
   CalledByName,
   type CallName,
   type PacedCore,
+  withWaiting,
 } from '../../learn/calls.ts'
 import { IterationControl } from '../../learn/iteration-control.ts'
 import { PROGRESS_INTERVAL_MS, USUAL_COLLECTING } from '../../learn/limits.ts'
@@ -35,7 +37,15 @@ export interface Pace {
   readonly sliceUpdates: number
   /** Limits the rate of environment steps by delaying the next slice. If absent, there is no limit. */
   readonly steps?: Pick<StepPace, 'waitMs'>
+  /**
+   * True if the time before a slice stands for the slice's own work, as in a simulation. What averaging hands over during that time then
+   * takes effect after the slice, as it does in a learner's thread.
+   */
+  readonly isSimulated?: boolean
 }
+
+/** The calls that averaging makes. */
+const OF_AVERAGING: readonly CallName[] = ['mix', 'mergeNormalisers', 'setRateFactor', 'setShrink']
 
 /** A member's steps in an iteration of its group, as a multiple of its steps in an iteration alone. */
 function partOf({ share, growth = 1 }: Share): number {
@@ -55,6 +65,8 @@ export class InlineLearner extends CalledByName implements Learner {
   readonly #work = new WorkTime()
   /** When the last rollout in a group was complete, and how much of the next one counts as collected since then. */
   #ahead = { sinceMs: 0, ms: 0 }
+  /** The last call of each kind that waits for the end of the slice. That of `mix` holds the sum of all waiting deltas. */
+  readonly #waiting = new Map<CallName, CallArguments<CallName>>()
   #running = false
   #stopped = false
   #cancel: () => void = () => undefined
@@ -113,6 +125,7 @@ export class InlineLearner extends CalledByName implements Learner {
     this.#requireAlive()
     if (!this.#running) return null
     this.#cancel()
+    this.#handOver()
     const orderedAtMs = this.#clock.now()
     const overlaps = order.kind === 'begin' && this.#control.isOn && this.#core.description.group?.collectsAhead
     this.#ahead.ms = overlaps ? Math.min(orderedAtMs - this.#ahead.sinceMs, USUAL_COLLECTING * partOf(order) * this.#pace.updateMs) : 0
@@ -146,7 +159,21 @@ export class InlineLearner extends CalledByName implements Learner {
 
   protected override async call<Name extends CallName>(name: Name, args: CallArguments<Name>): Promise<CallAnswer<Name>> {
     this.#requireAlive()
-    return answer(this.#answers, name, args)
+    const deltas = (this.#waiting.get('mix') ?? []) as Float32Array[]
+    if (name === 'snapshot') return withWaiting(this.#answers.snapshot(), deltas) as CallAnswer<Name>
+    const isBusy = this.#pace.isSimulated === true && this.#running && !this.#control.isOn
+    // A snapshot cannot include waiting moments, so a step with moments is applied at once.
+    if (!isBusy || !OF_AVERAGING.includes(name) || (name === 'mix' && args[1] !== undefined)) return answer(this.#answers, name, args)
+    if (name !== 'mix') this.#waiting.set(name, args)
+    else if (deltas[0]) arrayMaths().axpy(deltas[0], 1, args[0] as Float32Array)
+    else this.#waiting.set(name, [(args[0] as Float32Array).slice()])
+    return undefined as CallAnswer<Name>
+  }
+
+  #handOver(): void {
+    const waiting = [...this.#waiting]
+    this.#waiting.clear()
+    for (const [name, args] of waiting) answer(this.#answers, name, args)
   }
 
   #begin(): void {
@@ -192,6 +219,7 @@ export class InlineLearner extends CalledByName implements Learner {
     try {
       if (this.#control.stage !== null) this.#control.makeStage()
       else for (let i = 0; i < updates && !this.#core.exhausted; i++) this.#core.update()
+      this.#handOver()
     } catch (error) {
       this.#halt()
       this.#fail(error)
@@ -208,6 +236,7 @@ export class InlineLearner extends CalledByName implements Learner {
 
   #halt(): void {
     this.#cancel()
+    this.#handOver()
     this.#control.release()
     if (!this.#running) return
     this.#running = false

@@ -123,6 +123,9 @@ export const LEFT_BYTES_PER_MS = 20_000
  */
 export const LEARNER_ANSWER_MS = 100
 
+/** How many averaging steps, and how many bytes of them, may queue for the end of a long iteration. Further steps wait for that end. */
+export const WAITING_MIXES = { count: 1_024, bytes: 33_554_432 }
+
 /** The interval between progress reports during a rollout, in milliseconds: half the interval between `stats` events. */
 export const ROLLOUT_PROGRESS_MS = 1_000
 

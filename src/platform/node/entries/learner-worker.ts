@@ -30,6 +30,8 @@ import {
   type LearnerMessage,
   type LearnerReply,
   type LearnerThreadData,
+  CURRENT,
+  LAST_MIX_FIELD,
   MAY_COMPILE,
   MESSAGES,
   REDUCED,
@@ -83,8 +85,9 @@ class LearnerThread {
   #reportedAtMs = 0
   #reportedUpdates = 0
   #solvedReported = false
-  /** Whether the state has changed since it was last published in shared memory. */
-  #changed = true
+  #lastMix = -1
+  /** The answers to this boundary's calls. They are posted together, after the state has been published once. */
+  readonly #answered: { readonly id: number; readonly name: ThreadCallName; readonly value: unknown }[] = []
   #leaveAtMs = 0
   #waiters: readonly Waiter[] = []
   /** The smallest update count that a pending `reach` waits for. */
@@ -117,7 +120,7 @@ class LearnerThread {
         if (this.#control.stage !== null) this.#control.makeStage()
         else if (this.#together) this.#timedUpdate()
         else core.update()
-        this.#changed = true
+        Atomics.store(mailbox, CURRENT, 0)
         if (core.exhausted) this.#hold()
         else if (!core.member?.isIterating) await this.#afterUpdate()
       }
@@ -164,6 +167,9 @@ class LearnerThread {
 
   async #afterUpdate(): Promise<void> {
     const core = this.#core
+    // The hand-over: the learner first takes the averaging steps that are ready, and then leaves its state.
+    if (Atomics.load(mailbox, MESSAGES) !== this.#handled) this.#drain()
+    if (this.#stopping) return
     const nowMs = performance.now()
     if (core.updates >= this.#nextReach) this.#settleWaiters(core.updates)
     if (nowMs >= this.#leaveAtMs) this.#leave()
@@ -187,14 +193,26 @@ class LearnerThread {
     for (let packet = receiveMessageOnPort(port); packet !== undefined; packet = receiveMessageOnPort(port)) {
       const message = packet.message as Exclude<LearnerMessage, { kind: 'build' }>
       if (message.kind === 'call') this.#answer(message.id, message.call)
-      else this.#stop()
+      else this.#stopping = true
+    }
+    this.#postAnswers()
+    if (this.#stopping) this.#core.dispose()
+    else this.#settleWaiters(this.#holding ? Number.POSITIVE_INFINITY : this.#core.updates)
+  }
+
+  #postAnswers(): void {
+    const answered = this.#answered.splice(0)
+    if (answered.some(({ name }) => !TELLING.includes(name))) this.#leave()
+    for (const [i, { id, name, value }] of answered.entries()) {
+      // Transfer the buffers of a saved state instead of copying them again.
+      const handedOver = name === 'saveState' ? Object.values(value as LearnerState).map(({ buffer }) => buffer as ArrayBuffer) : []
+      post({ kind: 'answer', id, value, progress: i === 0 ? this.#progress() : null }, handedOver)
     }
   }
 
   #answer(id: number, { name, args }: ThreadCall): void {
     if (name === 'reach') {
       this.#waiters = [...this.#waiters, { updates: args[0], id }]
-      this.#settleWaiters(this.#holding ? Number.POSITIVE_INFINITY : this.#core.updates)
       return
     }
     if (name === 'inGroup') {
@@ -203,11 +221,9 @@ class LearnerThread {
     }
     try {
       const value = answer(this.#answers, name, args)
-      if (CHANGING.includes(name) || (name === 'search' && value === 'better')) this.#changed = true
-      if (!TELLING.includes(name)) this.#leave()
-      // Transfer the buffers of a saved state instead of copying them again.
-      const handedOver = name === 'saveState' ? Object.values(value as LearnerState).map(({ buffer }) => buffer as ArrayBuffer) : []
-      post({ kind: 'answer', id, value, progress: this.#progress() }, handedOver)
+      if (CHANGING.includes(name) || (name === 'search' && value === 'better')) Atomics.store(mailbox, CURRENT, 0)
+      if (name === 'mix') this.#lastMix = id
+      this.#answered.push({ id, name, value })
     } catch (error) {
       post({ kind: 'refused', id, error: plainError(error) })
     }
@@ -232,11 +248,6 @@ class LearnerThread {
     else this.#control.orderStage(order, settle)
   }
 
-  #stop(): void {
-    this.#stopping = true
-    this.#core.dispose()
-  }
-
   #run(): void {
     this.#holding = this.#core.exhausted
     // If a restored state was already solved, that needs no immediate progress report.
@@ -255,10 +266,13 @@ class LearnerThread {
 
   /** Publishes the state in shared memory for the main thread, if it has changed. If saving fails, the previous state stays there. */
   #leave(): void {
-    if (!this.#changed) return
-    this.#changed = false
+    if (Atomics.load(mailbox, CURRENT) === 1) return
     try {
-      const bytes = this.#left.write((room) => this.#core.saveState({ replay: false }, room))
+      const bytes = this.#left.write((room) => {
+        this.#core.saveState({ replay: false }, room)
+        room(LAST_MIX_FIELD, new Float64Array(0), 1)[0] = this.#lastMix
+      })
+      Atomics.store(mailbox, CURRENT, 1)
       this.#leaveAtMs = performance.now() + Math.max(LEAVE_EVERY_MS, bytes / LEFT_BYTES_PER_MS)
     } catch {
       // A custom environment may fail to save its state. The next checkpoint reports that error.

@@ -30,7 +30,12 @@ export const MAY_COMPILE = 2
 export const REDUCED = 3
 /** The mailbox entry that is 1 while the other peers of a gradient-averaging group wait for this learner's rollout. */
 export const LATE = 4
-export const MAILBOX_WORDS = 5
+/** The mailbox entry that is 1 while the state in shared memory is that of the last update boundary. */
+export const CURRENT = 5
+export const MAILBOX_WORDS = 6
+
+/** The field of the state in shared memory that holds the id of the last `mix` call which that state includes. */
+export const LAST_MIX_FIELD = 'lastMix'
 
 export interface LearnerThreadData {
   readonly port: MessagePort

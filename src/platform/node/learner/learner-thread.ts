@@ -1,6 +1,6 @@
 /**
- * The Learner port over a worker thread, or over one for each shard. Calls are answered in order, between updates. If an update takes
- * long, snapshots and saved states come from the state that the learner last published in shared memory. A crash of the thread rejects
+ * The Learner port over a worker thread, or over one for each shard. Calls are answered in order, between updates. Averaging never
+ * waits for an answer: its steps queue for the next update boundary, and its snapshots come from shared memory. A crash of the thread rejects
  * `failed` and all pending calls. `stop` terminates the thread after LEARNER_STOP_MS, unless it is still closing environments.
  *
  * A custom environment that hangs blocks the whole thread. A new thread then resumes from the last published state, with new episodes and
@@ -11,7 +11,7 @@
 import { ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../../../envs/limits.ts'
 import { isEnvironmentGivenUp } from '../../../envs/singles/patience.ts'
 import { stepPatienceMs } from '../../../envs/source.ts'
-import { type CallAnswer, type CallArguments, CalledByName, type CallName } from '../../../learn/calls.ts'
+import { type CallAnswer, type CallArguments, CalledByName, type CallName, requireMix } from '../../../learn/calls.ts'
 import { withNewEpisodes } from '../../../learn/state.ts'
 import type { AllReduce, GroupCall, GroupResult } from '../../../ports/group.ts'
 import type { Learner, LearnerDescription, Progress } from '../../../ports/learner.ts'
@@ -19,11 +19,11 @@ import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { LearnerState } from '../../../ports/replica.ts'
 import { checking } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
-import { LEARNER_HANG_MS, LEARNER_STOP_MS } from '../limits.ts'
+import { LEARNER_HANG_MS, LEARNER_STOP_MS, WAITING_MIXES } from '../limits.ts'
 import { ShardThreads } from '../shards/shard-threads.ts'
 import { shareKernelRanking } from '../threads/kernel-ranking.ts'
 import { restoredError } from '../threads/thread-errors.ts'
-import { type LearnerReply, REDUCED, type ThreadCall } from './learner-protocol.ts'
+import { CURRENT, type LearnerReply, REDUCED, type ThreadCall } from './learner-protocol.ts'
 import { OpenCalls } from './open-calls.ts'
 import { PromptState } from './prompt-state.ts'
 import { readPart, writePart } from './shared-part.ts'
@@ -106,7 +106,13 @@ class ThreadLearner extends CalledByName implements Learner {
     return this.#ready.description
   }
 
-  override readonly snapshot: Learner['snapshot'] = () => this.#state.snapshot(this.#ready.description)
+  override readonly snapshot: Learner['snapshot'] = () => this.#state.snapshot(this.#ready.description, this.#isTraining && this.#thread.leader.read(CURRENT) === 1)
+  override readonly mix: Learner['mix'] = async (delta, moments) => {
+    const room = Math.min(WAITING_MIXES.count, WAITING_MIXES.bytes / delta.byteLength)
+    if (!this.#isTraining || moments !== undefined || this.#calls.mixes().length >= room) return this.call('mix', [delta, moments])
+    requireMix(this.describe(), delta, moments)
+    this.call('mix', [delta.slice()]).catch((error: GrapevineError) => this.#crash(error))
+  }
   override readonly saveState: Learner['saveState'] = (options, hurry) =>
     this.#state.saveState(options, hurry).then(
       (state) => ({ ...state, ...this.#thread.followersState() }),
@@ -117,7 +123,13 @@ class ThreadLearner extends CalledByName implements Learner {
       },
     )
 
-  reach(updates: number, signal?: AbortSignal): Promise<Progress> {
+  get #isTraining(): boolean {
+    return this.#over === null && !this.#progress.holding
+  }
+
+  async reach(updates: number, signal?: AbortSignal): Promise<Progress> {
+    signal?.throwIfAborted()
+    if (this.#isTraining && this.#progress.updates >= updates) return this.#progress
     return this.#calls.make('reach', [updates], signal)
   }
 

@@ -34,6 +34,11 @@ export class OpenCalls {
     return promise.finally(() => signal.removeEventListener('abort', abort)) as Promise<AnswerOf<Name>>
   }
 
+  /** The averaging steps that the thread has not confirmed, oldest first. */
+  mixes(): { readonly id: number; readonly delta: Float32Array }[] {
+    return [...this.#open].flatMap(([id, { call }]) => (call.name === 'mix' ? [{ id, delta: call.args[0] }] : []))
+  }
+
   answered(id: number, value: unknown): void {
     this.#open.get(id)?.resolve(value)
     this.#open.delete(id)

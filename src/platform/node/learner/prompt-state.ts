@@ -1,7 +1,10 @@
 /**
- * Provides snapshots and saved states to callers that cannot wait for a long update to end. The learner is asked first. If it has not
- * answered after LEARNER_ANSWER_MS, the state that it last published in shared memory is used instead.
+ * Provides snapshots and saved states to callers that cannot wait for a long update to end. They come from the state that the learner last
+ * published in shared memory if the learner has not answered after LEARNER_ANSWER_MS. A snapshot comes from there at once if that state is
+ * current.
  */
+import { withWaiting } from '../../../learn/calls.ts'
+import { LAST_MIX_FIELD } from './learner-protocol.ts'
 import { isOfSnapshot, savedSnapshot } from '../../../learn/state.ts'
 import type { LearnerDescription } from '../../../ports/learner.ts'
 import type { LearnerState, SaveOptions, Snapshot } from '../../../ports/replica.ts'
@@ -28,7 +31,7 @@ export class PromptState {
   }
 
   /** A copy of the last published state, with only the `wanted` fields. Returns null if none was published yet. */
-  last(wanted?: (name: string) => boolean): LearnerState | null {
+  last(wanted = (name: string): boolean => name !== LAST_MIX_FIELD): LearnerState | null {
     const told = () => {
       this.#catchUp()
       return this.#shared
@@ -36,12 +39,17 @@ export class PromptState {
     return readSharedState(told, wanted)
   }
 
-  snapshot(description: LearnerDescription): Promise<Snapshot> {
-    const asked = this.#once('snapshot', () => this.#calls.make('snapshot', []))
-    return orLater(asked, () => {
-      const state = this.last(isOfSnapshot)
-      return state === null ? null : savedSnapshot(state, description)
-    })
+  async snapshot(description: LearnerDescription, isCurrent: boolean): Promise<Snapshot> {
+    const left = (): Snapshot | null => {
+      // Reading the state also receives answers, which may be newer than that state. So the steps are listed first.
+      const mixes = this.#calls.mixes()
+      const state = this.last((name) => name === LAST_MIX_FIELD || isOfSnapshot(name))
+      if (state === null) return null
+      const deltas = mixes.flatMap(({ id, delta }) => (id > state[LAST_MIX_FIELD]![0]! ? [delta] : []))
+      return withWaiting(savedSnapshot(state, description), deltas)
+    }
+    const ask = (): Promise<Snapshot> => this.#once(`snapshot ${this.#calls.mixes().at(-1)?.id}`, () => this.#calls.make('snapshot', []))
+    return (isCurrent && left()) || orLater(ask(), left)
   }
 
   /** The published state never contains the replay buffer, so with `replay` this waits for the learner until `hurry` aborts. */

@@ -143,6 +143,10 @@ export class WatchedThread {
     this.#wake()
   }
 
+  read(entry: number): number {
+    return Atomics.load(this.#thread.mailbox, entry)
+  }
+
   /** Sets an entry of the mailbox, and wakes the thread. */
   signal(entry: number, value: number): void {
     Atomics.store(this.#thread.mailbox, entry, value)
