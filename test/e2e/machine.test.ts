@@ -26,7 +26,7 @@ test('a module that computes gets a thread for each core, on a joiner too, unles
   const { daemon, machine } = await started(context, ['join', creator.address, ...COMPUTING, '--cores', '2'])
   assert.match(
     machine.summary,
-    /^8 environments \([\d.]+ ms a step\) in 2 worker threads, on 2 of 2 cores; the speed is limited by 2 cores \(--cores\)$/,
+    /^8 environments \([\d.]+ ms a step\) in 2 shards, on 2 of 2 cores; the speed is limited by 2 cores \(--cores\)$/,
   )
   await daemon.status(PATIENCE_MS, ({ episodes }) => episodes > 0)
 })

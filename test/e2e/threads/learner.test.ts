@@ -305,22 +305,21 @@ async function inTheMiddle(): Promise<{ readonly learner: Learner; readonly resu
   return { learner, resume }
 }
 
-test('in the middle of a rollout a learner is had as of its last update; a mix waits for the next; stopping ends its thread', async () => {
+test('during a rollout, an averaging step shows in snapshots at once, and is applied once at its end', async (context) => {
   const { learner, resume } = await inTheMiddle()
+  context.after(() => learner.stop())
   const before = structuredClone(await learner.snapshot())
   assert.deepEqual([before.version, before.steps], [2, 40])
-  const mixed = learner.mix(before.parameters.map(() => 1)).then(() => 'mixed')
-  // Whoever asks again is answered again, without what is not mixed yet.
-  assert.deepEqual(await learner.snapshot(), before)
+  await learner.mix(before.parameters.map(() => 1))
+  assert.deepEqual(await learner.snapshot(), { ...before, parameters: before.parameters.map((value) => value + 1) })
   const state = await learner.saveState({ replay: false })
   assert.deepEqual(state.parameters, before.parameters)
   const hurry = AbortSignal.abort()
   assert.deepEqual(await learner.saveState({ replay: true }, hurry), state)
-  assert.equal(await Promise.race([mixed, 'waiting']), 'waiting')
   await resume()
-  await mixed
+  await learner.reach(3)
   const { parameters } = await learner.snapshot()
-  assert.ok(parameters.every((value, i) => value - before.parameters[i]! > 0.5))
+  assert.ok(parameters.every((value, i) => Math.abs(value - before.parameters[i]! - 1) < 0.5))
   await learner.stop()
   assert.equal(started.at(-1)!.threadId, -1)
 })

@@ -28,6 +28,8 @@ async function simulated(flags: object) {
 }
 
 const LAN = { latency: '5ms', rounds: 48 }
+// With rollouts this short and the default lambda, the episode length keeps swinging between 200 and 500.
+const LEARNING = { ...LAN, rounds: 160, set: [...SET, 'lambda=0.98'] }
 const meanLength = (from: PeerStatus, to: PeerStatus) => (to.steps - from.steps) / Math.max(1, to.episodes - from.episodes)
 
 for (const [name, fault, meanwhile] of [
@@ -38,9 +40,7 @@ for (const [name, fault, meanwhile] of [
   for (const seed of [1, 2]) {
     test(`a member ${name}: the others go on, all agree again, and they learn (seed ${seed})`, async () => {
       const scenario = [{ ...fault, at: `${10_000 + seededRandom(name, seed).below(1_000)}ms`, for: '10s' }]
-      // With rollouts this short and the default lambda, the episode length swings between 200 and 500 long after the fault.
-      const set = [...SET, 'lambda=0.98']
-      const { sizes, counts, seconds, end, warnings } = await simulated({ ...LAN, rounds: 160, seed, scenario, set })
+      const { sizes, counts, seconds, end, warnings } = await simulated({ ...LEARNING, seed, scenario })
       assert.deepEqual([sizes(9), sizes(19), sizes(-1)], [[4, 4, 4, 4], meanwhile, [4, 4, 4, 4]])
       assert.ok(counts('groupWaitMs', 19)[0]! - counts('groupWaitMs', 10)[0]! < 3_000)
       // A digest that differed would be followed by a copy.
@@ -52,13 +52,13 @@ for (const [name, fault, meanwhile] of [
 }
 
 test('a member that is three times slower makes a third of the steps, and nobody waits for it', async () => {
-  const { end, seconds } = await simulated({ ...LAN, slow: '1:3' })
+  const { end, seconds } = await simulated({ ...LEARNING, slow: '1:3' })
   assert.deepEqual(
     end.map(({ group }) => group!.share.toFixed(1)),
     ['0.3', '0.1', '0.3', '0.3'],
   )
   assert.ok(end.every(({ group }) => group!.times!.waiting < 0.15))
-  assert.ok(meanLength(seconds[32]![0]!, end[0]!) > 350)
+  assert.ok(meanLength(seconds[144]![0]!, end[0]!) > 350)
   assert.match(end[0]!.forecast!, /^a fifth machine: about 1\.[23] times sooner$/)
 })
 
