@@ -173,6 +173,7 @@ function switchedLearner(learner: Learner, gossip: { readonly on: boolean }): Le
     restartEpisodeWindow: () => learner.restartEpisodeWindow(),
     setOthersSteps: (others) => learner.setOthersSteps(others),
     setRateFactor: (factor) => learner.setRateFactor(factor),
+    setDivision: (division) => learner.setDivision(division),
     setShrink: (times, batchTimes) => learner.setShrink(times, batchTimes),
     offerExperience: (most) => learner.offerExperience(most),
     takeExperience: (author, experience) => learner.takeExperience(author, experience),

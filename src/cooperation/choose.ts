@@ -9,7 +9,7 @@ import { sharesAll } from '../learn/sharing/sharing.ts'
 import { sharesReplay } from '../learn/sharing-support.ts'
 import { MAX_GROUP_PEERS } from '../wire/group/messages.ts'
 import { MAX_EXPERIENCE_BYTES } from '../wire/limits.ts'
-import { exchangeMs, type GroupFacts, groupMs } from './group-time.ts'
+import { exchangeMs, type GroupFacts, gossipMs, groupMs } from './group-time.ts'
 import {
   GROUP,
   LEAST_GAIN,
@@ -19,7 +19,7 @@ import {
   MAX_SHARED_BYTES_PER_SECOND,
   TIMING_NOISE,
 } from './limits.ts'
-import { algorithmAgainstGroup } from './manifest.ts'
+import { algorithmAgainstGroup, reachesAll } from './manifest.ts'
 import type { Cooperation, CooperationRequest, Facts, Reason, WayName } from './types.ts'
 
 /** `run` is either the settings of a new run, or the way that was chosen for an existing run. */
@@ -34,10 +34,12 @@ export function chooseCooperation(run: CooperationRequest | Cooperation, facts: 
 export function againstGroup(group: GroupFacts): Reason | null {
   const { ownMs, othersMs, measuredMs, beforeMs = ownMs, cost = 1 } = group
   const all = [ownMs, ...othersMs]
-  const { mostExchanging, leastGain } = measuredMs === undefined ? GROUP.joining : GROUP.staying
+  const { mostOfGossip, mostExchanging, leastGain } = measuredMs === undefined ? GROUP.joining : GROUP.staying
   const togetherMs = groupMs(all, group)
   const aloneMs = Math.min(ownMs, TIMING_NOISE * beforeMs)
-  if (!(exchangeMs(all, group) / togetherMs <= mostExchanging) || cost * (measuredMs ?? togetherMs) > aloneMs) return 'slow_exchange'
+  const expectedMs = cost * (measuredMs ?? togetherMs)
+  const pays = group.gossips ? expectedMs <= mostOfGossip * gossipMs(all, group) : exchangeMs(all, group) / togetherMs <= mostExchanging
+  if (!pays || expectedMs > aloneMs) return 'slow_exchange'
   return groupMs(othersMs, group) < leastGain * togetherMs ? 'slows_group' : null
 }
 
@@ -113,9 +115,18 @@ export function takesPresetShrink(request: CooperationRequest): boolean {
   return request.expectedPeers > 1 && settingsAgainstGroup(request) !== null
 }
 
+/** Whether a new run's averaging settings allow boosted gossip. Choosing how the snapshots travel does not rule it out. */
+export function takesBoost({ changed, outer }: CooperationRequest, strategy: string, partner: string): boolean {
+  return reachesAll(strategy, partner) && outer !== 'nesterov' && changed.every((name) => ['strategy', 'partner', 'outer'].includes(name))
+}
+
 /** Whether a new run's manifest gets the marker that `hasMarker` reads. */
-export function takesMarker({ outer, algorithm, changed }: CooperationRequest, { way }: Cooperation): boolean {
-  return way === 'gradients' || outer === 'rounds' || (algorithm === null && changed.length === 0)
+export function takesMarker({ outer, algorithm, changed, gossip }: CooperationRequest, { way }: Cooperation): boolean {
+  return (
+    way === 'gradients' ||
+    outer === 'rounds' ||
+    (algorithm === null && outer !== 'nesterov' && changed.every((name) => gossip && name === 'outer'))
+  )
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Predicts the iteration time of a group that averages gradients, from its members' speeds and the link between them. */
 import type { GroupDescription, Speedup } from '../ports/group.ts'
+import { pow } from '../util/maths.ts'
 import { MAX_STREAM_WINDOW_BYTES } from '../wire/limits.ts'
 
 /**
@@ -17,6 +18,12 @@ const HALVES_FROM_MS = 2
  */
 const MEMBER_MS = 0.5
 const VALUE_MS = 0.000_035
+
+/** A gossiped snapshot takes about this many times the CPU time of a gradient, because it is also signed, hashed and forwarded. */
+const SNAPSHOT_COST = 4
+
+/** N gossip peers are taken to be worth N to this power, if they divide the rollout and if each collects a whole one. */
+const GOSSIP_WORTH = { divided: 0.75, whole: 0.3 }
 
 export interface Link {
   /** The one-way latency. */
@@ -43,6 +50,8 @@ export interface GroupFacts extends GroupDescription {
   /** The factor by which minibatches are enlarged, and how many times the steps the same return then takes. The default of both is 1. */
   readonly growth?: number
   readonly cost?: number
+  /** True if the same peers would otherwise take part in boosted gossip. */
+  readonly gossips?: boolean
 }
 
 /** How an all-reduce is sent, and its predicted time: `cpuMs` of each member, and `linkMs` in which a member only waits. */
@@ -95,6 +104,17 @@ export function workMs(aloneMs: readonly number[]): number {
 /** The predicted iteration time of a group whose members would each need `aloneMs` for an iteration alone. */
 export function groupMs(aloneMs: readonly number[], facts: GroupFacts): number {
   return workMs(aloneMs) + exchangeMs(aloneMs, facts)
+}
+
+/**
+ * The predicted time in which the same peers would learn by gossip what the group learns in an iteration. Nobody waits, but gossip needs
+ * more steps, and a link that takes longer than a round keeps the peers from dividing the rollout.
+ */
+export function gossipMs(aloneMs: readonly number[], { values, link }: GroupFacts): number {
+  const [peers, fastestMs] = [aloneMs.length, Math.min(...aloneMs)]
+  const dividedMs = workMs(aloneMs) * pow(peers, 1 - GOSSIP_WORTH.divided) + (peers - 1) * SNAPSHOT_COST * (MEMBER_MS + values * VALUE_MS)
+  const linkMs = transferMs(Float32Array.BYTES_PER_ELEMENT * values, peers - 1, link)
+  return Math.max(dividedMs, Math.min(linkMs, fastestMs / pow(peers, GOSSIP_WORTH.whole)))
 }
 
 /** The group's speed-up from one more peer like this one. This peer currently waits for `waitingMs` in each iteration. */

@@ -1,11 +1,14 @@
 /** Thresholds for choosing how peers cooperate. */
 
 /**
- * Thresholds of gradient averaging. `mostExchanging` is the largest fraction of an iteration that all-reduces may take; beyond it, peers
- * stay out. `leastGain` is the smallest speed-up that a peer must bring to its group. The thresholds for staying are looser than those for
- * joining.
+ * Thresholds of gradient averaging. A group may take `mostOfGossip` times as long as boosted gossip would for the same return. In a run without
+ * that gossip, all-reduces may take the fraction `mostExchanging` of an iteration. `leastGain` is the smallest speed-up that a peer must
+ * bring to its group. The thresholds for staying are looser than those for joining.
  */
-export const GROUP = { joining: { mostExchanging: 0.4, leastGain: 1.02 }, staying: { mostExchanging: 0.6, leastGain: 0.95 } } as const
+export const GROUP = {
+  joining: { mostOfGossip: 1, mostExchanging: 0.4, leastGain: 1.02 },
+  staying: { mostOfGossip: 1.5, mostExchanging: 0.6, leastGain: 0.95 },
+} as const
 
 /** Factor by which two timings of the same work, minutes apart, may differ on a shared machine. */
 export const TIMING_NOISE = 1.25

@@ -55,6 +55,17 @@ export function hasMarker({ averaging: { outer } }: Pick<Manifest, 'averaging'>)
   return outer !== undefined && isPlainAveraging(outer)
 }
 
+/** Whether a peer hears every other equally often, as boosted gossip assumes. */
+export function reachesAll(strategy: string, partner: string): boolean {
+  return strategy === 'broadcast' ? partner === 'all' : strategy === 'pairwise' && ['random', 'groups'].includes(partner)
+}
+
+/** Whether an on-policy training loop gets boosted gossip. `--outer rounds` gives the marker also beside settings that rule that out. */
+export function boostsLoop(manifest: Pick<Manifest, 'averaging'>): boolean {
+  const { strategy, partner, codec, robust, shrink } = manifest.averaging
+  return hasMarker(manifest) && reachesAll(strategy, partner) && codec === 'f32' && robust === 'clip' && shrink !== undefined
+}
+
 /** Whether the manifest asks for a group, even if its algorithm cannot have one. */
 export function asksForGroup(manifest: Stated): boolean {
   return hasMarker(manifest) || experienceOf(manifest) !== manifest.experience

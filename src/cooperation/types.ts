@@ -95,6 +95,8 @@ export interface Facts {
    * raises its learning rate with the number of peers.
    */
   readonly periodWork?: number
+  /** Whether gossip peers may divide the run's rollouts, as they may with PPO's general defaults. */
+  readonly isDivisible?: boolean
   /** The number of other trusted peers that are present. */
   readonly trustedPeers?: number | undefined
   /** `member` if this peer is currently averaging gradients, and otherwise the reason why not. */

@@ -30,7 +30,7 @@ export type PacedCore = Pick<
   | 'normalisers'
   | 'dispose'
 > &
-  Partial<Pick<LearnerCore, 'member' | 'population'>>
+  Partial<Pick<LearnerCore, 'member' | 'population' | 'share'>>
 
 export type CallName = keyof LearnerCalls
 export type CallArguments<Name extends CallName> = Parameters<LearnerCalls[Name]>
@@ -49,6 +49,7 @@ export abstract class CalledByName implements LearnerCalls {
   readonly shortenSchedules = this.#named('shortenSchedules')
   readonly restartEpisodeWindow = this.#named('restartEpisodeWindow')
   readonly setShrink = this.#named('setShrink')
+  readonly setDivision = this.#named('setDivision')
   readonly offerExperience = this.#named('offerExperience')
   readonly takeExperience = this.#named('takeExperience')
   readonly release = this.#named('release')
@@ -106,6 +107,7 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
     shortenSchedules: (share) => core.shortenSchedules(share),
     restartEpisodeWindow: () => core.restartEpisodeWindow(),
     setShrink: (times, batchTimes) => core.setShrink(times, batchTimes),
+    setDivision: (division) => core.setDivision(division),
     offerExperience: (most) => core.offerExperience(most),
     takeExperience: (author, experience) => core.takeExperience(author, experience),
     release: () => pacer.release(),

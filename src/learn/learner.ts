@@ -10,11 +10,11 @@ import type { Engine } from '../engines/engine.ts'
 import { momentKinds } from '../engines/optimisers.ts'
 import { infoStatistics } from '../envs/infos/metrics.ts'
 import { takesTurns } from '../envs/registry.ts'
-import type { RunningMoments } from '../envs/wrappers/moments.ts'
+import { type RunningMoments, withCount } from '../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { SharedExperience } from '../ports/experience.ts'
 import type { GroupDescription } from '../ports/group.ts'
-import type { LearnerDescription, OthersSteps, Progress } from '../ports/learner.ts'
+import type { Division, LearnerDescription, OthersSteps, Progress } from '../ports/learner.ts'
 import type { Horizon, LearnerSettings } from '../ports/learner-settings.ts'
 import type { LearnerState, MomentMix, Normaliser, Replica, SaveOptions } from '../ports/replica.ts'
 import type { SearchAnswer, SearchCall } from '../ports/search.ts'
@@ -135,6 +135,7 @@ export class LearnerCore {
     this.#resetMoments = settings.moments === 'reset'
     const experience = algorithm.sharing?.format
     const moments = settings.moments === 'averaged' ? momentKinds(algorithm.update.optimiser.spec) : []
+    const [ofCritic] = algorithm.critic?.normalisers ?? []
     this.description = {
       slices: network.slices,
       parameterCount: network.parameterCount,
@@ -144,6 +145,7 @@ export class LearnerCore {
       ...(settings.machine && { machine: settings.machine }),
       ...(moments.length === 0 ? {} : { moments }),
       ...(experience === undefined ? {} : { experience }),
+      ...(ofCritic && { criticNormaliser: normalisers.indexOf(ofCritic) }),
       ...(algorithm.group && {
         group: timed({ ...algorithm.group.description, ...(algorithm.actor && { collectsAhead: true }) }, settings),
       }),
@@ -241,9 +243,15 @@ export class LearnerCore {
 
   /** Runs one iteration of the algorithm, with the schedules at `scheduleSteps`. */
   learn(scheduleSteps: number): void {
-    this.#stepsBefore = this.steps
+    const before = this.steps
+    this.#stepsBefore = before
     if (this.member?.shard) this.member.iterateAlone(this.#rateFactor)
     else this.count(this.#algorithm.iterate(scheduleSteps, this.#rateFactor))
+    if (this.#sizer.division === null || this.#horizon.horizonCounts === 'peer') return
+    // The replica has also learned from the other gossip peers' steps. They count as the rest of the rollout, unless a
+    // budget needs their exact number.
+    const isCounted = this.#horizon.horizonCounts === 'total' || Number.isFinite(this.#untilTotal)
+    this.#adoptedSteps += isCounted ? this.#totalSteps - this.scheduleSteps : Math.round((1 / this.share - 1) * (this.steps - before))
   }
 
   /** Updates the counters after an iteration. Throws like `update`. */
@@ -297,6 +305,7 @@ export class LearnerCore {
       ...infos,
       signs: { ...episodes.signs.read(), window: episodes.window },
       solved: this.solved,
+      recent: episodes.recent,
       holding,
       ...(Number.isFinite(this.#untilTotal) ? { totalSteps: this.#settledTotal } : {}),
       statistics,
@@ -358,6 +367,18 @@ export class LearnerCore {
    * adopted replica's statistics until the peers have reported more samples than those, so that its observations do not change scale.
    */
   mergeNormalisers(others: readonly (readonly Normaliser[])[]): void {
+    const { critic } = this.#algorithm
+    if (this.#sizer.division === null || !critic) this.#merge(others)
+    else
+      critic.keepValues(() => {
+        this.#merge(others)
+        // However many peers were heard, their statistics stand for the rest of the rollout.
+        const rest = Math.max(1, 1 / this.share - 1)
+        for (const moments of critic.normalisers) moments.setOthers([withCount(moments.others(), Math.ceil(rest * moments.own().count))])
+      })
+  }
+
+  #merge(others: readonly (readonly Normaliser[])[]): void {
     for (const [i, moments] of this.#normalisers.entries()) {
       const parts = others.flatMap((peer) => peer[i] ?? [])
       const adopted = this.#adoptedNormalisers[i]
@@ -377,6 +398,15 @@ export class LearnerCore {
   /** Shrinks rollouts and batches by these factors. Does nothing if the algorithm cannot shrink. */
   setShrink(times: number, batchTimes = times): void {
     this.#algorithm.shrink?.(times, batchTimes)
+  }
+
+  setDivision(division: Division): void {
+    this.#sizer.division = division
+  }
+
+  /** The fraction of one learner's rollout that this peer collects next, outside a group. */
+  get share(): number {
+    return this.#sizer.division === null ? 1 : (this.#sizer.alone().share ?? 1)
   }
 
   /** Continues from a search's candidate, whose normaliser statistics replace all of this learner's. */
@@ -405,7 +435,7 @@ export class LearnerCore {
     if (target !== null) network.write(target, replica.target ?? replica.parameters)
     this.place(replica.version, replica.steps)
     this.#adoptedNormalisers = replica.normalisers
-    this.mergeNormalisers([])
+    this.#merge([])
     this.population?.adopted()
   }
 

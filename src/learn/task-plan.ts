@@ -9,6 +9,7 @@ import { isFar } from '../envs/module/bounds.ts'
 import type { Survey } from '../envs/module/survey.ts'
 import { isAtari } from '../envs/python/tasks/atari.ts'
 import { makeVectorEnv, takesTurns } from '../envs/registry.ts'
+import { hasTrials } from '../envs/trials/option.ts'
 import type { BoxSpace, VectorEnvironment } from '../envs/types.ts'
 import { actionBounds } from '../envs/wrappers/actions.ts'
 import { wrapFor } from '../envs/wrappers/channels-first.ts'
@@ -116,6 +117,8 @@ export interface TaskPlan {
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
   /** Absent if the hyperparameters' sizes hold for the whole run. */
   readonly sizing?: Sizing
+  /** Set if PPO's general defaults train this run, and peers may divide its rollouts. */
+  readonly isDivisible?: true
 }
 
 /** Throws the errors of the registry, the wrappers and the networks, and `usage` for a choice that does not suit the environment. */
@@ -183,6 +186,7 @@ export function planTask(task: Task): TaskPlan {
     const untunedValues = suited({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped)
     return {
       ...(fitted !== null && collectsAlone(task) && !task.given?.includes('rolloutLength') && { sizing: fitted.sizing }),
+      ...(fitted !== null && collectsAlone(task) && !hasTrials(task.environmentOptions) && { isDivisible: true }),
       wrappers: fitted === null ? wrappers : discounted(fitted.hyperparameters),
       network: withLogStd(withActivation(network, task.activation), task.logStdInit),
       hyperparameters: withDemonstrations(fitted?.hyperparameters ?? (tuned ? hyperparameters : untunedValues), task, chosen),

@@ -28,6 +28,10 @@ export interface LearnerDescription {
   readonly experience?: ExperienceFormat
   /** Absent if this learner cannot average gradients. */
   readonly group?: GroupDescription
+  /** If PopArt normalises the critic, the index of the first of the two normalisers that give the critic's units. */
+  readonly criticNormaliser?: number
+  /** True once a user's training loop has reported that it learns from whole rollouts. */
+  readonly iterates?: boolean
 }
 
 /**
@@ -42,6 +46,8 @@ export interface Progress extends TrainingInfo {
   readonly lengthMean: number | null
   /** The step count and the mean return when the 100-episode mean first reached the threshold. Null until then. */
   readonly solved: { readonly steps: number; readonly returnMean: number } | null
+  /** The ring buffer of the returns in `returnMean`, and how many have entered it. */
+  readonly recent?: { readonly returns: Float64Array; readonly recorded: number }
   readonly holding: boolean
   /** The steps of all trusted peers, as counted for `untilTotal`. Absent if that limit is not set. */
   readonly totalSteps?: number
@@ -134,6 +140,8 @@ export interface LearnerCalls {
    * value of 1 restores the run's own size.
    */
   setShrink(times: number, batchTimes?: number): Promise<void>
+  /** From the next rollout on, collects this peer's part of a rollout that gossip peers divide. Checkpoints do not save the division. */
+  setDivision(division: Division): Promise<void>
   /**
    * Selects experience to share from what was collected since the last call: one rollout, or up to `most` transitions. Null if there is
    * none.
@@ -198,6 +206,14 @@ export interface Learner extends LearnerCalls {
 export interface ConsensusLevels {
   readonly target: number
   readonly danger: number
+}
+
+/** How gossip peers divide one learner's rollout. */
+export interface Division {
+  /** The swarm's steps for each step of this peer. With equal speeds, that is the number of peers. */
+  readonly peers: number
+  /** The steps that this peer makes in the shortest round that its link allows. */
+  readonly leastSteps: number
 }
 
 export interface OthersSteps {

@@ -34,7 +34,11 @@ export function settingsIn(values: unknown, assigned: Assigned = {}, search?: un
   if (!isMap(values) || !isMap(values.settings)) return values
   const { manifest, settings, runDigits, resume } = values
   const newRun = isMap(manifest)
-    ? withSearch(withGossip(newRunOf(withShapeOf(manifest, assigned), settings, mapOf(values.derived)), cooperation), values, search)
+    ? withSearch(
+        withGossip(newRunOf(withShapeOf(manifest, assigned), settings, mapOf(values.derived)), cooperation ?? settings.cooperation),
+        values,
+        search,
+      )
     : { set: { addEnvironments: listOf(settings.chosen).includes('environments') ? false : undefined } }
   const local = localOf(asGiven(settings, values), !isMap(manifest) || isInPython(manifest))
   // A new `horizonSteps` also discards the other printed horizon settings, which belonged to the old value.
@@ -143,7 +147,7 @@ function newRunOf(manifest: Map, settings: Map, { fitted }: Map) {
   }
 }
 
-/** If the command line asks for gossip, drops the group or the shared replay that `auto` had chosen for the printed run. */
+/** If the command line or the file asks for gossip, drops the group or the shared replay that `auto` had chosen for the printed run. */
 function withGossip(newRun: Map & { readonly set: Map }, onLine: unknown): Map & { readonly set: Map } {
   if (onLine !== 'gossip') return newRun
   return {

@@ -71,6 +71,7 @@ export class StillCore implements PacedCore {
   shortenSchedules(): void {}
   restartEpisodeWindow(): void {}
   setShrink(): void {}
+  setDivision(): void {}
 
   offerExperience(): null {
     return null

@@ -25,6 +25,7 @@ interface Plan {
   readonly algorithm?: { readonly id: string; readonly hyperparameters?: Readonly<Record<string, unknown>>; readonly sizing?: unknown }
   readonly wrappers?: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly network?: NetworkSpec
+  readonly averaging?: { readonly strategy: string; readonly boost?: true | undefined }
   readonly search?: unknown
   readonly experience?: { readonly share: number; readonly auto?: true | undefined } | undefined
 }
@@ -83,9 +84,9 @@ export function withProtocol<Planned extends Plan>(plan: Planned): Planned {
   const [major] = PROTOCOL_VERSION
   const needs = Object.keys(ABILITIES).filter((name) => ABILITIES[name]!(plan))
   if (needs.length > 0) return { ...plan, protocol: [major, GROWING_MINOR], needs: needs.sort() }
-  // `coversData` says how much of a pickled environment's data its digest covers. Older peers can safely skip it and `sizing`,
+  // `coversData` says how much of a pickled environment's data its digest covers. Older peers can safely skip it, `sizing` and `boost`,
   // so these fields need protocol 1.2 but no ability.
-  if (plan.environment?.coversData !== undefined || plan.algorithm?.sizing !== undefined)
+  if (plan.environment?.coversData !== undefined || plan.algorithm?.sizing !== undefined || plan.averaging?.boost)
     return { ...plan, protocol: [major, GROWING_MINOR] }
   return { ...plan, protocol: PROTOCOL_VERSION }
 }

@@ -62,6 +62,8 @@ interface Agreed {
     readonly rate?: RateRule | undefined
     /** The largest factor by which rollouts and batches shrink as the swarm grows. If absent, they keep their size. */
     readonly shrink?: number | undefined
+    /** Set if peers divide the rollout and boost their changes. `period` and `rate` then serve only releases that skip this field. */
+    readonly boost?: true | undefined
     /** In a swarm of more peers than this, the period grows in proportion to their number. If absent, it does not. */
     readonly stretch?: number | undefined
     /** What an averaging step does to the optimiser's moments. If absent, they are left unchanged. */
@@ -224,6 +226,7 @@ const agreed = {
       z.strictObject({ rule: z.literal('sqrt'), from: z.number().check(z.gte(1)), cap: z.number().check(z.gte(1), z.lte(64)) }),
     ),
     shrink: z.exactOptional(z.int().check(z.gte(2), z.lte(64))),
+    boost: z.exactOptional(z.literal(true)),
     stretch: z.exactOptional(z.int().check(z.gte(2), z.lte(4_096))),
     moments: z.exactOptional(z.enum(['reset', 'averaged'])),
     outer: z.exactOptional(

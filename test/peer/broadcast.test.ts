@@ -30,6 +30,7 @@ function fixture(last: LastMix | null = null, codec = 'f32') {
     run: { id: 'run', parameterCount: 2, normaliserSizes: [], manifest: { averaging: {} } },
     codec: codecNamed(codec, { run: 'run', slices: [2], moments: [] }),
     isMate: () => false,
+    boosted: () => null,
     poolsWith: () => false,
     clip: NO_CLIP,
     robust: 'none',

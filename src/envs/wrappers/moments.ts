@@ -16,6 +16,19 @@ export function noMoments(size: number): Moments {
   return { count: 0, mean: new Float64Array(size), m2: new Float64Array(size) }
 }
 
+/** Moments with the same mean and variance, as if they came from `count` samples. Those without any sample stay empty. */
+export function withCount(moments: Moments, count: number): Moments {
+  if (moments.count === 0 || moments.count === count) return moments
+  const share = count / moments.count
+  return { count, mean: moments.mean, m2: moments.m2.map((value) => value * share) }
+}
+
+/** The moments of the samples of all `parts`, which have `size` values each. */
+export function pooled(parts: readonly Moments[], size: number): Moments {
+  const { mean, m2 } = noMoments(size)
+  return { count: parts.reduce((sum, part) => (part.count > 0 ? merge(mean, m2, sum, part.mean, part.m2, part.count) : sum), 0), mean, m2 }
+}
+
 export class RunningMoments {
   readonly size: number
   /** While true, `add` does nothing. This is used for evaluation. */

@@ -9,6 +9,7 @@
 
 import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
 import type { Warn } from '../../envs/types.ts'
+import type { RunningMoments } from '../../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { Progress } from '../../ports/learner.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
@@ -45,6 +46,13 @@ export interface AlgorithmContext {
   makeUpdateStep(network: EngineNetwork, parameters: Arena): UpdateStep
 }
 
+export interface NormalisedCritic {
+  /** The normalisers whose statistics give the units of the critic's last layer. Empty if that layer is never rescaled. */
+  readonly normalisers: readonly RunningMoments[]
+  /** Runs `merge`, which changes those statistics, and rescales the last layer so that its values stay the same. */
+  keepValues(merge: () => void): void
+}
+
 export interface Algorithm {
   readonly network: EngineNetwork
   readonly parameters: Arena
@@ -60,6 +68,8 @@ export interface Algorithm {
   readonly group?: GroupAlgorithm | null
   /** Collects the next rollout during the update. Absent or null unless the hyperparameter `policyLag` is 1. */
   readonly actor?: LaggingActor | null
+  /** Normalises the critic's targets. Absent or null if nothing does. */
+  readonly critic?: NormalisedCritic | null
   /** Crashes and hangs of its actor threads; null without threads. */
   readonly actors?: Progress['actors']
   /** A problem that hindsight replay has found with the environment's rewards. */

@@ -87,6 +87,10 @@ export class Episodes {
     return { count: returns.length, std: Math.sqrt(squares / Math.max(1, returns.length - 1)) }
   }
 
+  get recent(): { readonly returns: Float64Array; readonly recorded: number } {
+    return { returns: this.#lastReturns.slice(), recorded: this.#recorded }
+  }
+
   /** True if the window has episodes, and all of them have the same return. */
   get haveOneReturn(): boolean {
     const returns = this.#lastReturns.subarray(0, this.#recorded)

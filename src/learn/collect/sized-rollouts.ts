@@ -1,7 +1,7 @@
 /**
- * Rollouts whose size may change from one iteration to the next (sizes/sizes.ts). A member of a group steps fewer environments rather
- * than very short fragments. Changing their number recreates the environments and restarts their episodes, so the number rises only after a
- * delay.
+ * Rollouts whose size may change from one iteration to the next (sizes/sizes.ts). A peer with a part of a rollout steps fewer environments
+ * rather than very short fragments. Changing their number recreates the environments and restarts their episodes, so the number rises only
+ * after a delay.
  */
 import type { Arena } from '../../engines/engine.ts'
 import { MAX_ENVIRONMENT_SEED } from '../limits.ts'

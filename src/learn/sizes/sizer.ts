@@ -1,5 +1,7 @@
 /** Keeps what a running learner's sizes depend on, and asks sizes.ts for those of each iteration. */
+import { hasIndex } from '../../envs/indexed.ts'
 import type { Growing } from '../../ports/group.ts'
+import type { Division } from '../../ports/learner.ts'
 import type { Horizon, LearnerSettings } from '../../ports/learner-settings.ts'
 import type { StateFields } from '../state.ts'
 import {
@@ -12,6 +14,7 @@ import {
   type RunSizes,
   type Shrink,
   sizesAlone,
+  sizesInGossip,
   sizesInGroup,
   WHOLE,
 } from './sizes.ts'
@@ -24,6 +27,8 @@ export class Sizer {
   position = (): readonly [steps: number, scheduleAt: number, ownSteps: number] => [0, 0, 0]
   /** Applies from the next iteration on. */
   shrink: Shrink = WHOLE
+  /** Null unless gossip peers divide the rollout. */
+  division: Division | null = null
   /** The group's demand in its last iteration, which is equal on all members. */
   groupDemand: Demand = [0, 0]
   readonly demand: Demand
@@ -31,6 +36,8 @@ export class Sizer {
   readonly layout: Layout
   /** The fewest environments that a shard can step: one for each worker, or its whole vector. */
   readonly leastEach: number
+  /** Whether gossip steps all environments: the user has numbered them or set their number, or they wait side by side. */
+  readonly #keepsAll: boolean
   readonly #horizon: Horizon
   readonly #runFor: (agents: number) => RunSizes
 
@@ -41,6 +48,8 @@ export class Sizer {
     this.layout = { environments, shards }
     this.leastEach = wholeVectors ? environments / shards : Math.max(workers / shards, Number(settings.environment.options.processes) || 1)
     this.demand = [workers > 1 ? environments : 0, this.leastEach]
+    const isGiven = hasIndex(settings.environment.options) || settings.algorithm.sizing?.given.includes('environments') === true
+    this.#keepsAll = isGiven || settings.machine?.step?.waitsTogether === true
     this.#horizon = settings.algorithm
     this.#runFor = runFor
   }
@@ -69,7 +78,13 @@ export class Sizer {
     const [steps, scheduleAt, ownSteps] = this.position()
     const expected = (made: number): number => expectedSteps(this.#horizon, made, scheduleAt)
     // A joiner has the steps of the replica that it adopted, but may not know how much of the budget they took.
-    return sizesAlone(this.run, this.layout, Math.min(expected(steps), steps + expected(ownSteps)), this.shrink)
+    const runSteps = Math.min(expected(steps), steps + expected(ownSteps))
+    const { run, layout, division } = this
+    if (division === null) return sizesAlone(run, layout, runSteps, this.shrink)
+    const { horizonCounts, horizonSteps, horizonSeconds } = this.#horizon
+    const ofSwarm = horizonCounts === 'peer' && horizonSeconds === undefined ? division.peers * horizonSteps : 0
+    const sizes = sizesInGossip(run, layout, Math.max(runSteps, ofSwarm), division, this.#keepsAll ? layout.environments : this.leastEach)
+    return this.#keepsAll ? { ...sizes, shortFragment: 0 } : sizes
   }
 
   /** `scheduleAt` is the schedules' position that the members have agreed on. */

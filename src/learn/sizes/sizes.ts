@@ -6,6 +6,7 @@
  * minibatches.
  */
 import type { Growing } from '../../ports/group.ts'
+import type { Division } from '../../ports/learner.ts'
 import type { Horizon } from '../../ports/learner-settings.ts'
 import { MAX_ROLLOUT_BYTES } from '../limits.ts'
 
@@ -96,10 +97,12 @@ export interface IterationSizes extends Sizes {
   readonly sequence: number
   /** This peer's fragment when it trains alone. */
   readonly usualFragment: number
-  /** A member of a group steps fewer environments rather than make shorter fragments than this. It is 0 outside a group. */
+  /** A peer steps fewer environments rather than make shorter fragments than this. It is 0 if the rollout is not divided among peers. */
   readonly shortFragment: number
   /** The fragment that a member makes even if its share of the rollout is smaller. */
   readonly leastFragment: number
+  /** If gossip peers divide a rollout, `rollout` counts only this peer's steps, and `share` is their fraction of the whole. */
+  readonly share?: number
 }
 
 /** The rule's sizes for a run of `steps` steps that collects `rows` samples at a time. */
@@ -166,8 +169,35 @@ export function sizesAlone(run: RunSizes, layout: Layout, steps: number, [times,
   // Shrink factors are chosen for the manifest's fragment, so a fragment that is already shorter needs a limit.
   const shortest = usualFragment < run.fragment ? Math.min(usualFragment, LEAST.fragment) : 1
   const fragment = Math.max(shortest, Math.round(usualFragment / times))
-  const dealt = dealing(run, environments * fragment, { fragment, minibatch: Math.max(1, Math.round(base.minibatch / batchTimes)) })
+  const minibatch = Math.max(1, Math.round(base.minibatch / Math.min(batchTimes, usualFragment / shortest)))
+  const dealt = dealing(run, environments * fragment, { fragment, minibatch })
   return { shards, fragment, usualFragment, shortFragment: 0, leastFragment: 1, ...dealt }
+}
+
+/**
+ * The sizes of a gossip peer, which collects its part of one learner's rollout. It keeps its shards, `leastEach` environments in each, and
+ * the floor of a group's fragments. A fragment that the user gave stays as it is. Minibatches are not divided, because fewer and larger
+ * ones learn more, in less time.
+ */
+export function sizesInGossip(run: RunSizes, layout: Layout, steps: number, division: Division, leastEach: number): IterationSizes {
+  const [whole, base] = [sizesAlone(run, layout, steps), baseSizes(run, steps)]
+  const wanted = Math.max(whole.rollout / division.peers, division.leastSteps / run.agents)
+  if (wanted >= whole.rollout) return whole
+  const all = environmentsOf(layout, whole.shards)
+  const floor = run.rule === null ? whole.fragment : Math.ceil(SLOW_FRAGMENT_SHARE * fragmentFloor(run, base))
+  const sizes = { ...whole, fragment: wanted / all, shortFragment: floor, leastFragment: floor }
+  const stepped = whole.shards * steppedEnvironments(sizes, all / whole.shards, leastEach)
+  const rollout = Math.round(
+    stepped * within(Math.round(wanted / stepped), floor, run.isRecurrent || run.rule === null ? whole.fragment : MOST_STEPS),
+  )
+  return { ...sizes, ...dealing(run, rollout, base), fragment: rollout / all, share: rollout / whole.rollout }
+}
+
+/** The factor by which `peers` shorten their rollouts in a run whose manifest has `shrink`: a power of two that exceeds neither. */
+export function shrinkFor(peers: number, shrink: number): number {
+  let times = 1
+  while (2 * times <= Math.min(peers, shrink)) times *= 2
+  return times
 }
 
 /** The most samples of a minibatch that a shard must hold in a run of at most `steps` steps. */

@@ -9,11 +9,13 @@ import { isPlainAveraging, NO_OUTER_STEP } from '../../average/outer.ts'
 import { isMutual, pairRuleNamed, partnerBy } from '../../average/partners.ts'
 import { consensusLevels } from '../../average/period.ts'
 import { Sketcher } from '../../average/sketch.ts'
+import { boostsLoop } from '../../cooperation/manifest.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { encodedFrameBytes } from '../../wire/frame.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { relayedPeers } from '../membership/relayed.ts'
 import type { Beside } from './beside.ts'
+import { Boosted } from './boosted.ts'
 import { NO_CLIP, SelfCentredClip } from './clip.ts'
 import { Consensus, farApart } from './consensus.ts'
 import type { LedgerEntry } from './exchange/ledger.ts'
@@ -56,6 +58,7 @@ export class Averaging {
   readonly #frames: OwnFrames
   readonly #gate: Gate
   #strategy: RunningStrategy | null = null
+  #boosted: Boosted | null = null
   #rounds: Rounds | null = null
   /** The cached peer list. The array stays the same until the peers change, so that partner rules can cache their results by it. */
   #view: { readonly changes: number; readonly ids: readonly PeerId[] } | null = null
@@ -111,7 +114,8 @@ export class Averaging {
       poolsWith: () => false,
       epoch: () => this.epoch,
       partner: () => this.#partner(),
-      ownFrame: (epoch = this.epoch) => frames.take(epoch),
+      ownFrame: (epoch = this.epoch) => frames.take(epoch, this.#boosted?.published),
+      boosted: () => this.#boosted,
       receive: (author, bytes) => gate.receive(author, bytes),
       expects: (author, frameBytes) => gate.expects(author, frameBytes),
       verify: (author, bytes, how) => gate.verify(author, bytes, how),
@@ -123,10 +127,12 @@ export class Averaging {
       },
     })
     if (this.#strategy === null) return
+    this.#boost()
     scaler.begin().catch(onFailure)
     this.#rounds = new Rounds({
       ...this.#options,
       strategy: this.#strategy,
+      boosted: () => this.#boost(),
       period: () => scaler.now().period,
       stretch: () => scaler.now().stretch,
       patienceMs: run.manifest.program && averaging.strategy === broadcast.name ? PROGRAM_ROUND_MS : undefined,
@@ -138,6 +144,23 @@ export class Averaging {
       onAlone: () => scaler.mixed([]),
       ahead: () => (driven ? [] : authors.sample().flatMap((author) => author.ahead ?? [])),
     })
+  }
+
+  onAlive(): void {
+    this.#boosted?.expect(this.view().filter((id) => id !== this.#options.network.id))
+  }
+
+  /** Begins boosted gossip once it applies. A training loop must first show that it learns from whole rollouts. */
+  #boost(): Boosted | null {
+    const { run, learner, onFailure } = this.#options
+    const { manifest } = run
+    const applies = manifest.program ? boostsLoop(manifest) && learner.describe().iterates : manifest.averaging.boost
+    if (this.#boosted !== null || !applies) return this.#boosted
+    learner.setRateFactor(1).catch(onFailure)
+    const parts = { clip: this.#clip ?? NO_CLIP, consensus: this.#consensus, scaler: this.scaler }
+    this.#boosted = new Boosted({ ...this.#options, ...this.#context, ...parts })
+    this.onAlive()
+    return this.#boosted
   }
 
   /** Records the parameters before this peer's first update. */

@@ -7,6 +7,7 @@ import type { MixedMoments } from '../../average/moments.ts'
 import { isPlainAveraging, NO_OUTER_STEP } from '../../average/outer.ts'
 import { clipFactor } from '../../average/robust.ts'
 import { momentsPass, outerPass } from '../../average/threaded-passes.ts'
+import { withCount } from '../../envs/wrappers/moments.ts'
 import type { MomentMix, Moments, Normaliser } from '../../ports/replica.ts'
 import type { Author } from '../membership/authors.ts'
 import type { PeerContext } from '../membership/context.ts'
@@ -16,6 +17,7 @@ import type { Consensus } from './consensus.ts'
 import { MAX_NORMALISER_AUTHORS, MOMENT_REACH, NORMALISER_AGE_MS } from './limits.ts'
 import type { FrameContext, OwnFrame } from './own-frames.ts'
 import type { Scaler } from './scaler.ts'
+import { lasting } from './statistics.ts'
 
 /** One sender's part in an averaging step. */
 export interface Mixed {
@@ -61,7 +63,7 @@ export class Mixing {
 
   /** `frame` is this peer's snapshot from which `delta` was computed. `within` is true if the round is not over yet. */
   async apply(delta: Float32Array, frame: OwnFrame, mixed: readonly Mixed[], within = false): Promise<void> {
-    const { learner, moves, consensus, scaler, peers, run } = this.#options
+    const { learner, moves, consensus, scaler, peers, run, onFailure } = this.#options
     const own = frame.snapshot
     const beside = this.#options.beside()
     const otherMembers = beside?.otherMembers().length ?? 0
@@ -77,11 +79,10 @@ export class Mixing {
       peers(),
     )
     // The members of a synchronous group agree on their normalisers in every iteration, so outside statistics are not merged into them.
-    if (otherMembers === 0 && !beside?.otherMembers().length) await this.#mergeNormalisers(own.ownNormalisers, mixed)
-    await scaler.mixed(
-      mixed.map(({ author }) => author.id),
-      within,
-    )
+    if (otherMembers === 0 && !beside?.otherMembers().length) this.#mergeNormalisers(own.ownNormalisers, mixed)
+    const senders = mixed.map(({ author }) => author.id)
+    // Not awaited, because the learner answers only at the end of its iteration.
+    scaler.mixed(senders, within).catch(onFailure)
     for (const one of mixed) tellMixed(one, run.manifest.averaging.strategy, this.#options)
   }
 
@@ -117,11 +118,13 @@ export class Mixing {
    * Each sender's latest normaliser statistics replace its earlier ones, so no sample counts twice. No sender counts for more samples than
    * this peer has seen itself.
    */
-  async #mergeNormalisers(own: readonly Normaliser[], mixed: readonly Mixed[]): Promise<void> {
+  #mergeNormalisers(own: readonly Normaliser[], mixed: readonly Mixed[]): void {
     if (own.length === 0) return
-    const { authors, clock, learner } = this.#options
-    for (const { author, normalisers } of mixed) author.normalisers = normalisers.map((theirs, i) => atMost(theirs, own[i]!.count))
-    await learner.mergeNormalisers(authors.normalisers(clock.now(), NORMALISER_AGE_MS, MAX_NORMALISER_AUTHORS))
+    const { authors, clock, learner, onFailure } = this.#options
+    for (const { author, normalisers } of mixed)
+      author.normalisers = normalisers.map((theirs, i) => withCount(theirs, Math.min(theirs.count, own[i]!.count)))
+    learner.mergeNormalisers(authors.normalisers(clock.now(), NORMALISER_AGE_MS, MAX_NORMALISER_AUTHORS)).catch(onFailure)
+    for (const { author } of mixed) author.normalisers = lasting(learner.describe(), author.normalisers!)
   }
 }
 
@@ -147,11 +150,4 @@ export function tellMixed(
 function noLongerThan(delta: Float32Array, most: number): Float32Array {
   const factor = clipFactor(Math.sqrt(sumOfSquares(delta)), most)
   return delta.map((value) => factor * value)
-}
-
-/** Returns statistics with the same mean and variance, but a sample count of at most `count`. */
-function atMost(moments: Normaliser, count: number): Normaliser {
-  if (moments.count <= count) return moments
-  const share = count / moments.count
-  return { count, mean: moments.mean, m2: moments.m2.map((value) => value * share) }
 }

@@ -59,11 +59,11 @@ export class OwnFrames {
 
   /**
    * Takes a snapshot, after all earlier deltas have been applied, and encodes it as a frame. `epoch` is the frame's round, which also
-   * selects its coordinates.
+   * selects its coordinates. A `given` snapshot is encoded instead, and its memory is not recycled.
    */
-  async take(epoch: number): Promise<OwnFrame> {
+  async take(epoch: number, given: TakenSnapshot | null = null): Promise<OwnFrame> {
     const { network, run, codec, incarnation, snapshots, compute, moves, frameBytes } = this.#context
-    const snapshot = await snapshots.take()
+    const snapshot = given ?? (await snapshots.take())
     const { parameters, moments, version, ownNormalisers: normalisers } = snapshot
     const sequence = ++this.sequence
     const header = { runPrefix: run.prefix, author: network.id, incarnation, sequence, version, epoch, normalisers }
@@ -79,11 +79,11 @@ export class OwnFrames {
       mine,
       norm,
       mineFor: (draw) => (draws && draw !== epoch ? quantised(codec, parameters, draw) : mine),
-      moved: await moves.measure(snapshot),
+      moved: given ? null : await moves.measure(snapshot),
       lastMix: () => moves.before(snapshot),
       release() {
         giveBack(bytes)
-        snapshots.release(snapshot)
+        if (given === null) snapshots.release(snapshot)
       },
     }
   }

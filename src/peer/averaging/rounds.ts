@@ -8,6 +8,7 @@ import type { Progress } from '../../ports/learner.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { HOLDING_PERIOD_MS } from '../membership/limits.ts'
+import type { Boosted } from './boosted.ts'
 import { ARRIVING_MS, MIXES_PER_ROUND } from './limits.ts'
 import type { RoundOptions, RunningStrategy } from './strategies/strategy.ts'
 
@@ -16,6 +17,8 @@ export interface RoundsOptions extends Pick<PeerContext, 'clock' | 'learner' | '
   /** The number of updates between rounds. It is read again for each round. */
   readonly period: () => number
   readonly minPeriodMs: number
+  /** Not null if the peer takes part in boosted gossip, which has a round after each iteration as far as the link allows. */
+  readonly boosted?: () => Boosted | null
   /** A factor by which rounds are lengthened. It is read again for each round, and is 1 if absent. */
   readonly stretch?: () => number
   /** A round starts after this long, however few updates were made. If absent, a round always waits for its updates. */
@@ -77,9 +80,11 @@ export class Rounds {
 
   /** Waits until `share` periods, which may be a fraction, have passed after `since`. */
   async #reach(since: { readonly atMs: number; readonly updates: number }, share: number, signal: AbortSignal): Promise<void> {
-    const { learner, clock, period, minPeriodMs, patienceMs } = this.#options
-    const updates = since.updates + Math.ceil(share * period())
-    const progress = await (patienceMs === undefined
+    const { learner, clock, period, patienceMs } = this.#options
+    const boosted = this.#options.boosted?.()
+    const minPeriodMs = boosted?.divider.roundMs ?? this.#options.minPeriodMs
+    const updates = since.updates + (boosted ? 1 : Math.ceil(share * period()))
+    const progress = await (patienceMs === undefined || boosted
       ? learner.reach(updates, signal)
       : this.#reachInTime(updates, since.atMs + share * patienceMs, signal))
     const paceMs = progress.holding ? Math.max(minPeriodMs, HOLDING_PERIOD_MS) : minPeriodMs
@@ -111,12 +116,14 @@ export class Rounds {
 
   async #round(options: RoundOptions): Promise<void> {
     const { clock, inCompany, isCovered, onAlone, ahead, strategy } = this.#options
-    if (!inCompany()) return onAlone()
+    const boosted = this.#options.boosted?.()
+    if (!inCompany()) return boosted ? boosted.rest() : onAlone()
     this.count++
     this.#arrivedAtMs ??= clock.now() + ARRIVING_MS
     this.#shift = nextShift(this.#shift, ahead(), clock.now() < this.#arrivedAtMs)
-    if (isCovered?.()) return
+    if (isCovered?.()) return boosted?.rest()
     try {
+      if (boosted) await boosted.next()
       await strategy.round(options)
     } catch (error) {
       this.failed++

@@ -56,8 +56,21 @@ export class Scaler {
     const { learner } = this.#options
     const last = this.#told
     this.#told = { rateFactor, shrink }
-    if (shrink !== last.shrink) await learner.setShrink(shrink)
-    if (rateFactor !== last.rateFactor) await learner.setRateFactor(rateFactor)
+    await Promise.all([
+      shrink !== last.shrink && learner.setShrink(shrink),
+      rateFactor !== last.rateFactor && learner.setRateFactor(rateFactor),
+    ])
+  }
+
+  /** Records an averaging step with these senders, and returns all peers that count as being averaged. */
+  averaged(authors: readonly PeerId[]): readonly PeerId[] {
+    const { rounds, isThere } = this.#options
+    const now = rounds()
+    for (const author of authors) this.#lastMixed.set(author, now)
+    for (const [author, round] of this.#lastMixed) {
+      if (now - round >= RATE_MEMORY_ROUNDS || !isThere(author)) this.#lastMixed.delete(author)
+    }
+    return [...this.#lastMixed.keys()]
   }
 
   /**
@@ -65,12 +78,7 @@ export class Scaler {
    * factors can fall but not rise.
    */
   async mixed(authors: readonly PeerId[], within = false): Promise<void> {
-    const { rounds, isThere } = this.#options
-    const now = rounds()
-    for (const author of authors) this.#lastMixed.set(author, now)
-    for (const [author, round] of this.#lastMixed) {
-      if (now - round >= RATE_MEMORY_ROUNDS || !isThere(author)) this.#lastMixed.delete(author)
-    }
+    this.averaged(authors)
     const next = this.now()
     const allowed = (name: 'shrink' | 'rateFactor') => (within ? Math.min(next[name], this.#told[name]) : next[name])
     await this.#tell({ shrink: allowed('shrink'), rateFactor: allowed('rateFactor') })

@@ -1,11 +1,10 @@
 /**
- * Computes everything that changes with the number of peers, as one pure function.
+ * Computes everything that changes with the number of peers, as one pure function. Boosted gossip (boosted.ts) uses only the stretch.
  *
  * - Learning-rate multiplier: averaging N updates keeps the expected step but reduces its noise, so more peers allow a higher rate. It is
  *   sqrt(peers / from), between 1 and the manifest's cap. It falls immediately and rises slowly, so that neither churn nor fake peers
  *   destabilise it.
- * - Rollout size: it is divided by the largest power of two that exceeds neither the number of peers nor the manifest's `shrink`. All peers
- *   together then collect about as much per iteration as one would alone.
+ * - Rollout size: learn/sizes divides it by up to the manifest's `shrink`.
  * - Period: in a run that shares its replay only while that is faster, it is longer while they are shared. Above `stretch` peers, it also
  *   grows in proportion to their number.
  * - Step factor: the multiplier for a whole round's change (the outer optimiser's learning rate).
@@ -16,6 +15,7 @@
 import { RATE_RISE } from '../../average/limits.ts'
 import { NO_OUTER_STEP } from '../../average/outer.ts'
 import { pooling } from '../../cooperation/manifest.ts'
+import { shrinkFor } from '../../learn/sizes/sizes.ts'
 import { SHARING_PERIOD_TIMES } from '../../settings/limits.ts'
 import type { Manifest, ProgramManifest } from '../../wire/manifest.ts'
 
@@ -64,15 +64,9 @@ export function scaling(manifest: ScaledManifest, { present, mixed }: PeerCounts
   const wanted = rate === undefined ? 1 : Math.min(rate.cap, Math.max(1, Math.sqrt(peers / rate.from)))
   return {
     rateFactor: Math.min(wanted, measured.rateFactor * RATE_RISE),
-    shrink: powerOfTwoWithin(Math.min(peers, shrink)),
+    shrink: shrinkFor(peers, shrink),
     period: measured.period * (poolsForNow ? SHARING_PERIOD_TIMES : 1),
     stretch: stretch === undefined ? 1 : Math.max(1, present / stretch),
     stepFactor: outer.learningRate,
   }
-}
-
-function powerOfTwoWithin(most: number): number {
-  let times = 1
-  while (2 * times <= most) times *= 2
-  return times
 }

@@ -43,7 +43,8 @@ export class GroupChoice {
     const [ownMs, othersMs] = [this.#times.iterationMs, this.#presence.iterationMs(others)]
     if (ownMs === null || link === null || othersMs.length === 0) return null
     const { stated, next, overlap } = this.#times
-    return withBestGrowth({ ...stated, values, link, ownMs, othersMs, overlap }, next, this.#wantedGrowth)
+    const gossips = this.#options.run.manifest.averaging.boost === true
+    return withBestGrowth({ ...stated, values, link, ownMs, othersMs, overlap, gossips }, next, this.#wantedGrowth)
   }
 
   /** The growth that this peer asks of a group with `others`. In lock step, all-reduces take no time, and minibatches never grow. */

@@ -202,7 +202,7 @@ export class GradientAveraging extends Group {
       expectedMs = this.#setDeadline(exchange)
       this.#times.restart()
     }
-    await mixOutsiders(this.options, exchange, this.takeOutside())
+    if (cards.some(({ mixes }) => mixes)) await mixOutsiders(this.options, exchange, this.takeOutside())
     const made = await learnInGroup(this.options, exchange, PATIENCE.iterations * expectedMs + PATIENCE.leastMs)
     if (made === null) return false
 

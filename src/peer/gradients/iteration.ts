@@ -36,7 +36,6 @@ export async function agreeOnState({ learner, network }: Context, exchange: Exch
  * peers, and then with the other members.
  */
 export async function mixOutsiders({ learner, run }: Context, exchange: Exchange, delta: Float32Array | null): Promise<void> {
-  if (!exchange.plan.cards.some(({ mixes }) => mixes)) return
   const { values } = await exchange.total({ weight: 1, sums: new Float64Array(0), values: delta ?? new Float32Array(run.parameterCount) })
   await learner.mix(values)
 }

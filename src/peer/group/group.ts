@@ -9,6 +9,7 @@
  * There is no leader. If members disagree about who is present, they split into separate groups, which merge again by step 1. A peer that
  * is left alone trains without waiting.
  */
+import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import { seededRandom } from '../../util/random.ts'
@@ -147,7 +148,7 @@ export abstract class Group implements Way, Beside {
 
   /** The learner answers calls in order, so the next turn need not wait until the learner has ended its iteration and added `delta`. */
   async mix(delta: Float32Array, add: () => Promise<void>): Promise<void> {
-    const { added } = await this.#inTurn(async () => ({ added: this.#hasLearner ? this.#absorb(delta) : add() }))
+    const { added } = await this.#inTurn(async () => ({ added: this.absorb(delta) || add() }))
     await added
   }
 
@@ -157,8 +158,16 @@ export abstract class Group implements Way, Beside {
     return move
   }
 
-  #absorb(delta: Float32Array): void {
-    this.#outside = this.#outside?.map((value, i) => value + delta[i]!) ?? delta.slice()
+  absorb(delta: Float32Array): boolean {
+    if (!this.#hasLearner && this.#exchange === null) return false
+    const sum = delta.slice()
+    this.addWaiting(sum)
+    this.#outside = sum
+    return true
+  }
+
+  addWaiting(parameters: Float32Array): void {
+    if (this.#outside !== null) arrayMaths().axpy(parameters, 1, this.#outside)
   }
 
   protected takeOutside(): Float32Array | null {

@@ -3,7 +3,7 @@
  * how the peers will cooperate (a group, averaging and so on), so that is chosen here too.
  */
 import { isPlainAveraging } from '../../average/outer.ts'
-import { chooseCooperation, takesMarker, takesPresetShrink } from '../../cooperation/choose.ts'
+import { chooseCooperation, takesBoost, takesMarker, takesPresetShrink } from '../../cooperation/choose.ts'
 import type { Cooperation, Facts } from '../../cooperation/types.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
@@ -27,7 +27,8 @@ export function agreedBy(
   const request = isUnchanged ? { ...newRun.cooperation, changed: [] } : newRun.cooperation
   const direct = request.gossip && strategy !== 'broadcast' && { direct: { strategy, isTooLarge: newRun.strategy === 'auto' } }
   const cooperation: Cooperation = { ...chooseCooperation(request, facts), ...direct }
-  const shrink = newRun.shrink ?? (takesPresetShrink(request) ? newRun.presetShrink : undefined) ?? 1
+  const boost = facts.isDivisible === true && takesBoost(request, strategy, partner)
+  const shrink = newRun.shrink ?? (!boost && takesPresetShrink(request) ? newRun.presetShrink : undefined) ?? 1
   const agreed = {
     protocol: PROTOCOL_VERSION,
     name: newRun.name,
@@ -40,6 +41,7 @@ export function agreedBy(
       ...(newRun.periodTarget === null ? {} : { periodTarget: newRun.periodTarget }),
       ...(newRun.rate === null ? {} : { rate: newRun.rate }),
       ...(shrink === 1 ? {} : { shrink }),
+      ...(boost && { boost }),
       ...(stretch === undefined ? {} : { stretch }),
       ...(newRun.moments === undefined ? {} : { moments: newRun.moments }),
       ...(isPlainAveraging(newRun.outer) && !takesMarker(request, cooperation) ? {} : { outer: newRun.outer }),

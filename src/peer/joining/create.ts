@@ -50,11 +50,15 @@ export function planRun(newRun: NewRun, random: Random, self: PeerId, files: Fil
 export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: FileChoice): { plan: RunPlan; cooperation: Cooperation } {
   const environment = findEnvironment(newRun.environment, newRun.environmentOptions)
   const { algorithm } = newRun
-  const { wrappers, network, hyperparameters, sizing } = planTask(newRun)
+  const { wrappers, network, hyperparameters, sizing, isDivisible = false } = planTask(newRun)
   const { parameterCount, slices } = layout(network)
   const moments = newRun.moments === 'averaged' ? momentsOf(algorithm, hyperparameters) : []
   const model = { parameterCount, slices: slices.map(({ length }) => length), moments }
-  const facts = { times: newRun.times, periodWork: samplesPerPeriod(newRun, hyperparameters) * parameterCount }
+  const facts = {
+    times: newRun.times,
+    periodWork: samplesPerPeriod(newRun, hyperparameters) * parameterCount,
+    isDivisible,
+  }
   const { agreed, cooperation } = agreedBy(newRun, model, facts, random, self)
   const listing = listFiles(environment, newRun.environmentOptions, files)
   const plan: RunPlan = {

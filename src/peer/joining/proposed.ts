@@ -79,6 +79,7 @@ function leftOpen(proposed: ProposedRun, manifest: RunManifest, { rendezvous }: 
     [flag('share-experience')]: isTimed && (experienceOf(manifest) === undefined || pooling(manifest) === 'adaptive'),
     'averaging.outer': cooperation.outer === 'auto' && (outer === undefined || hasMarker(manifest)),
     policyLag: 'newRun' in proposed && !proposed.newRun.given?.includes('policyLag'),
+    'averaging.boost': true,
     'averaging.shrink': presetShrink !== undefined && shrink === presetShrink,
   }
 }

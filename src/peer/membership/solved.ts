@@ -50,7 +50,7 @@ export class Solved {
     network.subscribe(returnsTopic(run.id), HEAD_BYTES + 8 * EPISODE_WINDOW, (author, bytes) => this.#receive(author, bytes))
     return learner.onProgress((progress) => {
       this.#judge(progress)
-      if (clock.now() >= this.#dueAtMs && this.#isHeard) this.#report().catch(onFailure)
+      if (clock.now() >= this.#dueAtMs && this.#isHeard) this.#report(progress).catch(onFailure)
     })
   }
 
@@ -74,17 +74,14 @@ export class Solved {
     for (const listener of this.#listeners) listener(this.#solved)
   }
 
-  async #report(): Promise<void> {
-    const { learner, clock, authors } = this.#context
-    this.#dueAtMs = Number.POSITIVE_INFINITY
-    // Only the learner's state has the single returns. If it cannot be saved, the next checkpoint reports that.
-    const state = await learner.saveState({ replay: false }).catch(() => null)
+  async #report({ recent }: Progress): Promise<void> {
+    const { clock, authors } = this.#context
     this.#dueAtMs = clock.now() + Math.max(BEACON_PERIOD_MS, BEACON_PERIOD_PER_PEER_MS * authors.aliveCount)
-    const recorded = state?.['episodes/counters']?.[2] ?? this.#reported
+    const recorded = recent?.recorded ?? this.#reported
     // The learner has emptied its window, because its environment has changed.
     if (recorded < this.#reported) this.#window.clear()
     const length = Math.min(EPISODE_WINDOW, recorded < this.#reported ? recorded : recorded - this.#reported)
-    const returns = Array.from({ length }, (_, i) => state!['episodes/returns']![(recorded - length + i) % EPISODE_WINDOW]!)
+    const returns = Array.from({ length }, (_, i) => recent!.returns[(recorded - length + i) % EPISODE_WINDOW]!)
     this.#reported = recorded
     await this.#publish(returns)
     this.#count(returns)

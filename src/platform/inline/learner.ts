@@ -1,9 +1,10 @@
 /**
  * The Learner port in the caller's own thread, paced by an injected clock. Every update takes `updateMs` on that clock, however long it
- * really takes. The simulator runs peers this way on virtual time, so a slow peer is one with a larger `updateMs`. However, in
- * gradient averaging, an iteration is divided into stages by its all-reduces: the first stage takes `updateMs` times this member's share of
- * the group's rollout, and the others take no time. If the member may collect its next rollout while it waits for the group (a policy lag),
- * that wait is deducted from the first stage, up to the fraction USUAL_COLLECTING of the stage.
+ * really takes. The simulator runs peers this way on virtual time, so a slow peer is one with a larger `updateMs`. A gossip peer's
+ * part of a rollout takes that part of the time. In gradient averaging, an iteration is divided into stages by its all-reduces: the first
+ * stage takes `updateMs` times this member's share of the group's rollout, and the others take no time. If the member may collect its next
+ * rollout while it waits for the group (a policy lag), that wait is deducted from the first stage, up to the
+ * fraction USUAL_COLLECTING of the stage.
  */
 
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
@@ -45,7 +46,7 @@ export interface Pace {
 }
 
 /** The calls that averaging makes. */
-const OF_AVERAGING: readonly CallName[] = ['mix', 'mergeNormalisers', 'setRateFactor', 'setShrink']
+const OF_AVERAGING: readonly CallName[] = ['mix', 'mergeNormalisers', 'setRateFactor', 'setShrink', 'setDivision']
 
 /** A member's steps in an iteration of its group, as a multiple of its steps in an iteration alone. */
 function partOf({ share, growth = 1 }: Share): number {
@@ -206,8 +207,8 @@ export class InlineLearner extends CalledByName implements Learner {
   #schedule(startMs: number): void {
     if (this.#control.stands) return
     const { isOn, stage } = this.#control
-    const share = stage?.kind === 'begin' ? partOf(stage) : 0
-    const updateMs = stage === null ? this.#pace.updateMs : share * this.#pace.updateMs - this.#ahead.ms
+    const share = stage?.kind === 'begin' ? partOf(stage) : stage === null ? (this.#core.share ?? 1) : 0
+    const updateMs = share * this.#pace.updateMs - (stage === null ? 0 : this.#ahead.ms)
     let updates = isOn ? 1 : this.#pace.sliceUpdates
     const due = updateMs === 0 ? 0 : Math.floor((this.#clock.now() - startMs) / updateMs)
     for (const waiter of this.#waiters) updates = Math.min(updates, Math.max(1, due, waiter.updates - this.#core.updates))

@@ -6,6 +6,7 @@
  * Subtracting a constant from every reward is safe only while no action changes an episode's length, so `centre` is 0 once lengths have
  * varied. [Reward centring: Naik et al. 2024, arXiv 2405.09999]
  */
+import type { Slice } from '../../../ports/model.ts'
 import type { PolicyFacts } from '../../../ports/policy.ts'
 import type { Moments } from '../moments.ts'
 import { guessedHorizon } from './released/horizon.ts'
@@ -59,6 +60,18 @@ export function valueUnits(steps: Moments, returns: Moments, { gamma, popArt }: 
   const rare = square > 0 ? Math.sqrt(square + returns.m2[RETURN.square]! / returns.count / square) : 0
   const mean = lengthsVary ? constantValue(reward, gamma, steps.mean[STEP.terminated]!) : 0
   return { centre, mean, deviation: Math.max(least, Math.sqrt(variance), rare / MOST_DEVIATIONS) }
+}
+
+export function isCriticOutput({ name }: Slice): boolean {
+  return name === 'value/kernel' || name === 'value/bias'
+}
+
+/** Changes the critic's last layer in the canonical `parameters`, so that each output v becomes scale v + shift. */
+export function rescaleCritic(parameters: Float32Array, slices: readonly Slice[], scale: number, shift: number): void {
+  for (const { name, offset, length } of slices) {
+    if (name === 'value/kernel') for (let i = offset; i < offset + length; i++) parameters[i]! *= scale
+    if (name === 'value/bias') parameters[offset] = scale * parameters[offset]! + shift
+  }
 }
 
 /** The value that the best constant critic predicts, given the mean reward and the share of steps that terminate. */

@@ -37,12 +37,13 @@ export class Advantages {
 
   /**
    * Fills in the samples' advantages and targets, and returns the measurements over all members' rollouts. `rateShare` is the scheduled
-   * learning rate divided by the initial one.
+   * learning rate divided by the initial one. `share` is the fraction of the swarm's rollout that a gossip peer collects, and otherwise 1.
    */
   *estimate(
     { rollout, samples, normalise }: PpoSamples,
     rateShare: number,
     inGroup: boolean,
+    share: number,
   ): Reducing<Pick<Observed, 'steps' | 'terminated' | 'isUnrewarded' | 'gains'>> {
     const [adaptation, popArt, novelty] = [this.#adaptation, this.#popArt, this.#novelty]
     const { trace } = adaptation
@@ -60,11 +61,13 @@ export class Advantages {
     const own = [rollout.rows, returnMean ?? 0, ...flags, ...powerSums(advantages, absent), ...added]
     const [steps = 0, gain = 0, terminated = 0, ended = 0, unrewarded = 0, ...rest] = inGroup ? yield* summed(own) : own
     const spread = rest.splice(0, 3)
+    // The mean advantage of a short fragment is mostly signal. It is subtracted only as far as it would enter the whole rollout's mean.
+    spread[1]! *= share
     const rarity = novelty ? rest.shift()! / steps : 0
     adaptation.weighNovelty(rarity, rateShare)
     trace?.observe(rest)
 
-    const unit = popArt?.normalise(samples, steps, rarity > 0) || 1
+    const unit = popArt?.normalise(samples, Math.ceil(share * steps), rarity > 0) || 1
     // In a rollout without a reward, the advantages are only the critic's noise. Standardising would scale that noise up until it drowns
     // the novelty bonus, so the variance gets this lower bound while rewards are rare.
     const least = rarity * rarity * unit * unit

@@ -54,6 +54,7 @@ export class PPO implements Algorithm {
   readonly episodes: Episodes
   readonly actor: LaggingActor | null
   readonly group: GroupAlgorithm
+  readonly critic: PopArt | null
   readonly #settings: Hyperparameters
   readonly #horizonSteps: number
   readonly #gradient: Arena
@@ -118,8 +119,8 @@ export class PPO implements Algorithm {
     this.#adaptation = new Adaptation(own, actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length, trace)
     const hasOneRate = own.adaptiveKl === null && own.criticWarmupSteps === 0 && !hasTables(settings.network)
     this.#policyRate = hasOneRate ? null : new PolicyRate(this.network, this.parameters, own.logStdRate)
-    const popArt = environment.values && new PopArt(environment.values, this.network, this.parameters)
-    this.#advantages = new Advantages(own, this.#adaptation, this.episodes, popArt, count)
+    this.critic = environment.values && new PopArt(environment.values, this.network, this.parameters)
+    this.#advantages = new Advantages(own, this.#adaptation, this.episodes, this.critic, count)
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own
     this.#coefficients = { clipRange, valueClipRange, valueCoefficient, entropyCoefficient }
     this.group = {
@@ -148,7 +149,7 @@ export class PPO implements Algorithm {
     this.#advantages.prepare(this.#at.rollout)
     this.#deal(this.#source.collect(this.parameters, portion?.inGroup === true), sizes, portion)
     const rateShare = this.update.learningRate / learningRate
-    const collected = yield* this.#advantages.estimate(this.#at, rateShare, portion !== null)
+    const collected = yield* this.#advantages.estimate(this.#at, rateShare, portion !== null, sizes.share ?? 1)
     weighSamples(this.#at)
     if (this.#at.rollout.logProbs === null) this.#recordLogProbs()
     yield* this.#learn(portion)

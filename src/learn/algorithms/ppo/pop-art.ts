@@ -11,9 +11,10 @@
  */
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { ValueNormaliser } from '../../../envs/wrappers/values/normaliser.ts'
-import { RETURN, type ValueUnits } from '../../../envs/wrappers/values/units.ts'
+import { RETURN, rescaleCritic, type ValueUnits } from '../../../envs/wrappers/values/units.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { ofPresent } from '../../maths/absent.ts'
+import type { NormalisedCritic } from '../algorithm.ts'
 import type { Samples } from '../minibatches.ts'
 
 /**
@@ -23,7 +24,7 @@ import type { Samples } from '../minibatches.ts'
  */
 const REMEMBERED_ROLLOUTS = { usual: 3, rareRewards: 300 }
 
-export class PopArt {
+export class PopArt implements NormalisedCritic {
   readonly #values: ValueNormaliser
   readonly #network: EngineNetwork
   readonly #parameters: Arena
@@ -89,7 +90,7 @@ export class PopArt {
 
   /**
    * Converts the critic, and the rollout's values and targets, to the current units, and returns the units' deviation. `steps` is the
-   * rollout's size over all group members.
+   * rollout's size over all group members. A gossip peer gives less, because other peers' statistics make up the rest.
    */
   normalise({ values, returns }: Samples, steps: number, areRewardsRare: boolean): number {
     const { mean, deviation } = this.#values.units()
@@ -98,15 +99,26 @@ export class PopArt {
     if (!this.#values.options.popArt) return deviation
     const [scale, shift] = [factor * this.#units.deviation, factor * (this.#units.mean - mean)]
     for (let i = 0; i < values.length; i++) values[i] = scale * values[i]! + shift
-    this.#network.read(this.#parameters, this.#room)
-    for (const { name, offset, length } of this.#network.slices) {
-      if (name === 'value/kernel') for (let i = offset; i < offset + length; i++) this.#room[i]! *= scale
-      if (name === 'value/bias') this.#room[offset] = scale * this.#room[offset]! + shift
-    }
-    this.#network.write(this.#parameters, this.#room)
-    for (const moments of this.#values.moments.slice(0, 2))
-      moments.fade(REMEMBERED_ROLLOUTS[areRewardsRare ? 'rareRewards' : 'usual'] * steps)
+    this.#rescale(scale, shift)
+    for (const moments of this.normalisers) moments.fade(REMEMBERED_ROLLOUTS[areRewardsRare ? 'rareRewards' : 'usual'] * steps)
     this.#values.shift(this.#returned)
     return deviation
+  }
+
+  get normalisers(): NormalisedCritic['normalisers'] {
+    return this.#values.options.popArt ? this.#values.moments.slice(0, 2) : []
+  }
+
+  keepValues(merge: () => void): void {
+    const before = this.#values.units()
+    merge()
+    const { mean, deviation } = this.#values.units()
+    if (this.#values.options.popArt && deviation > 0) this.#rescale(before.deviation / deviation, (before.mean - mean) / deviation)
+  }
+
+  #rescale(scale: number, shift: number): void {
+    this.#network.read(this.#parameters, this.#room)
+    rescaleCritic(this.#room, this.#network.slices, scale, shift)
+    this.#network.write(this.#parameters, this.#room)
   }
 }

@@ -10,6 +10,8 @@
  * MIXES_PER_ROUND times per round, and k counts the senders of the whole round. A sender that publishes constantly is included in only
  * every third of these steps. The less a snapshot waits, the closer replicas stay: for random walks, the squared distance is 1.6 times that
  * of lock step with one step per round, 1.2 times with two, and the same with four.
+ *
+ * Boosted gossip (boosted.ts) takes each snapshot as it arrives, and averages by its own rule.
  */
 import { robustDelta } from '../../../average/combine.ts'
 import { squaredDistance } from '../../../average/distance.ts'
@@ -21,6 +23,7 @@ import { ringNeighbours } from '../../../average/partners.ts'
 import type { PeerId, Verdict } from '../../../ports/network.ts'
 import { parameterTopic } from '../../../wire/protocol.ts'
 import type { PendingFrame } from '../../membership/authors.ts'
+import type { Arrival } from '../boosted.ts'
 import { MIXES_PER_ROUND } from '../limits.ts'
 import { weighted } from '../mixing.ts'
 import type { OwnFrame } from '../own-frames.ts'
@@ -45,12 +48,25 @@ export const broadcast: Strategy = {
     // training loop updates in bursts; a burst's change would come back from other peers before the loop had averaged, and would count for
     // more than its share.
     const waits =
-      (robust !== 'clip' && robust !== 'none') || !isPlainAveraging(run.manifest.averaging.outer ?? NO_OUTER_STEP) || run.manifest.program
+      (robust !== 'clip' && robust !== 'none') ||
+      !isPlainAveraging(run.manifest.averaging.outer ?? NO_OUTER_STEP) ||
+      run.manifest.program ||
+      run.manifest.averaging.boost
     const mixesPerRound = waits ? 1 : MIXES_PER_ROUND
     // If the codec sends only some coordinates, each is averaged so rarely that the drift within one round does not matter, and snapshots
     // are not extrapolated.
     const whole = codec.coordinates(run.parameterCount) === null
-    network.subscribe(topic, context.frameBytes, (author, bytes) => receive(context, author, bytes))
+    const arrived = (): Arrival[] =>
+      authors
+        .takePending(context.clock.now(), MAX_FRAME_AGE_MS)
+        .flatMap(({ author, frame }) => (context.isMate(author.id) ? [] : { ...frame, author }))
+    /** In lock step, snapshots wait until all peers have published. */
+    let takesAtOnce = false
+    network.subscribe(topic, context.frameBytes, (author, bytes) => {
+      const verdict = receive(context, author, bytes)
+      if (verdict === 'accept' && takesAtOnce) context.boosted()?.take(arrived).catch(context.onFailure)
+      return verdict
+    })
 
     /**
      * The senders whose next snapshot must wait because they were already averaged in this round. The window is one step short of a round,
@@ -82,7 +98,8 @@ export const broadcast: Strategy = {
         }
         await delivered?.()
         if (delivered !== undefined) lately = []
-        await mixAll(own, false)
+        takesAtOnce = delivered === undefined
+        await (context.boosted()?.take(arrived) ?? mixAll(own, false))
       },
       ...(waits ? {} : { takeIn }),
       counters: () => ({ published, undelivered }),

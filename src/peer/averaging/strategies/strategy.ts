@@ -13,6 +13,7 @@
  */
 import type { RobustRule } from '../../../average/combine.ts'
 import type { PeerId } from '../../../ports/network.ts'
+import type { Boosted } from '../boosted.ts'
 import type { Clip } from '../clip.ts'
 import type { LedgerEntry } from '../exchange/ledger.ts'
 import type { ReceivedFrame, VerifyOptions } from '../gate/gate.ts'
@@ -75,6 +76,8 @@ export interface StrategyContext extends Pick<FrameContext, SharedWithStrategies
   isMate(peer: PeerId): boolean
   /** @deprecated Always false. Custom strategies of earlier releases may call it. */
   poolsWith(peer: PeerId): boolean
+  /** If the peer takes part in boosted gossip, what averages the snapshots in place of `apply`. Null for every custom strategy. */
+  boosted(): Pick<Boosted, 'take'> | null
   /** The number of the current round, aligned with the other peers' round numbers. */
   epoch(): number
   /**

@@ -27,11 +27,11 @@ import type { LearnerState } from '../../../ports/replica.ts'
 import { type LearningSide, learningSide } from '../agents/learning-side.ts'
 import { actorThreads } from '../learner/actor-threads.ts'
 import {
+  CURRENT,
+  LAST_MIX_FIELD,
   type LearnerMessage,
   type LearnerReply,
   type LearnerThreadData,
-  CURRENT,
-  LAST_MIX_FIELD,
   MAY_COMPILE,
   MESSAGES,
   REDUCED,

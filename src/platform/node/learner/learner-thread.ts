@@ -75,8 +75,8 @@ class ThreadLearner extends CalledByName implements Learner {
   #progress!: Progress
   /** Whether the learner was told to run. */
   #running = false
-  #rateFactor: CallArguments<'setRateFactor'> | null = null
-  #shrink: CallArguments<'setShrink'> | null = null
+  /** The last call of each kind that sets something which no saved state holds. */
+  readonly #settingCalls = new Map<string, ThreadCall>()
   #allReduce: AllReduce | undefined
   /** The last call that asked for an all-reduce, and the memory that the thread uses for that. */
   #reducing: { readonly id: number; readonly buffer: SharedArrayBuffer } | null = null
@@ -106,7 +106,8 @@ class ThreadLearner extends CalledByName implements Learner {
     return this.#ready.description
   }
 
-  override readonly snapshot: Learner['snapshot'] = () => this.#state.snapshot(this.#ready.description, this.#isTraining && this.#thread.leader.read(CURRENT) === 1)
+  override readonly snapshot: Learner['snapshot'] = () =>
+    this.#state.snapshot(this.#ready.description, this.#isTraining && this.#thread.leader.read(CURRENT) === 1)
   override readonly mix: Learner['mix'] = async (delta, moments) => {
     const room = Math.min(WAITING_MIXES.count, WAITING_MIXES.bytes / delta.byteLength)
     if (!this.#isTraining || moments !== undefined || this.#calls.mixes().length >= room) return this.call('mix', [delta, moments])
@@ -185,10 +186,10 @@ class ThreadLearner extends CalledByName implements Learner {
   }
 
   /** Remembers the calls that must be repeated to a replacement thread. */
-  #remember({ name, args }: ThreadCall): void {
+  #remember(call: ThreadCall): void {
+    const { name } = call
     if (name === 'run' || name === 'hold') this.#running = name === 'run'
-    if (name === 'setRateFactor') this.#rateFactor = args
-    if (name === 'setShrink') this.#shrink = args
+    if (name === 'setRateFactor' || name === 'setShrink' || name === 'setDivision') this.#settingCalls.set(name, call)
   }
 
   async #stop(): Promise<void> {
@@ -245,8 +246,7 @@ class ThreadLearner extends CalledByName implements Learner {
     const first: ThreadCall[] = []
     const left = this.#state.last()
     if (left !== null) first.push({ name: 'restoreState', args: [withNewEpisodes({ ...left, ...this.#followers }, this.#restarts)] })
-    if (this.#rateFactor !== null) first.push({ name: 'setRateFactor', args: this.#rateFactor })
-    if (this.#shrink !== null) first.push({ name: 'setShrink', args: this.#shrink })
+    first.push(...this.#settingCalls.values())
     if (this.#running) first.push({ name: 'run', args: [] })
     const thread = this.#thread
     this.#calls.resume((message) => thread.post(message), first)

@@ -4,11 +4,11 @@
  * current.
  */
 import { withWaiting } from '../../../learn/calls.ts'
-import { LAST_MIX_FIELD } from './learner-protocol.ts'
 import { isOfSnapshot, savedSnapshot } from '../../../learn/state.ts'
 import type { LearnerDescription } from '../../../ports/learner.ts'
 import type { LearnerState, SaveOptions, Snapshot } from '../../../ports/replica.ts'
 import { LEARNER_ANSWER_MS } from '../limits.ts'
+import { LAST_MIX_FIELD } from './learner-protocol.ts'
 import type { OpenCalls } from './open-calls.ts'
 import { readSharedState, type SharedState } from './shared-state.ts'
 

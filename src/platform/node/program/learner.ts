@@ -10,7 +10,7 @@ import { readInfo } from '../../../envs/infos/read.ts'
 import { RunningMoments } from '../../../envs/wrappers/moments.ts'
 import { Episodes } from '../../../learn/collect/episodes.ts'
 import { restoreFields, type StateFields, saveFields } from '../../../learn/state.ts'
-import type { Learner, LearnerDescription, Progress } from '../../../ports/learner.ts'
+import type { Division, Learner, LearnerDescription, Progress } from '../../../ports/learner.ts'
 import type { Slice } from '../../../ports/model.ts'
 import type { ProgramOffer, ProgramSpec } from '../../../ports/program.ts'
 import type { LearnerState, Normaliser, Replica, Snapshot } from '../../../ports/replica.ts'
@@ -64,6 +64,7 @@ export class ProgramLearner implements Learner {
   /** Whether the replica was adopted or restored, so the program must replace its parameters with it at the start. */
   #isTaken = false
   #isRestored = false
+  #iterates = false
   #begun = false
   #holding = true
 
@@ -92,7 +93,7 @@ export class ProgramLearner implements Learner {
   }
 
   describe(): LearnerDescription {
-    return { slices: this.#slices, parameterCount: this.#replica.length, engine: this.#offer.engine }
+    return { slices: this.#slices, parameterCount: this.#replica.length, engine: this.#offer.engine, iterates: this.#iterates }
   }
 
   async run(): Promise<void> {
@@ -148,9 +149,9 @@ export class ProgramLearner implements Learner {
   }
 
   progress(): Progress {
-    const { steps, finished, returnMean, solved, infos } = this.#episodes
+    const { steps, finished, returnMean, solved, recent, infos } = this.#episodes
     return {
-      ...{ steps, updates: this.#updates, episodes: finished, returnMean, lengthMean: null, solved, ...infos },
+      ...{ steps, updates: this.#updates, episodes: finished, returnMean, lengthMean: null, solved, recent, ...infos },
       ...{ holding: this.#holding, statistics: infoStatistics(infos), actors: null, cpuMs: null },
     }
   }
@@ -189,6 +190,10 @@ export class ProgramLearner implements Learner {
 
   async setShrink(times: number): Promise<void> {
     this.#shrink = times
+  }
+
+  async setDivision({ peers }: Division): Promise<void> {
+    this.#shrink = peers
   }
 
   async setRateFactor(factor: number): Promise<void> {
@@ -280,6 +285,7 @@ export class ProgramLearner implements Learner {
     for (let i = 0; i < values.length; i++) replica[i] = values[i]! + pending[i]!
     keepPositive(this.#variances, replica, pending)
     this.#updates += updates
+    this.#iterates ||= said.data.iteration === true
     this.#episodes.steps += steps
     for (const [i, each] of returns.entries()) this.#episodes.recordFinished(each, 0, readInfo(infos.at(i - returns.length)))
     this.#answer()

@@ -1,0 +1,73 @@
+/**
+ * The statistics that gossip peers pool, as pure functions. Most normalisers count all samples of a run. The two from which PopArt takes
+ * the critic's units remember only a few rollouts, and absorb what they are given, so a peer's values are used in one round only.
+ */
+import { tensorOf } from '../../average/boost.ts'
+import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
+import { noMoments, withCount } from '../../envs/wrappers/moments.ts'
+import { isCriticOutput, RAW_UNITS, rescaleCritic, VALUE_OPTIONS, type ValueUnits, valueUnits } from '../../envs/wrappers/values/units.ts'
+import type { LearnerDescription } from '../../ports/learner.ts'
+import type { Normaliser, Replica } from '../../ports/replica.ts'
+import { GUEST_DEVIATIONS } from './limits.ts'
+
+type Model = Pick<LearnerDescription, 'slices' | 'criticNormaliser'>
+
+/** Parameters, and the statistics that give the units of their critic. */
+export type Normalised = Pick<Replica, 'parameters' | 'normalisers'>
+
+export function isOfCritic({ criticNormaliser: first }: Model, index: number): boolean {
+  return first !== undefined && (index === first || index === first + 1)
+}
+
+/** `normalisers` without the samples of the critic's. */
+export function lasting(model: Model, normalisers: readonly Normaliser[]): readonly Normaliser[] {
+  return normalisers.map((each, i) => (isOfCritic(model, i) ? noMoments(each.mean.length) : each))
+}
+
+function unitsOf({ criticNormaliser: first }: Model, normalisers: readonly Normaliser[]): ValueUnits {
+  return first === undefined ? RAW_UNITS : valueUnits(normalisers[first]!, normalisers[first + 1]!, { ...VALUE_OPTIONS, popArt: true })
+}
+
+/** Converts the critic of `from`, in place, to the units that the statistics `to` give. */
+export function convertCritic(model: Model, from: Normalised, to: readonly Normaliser[]): void {
+  const [before, { mean, deviation }] = [unitsOf(model, from.normalisers), unitsOf(model, to)]
+  if (deviation > 0) rescaleCritic(from.parameters, model.slices, before.deviation / deviation, (before.mean - mean) / deviation)
+}
+
+/**
+ * theirs - mine. The critics are compared in units of return, and their difference is given in the larger of the two peers' units, because
+ * a first reward can make one peer's units a thousand times the other's.
+ */
+export function differenceOf(model: Model, theirs: Normalised, mine: Normalised): Float32Array {
+  const [their, my] = [unitsOf(model, theirs.normalisers), unitsOf(model, mine.normalisers)]
+  const unit = Math.max(their.deviation, my.deviation, Math.abs(their.mean - my.mean)) || 1
+  const difference = theirs.parameters.slice()
+  rescaleCritic(difference, model.slices, their.deviation / unit, (their.mean - my.mean) / unit)
+  for (const slice of model.slices)
+    arrayMaths().axpy(tensorOf(difference, slice), isCriticOutput(slice) ? -my.deviation / unit : -1, tensorOf(mine.parameters, slice))
+  return difference
+}
+
+/** A guest's statistics, with no more samples than `own` has, and a mean and a deviation within GUEST_DEVIATIONS of its deviations. */
+export function bounded(guest: Normaliser, own: Normaliser): Normaliser {
+  const { count, mean, m2 } = withCount(guest, Math.min(guest.count, own.count))
+  const reach = own.m2.map((squares) => GUEST_DEVIATIONS * Math.sqrt(squares / Math.max(1, own.count)))
+  return {
+    count,
+    mean: mean.map((value, i) => Math.min(own.mean[i]! + reach[i]!, Math.max(own.mean[i]! - reach[i]!, value))),
+    m2: m2.map((value, i) => Math.min(value, count * reach[i]! * reach[i]!)),
+  }
+}
+
+/**
+ * The median of each mean and variance over `own` and `others`, which all have a count of 1. Of two middle values, it takes the one that is
+ * nearer to this peer's. It stands in for a guest's statistics of the critic, where even a bounded error would add up over the rounds.
+ */
+export function medianOf(own: Normaliser, others: readonly Normaliser[]): Normaliser {
+  const middle = (kind: 'mean' | 'm2'): Float64Array =>
+    own[kind].map((value, i) => {
+      const sorted = Float64Array.from([own, ...others], (each) => each[kind][i]!).sort()
+      return Math.min(sorted[sorted.length >> 1]!, Math.max(sorted[(sorted.length - 1) >> 1]!, value))
+    })
+  return { count: 1, mean: middle('mean'), m2: middle('m2') }
+}
