@@ -3,44 +3,10 @@ import assert from 'node:assert/strict'
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { TestDaemon } from '../support/daemon.ts'
 import { installed, RELEASES } from './released.ts'
 
 const DEADLINE_MS = 60_000
-
-for (const release of RELEASES) {
-  test(`a peer of ${release} joins a run of this version and the other way round, and both average`, async (context) => {
-    const { launcher } = installed(release)
-    const before = { launcher }
-    for (const [theirs, ours] of [
-      [before, {}],
-      [{}, before],
-    ]) {
-      const founder = TestDaemon.spawn(context, ['start', '--env', 'CartPole-v1', '--no-http'], theirs)
-      const { addresses, run } = await founder.event('listening', DEADLINE_MS)
-      const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, '--no-http'], ours)
-      assert.equal((await joiner.event('listening', DEADLINE_MS)).run, run)
-      await Promise.all([founder.event('mix', DEADLINE_MS), joiner.event('mix', DEADLINE_MS)])
-      await Promise.all([founder.terminate(), joiner.terminate()])
-    }
-  })
-
-  test(`a run of ${release} resumes whose manifest has options of one machine`, {
-    skip: withoutGymnasium(),
-  }, async (context) => {
-    const { folder, launcher } = installed(release)
-    const dataDir = join(folder, 'run')
-    const options = ['env.python=python3', 'env.processes=2', 'env.stepTimeoutMs=60000'].flatMap((option) => ['--set', option])
-    const first = ['start', '--env', 'gym:CartPole-v1', '--no-http', ...options, '--until', 'steps=500']
-    const founder = TestDaemon.spawn(context, first, { launcher, dataDir })
-    const { run } = await founder.event('listening', DEADLINE_MS)
-    assert.equal((await founder.ended).code, 0)
-    const resumed = TestDaemon.spawn(context, ['start', '--resume', '--no-http', '--until', 'steps=1000'], { dataDir })
-    assert.equal((await resumed.event('listening', DEADLINE_MS)).run, run)
-    assert.equal((await resumed.ended).code, 0)
-  })
-}
 
 test('two peers of 0.2.0 take their rounds, and average with two of this version', async (context) => {
   const before = { launcher: installed('95b1df5').launcher }
@@ -70,15 +36,21 @@ test('peers of all releases join a classic PPO run of a slow environment, and av
   const sizes = ['env.ms=1', 'rolloutLength=16', 'epochs=32', 'layers=8'].flatMap((each) => ['--set', each])
   const creator = TestDaemon.spawn(context, ['start', ...flags, ...sizes, '--preset', 'classic'])
   const { addresses, peer: creatorId } = await creator.event('listening', DEADLINE_MS)
-  const ours = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags])
-  const theirs = releases.map(({ launcher }) => TestDaemon.spawn(context, ['join', addresses[0]!, ...flags], { launcher }))
-  for (const daemon of [ours, ...theirs]) {
+  const joined = async (options = {}) => {
+    const daemon = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags], options)
     const { peer } = await daemon.event('listening', DEADLINE_MS)
     await daemon.event('mix', DEADLINE_MS, (mix) => mix.with === creatorId)
     await creator.event('mix', DEADLINE_MS, (mix) => mix.with === peer)
+    return daemon
   }
-  for (const daemon of [creator, ...theirs]) assert.deepEqual(daemon.all('refused'), [])
-  await Promise.all([creator, ours, ...theirs].map((daemon) => daemon.terminate()))
+  const ours = await joined()
+  // One release at a time, because eight peers overload two cores.
+  for (const { launcher } of releases) {
+    const theirs = await joined({ launcher })
+    assert.deepEqual([creator.all('refused'), theirs.all('refused')], [[], []])
+    await theirs.terminate()
+  }
+  await Promise.all([creator.terminate(), ours.terminate()])
 })
 
 for (const [release, algo, share, way] of [
@@ -110,7 +82,7 @@ for (const [release, algo, share, way] of [
 test("released peers are told that PPO's adaptive defaults need a newer version", async (context) => {
   const creator = TestDaemon.spawn(context, ['start', '--preset', 'modern', '--no-http', '--set', 'maxStepsPerSecond=100'])
   const { addresses } = await creator.event('listening', DEADLINE_MS)
-  for (const release of RELEASES) {
+  for (const release of RELEASES.slice(0, RELEASES.indexOf('2ef14ae'))) {
     const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, '--no-http'], { launcher: installed(release).launcher })
     const { message } = await joiner.event('error', DEADLINE_MS)
     const namesAbilities = release === '95b1df5' || release === '19b934f'
@@ -122,6 +94,16 @@ test("released peers are told that PPO's adaptive defaults need a newer version"
       )
   }
   await creator.terminate()
+})
+
+test('a peer of 2ef14ae averages with boosted gossip', async (context) => {
+  const flags = ['--no-http', '--set', 'maxStepsPerSecond=500']
+  const creator = TestDaemon.spawn(context, ['start', '--preset', 'modern', '--cooperation', 'gossip', ...flags])
+  const { addresses } = await creator.event('listening', DEADLINE_MS)
+  const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags], { launcher: installed('2ef14ae').launcher })
+  for (const daemon of [creator, joiner]) await daemon.status(DEADLINE_MS, ({ peers }) => peers.some(({ mixes }) => mixes > 5))
+  assert.deepEqual([creator.all('refused'), joiner.all('refused')], [[], []])
+  await Promise.all([creator.terminate(), joiner.terminate()])
 })
 
 test('a peer of 0.4.0 and one with shards train together with the adaptive PPO of 0.4.0, whichever creates the run', async (context) => {

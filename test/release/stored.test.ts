@@ -51,6 +51,9 @@ const STORED: readonly Stored[] = [
   { release: 'c3625b9', name: 'table', version: 752, mean: 812, until: 15_000, env: './tasks/bids.py' },
   { release: 'c3625b9', name: 'apex', version: 2_501, mean: 758, until: 9_000, env: './tasks/bids.py' },
   { release: 'c3625b9', name: 'clock', version: 504, mean: 810, until: 11_000, env: './tasks/bids.py' },
+  { release: '2ef14ae', name: 'table', version: 320, mean: 821, until: 13_000, env: './tasks/bids.py' },
+  { release: '2ef14ae', name: 'sequence', version: 320, mean: 7.45, until: 13_000, env: './tasks/queue_of_jobs.py' },
+  { release: '2ef14ae', name: 'rounds', version: 192, mean: 820, until: 9_000, env: './tasks/bids.py' },
 ]
 
 /** 6a90513 took no notice of `players`. Each of ten moves earns 1 where it is the number of the next player; an option would change that. */
@@ -122,16 +125,20 @@ describe('of the releases', { concurrency: 2 }, () => {
     })
   }
 
-  for (const release of ['3afa0c7', '6a90513'] as const) {
+  for (const [release, program] of [
+    ['3afa0c7', 'program.ts'],
+    ['6a90513', 'program.ts'],
+    ['2ef14ae', 'program.mjs'],
+  ] as const) {
     test(`a program that uses the library of ${release} runs`, async () => {
       const cwd = unpacked(release, 'stored')
       writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }')
-      const { stdout } = await run(process.execPath, [...SOURCE_NODE, 'program.ts'], { cwd, env: { ...process.env, TMPDIR: cwd } })
+      const { stdout } = await run(process.execPath, [...SOURCE_NODE, program], { cwd, env: { ...process.env, TMPDIR: cwd } })
       assert.match(stdout, /^the program of the release runs$/m)
     })
   }
 
-  for (const release of ['95b1df5', '19b934f', 'c3625b9'] as const)
+  for (const release of ['95b1df5', '19b934f', 'c3625b9', '2ef14ae'] as const)
     test(`a program that calls train of ${release} continues its stored runs`, { skip: withoutGymnasium() }, async () => {
       const cwd = unpacked(release, 'stored')
       const { stdout } = await run('python3', ['program.py'], { cwd, env: { ...packaged(), TMPDIR: cwd } })
