@@ -1,60 +1,86 @@
 /**
- * Real peers at 400 steps a second each, with no budget: the seconds from the start of the first process until the creator's policy sustains
- * a return, and its return after `steps` in all. The others start once the creator has printed its command. With `churn`, every 10 s the
- * oldest joiner freezes, as a laptop that is closed, and a new one starts. Four peers overload two cores, so the side `auto-slowed` runs
- * their clocks, and counts its seconds, at a third of real time. Run `npm run build` first.
+ * Real peers in network namespaces learn MuJoCo's Reacher at 100 steps a second each, with no budget: the seconds from their first step
+ * until the creator's greedy policy sustains a return. Its replicas are evaluated after the run. With `gossip` the others join by plain
+ * address, and with `group` by the invite token. Needs root, a python3 with MuJoCo, and `npm run build`.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { planHere } from '../../src/cli/compare/task.ts'
+import { evaluatorFor } from '../../src/sim/compare/cell.ts'
+import { quantile } from '../../src/sim/compare/groups.ts'
+import { Sustained } from '../../src/sim/compare/sustained.ts'
 import { BUILT, inCheckout } from './measures/command.ts'
-import { slowed, withDaemons } from './measures/daemons.ts'
-import { judged, recordedReplicas, type WallTimeRun } from './measures/wall-time.ts'
-import type { Study } from './runner/study.ts'
+import { type Daemon, withDaemons } from './measures/daemons.ts'
+import { withBridge } from './measures/namespaces.ts'
+import { cellOf } from './measures/simulated.ts'
+import { recordedReplicas, type WallTimeRun } from './measures/wall-time.ts'
+import { mean } from './runner/statistics.ts'
+import type { Result, Row, Study } from './runner/study.ts'
 
-const CHURN_MS = 10_000
-const LOOK_MS = 500
-const GOSSIP = { cooperation: 'gossip' }
+const LOOK_MS = 250
+const LISTEN = '/ip4/10.77.0.1/tcp/4001'
+const THRESHOLD = -8
 
-export const study: Study<WallTimeRun & { readonly churn?: true; readonly before?: string; readonly slower?: number }> = {
+/** The evaluations in the final return, and the seconds between two points of the picture. */
+const LAST_EVALUATIONS = 8
+const PLOTTED_SECONDS = 4
+
+const LABELS: Readonly<Record<string, string>> = { one: 'one peer', gossip: 'four peers, gossip', group: 'four peers, a group' }
+
+export const study: Study<Omit<WallTimeRun, 'threshold'>> = {
   setup: {
-    ...{ algo: 'ppo', env: inCheckout('scripts/bench/tasks/arm.ts'), peers: 4 },
-    ...{ steps: 48_000, evalEvery: 512, episodes: 24, threshold: -24 },
-    flags: { 'set.maxStepsPerSecond': '400', 'set.horizonOpen': 'true' },
+    ...{ algo: 'ppo', env: 'gym:Reacher-v5', peers: 4, steps: 20_000, evalEvery: 256, episodes: 8 },
+    flags: { 'set.maxStepsPerSecond': '100', 'set.horizonOpen': 'true' },
   },
-  sides: {
-    one: { peers: 1 },
-    auto: {},
-    gossip: { flags: GOSSIP },
-    'auto-churn': { churn: true },
-    'gossip-churn': { churn: true, flags: GOSSIP },
-    'auto-slowed': { slower: 3 },
-    before: { before: '' },
-  },
+  sides: { one: { peers: 1 }, gossip: { address: LISTEN, flags: { listen: LISTEN } }, group: { flags: { listen: LISTEN } } },
   seeds: { first: 1, count: 5 },
   figure: { name: 'seconds', better: 'lower' },
-  async measure({ churn, before, slower = 1, ...run }) {
+  async measure(run) {
     const flags = { algo: run.algo, 'eval-every': String(run.evalEvery / run.peers), ...run.flags }
-    const launcher = inCheckout('scripts/bench/measures/recorder.ts', before)
-    const daemons = { ...run, flags, launcher, joiner: inCheckout(BUILT, before), prefixes: Array(run.peers).fill(slowed(slower)) }
-    const beganMs = Date.now()
-    const { replicas, ...figures } = await withDaemons({ ...daemons, waits: false }, async (all, add) => {
-      const [creator] = all
-      const startedMs = Date.now()
-      let frozen = 0
-      try {
-        while ((await creator.status()).swarm!.steps < run.steps) {
-          await sleep(LOOK_MS)
-          if (!churn || Date.now() - startedMs < (frozen + 1) * CHURN_MS) continue
-          all[++frozen]!.signal('SIGSTOP')
-          add()
-        }
-      } finally {
-        for (const daemon of all.slice(1, frozen + 1)) daemon.signal('SIGKILL')
-      }
-      const seconds = { startSeconds: (startedMs - beganMs) / slower / 1_000, allSeconds: (Date.now() - beganMs) / slower / 1_000 }
-      await all.at(-1)!.joinCommand()
-      return { replicas: await recordedReplicas(creator.dataDir), ...seconds }
-    })
-    const { seconds, finalReturn } = await judged(run, replicas, beganMs)
-    return { figures: { seconds: seconds! / slower, finalReturn: finalReturn!, ...figures } }
+    const programs = { launcher: inCheckout('scripts/bench/measures/recorder.ts'), joiner: inCheckout(BUILT) }
+    const daemons = { ...run, ...programs, flags, suffixes: Array(run.peers).fill(['--cores=1']) }
+    const startedMs = Date.now()
+    const { replicas, beganMs, ...figures } = await withBridge(run.peers, (prefixes) =>
+      withDaemons({ ...daemons, prefixes }, ([creator]) => watch(creator, run.steps)),
+    )
+    const cell = cellOf({ ...run, flags: {}, threshold: THRESHOLD, greedy: true })
+    const evaluate = await evaluatorFor(await planHere(cell), cell)
+    const curve = replicas.map((replica, i) => [(replica.atMs - beganMs) / 1_000, evaluate(replica, i)] as const)
+    const finalReturn = mean(curve.slice(-LAST_EVALUATIONS).map(([, value]) => value))
+    return { figures: { finalReturn, startSeconds: (beganMs - startedMs) / 1_000, ...figures }, curve }
   },
+  derive: (rows) => rows.map((row) => ({ ...row, results: row.results.map(withSeconds) })),
+  overall: (rows) => ({
+    text: '',
+    picture: {
+      title: 'Reacher-v5 at 100 steps a second for each peer',
+      threshold: THRESHOLD,
+      labels: { x: 'seconds of training', y: 'greedy return', band: 'quartiles over seeds' },
+      panels: [{ title: 'real processes in network namespaces', curves: rows.map(curveOf) }],
+    },
+  }),
+}
+
+/** Follows the creator until all peers together have made `steps`. */
+async function watch(creator: Daemon, steps: number) {
+  const beganMs = Date.now()
+  while ((await creator.status()).swarm!.steps < steps) await sleep(LOOK_MS)
+  const { counters, updates, group } = await creator.status()
+  const figures = { allSeconds: (Date.now() - beganMs) / 1_000, members: group?.peers ?? 1, updates, published: counters.published ?? 0 }
+  return { replicas: await recordedReplicas(creator.dataDir), beganMs, ...figures }
+}
+
+function withSeconds(result: Result): Result {
+  const returns = new Sustained(THRESHOLD)
+  const [seconds = Infinity] = result.curve!.find(([at, value]) => returns.add(at, value)) ?? []
+  return { ...result, figures: { seconds, ...result.figures } }
+}
+
+function curveOf({ side, results }: Row) {
+  const end = Math.min(...results.map(({ curve }) => curve!.at(-1)![0]))
+  const points = Array.from({ length: Math.floor(end / PLOTTED_SECONDS) }, (_, i) => {
+    const seconds = (i + 1) * PLOTTED_SECONDS
+    const near = results.map(({ curve }) => mean(curve!.flatMap(([at, value]) => (Math.abs(at - seconds) <= PLOTTED_SECONDS ? value : []))))
+    return { steps: seconds, low: quantile(near, 0.25), median: quantile(near, 0.5), high: quantile(near, 0.75) }
+  })
+  return { name: LABELS[side] ?? side, points }
 }

@@ -32,6 +32,8 @@ export interface DaemonRun extends Run<'env' | 'peers' | 'flags'> {
   readonly joiner?: string
   /** With false, each peer trains from its own start, and does not wait for the others. */
   readonly waits?: false
+  /** If given, the others join this address in place of the printed invite token, and so are guests. */
+  readonly address?: string
 }
 
 /** A prefix that makes a daemon's clocks `times` slower, so that the machine seems as many times faster. */
@@ -54,7 +56,7 @@ export async function withDaemons<T>(
   const words = wordsOf({ env, seed: String(seed), ...flags })
   const all: [Daemon, ...Daemon[]] = [start(process.execPath, launcher, 'start', ...words)]
   try {
-    const printed = await all[0].joinCommand()
+    const printed = (await all[0].joinCommand()).replace(/(?<= join )\S+/, (token) => run.address ?? token)
     const command = run.joiner ? printed.replace(/^.*? join /, `"${process.execPath}" "${run.joiner}" join `) : printed
     const add = (): Daemon => {
       all.push(start('sh', '-c', `exec ${command} "$@"`, 'sh', ...words.filter((word) => LOCAL.test(word))))

@@ -1,4 +1,4 @@
-/** Network namespaces: two at the ends of one veth pair, or several behind slow links. Needs root. */
+/** Network namespaces: two at the ends of one veth pair, or several on a bridge or behind slow links. Needs root. */
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -27,6 +27,22 @@ export async function withNamespaces<T>(use: (namespaces: Namespaces) => Promise
     })
   } finally {
     for (const name of names) ip(`netns delete ${name}`)
+  }
+}
+
+/** `use` gets what a command begins with to run in each of `count` namespaces on one bridge. */
+export async function withBridge<T>(count: number, use: (prefixes: string[][]) => Promise<T>): Promise<T> {
+  const [hub, ...names] = Array.from({ length: count + 1 }, (_, i) => `grapevine-${process.pid}-${i}`)
+  for (const name of [hub, ...names]) ip(`netns add ${name}`)
+  try {
+    ip(`-n ${hub} link add hub up type bridge`)
+    for (const [i, name] of names.entries()) {
+      ip(`-n ${hub} link add port${i} up master hub type veth peer name wire netns ${name}`)
+      for (const command of [`address add 10.77.0.${i + 1}/24 dev wire`, 'link set wire up', 'link set lo up']) ip(`-n ${name} ${command}`)
+    }
+    return await use(names.map((name) => ['ip', 'netns', 'exec', name]))
+  } finally {
+    for (const name of [hub, ...names]) ip(`netns delete ${name}`)
   }
 }
 

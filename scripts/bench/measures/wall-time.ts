@@ -65,7 +65,7 @@ export function recordedReplicas(dataDir: string): Promise<RecordedReplica[]> {
 }
 
 /** The seconds from `beganMs` until the replicas sustain the threshold, and the return of the last replica. */
-export async function judged(run: WallTimeRun, replicas: readonly RecordedReplica[], beganMs: number): Promise<Result['figures']> {
+async function judged(run: WallTimeRun, replicas: readonly RecordedReplica[], beganMs: number): Promise<Result['figures']> {
   const { listen: _, ...ofRun } = run.flags
   const plan = await planHere(cellOf({ ...run, flags: ofRun }))
   const evaluate = await evaluatorFor(plan, cellOf(run))
