@@ -38,7 +38,6 @@ export class Unsettled {
   readonly #options: UnsettledOptions
   readonly #open = new Set<Committed>()
   readonly #applied = new Map<PeerId, ExchangeId[]>()
-  #appliedCount = 0
   #telling: (() => void) | null = null
 
   constructor(options: UnsettledOptions) {
@@ -88,7 +87,6 @@ export class Unsettled {
   told(partner: PeerId, ids: readonly ExchangeId[]): void {
     if (ids.length === 0) return
     const rest = (this.#applied.get(partner) ?? []).filter((id) => !ids.includes(id))
-    this.#appliedCount -= ids.length
     if (rest.length > 0) this.#applied.set(partner, rest)
     else this.#applied.delete(partner)
   }
@@ -142,7 +140,6 @@ export class Unsettled {
     const ids = this.#applied.get(partner)
     if (ids === undefined) this.#applied.set(partner, [id])
     else ids.push(id)
-    this.#appliedCount++
     this.#tellSoon()
   }
 
@@ -154,7 +151,7 @@ export class Unsettled {
         .catch(onFailure)
         .finally(() => {
           this.#telling = null
-          if (this.#appliedCount > 0) this.#tellSoon()
+          if (this.#applied.size > 0) this.#tellSoon()
         })
     })
   }
