@@ -279,7 +279,7 @@ export class LearnerCore {
    * update.
    */
   progress(holding: boolean, cpuMs: number | null, within: number | null = null): Progress {
-    const { episodes } = this.#algorithm
+    const episodes = (within !== null && this.member?.shard?.preview()) || this.#algorithm.episodes
     const { returnMean, lengthMean, infos } = episodes
     if (within === null && !this.member?.isIterating) {
       this.#statistics = this.#algorithm.statistics()
@@ -305,7 +305,7 @@ export class LearnerCore {
       ...infos,
       signs: { ...episodes.signs.read(), window: episodes.window },
       solved: this.solved,
-      recent: episodes.recent,
+      recent: this.#algorithm.episodes.recent,
       holding,
       ...(Number.isFinite(this.#untilTotal) ? { totalSteps: this.#settledTotal } : {}),
       statistics,

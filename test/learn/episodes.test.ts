@@ -104,3 +104,17 @@ test('a restarted window keeps out the episode whose reset ends the rollout that
   episodes.restart(4)
   assert.deepEqual([1, 1, 0].map(playFourSteps), [null, null, 0])
 })
+
+test('a preview has the episodes of all shards before they are pooled, and changes none of them', () => {
+  const [leader, follower] = [2, 4].map((reward) => {
+    const episodes = new Episodes(1, null)
+    episodes.keepLog()
+    episodes.record(Float32Array.of(reward), Uint8Array.of(1), Uint8Array.of(0))
+    return episodes
+  }) as [Episodes, Episodes]
+  const figures = ({ finished, returnMean, signs }: Episodes) => [finished, returnMean, signs.read().episodes]
+  assert.deepEqual(figures(leader.preview([follower.peekLog(2)])), [2, 3, 2])
+  assert.deepEqual(figures(leader), [1, null, 1])
+  leader.pool(leader.takeLog(2), [follower.takeLog(2)])
+  assert.deepEqual(figures(leader), [2, 3, 2])
+})

@@ -11,7 +11,7 @@ import type { EpisodeInfo, TrainingInfo } from '../../ports/info.ts'
 import type { LearnerState } from '../../ports/replica.ts'
 import { requireLength } from '../../util/shapes.ts'
 import { ABSURD_RETURN_RATIO, ABSURD_THRESHOLD_RATIO, EPISODE_WINDOW, MAX_ABSURD_RETURNS } from '../limits.ts'
-import type { StateFields } from '../state.ts'
+import { restoreFields, type StateFields, saveFields } from '../state.ts'
 import { type EpisodeSigns, Signs } from './signs.ts'
 
 /** A shard reports this many times its even share of the window. More would rarely enter it, and would cost the leader time. */
@@ -158,10 +158,26 @@ export class Episodes {
 
   /** Returns what this shard, one of `shards`, has recorded since the last call. */
   takeLog(shards: number): EpisodeLog {
-    const { from, episodes } = this.#log!
+    const log = { ...this.peekLog(shards), signs: this.signs.take() }
     this.keepLog()
+    return log
+  }
+
+  /** What `takeLog` would return now. */
+  peekLog(shards: number): EpisodeLog {
+    const { from, episodes } = this.#log!
     const last = episodes.slice(-Math.ceil(EPISODE_WINDOW * Math.min(1, LOGGED_SHARES / shards)))
-    return { steps: this.#ownSteps - from, signs: this.signs.take(), last }
+    return { steps: this.#ownSteps - from, signs: this.signs.peek(), last }
+  }
+
+  /** A copy that includes all shards' unfinished rollouts. It is only shown, because what PPO reads must not depend on timing. */
+  preview(others: readonly EpisodeLog[]): Episodes {
+    const copy = new Episodes(0, null)
+    const state = saveFields((fields) => this.state(fields))
+    restoreFields(state, (fields) => copy.state(fields))
+    copy.signs.atBounds = this.signs.atBounds
+    copy.pool(this.peekLog(others.length + 1), others)
+    return copy
   }
 
   /** Counts the other shards' rollouts, and adds all shards' episodes to the window in the order in which they ended. */

@@ -34,9 +34,13 @@ export class Signs {
 
   /** Returns the episodes noted since the last call, for `add` of another shard's signs. */
   take(): EpisodeSigns {
-    const episodes = this.#episodes
+    const signs = this.peek()
     this.#episodes = 0
-    return { episodes, first: this.#first, returnsDiffer: this.#returnsDiffer, lengthsDiffer: this.#lengthsDiffer }
+    return signs
+  }
+
+  peek(): EpisodeSigns {
+    return { episodes: this.#episodes, first: this.#first, returnsDiffer: this.#returnsDiffer, lengthsDiffer: this.#lengthsDiffer }
   }
 
   add({ episodes, first, returnsDiffer, lengthsDiffer }: EpisodeSigns): void {

@@ -31,6 +31,10 @@ export interface ShardLink {
   sendTotal(total: Part): void
   /** A follower waits for `sendTotal`, as in `follow`. */
   receiveTotal(idle: () => boolean): Part
+  /** A follower shows the episodes of its unfinished rollout. */
+  show(episodes: (shards: number) => EpisodeLog): void
+  /** For the leader: what each follower last showed or reported, since `reports`. */
+  shown(): EpisodeLog[]
   /** A follower calls this before an iteration's first all-reduce. */
   report(report: ShardReport): void
   /** The leader calls this after an iteration's first all-reduce. */

@@ -89,6 +89,16 @@ export class Shard {
     }
   }
 
+  /** A follower calls this now and then during a long rollout. */
+  show(): void {
+    this.#link.show((shards) => this.#learner.episodes.peekLog(shards))
+  }
+
+  /** For the leader, during a rollout: the episodes that have ended in all shards. */
+  preview(): Episodes {
+    return this.#learner.episodes.preview(this.#link.shown())
+  }
+
   /** This shard's part of the iteration, which it also times. */
   *#work({ portion, fragments }: Order): Reducing<void> {
     const link = this.#link

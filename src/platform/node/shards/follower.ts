@@ -13,7 +13,7 @@ import type { SharedLink } from './shared-link.ts'
 
 export async function follow(core: LearnerCore, link: SharedLink, watch: RolloutWatch, port: LearnerThreadData['port']): Promise<never> {
   const published = new SharedStateWriter((shared) => port.postMessage({ kind: 'shared', shared } satisfies LearnerReply))
-  watch.onProgress = (steps) => link.showSteps(steps)
+  watch.onProgress = () => core.member!.shard!.show()
   link.onOrder = () => {
     for (let packet = receiveMessageOnPort(port); packet !== undefined; packet = receiveMessageOnPort(port)) {
       const message = packet.message as LearnerMessage

@@ -8,11 +8,8 @@ const LINE_WORDS = 16
 export const ARRIVED = 0
 export const OPENED = LINE_WORDS
 
-/**
- * A shard's words: how often the leader has called it, the number of shards in its iteration, the steps of its unfinished rollout, and its
- * CPU time in hundredths of a second.
- */
-export const [CALLS, SHARDS, STEPS, CPU] = [0, 1, 2, 3]
+/** A shard's words: how often the leader has called it, the number of shards in its iteration, and its CPU time in hundredths of a second. */
+export const [CALLS, SHARDS, CPU] = [0, 1, 2]
 
 export function wordOf(rank: number, word: number): number {
   return (2 + rank) * LINE_WORDS + word

@@ -8,13 +8,14 @@
 import { receiveMessageOnPort } from 'node:worker_threads'
 import { beforeCall } from '../../../envs/python/life/instances.ts'
 import { sumOf } from '../../../learn/algorithms/reducing.ts'
+import type { EpisodeLog } from '../../../learn/collect/episodes.ts'
 import type { ShardLink, ShardReport } from '../../../learn/shards/link.ts'
 import { type StateFields, saveFields } from '../../../learn/state.ts'
 import type { Part } from '../../../ports/group.ts'
 import type { LearnerState } from '../../../ports/replica.ts'
 import { type SharedState, SharedStateWriter, viewSharedState } from '../learner/shared-state.ts'
 import { threadCpuMs } from '../threads/thread-cpu.ts'
-import { ARRIVED, CALLS, CPU, OPENED, SHARDS, type ShardData, STEPS, wordOf } from './protocol.ts'
+import { ARRIVED, CALLS, CPU, OPENED, SHARDS, type ShardData, wordOf } from './protocol.ts'
 
 /** A shard with a core of its own polls for this many milliseconds before it sleeps. Waking a sleeping core takes about as long. */
 const SPIN_MS = 0.3
@@ -51,6 +52,8 @@ export class SharedLink implements ShardLink {
   /** The leader's calls that this follower has answered. */
   #calls = 0
   #waitedMs = 0
+  /** Each follower's latest message about this rollout. The last one is its whole report. */
+  readonly #heard: (Partial<ShardReport> | undefined)[] = []
   #lengths = { sums: 0, values: 0 }
 
   constructor(data: ShardData) {
@@ -64,16 +67,12 @@ export class SharedLink implements ShardLink {
 
   /** For the leader: the steps of the followers' unfinished rollouts. */
   get followersSteps(): number {
-    return this.#overFollowers(STEPS)
+    return this.shown().reduce((sum, { steps }) => sum + steps, 0)
   }
 
   get followersCpuMs(): number {
-    return CPU_UNIT_MS * this.#overFollowers(CPU)
-  }
-
-  /** A follower says how far its rollout is. */
-  showSteps(steps: number): void {
-    Atomics.store(this.#data.words, wordOf(this.rank, STEPS), steps)
+    const { ports, words } = this.#data
+    return CPU_UNIT_MS * ports.reduce((sum, _, i) => sum + Atomics.load(words, wordOf(i + 1, CPU)), 0)
   }
 
   showCpuTime(): void {
@@ -124,20 +123,33 @@ export class SharedLink implements ShardLink {
     return this.#total(this.#slots.at(-1)!.weight[0]!)
   }
 
+  show(episodes: (shards: number) => EpisodeLog): void {
+    this.#data.ports[0]!.postMessage({ episodes: episodes(this.#shards) })
+  }
+
+  shown(): EpisodeLog[] {
+    this.#hear()
+    return this.#heard.flatMap((heard) => heard?.episodes ?? [])
+  }
+
   report(report: ShardReport): void {
     this.#data.ports[0]!.postMessage(report)
     this.onRollout()
   }
 
   reports(): ShardReport[] {
-    const { ports, words } = this.#data
-    for (let rank = 1; rank < this.#shards; rank++) Atomics.store(words, wordOf(rank, STEPS), 0)
-    return ports.slice(0, this.#shards - 1).map((port) => receiveMessageOnPort(port)!.message as ShardReport)
+    this.#hear()
+    return this.#heard.splice(0) as ShardReport[]
   }
 
-  #overFollowers(word: number): number {
-    const { ports, words } = this.#data
-    return ports.reduce((sum, _, i) => sum + Atomics.load(words, wordOf(i + 1, word)), 0)
+  #hear(): void {
+    for (const [i, port] of this.#data.ports.slice(0, this.#shards - 1).entries()) {
+      while (this.#heard[i]?.stepMs === undefined) {
+        const packet = receiveMessageOnPort(port)
+        if (packet === undefined) break
+        this.#heard[i] = packet.message
+      }
+    }
   }
 
   #total(weight: number): Part {
