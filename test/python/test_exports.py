@@ -92,6 +92,35 @@ def onnx_input(policy, shape, space, leaves, observations):
     return np.float32(np.concatenate(row)).reshape(1, *shape)
 
 
+def acting_in(space):
+    class Acting(gymnasium.Env):
+        observation_space, action_space = spaces.Box(-9, 9, (3,)), space
+
+        def reset(self, *, seed=None, options=None):
+            return self.observation_space.sample(), {}
+
+        def step(self, action):
+            return self.observation_space.sample(), 0.0, True, False, {}
+
+    return Acting
+
+
+class Actions(unittest.TestCase):
+    def test_the_output_action_is_that_of_predict(self):
+        grid = spaces.MultiDiscrete([[2, 3], [4, 5]], start=[[1, -1], [0, 7]])
+        boxes = spaces.Box(15, 25, (2, 1)), spaces.Box(-np.inf, np.inf, (1,)), spaces.Box(0, 5_000, (1,), int), spaces.Box(3, 6, (2,), int)
+        observations = np.random.default_rng(0).uniform(-9, 9, (20, 3)).astype("f4")
+        for space in (grid, spaces.Tuple([*boxes, spaces.Discrete(3, start=-1), spaces.MultiBinary(2)])):
+            with self.subTest(space=space), tempfile.TemporaryDirectory() as folder:
+                policy = grapevine.train(acting_in(space), 64, data_dir=Path(folder, "run"), seed=1, n_envs=1, verbose=False)
+                policy.save(f"{folder}/policy.onnx")
+                (actions,) = onnxruntime.InferenceSession(f"{folder}/policy.onnx").run(["action"], {"observation": observations})
+                self.assertEqual(actions.dtype, np.int64 if space is grid else np.float32)
+                for action, observation in zip(actions, observations):
+                    predicted = policy.predict(observation, deterministic=True)[0]
+                    np.testing.assert_allclose(action, predicted if space is grid else np.concatenate(predicted, axis=None), rtol=1e-5, atol=1e-5)
+
+
 class GeneratedSpaces(unittest.TestCase):
     def test_every_export_acts_as_training_does(self):
         for seed in SEEDS:

@@ -6,7 +6,7 @@ import type { GraphActivation, GraphLayer } from '../../ports/policy.ts'
 import { Message } from './protobuf.ts'
 
 export const FLOAT = 1
-const INT64 = 7
+export const INT64 = 7
 export const BOOL = 9
 
 export class Graph {
@@ -26,9 +26,9 @@ export class Graph {
   }
 
   /** Declares `value` as an output of the model, under `name`. */
-  output(name: string, value: string, shape: readonly (number | string)[]): void {
+  output(name: string, value: string, shape: readonly (number | string)[], type = FLOAT): void {
     this.#nodes.push(node('Identity', [value], name))
-    this.#outputs.push(valueInfo(name, shape))
+    this.#outputs.push(valueInfo(name, shape, type))
   }
 
   /** Adds a node with one output, and returns that output's name. */
@@ -207,7 +207,7 @@ export function ints(name: string, values: readonly number[]): Message {
   return message.varint(20, 7)
 }
 
-function valueInfo(name: string, shape: readonly (number | string)[], type = FLOAT): Message {
+function valueInfo(name: string, shape: readonly (number | string)[], type: number): Message {
   const dimensions = new Message()
   for (const size of shape) {
     dimensions.message(1, typeof size === 'string' ? new Message().text(2, size) : new Message().varint(1, size))

@@ -2,15 +2,14 @@
  * Exports a policy's network as an ONNX model (opset 17, float32).
  *
  * The input is `observation` [batch, ...network input]. Outputs have the network's names. Dueling networks add `q` [batch, actions], and
- * SAC adds `action` [batch, action size], the deterministic action in [-1, 1]. With action masks, `action_mask` [batch, actions] is a
- * second input, and a forbidden action's output is minus infinity.
+ * SAC adds `unit_action`, its greedy action in [-1, 1]. The last output is `action` (onnx-action.ts). With action masks, `action_mask`
+ * [batch, actions] is a second input, and a forbidden action's output is minus infinity.
  *
  * A Sequence is left out of `observation`, and is an input [batch, rows, columns] without flags or padding. That input is named
  * `observation` if there is no other part, and otherwise `observation.NAME`.
  *
- * The graph normalises the observation and transposes the images in a flat input to channels-last. The caller stacks frames, samples,
- * rescales actions to their bounds, and carries the recurrent state from the output `next_memory` to the input `memory` (both [batch,
- * units], zeros at the start of an episode).
+ * The graph normalises the observation and transposes the images in a flat input to channels-last. The caller stacks frames, and carries
+ * the recurrent state from the output `next_memory` to the input `memory` (both [batch, units], zeros at the start of an episode).
  */
 
 import { layout } from '../../engines/layout/layout.ts'
@@ -18,6 +17,7 @@ import { graphOf, POOLED_ROWS, type ResolvedLayer, ROW_OUTPUTS, resolveGraph, ty
 import { sequencesOf } from '../../learn/networks/tables.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import { type InputNormalisation, inputNormalisations, inputPlanes, inputSequences, rowNormalisations } from './normalisation.ts'
+import { addAction } from './onnx-action.ts'
 import { BOOL, FLOAT, Graph, int, ints } from './onnx-graph.ts'
 import { OnnxTables, padded, paddedSize, withoutSequences } from './onnx-tables.ts'
 import { Message } from './protobuf.ts'
@@ -51,7 +51,7 @@ export function encodeOnnx({ facts, parameters }: PolicyFile): Uint8Array {
   for (const { name, slice } of vectors) graph.output(name, graph.slice(slice), [slice.length])
   const { action } = facts
   if (action.kind === 'box' && action.stages.some(({ kind }) => kind === 'squash')) {
-    graph.output('action', graph.node('Tanh', [ends.get('mean')!]), ['batch', action.size])
+    graph.output('unit_action', graph.node('Tanh', [ends.get('mean')!]), ['batch', action.size])
   }
   const value = ends.get('value')
   const advantage = ends.get('advantage')
@@ -60,6 +60,8 @@ export function encodeOnnx({ facts, parameters }: PolicyFile): Uint8Array {
     const centred = graph.node('Sub', [advantage, mean])
     graph.output('q', allowed(graph.node('Add', [value, centred])), ['batch', sizes.get('advantage')!])
   }
+  const scores = OF_CHOICES.find((name) => ends.has(name))
+  addAction(graph, facts, scores, ends.get('mean'))
   return new Message()
     .varint(1, IR_VERSION)
     .text(2, 'grapevine')

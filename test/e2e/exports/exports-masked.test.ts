@@ -74,7 +74,8 @@ for (const [algorithm, onnxOutput, layersOutput] of [
     const withOnnx: Choose = async (observation, mask) => {
       const action_mask = new ort.Tensor('bool', mask, [1, 9])
       const outputs = await session.run({ observation: new ort.Tensor('float32', observation, [1, 9]), action_mask })
-      return best(outputs[onnxOutput]!.data as Float32Array)
+      assert.deepEqual([...outputs.action!.data], [BigInt(best(outputs[onnxOutput]!.data as Float32Array))])
+      return Number(outputs.action!.data[0])
     }
     assert.deepEqual(await movesOf(withOnnx), moves)
 

@@ -39,8 +39,10 @@ test('exported policies hold the actor alone, and every format squashes its acti
     'tanh changes something here',
   )
 
-  const { action } = await runOnnx(encodeOnnx({ facts, parameters }), facts.network, observations)
-  assertClose(action!.data as Float32Array, expected, 1e-5, 1e-5)
+  const { action, unit_action } = await runOnnx(encodeOnnx({ facts, parameters }), facts.network, observations)
+  const torques = expected.map((unit) => 2 * unit)
+  assertClose(action!.data as Float32Array, torques, 1e-5, 1e-5)
+  assertClose(unit_action!.data as Float32Array, expected, 1e-5, 1e-5)
 
   await tf.setBackend('cpu')
   const files = await encodeLayersModel({ facts, parameters }, tf)
