@@ -62,6 +62,7 @@ import { identityInUse, isFolderLost, learnerIsWell, watchUntil, withContinuatio
 import { meetAtRendezvous } from './process/rendezvous.ts'
 import { RecordKeeper } from './record-keeper.ts'
 import type { Running } from './running.ts'
+import { mindingFiles } from './shared-files.ts'
 import { keepSnapshots } from './snapshot-keeper.ts'
 import { Summariser } from './summary.ts'
 import { withSurvey } from './surveyed.ts'
@@ -232,7 +233,8 @@ class Daemon implements PeerDaemon {
     signal.throwIfAborted()
     const knownAddresses = [...new Set([...('join' in settings.run ? settings.run.join : []), ...stored])]
     const name = settings.peerName ?? hostname()
-    const [evaluation, unevaluated] = typeof chosen === 'string' ? [null, chosen] : [chosen, null]
+    const [evaluation, unevaluated] =
+      typeof chosen === 'string' ? [null, chosen] : [mindingFiles(chosen, 'plateau' in settings.until, folder, this.#warn), null]
     const awake = new Awake((message) => this.#emit({ event: 'awake', message }))
     this.#life.closers.push(() => awake.close())
     const peer = new Peer(run, ports, {

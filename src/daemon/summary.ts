@@ -69,7 +69,7 @@ export class Summariser {
       const unknown = { randomMean: null, constantMean: null, learned: null }
       return summary(
         { source: 'training', mean, trainingMean: mean, std, episodes, ...unknown, ...ofRun },
-        { unevaluated: this.#unevaluated ?? why },
+        { unevaluated: this.#unevaluated ?? this.#peer.evaluations?.obstacle ?? why },
       )
     }
     const best = earlierBest && figuresOf(earlierBest, this.#trainingMeanAt(earlierBest.steps, progress))

@@ -1,13 +1,14 @@
 /**
  * Replaces `{index}` and `{index+N}` in an environment's options with a number that is unique among a peer's instances of the environment,
  * plus N. That gives each instance its own port or folder. A value that is only the placeholder becomes a number. In longer text the digits
- * are substituted. Lists and maps are searched too.
+ * are substituted. Lists and maps are searched too. `{role}` becomes `train`, `eval` or `check`.
  */
+import type { InstanceUse } from '../ports/files.ts'
 import { assignment } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { sortedJson } from '../util/sorted-json.ts'
 
-type Options = Readonly<Record<string, unknown>>
+type Options = Readonly<Record<PropertyKey, unknown>>
 
 /** The regular expression for a placeholder. Its capture group is N. */
 export const INDEX_PATTERN = String.raw`\{\s*index\s*(?:\+\s*(\d+)\s*)?\}`
@@ -15,9 +16,31 @@ export const INDEX_PATTERN = String.raw`\{\s*index\s*(?:\+\s*(\d+)\s*)?\}`
 const ANYWHERE = new RegExp(INDEX_PATTERN, 'g')
 const WHOLE = new RegExp(`^${INDEX_PATTERN}$`)
 
+const ROLE = /\{role\}/g
+
+/** The option with an `InstanceUse`. As a symbol, it is never stored, compared, received from a peer or sent to another thread. */
+export const USE = Symbol('use')
+
 export function hasIndex(value: unknown): boolean {
-  if (typeof value === 'string') return value.search(ANYWHERE) >= 0
-  return isData(value) && Object.values(value).some(hasIndex)
+  return has(value, ANYWHERE)
+}
+
+export function hasRole(value: unknown): boolean {
+  return has(value, ROLE)
+}
+
+function has(value: unknown, placeholder: RegExp): boolean {
+  if (typeof value === 'string') return value.search(placeholder) >= 0
+  return isData(value) && Object.values(value).some((one) => has(one, placeholder))
+}
+
+export function useOf(options: Options): InstanceUse {
+  return { role: 'check', ...(options[USE] as InstanceUse | undefined), ...(hasRole(options) && { keeps: 'new files' }) }
+}
+
+export function withRole(options: Options, { role } = useOf(options)): Options {
+  const { [USE]: _, ...own } = options
+  return { ...own, ...(mapText(own, (text) => text.replace(ROLE, role)) as Options) }
 }
 
 /** Whether `value` is only a placeholder, and so becomes a number. */
@@ -64,7 +87,7 @@ export function besideOthers(id: string, how: string): GrapevineError {
 
 function mapText(value: unknown, change: (text: string) => unknown): unknown {
   if (typeof value === 'string') return change(value)
-  if (!isData(value) || !hasIndex(value)) return value
+  if (!isData(value) || !(hasIndex(value) || hasRole(value))) return value
   if (Array.isArray(value)) return value.map((one) => mapText(one, change))
   return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapText(one, change)]))
 }

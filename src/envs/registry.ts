@@ -4,10 +4,12 @@
  *     registerEnv('Corridor-v0', () => new Corridor())
  *     const env = makeEnv('Corridor-v0')
  */
+
 import { GrapevineError } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'
 import { withTeam } from './agents/team-rows.ts'
 import { BUILTIN } from './builtin/catalogue.ts'
+import { USE } from './indexed.ts'
 import { VECTOR_ROWS_MAX } from './limits.ts'
 import { maxRowsIn, requireSequence } from './max-rows.ts'
 import type { AnyEnvironment } from './module/declared.ts'
@@ -142,7 +144,11 @@ export function variantKeeping(id: string, options: Options): Keeping | null {
   if (!keepsByReset(id, options)) return null
   const spec = findEnvironment(id, options)
   const { limit, rest } = splitLimit(spec, options)
-  return lookedOnce(keepings, spec, options, () => keepingOf(spec.make(rest), limit))
+  return lookedOnce(keepings, spec, options, () => keepingOf(spec.make(asCheck(rest)), limit))
+}
+
+function asCheck({ [USE]: _, ...options }: Readonly<Record<PropertyKey, unknown>>): Options {
+  return options
 }
 
 function keepsByReset(id: string, options: Options): boolean {
@@ -190,7 +196,7 @@ function vectorOfEpisodes(
       : mendedVector(() => spec.makeVector!(count, rest, limit, tell), id, tell)
     return withTeam(vector, count)
   }
-  const make = (): Environment => makeEnv(id, options)
+  const make = (): Environment => makeEnv(id, asCheck(options))
   if (spec.inThreads !== undefined && Math.min(workers, count) > 1)
     return spec.inThreads({ id, count, options, masked: masked(spec, options, make), workers: Math.min(workers, count), faults })
   // For a module, probe for masks first, so that the probing instance is closed before the others are created. They may need the same port.
@@ -245,7 +251,7 @@ export function goalsOf(id: string, options: Options): Traits['goals'] {
 function knownTraits(spec: EnvironmentSpec, options: Options): Pick<EnvironmentSpec, 'players' | 'goals'> {
   const { kind } = sourceOf(spec.id)
   const isKnown = kind !== 'module' || (spec.players !== undefined && spec.masked !== undefined)
-  return isKnown ? spec : lookAt(spec, options, () => makeEnv(spec.id, options))
+  return isKnown ? spec : lookAt(spec, options, () => makeEnv(spec.id, asCheck(options)))
 }
 
 /** Whether the option `name` takes only integers. Undefined if the entry does not declare the option. */

@@ -48,6 +48,8 @@ interface EvaluationsOptions extends PeerContext {
   readonly everySteps: number | null
   /** A seed specific to the run and this peer, from which each evaluation's seed is derived. */
   readonly seed: number
+  /** Says why evaluations must end, or null while they may run. */
+  readonly obstacle?: (() => string | null) | undefined
   readonly budget?: EvaluationBudget
   /** Whether the baselines (random and constant actions) may be played in the environment. */
   readonly playsBaselines?: boolean | undefined
@@ -88,6 +90,10 @@ export class Evaluations {
     this.#options = options
     this.inEvalEnv = options.inEvalEnv ?? false
     this.#nextSteps = options.everySteps ?? 1
+  }
+
+  get obstacle(): string | null {
+    return this.#options.obstacle?.() ?? null
   }
 
   /** From now on, evaluations choose the best policy, and keep it in `store`. */
@@ -163,6 +169,7 @@ export class Evaluations {
   }
 
   #start(work: () => Promise<void>): void {
+    if (this.obstacle !== null) return
     const { budget, everySteps, learner } = this.#options
     this.#running = (everySteps === null ? budget!.spend(work) : work())
       .then(() => {
@@ -258,6 +265,7 @@ export class Evaluations {
     await evaluator.describe()
     const beganAtMs = clock.now()
     const returns = await evaluator.evaluate(replica, seed, plan)
+    if (this.obstacle !== null) throw new Error(this.obstacle)
     const ms = (clock.now() - beganAtMs) / (returns.stochastic === null ? 1 : 2)
     budget?.timed((plan ?? ASKED).episodes, ms, plan?.mostLength)
     return { ...returns, seed, plan: plan ?? ASKED, ms }
@@ -306,7 +314,7 @@ export class Evaluations {
   }
 
   #failed(error: unknown): void {
-    if (this.#stopped) return
+    if (this.#stopped || this.obstacle !== null) return
     const isLast = ++this.#failures === MOST_FAILURES && this.#options.everySteps === null
     const message = `${messageOf(error)}${isLast ? ` After ${MOST_FAILURES} failures in a row, this peer trains on without evaluations.` : ''}`
     this.#options.emit({ event: 'warning', code: 'evaluation_failed', message: this.#worded(message) })

@@ -60,6 +60,8 @@ export interface EvaluationChoice {
   readonly allowance?: Allowance
   /** Whether the baselines may be evaluated: policies that take random or constant actions, to compare the trained policy with. */
   readonly playsBaselines?: boolean
+  /** Says why evaluations must end, or null while they may run. */
+  readonly obstacle?: () => string | null
 }
 
 export interface PeerOptions {
@@ -220,6 +222,7 @@ export class Peer {
             evaluator: ports.workers.evaluator(evaluation.settings),
             everySteps: evaluation.everySteps,
             seed: evaluation.settings.actorSeed,
+            obstacle: evaluation.obstacle,
             playsBaselines: evaluation.playsBaselines,
             inEvalEnv: evaluation.settings.inEvalEnv,
             ...(evaluation.allowance && {

@@ -33,3 +33,16 @@ export interface StatedEnvironment {
   /** Absent if the environment has at most one file, and in runs created by earlier releases. */
   readonly files?: ListedFiles | undefined
 }
+
+/** What an environment's instances are for, and what that means for the files that they write. */
+export interface InstanceUse {
+  readonly role: 'train' | 'eval' | 'check'
+  /** Where the instances may keep logs and videos of their own, outside training. */
+  readonly keeps?: 'new files' | 'new folders'
+  /** If true, the instances end rather than write a file that training writes. */
+  readonly yields?: boolean
+  /** The file in which a worker names the first file that it shares with training. */
+  readonly note?: string
+  /** The folder into which a file of training is copied before another instance empties it. */
+  readonly copies?: string
+}

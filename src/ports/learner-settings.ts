@@ -1,5 +1,7 @@
 /** The settings that a learner is built from: the manifest's and this machine's. All values can be structured-cloned. */
+
 import type { Demonstration } from './demonstrations.ts'
+import type { InstanceUse } from './files.ts'
 import type { Goals } from './goals.ts'
 import type { Chosen, MachineUse } from './machine.ts'
 import type { NetworkSpec } from './model.ts'
@@ -67,7 +69,8 @@ export interface LearnerSettings {
   readonly memoryLimitBytes?: number | null | undefined
   /** The path of the file through which a callback's `set_attr` calls reach the training instances of a Python environment. */
   readonly attributesFile?: string
-  /** True if the peer only follows the run. Its environments then keep no logs, since a training peer may write the same files. */
+  readonly files?: Pick<InstanceUse, 'yields' | 'note' | 'copies'>
+  /** True if the peer only follows the run. Its environments then count as checks, since a training peer may write the same files. */
   readonly observes?: boolean
   /** The number of peers that this peer expects to train with, itself included. If absent, it plans to train alone. */
   readonly members?: number

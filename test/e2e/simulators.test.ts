@@ -9,6 +9,9 @@ import { TestDaemon } from '../support/daemon.ts'
 import { scratchFolder } from '../support/scratch.ts'
 import { assertAllEnded, freePort, livesIn, running, simulator, until } from '../support/simulators.ts'
 
+// All instances note their lives in one log, which must not be put back after a check.
+process.env.GRAPEVINE_PROTECT_LOGS = '0'
+
 const skip = withoutGymnasium()
 const LAUNCHER = join(import.meta.dirname, '../../src/cli/grapevine.cjs')
 const WAIT_MS = 120_000

@@ -6,6 +6,7 @@ import { surveyEnvironment } from '../../src/envs/module/survey.ts'
 import { optionsHere } from '../../src/envs/python/tasks/arguments.ts'
 import { readLiteral } from '../../src/envs/python/tasks/literals.ts'
 import { makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
+import { usedFor } from '../../src/envs/role.ts'
 import { examine } from '../../src/platform/node/modules/trying.ts'
 import { planOverPreset } from '../support/task-plan.ts'
 
@@ -60,6 +61,16 @@ test('open instances have different indices, and a closed one frees its own', ()
   assert.deepEqual([...bound], [5003, 5000])
   for (const one of [evaluation, next]) one.close()
   assert.equal(bound.size, 0)
+})
+
+test('{role} says what an instance is for', () => {
+  const [id, options] = ['Test/Roles-v0', { port: '{role}/{index}' }]
+  const bound = registerListener(id)
+  const uses = [usedFor(id, options, { role: 'train' }), usedFor(id, options, { role: 'eval' }), options]
+  const made = uses.map((own) => makeVectorEnv(id, 1, own))
+  assert.deepEqual([...bound], ['train/0', 'eval/1', 'check/2'])
+  for (const one of made) one.close()
+  assert.deepEqual(readLiteral('[{role}, 1]'), ['{role}', 1])
 })
 
 test('a peer may choose another offset and nothing else', () => {

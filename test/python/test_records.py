@@ -1,9 +1,10 @@
-"""Instances that do not train leave the logs and videos of training alone, and their simulators keep working."""
+"""An environment's files are real, and those of training survive checks and evaluations."""
 
+import json
 import os
 import subprocess
 import sys
-import textwrap
+import time
 from pathlib import Path
 
 import gymnasium as gym
@@ -11,20 +12,37 @@ from grapevine._training.values import bridge
 from test_train import InHome, train
 
 WORKER = """
-import glob, logging, os, pathlib, pickle, shutil, subprocess, sys, tempfile, numpy
-from grapevine_bridge.records.hooks import protect_records, remove_copies
-protect_records({"file": "task.py"}, sys.argv[1], "../claims")
-def run(code, *words):
-    return subprocess.check_output([sys.executable, "-S", "-c", code, *words], text=True).strip()
-class Env:
-    reset = None
-    def step(self):
-%s
-class Wrapper(Env):
-    def step(self):
-%s
-Wrapper().step()
-remove_copies()
+import io, json, os, shutil, sys
+from grapevine_bridge.records.guard import guard_files, guards
+functions = open, io.open, os.stat, os.remove
+guard_files({"task": {"file": "task.py"}, "use": json.loads(sys.argv[1])})
+assert functions == (open, io.open, os.stat, os.remove)
+exec(sys.argv[2])
+print("done", flush=True)
+sys.stdin.read()
+guards[0].finish()
+"""
+
+CHANGES = """
+open("a", "a").write("!"); open("b", "w").write("new"); open("c", "r+").write("T"); os.remove("d"); os.replace("e", "f")
+shutil.rmtree("g"); open("new.log", "a").write("!")
+"""
+
+# MoviePy is not installed, and importing all of Stable-Baselines3 would import PyTorch.
+RECORDERS = """
+import importlib.util, gymnasium as gym
+from unittest.mock import MagicMock
+sys.modules["stable_baselines3"] = importlib.util.module_from_spec(importlib.util.find_spec("stable_baselines3"))
+sys.modules["moviepy"] = sys.modules["moviepy.video.io.ImageSequenceClip"] = movie = MagicMock()
+movie.ImageSequenceClip().write_videofile = lambda path, logger: os.system(f"echo video >> {path}")
+from stable_baselines3.common.monitor import Monitor
+for folder in %r:
+    env = gym.make("CartPole-v1", max_episode_steps=1, render_mode="rgb_array")
+    env.unwrapped.render = env.render = lambda: env.observation_space.low
+    env = Monitor(gym.wrappers.RecordVideo(env, folder), folder)
+    env.reset()
+    assert env.step(0)[4]["episode"]["r"] == 1
+    env.close()
 """
 
 
@@ -32,128 +50,106 @@ def contents(folder):
     return {path.relative_to(folder).as_posix(): path.read_text() for path in folder.rglob("*") if path.is_file()}
 
 
-class Files(InHome):
-    def after(self, before, wrapper="Env().step()", env="pass", kept="none"):
-        """The files after a worker has run these bodies of `step`."""
-        work, scratch = self.folder / "work", self.folder / "scratch"
-        for folder in (work, scratch):
-            folder.mkdir(exist_ok=True)
+class WithOutput(InHome):
+    def setUp(self):
+        super().setUp()
+        self.out = self.folder / "out"
+        (self.out / "g").mkdir(parents=True)
+
+
+class Files(WithOutput):
+    def worker(self, code, says="done", **use):
+        """Has run `code`, and ends with its `with` block."""
+        variables = {**os.environ, "PYTHONPATH": str(Path(bridge("tasks").__file__).parents[1])}
+        pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+        process = subprocess.Popen([sys.executable, "-c", WORKER, json.dumps(use), code], cwd=self.out, env=variables, text=True, **pipes)
+        self.assertIn(says, process.stdout.readline() or process.stderr.read())
+        return process
+
+    def test_changes_are_real_and_are_put_back_even_after_a_kill(self):
+        before = {name: f"trained {name}" for name in [*"abcdef", "g/h"]}
         for name, text in before.items():
-            (work / name).write_text(text)
-        code = WORKER % tuple(textwrap.indent(textwrap.dedent(body), " " * 8) for body in (env, wrapper))
-        variables = {**os.environ, "TMPDIR": str(scratch), "PYTHONPATH": str(Path(bridge("tasks").__file__).parents[1])}
-        self.ran = subprocess.run([sys.executable, "-c", code, kept], cwd=work, env=variables, capture_output=True, text=True, check=False)
-        self.assertEqual(self.ran.returncode, 0, self.ran.stderr)
-        self.assertEqual(list(scratch.iterdir()), [])
-        return contents(work)
+            (self.out / name).write_text(text)
+        for is_killed in (False, True):
+            with self.worker(CHANGES) as check:
+                self.assertEqual(contents(self.out), {"a": "trained a!", "b": "new", "c": "Trained c", "f": "trained e", "new.log": "!"})
+                if is_killed:
+                    check.kill()
+            deadline = time.monotonic() + 30
+            while is_killed and list(self.folder.glob(".grapevine/.files/*/entries/*")) and time.monotonic() < deadline:
+                time.sleep(0.05)
+            self.assertEqual(contents(self.out), before)
 
-    def test_records_are_private_and_can_be_read_back(self):
-        before = dict.fromkeys(["a.csv", "b.txt", "c.json", "d.txt", "e.txt", "f.csv", "g.csv", "trades.csv", "h"], "trained")
-        wrapper = """
-            open("a.csv", "a").write("!")
-            assert open("a.csv").read() == "trained!"
-            pathlib.Path("c.tmp").write_text("new")
-            os.replace("c.tmp", "c.json")
-            assert pathlib.Path("c.json").read_text() == "new" and not os.path.exists("c.tmp")
-            os.remove("b.txt")
-            assert not os.path.exists("b.txt")
-            os.rename("d.txt", "d.bak")
-            shutil.copy2("d.bak", "copy.txt")
-            assert os.path.getsize("copy.txt") == 7
-            numpy.savetxt("e.txt", [1, 2])
-            assert numpy.loadtxt("e.txt").sum() == 3
-            assert pickle.loads(pickle.dumps(open)) is open
-            Env().step()
-        """
-        env = """
-            self.file = open("f.csv", "w")
-            open("g.csv", "a").write("!")
-            pathlib.Path("trades.csv").write_text("new")
-            logging.FileHandler("h", "w")
-        """
-        self.assertEqual(self.after(before, wrapper, env), before)
+    def test_the_next_worker_puts_back_what_nobody_could_and_keeps_what_it_replaces(self):
+        (self.out / "a").write_text("trained")
+        with self.worker("open('a', 'w'); guards[0]._restorer.kill()") as check:
+            check.kill()
+        (self.out / "a").write_text("edited")
+        with self.worker(""):
+            self.assertEqual(contents(self.out), {"a": "trained"})
+        self.assertEqual([path.read_text() for path in self.folder.glob(".grapevine/.files/*/replaced/*/a")], ["edited"])
 
-    def test_a_simulator_gets_its_files_while_the_log_around_it_stays_private(self):
-        wrapper = """
-            self.file = open("0.csv", "w")
-            pathlib.Path("level.json").write_text("7")
-            pathlib.Path("robot.xml").write_text("<robot/>")
-            Env().step()
-        """
-        env = """
-            pathlib.Path("in.txt").write_text("1")
-            self.log = open("run.log", "w")
-            import posix
-            assert posix.stat("in.txt") and posix.stat("robot.xml")
-            self.queue = open("queue", "a", buffering=1)
-            for expected in ("17ab", "17ab\\nb"):
-                print("b", file=self.queue)
-                run("open('out.txt', 'w').write(''.join(open(name).read() for name in ('in.txt', 'level.json', 'queue')))")
-                assert open("out.txt").read().strip() == expected
-                os.remove("out.txt")
-        """
-        after = self.after({"0.csv": "trained", "run.log": "trained", "queue": "a"}, wrapper, env)
-        self.assertEqual([after["0.csv"], after["run.log"]], ["trained"] * 2)
+    def test_the_last_of_several_workers_puts_a_file_back(self):
+        (self.out / "a").write_text("trained")
+        with self.worker("open('a', 'a').write('1')"):
+            self.worker("open('a', 'w').write('2')").communicate()
+            self.assertEqual(contents(self.out), {"a": "2"})
+        self.assertEqual(contents(self.out), {"a": "trained"})
 
-    def test_code_finds_what_it_wrote_in_a_folder(self):
-        wrapper = """
-            with tempfile.TemporaryDirectory() as folder:
-                pathlib.Path(folder, "run.log").write_text("1")
-            pathlib.Path("state.txt").write_text("1")
-            assert glob.glob("*.txt") == ["state.txt"]
-        """
-        self.after({}, wrapper)
+    def test_beside_training_an_evaluation_yields_or_copies_first(self):
+        copies, emptying = self.folder / "copies", "open('a', 'w'); open('a', 'w')"
+        with self.worker("open('a', 'w').write('trained')", role="train", copies=str(copies)):
+            self.worker(emptying, "{role}", role="eval", yields=True).communicate()
+            self.assertEqual(contents(self.out), {"a": "trained"})
+            self.assertEqual(self.worker(emptying, role="eval").communicate()[1].count("{role}"), 1)
+        self.assertEqual((contents(self.out), list(contents(copies).values())), ({"a": ""}, ["trained"]))
 
-    def test_an_evaluation_that_was_asked_for_keeps_new_videos(self):
-        encoder = self.folder / "ffmpeg-linux"
-        encoder.write_text('#!/bin/sh\ncat > "$4"\n')
-        encoder.chmod(0o700)
-        wrapper = """
-            os.makedirs("new", exist_ok=True)
-            for video in ("0.mp4", "1.mp4", "new/0.mp4", "new/1.mp4"):
-                subprocess.run(["../ffmpeg-linux", "-y", "-i", "-", video], input=sys.argv[1].encode(), check=True)
-        """
-        before = {"0.mp4": "trained"}
-        for kept, written in {"none": [], "new folders": ["new/0.mp4", "new/1.mp4"], "new files": ["1.mp4", "new/0.mp4", "new/1.mp4"]}.items():
-            self.assertEqual(self.after(before, wrapper, kept=kept), {**before, **dict.fromkeys(written, kept)})
-        self.assertIn("0.mp4 exists and may be from training", self.ran.stderr)
+    def test_an_evaluation_continues_its_own_log(self):
+        for _ in range(2):
+            self.worker("open('a', 'a').write('.')", role="eval", keeps="new files").communicate()
+        self.assertEqual(contents(self.out), {"a": ".."})
+
+    def test_recorders_record_in_training_and_at_paths_of_their_own(self):
+        with self.worker(RECORDERS % ["train"], role="train"):
+            trained = contents(self.out / "train")
+            self.worker(RECORDERS % ["train", "other"], role="eval", yields=True).communicate()
+        self.worker(RECORDERS % ["train", "eval"], role="eval", keeps="new files").communicate()
+        self.assertEqual(contents(self.out / "train"), trained)
+        self.assertEqual(set(contents(self.out)), {f"{role}/{name}" for role in ("train", "eval") for name in ("monitor.csv", "rl-video-episode-0.mp4")})
 
 
-def logging_to(folder, name, mode, kind=gym.vector.SyncVectorEnv, **arguments):
+def logging_to(folder, mode, kind=gym.vector.SyncVectorEnv, **arguments):
     class Logged(gym.Wrapper):
-        def __init__(self, row):
+        def __init__(self, name):
             super().__init__(gym.make("CartPole-v1", max_episode_steps=4))
-            self.file = open(folder / f"{name}{row}.csv", mode)  # noqa: SIM115
+            self.file = open(folder / f"{name}.csv", mode)  # noqa: SIM115
 
         def step(self, action):
             print(end=".", file=self.file, flush=True)
             return self.env.step(action)
 
-    return lambda n: kind([lambda row=row: Logged(row) for row in range(n)], **arguments)
+    return lambda n, name="": kind([lambda row=row: Logged(f"{name}{row}") for row in range(n)], **arguments)
 
 
-class Runs(InHome):
-    def trained(self, make, **more):
-        (self.folder / "out").mkdir(exist_ok=True)
-        return train(make, 256, vector=True, n_envs=2, n_steps=32, seed=1, eval_every=128, deterministic=True, data_dir=self.folder / "run", **more)
+class Runs(WithOutput):
+    def trained(self, make, steps, **more):
+        return train(make, steps, vector=True, n_envs=2, n_steps=128, seed=1, deterministic=True, data_dir=self.folder / "run", **more)
 
-    def test_a_log_has_the_steps_of_training_and_no_others(self):
-        out = self.folder / "out"
-        self.trained(logging_to(out, "", "a"))
-        policy = self.trained(logging_to(out, "", "a"))
-        policy.evaluate(4)
-        expected = {"0.csv": "." * 256, "1.csv": "." * 256}
-        self.assertEqual(contents(out), expected)
-        policy.evaluate(1, env=logging_to(out, "test", "w"), vector=True)
-        self.assertEqual(contents(out), {**expected, "test0.csv": "...."})
+    def test_default_evaluations_leave_a_log_to_training(self):
+        with self.assertLogs("grapevine", "WARNING") as logs:
+            policy = self.trained(logging_to(self.out, "w"), 2_048)
+        (warning,) = [line for line in logs.output if "valuation" in line]
+        self.assertRegex(warning, r"0\.csv, so they do not run.*\{role\}")
+        self.assertEqual((policy.summary.source, policy.evaluate(2).mean), ("training", 4))
+        self.assertEqual(contents(self.out), {"0.csv": "." * 1_024, "1.csv": "." * 1_024})
 
-    def test_eval_env_keeps_its_own_log(self):
-        out = self.folder / "out"
-        self.trained(logging_to(out, "", "w"), eval_env=logging_to(out, "test", "w"))
-        self.assertEqual(contents(out)["0.csv"], "." * 128)
-        self.assertIn("....", contents(out)["test0.csv"])
+    def test_each_role_has_its_own_log(self):
+        self.trained(logging_to(self.out, "a"), 256, eval_every=256, env_kwargs={"name": "{role}"})
+        logs = contents(self.out)
+        self.assertEqual((logs["train0.csv"], logs["eval0.csv"][:4], "check0.csv" in logs), ("." * 128, "....", True))
 
-    def test_processes_that_are_not_forks_are_covered(self):
-        out = self.folder / "out"
-        self.trained(logging_to(out, "", "w", gym.vector.AsyncVectorEnv, context="forkserver"))
-        self.assertEqual(contents(out), {"0.csv": "." * 128, "1.csv": "." * 128})
+    def test_evaluations_that_were_asked_for_copy_first_also_in_processes_that_are_not_forks(self):
+        with self.assertLogs("grapevine", "WARNING") as logs:
+            policy = self.trained(logging_to(self.out, "w", gym.vector.AsyncVectorEnv, context="forkserver"), 256, eval_every=256)
+        self.assertEqual((sum("{role}" in line for line in logs.output), policy.summary.source), (1, "evaluation"))
+        self.assertIn("." * 128, contents(self.folder / "run" / "file-copies").values())

@@ -10,12 +10,10 @@ import type { MessagePort } from 'node:worker_threads'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Picture } from '../picture.ts'
 import { padded, type RowsLayout, rowsLayout } from './frames.ts'
-import { claimsFolder } from './life/claims.ts'
 import { SHARED_BYTES_MAX, TEXT_BYTES_MAX } from './limits.ts'
 import type { Description } from './tasks/description.ts'
 import type { PythonTask } from './tasks/names.ts'
 import type { BridgeOptions } from './tasks/options.ts'
-import type { KeptRecords } from './tasks/records.ts'
 
 /**
  * Indices of the control words. PULSE changes with every answer, restart or sign of life, and each change restarts the caller's deadline.
@@ -129,8 +127,6 @@ export interface BridgePlan {
   readonly maxEpisodeSteps: number | null
   /** Whether an episode that ends is followed by the next in the same step. */
   readonly autoreset: boolean
-  /** Which logs and videos reach their real place, and the folder of `claimsFolder` where that depends on who created them. */
-  readonly records: { readonly kept: KeptRecords; readonly claims?: string }
   readonly control: Int32Array
   /** Holds the actions at offset 0, followed by the lanes' answer slots. */
   readonly shared: SharedArrayBuffer
@@ -180,10 +176,8 @@ export function planBridge(
       `${count} rows of ${id} would need ${Math.ceil(at / 1_048_576)} MiB of shared memory, but the bridge takes at most ${SHARED_BYTES_MAX / 1_048_576}; use fewer rows.`,
       { id, count },
     )
-  const { keptRecords: kept = 'none' } = options
-  const records = kept === 'all' || kept === 'none' ? { kept } : { kept, claims: claimsFolder() }
   const control = sharedWords(CONTROL_WORDS)
-  return { ...facts, count, records, control, shared: new SharedArrayBuffer(at), actionBytesPerRow, answerBytes, lanes }
+  return { ...facts, count, control, shared: new SharedArrayBuffer(at), actionBytesPerRow, answerBytes, lanes }
 }
 
 /** The number of the vector's first row among the rows of all shards. */

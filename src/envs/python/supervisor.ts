@@ -6,7 +6,7 @@
  */
 import { resolve } from 'node:path'
 import { GrapevineError } from '../../util/errors.ts'
-import { indexedOptions, withIndex } from '../indexed.ts'
+import { indexedOptions, withIndex, withRole } from '../indexed.ts'
 import {
   BROKEN_EPISODES_MAX,
   BROKEN_MEMORY_EPISODES,
@@ -192,10 +192,11 @@ export class Supervisor {
       { lost: () => this.#endDirectSteps(), alive: () => this.#owner.changed() },
     )
     this.#importSeed ??= Math.max(0, this.#seed - firstRowInPeer(this.#plan))
-    const indexed = indexedOptions(options.arguments)
+    const given = withRole(options.arguments, options.use)
+    const indexed = indexedOptions(given)
     const request = {
       task,
-      arguments: options.arguments,
+      arguments: given,
       count: this.#worlds.length,
       answerFile: this.#answerFile && {
         addresses: this.#answerFile.addresses,
@@ -210,7 +211,7 @@ export class Supervisor {
       separateRandom: options.separateRandom,
       keepsVariant: options.keepsVariant,
       attributes: options.attributesFile && resolve(options.attributesFile),
-      records: this.#plan.records,
+      use: { ...options.use, copies: options.use.copies && resolve(options.use.copies) },
       mask,
       players,
       faults: {

@@ -1,8 +1,8 @@
 /** Creates the wrapped environments that a learner's settings name. */
 
 import { ATTRIBUTES_FILE, takesAttributes } from '../../envs/python/tasks/attributes.ts'
-import { keepingRecords } from '../../envs/python/tasks/records.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
+import { usedFor } from '../../envs/role.ts'
 import { sourceOf } from '../../envs/source.ts'
 import type { FaultTeller } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
@@ -28,7 +28,7 @@ export function makeEnvironments(
   const { environment, network, wrappers, deterministic } = settings
   const { id } = environment
   const { input } = network
-  const options = keepingRecords(id, trainingOptions(settings), settings.observes ? 'none' : 'all')
+  const options = usedFor(id, trainingOptions(settings), { ...settings.files, role: settings.observes ? 'check' : 'train' })
   const inner = created(id, () => makeVectorEnv(id, count, options, faults, workersEach(settings)))
   const training = { warn: faults?.warn ?? ((): void => undefined) }
   const made = { ...wrapFor(input, inner, wrappers, moments, training), ...(inner.hasAnswer && { hasAnswer: inner.hasAnswer.bind(inner) }) }

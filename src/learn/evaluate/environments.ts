@@ -1,7 +1,7 @@
 /** The environments in which a learner's policy is evaluated. */
 
-import { keepingRecords } from '../../envs/python/tasks/records.ts'
 import { makeVectorEnv } from '../../envs/registry.ts'
+import { usedFor } from '../../envs/role.ts'
 import { sourceOf } from '../../envs/source.ts'
 import type { FaultTeller } from '../../envs/types.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
@@ -19,8 +19,8 @@ const FAILING: FaultTeller = {
   },
 }
 
-function evaluationOptions({ environment: { id, options }, inEvalEnv }: LearnerSettings): Readonly<Record<string, unknown>> {
-  return inEvalEnv ? keepingRecords(id, options, 'new files') : options
+function evaluationOptions({ environment: { id, options }, inEvalEnv, files }: LearnerSettings): Readonly<Record<string, unknown>> {
+  return usedFor(id, options, { ...files, role: 'eval', ...(inEvalEnv && { keeps: 'new files' }) })
 }
 
 /** `faults` and `workers` are passed to `makeVectorEnv`. */

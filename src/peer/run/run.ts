@@ -8,6 +8,7 @@ import type { Cooperation } from '../../cooperation/types.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { thresholdOf } from '../../envs/registry.ts'
+import { COPIES_FOLDER } from '../../envs/role.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Learner } from '../../ports/learner.ts'
@@ -120,6 +121,7 @@ export function learnerSettings(
   return {
     modules: settings.modules,
     environment: { id, options, ...(opponent && { opponent }) },
+    ...(settings.dataDir && { files: { copies: `${settings.dataDir}/${COPIES_FOLDER}` } }),
     ...(settings.dataDir && { attributesFile: `${settings.dataDir}/${attributesName(manifest)}` }),
     wrappers: manifest.wrappers,
     algorithm: manifest.algorithm,

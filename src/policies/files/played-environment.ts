@@ -11,8 +11,8 @@ import { asTrained } from '../../envs/module/one-agent.ts'
 import { ONE_AGENT } from '../../envs/module/turns.ts'
 import { hasVersion } from '../../envs/module/version.ts'
 import { manifestOptions, optionsForNamed, optionsHere, readArguments, requireNamed } from '../../envs/python/tasks/arguments.ts'
-import { keepingRecords } from '../../envs/python/tasks/records.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
+import { usedFor } from '../../envs/role.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { TRIAL_EPISODES } from '../../envs/trials/option.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
@@ -82,7 +82,7 @@ export function playedHere<Policy extends PolicyFile>(
   const differences = trainingDifferences(trained, statedHere(trained, played))
   const { maxEpisodeSteps: keptLimit } = played.options
   const isKept = differences.length > 0 && typeof keptLimit === 'number' && choice.options?.maxEpisodeSteps === undefined
-  const options = keepingRecords(played.id, played.options, differences.length > 0 ? 'new files' : 'new folders')
+  const options = usedFor(played.id, played.options, { role: 'eval', keeps: differences.length > 0 ? 'new files' : 'new folders' })
   return {
     played: {
       ...policy,

@@ -11,6 +11,9 @@ import { scratchFolder } from '../../support/scratch.ts'
 import { assertAllEnded, freePort, livesIn, running, simulator } from '../../support/simulators.ts'
 import { buffers, children, withoutGymnasium } from './support.ts'
 
+// All instances note their lives in one log, which must not be put back after a check.
+process.env.GRAPEVINE_PROTECT_LOGS = '0'
+
 const skip = withoutGymnasium()
 
 type Options = Record<string, unknown>

@@ -14,6 +14,9 @@ import { scratchFolder } from '../../support/scratch.ts'
 import { livesIn, running, simulator, until } from '../../support/simulators.ts'
 import { command, withoutGymnasium } from './support.ts'
 
+// All instances note their lives in one log, which must not be put back after a check.
+process.env.GRAPEVINE_PROTECT_LOGS = '0'
+
 const skip = withoutGymnasium()
 
 function setVariable(context: TestContext, name: string, value: string): void {

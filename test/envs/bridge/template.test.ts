@@ -10,6 +10,9 @@ import { scratchFolder } from '../../support/scratch.ts'
 import { assertAllEnded, livesIn, running, simulator } from '../../support/simulators.ts'
 import { buffers, children, withoutGymnasium } from './support.ts'
 
+// All instances note their lives in one log, which must not be put back after a check.
+process.env.GRAPEVINE_PROTECT_LOGS = '0'
+
 /** Two instances, by default each in a worker. */
 function begun(context: TestContext, name: string, width: number, given: Record<string, unknown> = {}) {
   const options = { processes: 2, ...given }

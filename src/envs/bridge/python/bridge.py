@@ -8,7 +8,7 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
 
     OPEN   JSON: task, arguments, count (of worlds), indexed (each world's own arguments), seed (of the import), seeds (of each
            world's constructor), separateRandom, keepsVariant, attributes (the file of set_attr), answerFile,
-           records (which logs and videos are kept: grapevine_bridge/records),
+           use (what the instances are for: grapevine_bridge/records),
            maxEpisodeSteps (null: none), autoreset, mask, faults (how many are borne)                       -> READY, JSON: the spaces
     RESET  flags u8[w] padded to 8, seeds u64[w] (all ones: the stream goes on), JSON                       -> ROWS
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
@@ -49,7 +49,7 @@ from grapevine_bridge.life.instances import Leave, instances  # noqa: E402
 from grapevine_bridge.life.interrupts import on_sigint  # noqa: E402
 from grapevine_bridge.life.windows import watch_over  # noqa: E402
 from grapevine_bridge.files import FileWatch, installed_modules  # noqa: E402
-from grapevine_bridge.records.hooks import inherit_protection, protect_records, remove_copies  # noqa: E402
+from grapevine_bridge.records.guard import guard_files, guards, inherit_guard  # noqa: E402
 from grapevine_bridge.refusal import Refusal  # noqa: E402
 from grapevine_bridge.unsaved import unsaved_statistics  # noqa: E402
 
@@ -123,7 +123,6 @@ def load_bridge():
 
 
 def open_task(request):
-    protect_records(request["task"], **request.get("records", {}))
     task = tasks.load(request["task"], request.get("seed", 0))
     modules = load_bridge()
     if task.is_vector:
@@ -169,6 +168,7 @@ def serve(pipes):
             else:
                 request = json.loads(payload)
                 answer_file = open_answer_file(request["answerFile"])
+                guard_files(request, lambda reason: pipes.write_json(FAILED, pipes.sequence, {"code": "file", "reason": reason}))
                 task, _, rows_module, *_ = open_task(request)
                 seeds = [None if seed == request["seed"] else seed for seed in request["seeds"]]
                 if request["separateRandom"]:
@@ -196,6 +196,7 @@ def serve(pipes):
 
 def describe_once(pipes):
     request = json.loads(pipes.reader.read())
+    guard_files(request)
     watch = FileWatch()
     try:
         task, form, _, timing, rehearsal = open_task(request)
@@ -278,7 +279,8 @@ def main():
         try:
             if os.getpid() == own:
                 instances.close_all(float(os.environ.get("GRAPEVINE_CLOSE_SECONDS", 0)))
-                remove_copies()
+                for guard in guards:
+                    guard.finish()
             sys.stdout.flush()
             sys.stderr.flush()
         finally:
@@ -289,4 +291,4 @@ def main():
 if __name__ == "__main__":
     main()
 elif __name__ == "__mp_main__":
-    inherit_protection()
+    inherit_guard()

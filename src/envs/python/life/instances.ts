@@ -8,7 +8,7 @@ import { subscribe } from 'node:diagnostics_channel'
 import { writeSync } from 'node:fs'
 import { isMainThread } from 'node:worker_threads'
 import { messageOf } from '../../../util/errors.ts'
-import { hasIndex, withIndex } from '../../indexed.ts'
+import { hasIndex, withIndex, withRole } from '../../indexed.ts'
 import { CLOSING_NOTICE_MS } from './limits.ts'
 import { awaitThreads, claimIndex, countOpen, isLeaving, moved, releaseIndex } from './threads.ts'
 import { HAS_WARDENS, newMark, Warden } from './warden.ts'
@@ -70,7 +70,7 @@ export function openInstance<Made>(options: Options, make: (options: Options) =>
   // Count the instance as open during construction, so that the constructor can finish: only `close` can release what it has acquired.
   countOpen(1)
   try {
-    const made = ownCode(() => make(index === null ? options : withIndex(options, index)))
+    const made = ownCode(() => make(withRole(index === null ? options : withIndex(options, index))))
     const own = (made as { readonly close?: unknown } | null | undefined)?.close
     const close = () => {
       try {

@@ -10,7 +10,7 @@ import type { StepCost } from '../../../ports/machine.ts'
 import type { Role, StoredSpaces } from '../../../ports/policy.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import type { UsedFiles } from '../../files/used.ts'
-import { withIndex } from '../../indexed.ts'
+import { USE, useOf, withIndex, withRole } from '../../indexed.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../../limits.ts'
 import { isTooManyRows, maxRowsIn, requireRoom, requireSequence, withoutMaxRows } from '../../max-rows.ts'
 import { type CallTimes, stepCostOf } from '../../step-cost.ts'
@@ -137,12 +137,13 @@ export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(
   const key = keyOf(task, options)
   const found = knownDescriptions()[key]
   if (found !== undefined && (!timed || found.times !== undefined)) return found
+  const use = useOf({ ...options.arguments, [USE]: undefined })
   const index = claimIndex()
   let ran: ReturnType<typeof runDescribe>
   try {
     ran = runDescribe(
       options.python,
-      JSON.stringify({ task, arguments: withIndex(options.arguments, index), timed }),
+      JSON.stringify({ task, arguments: withIndex(withRole(options.arguments, use), index), use, timed }),
       options.startTimeoutMs,
     )
   } finally {

@@ -11,7 +11,7 @@ const SEPARATORS: Readonly<Record<string, string>> = { '{': ':', 'dict(': '=' }
  * overflow the stack by nesting.
  */
 const MAX_KEYWORDS_LENGTH = 2_000
-const INDEX = new RegExp(`^\\s*(${INDEX_PATTERN})`)
+const INDEX = new RegExp(`^\\s*(${INDEX_PATTERN}|\\{role\\})`)
 const TOKEN = /\s*(?:([[\](){},:=]|dict\()|'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|([^\s[\](){},:='"]+))/y
 
 /**

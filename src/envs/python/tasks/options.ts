@@ -4,14 +4,16 @@
  *
  *   makeVectorEnv('gym:ALE/Pong-v5', 8, { python: '/opt/venv/bin/python', processes: 4, obs_type: 'ram' })
  */
+
+import type { InstanceUse } from '../../../ports/files.ts'
 import { GrapevineError } from '../../../util/errors.ts'
+import { useOf } from '../../indexed.ts'
 import { rangesOf } from '../../singles/varying.ts'
 import { hasTrials, withoutTrials } from '../../trials/option.ts'
 import { defaultPython } from '../command.ts'
 import { PROCESSES_MAX, START_TIMEOUT_MS, STEP_TIMEOUT_MS } from '../limits.ts'
 import { ATTRIBUTES_FILE } from './attributes.ts'
 import { FIRST_ENVIRONMENT } from './first-environment.ts'
-import { KEPT_RECORDS, type KeptRecords } from './records.ts'
 
 export interface BridgeOptions {
   /** The command that starts Python 3. It must never be taken from another machine. */
@@ -38,7 +40,7 @@ export interface BridgeOptions {
    * The file through which the values of a callback's `set_attr` reach the instances. Absent for instances that are not used for training.
    */
   readonly attributesFile?: string
-  readonly keptRecords?: KeptRecords
+  readonly use: InstanceUse
   /** Keyword arguments of the environment. */
   readonly arguments: Readonly<Record<string, Argument>>
 }
@@ -72,7 +74,7 @@ export function readBridgeOptions(id: string, options: Readonly<Record<string, u
     separateRandom: separateRandom === true,
     keepsVariant: hasTrials(options),
     ...(ATTRIBUTES_FILE in options && { attributesFile: String(options[ATTRIBUTES_FILE]) }),
-    ...(KEPT_RECORDS in options && { keptRecords: options[KEPT_RECORDS] as KeptRecords }),
+    use: useOf(options),
     arguments: given as BridgeOptions['arguments'],
   }
 }

@@ -76,6 +76,8 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
         `${words} needs the Python package ${said.package}, which "${python}" does not have; ${install(said.install)}`,
         { package: said.package },
       )
+    case 'file':
+      return fail('environment_failed', `This instance of ${words} was closed, because it ${said.reason}.`)
     case 'version':
       return fail(
         'python_package_missing',

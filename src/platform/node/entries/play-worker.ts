@@ -5,6 +5,7 @@
 import { workerData } from 'node:worker_threads'
 import { createEngine } from '../../../engines/create.ts'
 import { findEnvironment, makeVectorEnv } from '../../../envs/registry.ts'
+import { usedFor } from '../../../envs/role.ts'
 import { playedVector } from '../../../learn/evaluate/match.ts'
 import { Player } from '../../../policies/player.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
@@ -28,7 +29,7 @@ async function prepare(settings: LearnerSettings) {
   const engine = await createEngine(settings.engine, { backend: settings.backend, deterministic: settings.deterministic })
   const { id, options } = settings.environment
   const { drawn, actionNames } = findEnvironment(id, options)
-  const seen = playedVector(settings, makeVectorEnv(id, 1, { ...options, ...drawn }))
+  const seen = playedVector(settings, makeVectorEnv(id, 1, usedFor(id, { ...options, ...drawn }, { role: 'eval', yields: true })))
   const player = new Player(seen, settings.network, engine, seededRandom(settings.actorSeed, 'play'))
   const featureImportance = new FeatureImportance(settings, engine)
   return {

@@ -33,7 +33,7 @@ class CopyCheck:
     def begin(self) -> None:
         if self._original is None:
             return
-        if any("{index" in str(value) for value in self._environment.options.values()):
+        if any(mark in str(self._environment.options) for mark in ("{index", "{role}")):
             self._own = "each instance has its own arguments"
         else:
             self._own = self._play(None)

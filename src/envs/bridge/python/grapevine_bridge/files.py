@@ -18,6 +18,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from . import pickled
+from .records import ledger
 
 # Opened files that are reported one by one; beyond this their folders are, so that the description stays within its size limit.
 OPENED_FILES_MAX = 20_000
@@ -46,7 +47,7 @@ class FileWatch:
 
     def report(self, task: dict[str, str]) -> dict[str, Any] | None:
         """The files of the requested task; None for an environment that is installed as a package."""
-        read = dict(self._read)
+        read = {path: state for path, state in list(self._read.items()) if not path.startswith(str(ledger.FOLDER))}
         place = locate(task)
         if place is None:
             return None

@@ -3,7 +3,7 @@
  * and saved states equal those of a single thread bit for bit, unless instances share state through the module. The threads end on `close`,
  * or when the process exits.
  */
-import { besideOthers, hasIndex, withIndex } from '../../../../envs/indexed.ts'
+import { besideOthers, hasIndex, withIndex, withRole } from '../../../../envs/indexed.ts'
 import type { Picture } from '../../../../envs/picture.ts'
 import { keepOpen } from '../../../../envs/python/life/instances.ts'
 import { claimIndex, releaseIndex } from '../../../../envs/python/life/threads.ts'
@@ -54,7 +54,7 @@ export function threadedVector(module: OwnModule, { id, count, options, masked, 
     while (hasIndex(options) && indices.length < count) indices.push(claimIndex())
     for (let i = 0; i < workers; i++) {
       const [from, to] = [Math.floor((i * count) / workers), Math.floor(((i + 1) * count) / workers)]
-      const own = Array.from({ length: to - from }, (_, k) => withIndex(portable(options), indices[from + k] ?? 0))
+      const own = Array.from({ length: to - from }, (_, k) => withIndex(portable(withRole(options)), indices[from + k] ?? 0))
       const first = faults === undefined ? null : faults.first + from
       shares.push({ worker: new EnvironmentWorker({ module, masked, options: own, first }, pulse, faults), from, to })
     }

@@ -82,6 +82,8 @@ class Instances:
             try:
                 set_alarm(seconds, late)
                 getattr(env, "close", lambda: None)()
+            except Leave:
+                pass
             except (Exception, SystemExit) as error:  # noqa: BLE001
                 print(f"close() of the environment {reason_of(error)}", file=sys.stderr)
             finally:

@@ -25,7 +25,6 @@ from ..agents.random_play import random_actions
 from ..caller import ANSWERED, ASKED, VARIABLE
 from ..form import ATARI, Form, found_mask
 from ..lives import SWITCHES
-from ..records.hooks import discard_appends
 from ..refusal import reason_of
 from ..sequences import MAX_ROWS
 from ..timing import queued_s
@@ -103,9 +102,9 @@ def rehearse(create: Callable[[], Any], seed: int, lengths: tuple[int, int] | No
 
 
 def _forbidden(event: str, arguments: tuple[Any, ...]) -> str | None:
-    """A fork may be killed at any time, which must not leave a lock or half a file. What it adds to a log is discarded."""
-    opens = event == "open" and arguments[0] != os.devnull and arguments[2] & (os.O_WRONLY | os.O_RDWR) and not arguments[2] & os.O_APPEND
-    if opens or event in ("os.remove", "os.rename") or (event == "os.mkdir" and not os.path.isdir(arguments[0])):
+    """A fork may be killed at any time, which must not leave a lock or half a file."""
+    opens = event == "open" and arguments[0] != os.devnull and arguments[2] & (os.O_WRONLY | os.O_RDWR)
+    if opens or event in ("os.remove", "os.rename", "os.truncate") or (event == "os.mkdir" and not os.path.isdir(arguments[0])):
         return "it writes files"
     return "it uses a socket or another process" if event in OUTWARD else None
 
@@ -133,7 +132,6 @@ def _isolate(kept: int, seed: int) -> None:
         os.dup2(nowhere, descriptor)
     sys.stdout = sys.stderr = os.fdopen(nowhere, "w")
     sys.dont_write_bytecode = True
-    discard_appends()
     if "torch" in sys.modules:
         # The threads of its pool are missing here.
         sys.modules["torch"].set_num_threads(1)

@@ -1,0 +1,28 @@
+/** Learns from the Python workers of a peer's evaluations that they write a file which training writes, and warns once. */
+import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { COPIES_FOLDER } from '../envs/role.ts'
+import type { EvaluationChoice } from '../peer/peer.ts'
+import { assignment, flag } from '../util/advice.ts'
+
+type Warn = (code: string, message: string) => void
+
+/** Such a file ends the evaluations of `choice`, unless the user asked for them. */
+export function mindingFiles(choice: EvaluationChoice, endsAtPlateau: boolean, folder: string, warn: Warn): EvaluationChoice {
+  const yields = choice.everySteps === null && !choice.settings.inEvalEnv && !endsAtPlateau
+  const [note, copies] = [resolve(folder, 'shared-file'), resolve(folder, COPIES_FOLDER)]
+  const outcome = yields
+    ? `so they do not run; evaluate after the run, or allow them with ${flag('eval-every')}`
+    : `so each may disturb the other; a file that they would empty is first copied to ${copies}`
+  const remedy = `To keep the files apart, put {role} in an argument that names the path, as in ${assignment('env.folder', 'out/{role}')}`
+  rmSync(note, { force: true })
+  let file = ''
+  const obstacle = (): string | null => {
+    if (file === '' && existsSync(note)) {
+      file = readFileSync(note, 'utf8')
+      if (file !== '') warn('shared_file', `Evaluations and training both write ${file}, ${outcome}. ${remedy}.`)
+    }
+    return yields && file !== '' ? 'evaluations would write to a file that training writes' : null
+  }
+  return { ...choice, obstacle, settings: { ...choice.settings, files: { yields, note, copies } } }
+}
