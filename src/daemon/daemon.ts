@@ -30,7 +30,7 @@ import { timeTask } from '../platform/node/threads/task-times.ts'
 import type { HostRow } from '../ports/hosts.ts'
 import type { Log } from '../ports/log.ts'
 import type { Storage } from '../ports/storage.ts'
-import { resumeCommand, takingAdvice } from '../settings/machines/commands.ts'
+import { resumeCommand, takingAdvice, verdictAdvice } from '../settings/machines/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadAddresses } from '../store/addresses.ts'
 import { loadDeadline } from '../store/deadline.ts'
@@ -58,7 +58,7 @@ import { Listeners } from './listeners.ts'
 import { shownSettings } from './observed.ts'
 import { Life } from './process/life.ts'
 import { type Opened, type Opener, openFolder, openPorts } from './process/opening.ts'
-import { identityInUse, isFolderLost, learnerIsWell, watchUntil, withContinuation } from './process/reasons-to-leave.ts'
+import { concludeBriefly, identityInUse, isFolderLost, learnerIsWell, watchUntil, withContinuation } from './process/reasons-to-leave.ts'
 import { meetAtRendezvous } from './process/rendezvous.ts'
 import { RecordKeeper } from './record-keeper.ts'
 import type { Running } from './running.ts'
@@ -221,7 +221,7 @@ class Daemon implements PeerDaemon {
     }).catch((error: unknown) => Promise.reject(withSystemAdvice(error)))
     const cloned = await demonstrations.clone(run)
     signal.throwIfAborted()
-    const common = { settings, closers: this.#life.closers, on: opener.on, emit: this.#emit, warn: this.#warn, end: this.#end }
+    const common = { settings, closers: this.#life.closers, on: opener.on, emit: this.#emit, warn: this.#warn }
     watchLearner(run, common)
     run.learner.failed.catch((error: unknown) => this.#fail(error, 'failed'))
     const incarnation = await nextIncarnation(storage, systemClock.unixSeconds())
@@ -229,7 +229,7 @@ class Daemon implements PeerDaemon {
     // These rows are never updated, and a peer that was frozen may recover, so only its heartbeats speak for it.
     this.#launched = (await launchedRows(storage, run.id)).filter(({ state }) => state !== 'frozen')
     const knownSteps = await loadSteps(storage, run.id)
-    const chosen = await evaluationOf(run, settings, network.id, await evalEnv.of(run, ports, this.#warn))
+    const chosen = await evaluationOf(run, settings, network.id, await evalEnv.of(run, ports, this.#warn), this.#overrides.keepsBest)
     signal.throwIfAborted()
     const knownAddresses = [...new Set([...('join' in settings.run ? settings.run.join : []), ...stored])]
     const name = settings.peerName ?? hostname()
@@ -257,7 +257,9 @@ class Daemon implements PeerDaemon {
       emit: this.#emit,
     })
     this.#peer = peer
-    this.#summariser = new Summariser(peer, unevaluated, takingAdvice(settings, settings.dataDir ?? folder, run.environment?.id ?? ''))
+    const taking = takingAdvice(settings, settings.dataDir ?? folder, run.environment?.id ?? '')
+    const judging = evaluation?.playsBaselines ? verdictAdvice(settings, settings.dataDir ?? folder, run.manifest) : undefined
+    this.#summariser = new Summariser(peer, unevaluated, taking, judging)
     const { machine, kernels } = run.learner.describe()
     if (kernels !== undefined) this.#kernels = { kernels: kernelsInUse(kernels as KernelBuild, nativeObstacle(), settings.deterministic) }
     this.#life.closers.push(storeOnceConfirmed(settings.run, run.id, peer.trusted, storage, this.#warn))
@@ -287,7 +289,8 @@ class Daemon implements PeerDaemon {
       await Promise.all([keeper.end(isWell), policies.stop(), peer.stop()])
     })
     await this.#beginRecord(peer, storage, incarnation)
-    const running: Running = { ...common, peer, network, bans, ports, keeper, dataDir: folder, status: () => this.status() }
+    const end: Running['end'] = (reason, all) => void concludeBriefly(peer, systemClock).then(() => this.#end(reason, all))
+    const running: Running = { ...common, end, peer, network, bans, ports, keeper, dataDir: folder, status: () => this.status() }
     this.#invite = () => invitation(running, settings.swarmKey !== null && 'hex' in settings.swarmKey, swarmKey, secret)
     await openControl(running, { swarmKey, secret }, policies, () => this.#dashboard)
     signal.throwIfAborted()

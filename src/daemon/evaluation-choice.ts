@@ -23,6 +23,7 @@ export async function evaluationOf(
   settings: PeerSettings,
   self: PeerId,
   evalEnv: LoadedEnvironment | null,
+  keepsBest = false,
 ): Promise<EvaluationChoice | string> {
   const { manifest, environment, joined } = run
   const { evalEvery: everySteps, observe, until } = settings
@@ -33,7 +34,7 @@ export async function evaluationOf(
   const learner = learnerSettings(manifest, settings, self, joined)
   const mayBeReal = mayBeRealSystem(learner.environment, learner.algorithm)
   const endsAtPlateau = 'plateau' in until
-  const allowance = endsAtPlateau ? ALLOWANCES.plateau : ALLOWANCES.usual
+  const allowance = endsAtPlateau ? ALLOWANCES.plateau : keepsBest || evalEnv !== null ? ALLOWANCES.choosing : ALLOWANCES.usual
   const { machine } = run.learner.describe()
   if (evalEnv !== null) return { everySteps, settings: await evaluatorSettings(learner, machine, evalEnv), allowance, playsBaselines: true }
   if (mayBeReal && everySteps === null) {

@@ -29,10 +29,13 @@ export class Summariser {
   readonly #peer: Peer
   readonly #unevaluated: string | null
   readonly #taking: string
+  /** Tells the user how a stopped run gets its verdict. Undefined if baselines may not be played. */
+  readonly #judging: string | undefined
   readonly #training = new Curves<TrainingPoint>(TRAINING_POINTS)
 
   /** `unevaluated` says why the peer has no evaluations, and is null if it has them. `taking` tells the user how to get the best policy. */
-  constructor(peer: Peer, unevaluated: string | null, taking: string) {
+  constructor(peer: Peer, unevaluated: string | null, taking: string, judging?: string) {
+    this.#judging = judging
     this.#peer = peer
     this.#unevaluated = unevaluated
     this.#taking = taking
@@ -58,18 +61,17 @@ export class Summariser {
       reason: reason && endOf(reason),
       ...(evaluations?.inEvalEnv && { inEvalEnv: true }),
     }
+    const isStopped = ofRun.reason === 'stopped'
+    const judging = isStopped && evaluations?.obstacle === null ? this.#judging : undefined
     const summary = (figures: SummaryFigures, notes: ResultNotes): RunSummary =>
-      withLines(figures, resultLine(figures, notes), this.#taking)
+      withLines(figures, resultLine(figures, { ...notes, judging, ignoresSeed: evaluations?.ignoresSeed }), this.#taking)
     if (judged === null) {
       const { mean = null, std = null, count: episodes = 0 } = trainingPoint(progress) ?? {}
-      const why =
-        history.length > 0
-          ? 'evaluations get only a small share of the time, and the last was of a much earlier policy'
-          : 'the run has been too short for that, or its evaluations failed'
+      const why = evaluations?.obstacle ?? (isStopped ? 'the run was stopped first' : 'evaluations get only a small share of the time')
       const unknown = { randomMean: null, constantMean: null, learned: null }
       return summary(
         { source: 'training', mean, trainingMean: mean, std, episodes, ...unknown, ...ofRun },
-        { unevaluated: this.#unevaluated ?? this.#peer.evaluations?.obstacle ?? why },
+        { unevaluated: this.#unevaluated ?? why },
       )
     }
     const best = earlierBest && figuresOf(earlierBest, this.#trainingMeanAt(earlierBest.steps, progress))

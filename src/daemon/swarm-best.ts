@@ -2,12 +2,13 @@
  * Finds the best policy that a data folder knows. Its own policy and those stored from trusted peers play the same episodes, and the
  * highest mean return wins. In a hyperparameter search, every candidate of each peer plays. Equal policies play once.
  */
-import type { Engine } from '../engines/engine.ts'
+import { createEngine } from '../engines/create.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import { peerLabel } from '../observe/format.ts'
 import type { Fetched } from '../peer/policies/kept.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { interruptible } from '../platform/node/interrupts.ts'
+import { registerSavedNetwork } from '../platform/node/modules/own-network.ts'
 import { evaluatePolicy, type PolicyEvaluation, type PolicyPlay } from '../policies/evaluate-policy.ts'
 import { playedHere } from '../policies/files/played-environment.ts'
 import { haveSameWeights, type RunCheckpoint } from '../policies/files/run-checkpoints.ts'
@@ -47,13 +48,6 @@ export interface SwarmBest {
   readonly peers: readonly PeerResult[]
 }
 
-export interface Playing {
-  /** The environment to play in on this machine. */
-  readonly environment: StatedEnvironment
-  readonly engine: Engine
-  readonly how: PolicyPlay
-}
-
 /** The best policy of each peer that the data folder knows. Peers with the same policies share one comparison. */
 export function swarmPolicies(request: RunRequest): Promise<SwarmPolicies> {
   const decided: { readonly among: readonly RunCheckpoint[]; readonly winner: number }[] = []
@@ -69,7 +63,7 @@ export function swarmPolicies(request: RunRequest): Promise<SwarmPolicies> {
 }
 
 /** The run's evaluation environment, or else the environment that the request names. */
-export async function choosingEnvironment(own: SavedPolicy, { path, choice = {}, warn }: RunRequest): Promise<StatedEnvironment> {
+async function choosingEnvironment(own: SavedPolicy, { path, choice = {}, warn }: RunRequest): Promise<StatedEnvironment> {
   const stored = await storedEvalEnv(path, own.facts.run).catch((error: unknown) => {
     warn(`The policies are compared without the run's evaluation environment. ${messageOf(error)}`)
     return null
@@ -79,9 +73,17 @@ export async function choosingEnvironment(own: SavedPolicy, { path, choice = {},
   return playedHere(own, chosen, true).played.facts.environment
 }
 
-/** In a search, the folder's candidates play in place of its own policy. Passes on errors from playing. */
-export function playSwarm(kept: SwarmPolicies, fetched: Fetched, { environment, engine, how }: Playing): SwarmBest {
+/** In a search, the folder's candidates play in place of its own policy. `named` replaces the usual environment. Passes on errors from playing. */
+export async function playSwarm(
+  kept: SwarmPolicies,
+  fetched: Fetched,
+  request: RunRequest,
+  how: PolicyPlay,
+  named?: StatedEnvironment,
+): Promise<SwarmBest> {
   const { own } = kept
+  const environment = named ?? (await choosingEnvironment(own, request))
+  const engine = await createEngine(await registerSavedNetwork(own.facts.network, request.network ?? null), { deterministic: true })
   const ofOwn = { peer: own.checkpoint!.peer, name: kept.name, source: 'own' as const, ageSeconds: null, problem: null }
   // The folder of a peer that launched others with `--hosts` and only observed may still hold the untrained network, which is left out.
   const isUntrained = kept.isLauncher && own.facts.version === 0 && kept.peers.some(({ policies }) => policies.length > 0)

@@ -2,6 +2,7 @@
  * Evaluation inside a learner's thread, between its iterations. It is used for the candidates of a hyperparameter search, and for self-play
  * in games.
  */
+
 import type { Engine } from '../engines/engine.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
@@ -10,6 +11,7 @@ import type { Algorithm } from './algorithms/algorithm.ts'
 import { type StepWatch, watchedEnvironments, workersEach } from './collect/environments.ts'
 import { evaluationEnvironments } from './evaluate/environments.ts'
 import { Evaluator } from './evaluate/evaluate.ts'
+import type { PlayedVector } from './evaluate/match.ts'
 
 export interface LearnerParts {
   /** The settings, with complete hyperparameters. */
@@ -31,8 +33,10 @@ export interface LearnerParts {
 }
 
 export function evaluatorInLearner({ settings, engine, watch, tell }: LearnerParts): Evaluator {
-  const made = evaluationEnvironments(settings, { first: 0, tell }, workersEach(settings))
-  // A hung step is detected as in training, but evaluation steps are not counted.
-  const watched = watch === undefined ? made : watchedEnvironments(made, { begin: () => watch.begin(), end: () => watch.end(0) })
-  return new Evaluator(watched, settings.network, engine)
+  const open = (played: LearnerSettings): PlayedVector => {
+    const made = evaluationEnvironments(played, { first: 0, tell }, workersEach(played))
+    // A hung step is detected as in training, but evaluation steps are not counted.
+    return watch === undefined ? made : watchedEnvironments(made, { begin: () => watch.begin(), end: () => watch.end(0) })
+  }
+  return Evaluator.growing(settings, open, engine)
 }

@@ -10,6 +10,10 @@ export type SummaryFigures = Omit<RunSummary, 'lines'>
 export interface ResultNotes {
   /** Continues "The policy was not evaluated, because ...". */
   readonly unevaluated?: string
+  /** The sentence that says how to get a verdict, if there is none. */
+  readonly judging?: string | undefined
+  /** True if the evaluation's episodes were not drawn from its seeds. */
+  readonly ignoresSeed?: boolean | undefined
   /** The number of constant actions that were tried, unless those were all. */
   readonly constants?: number | undefined
   /** The mean returns with both kinds of actions, if sampled ones are better. `greedy` is null if no such episode ended. */
@@ -68,14 +72,16 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
     sampling !== undefined && samplingText(sampling),
     earlierSteps !== undefined && `This is the policy from step ${earlierSteps.toLocaleString('en-US')}${beaten}.`,
     bestMean !== undefined && `An earlier policy returns ${mean(bestMean)}; ${keeping} gives that one.`,
+    notes.ignoresSeed && 'The environment ignores its seed, so these episodes may not be typical.',
+    figures.learned === null && notes.judging,
   ]
   return sentences.filter(Boolean).join(' ')
 }
 
-function verdictText(figures: SummaryFigures, { unevaluated, constants }: ResultNotes): string {
+function verdictText(figures: SummaryFigures, { unevaluated, constants, ignoresSeed }: ResultNotes): string {
   const { source, std, episodes, randomMean, constantMean, learned, sampled } = figures
   if (figures.mean === null && randomMean === null) return 'No episode has ended, so the return is unknown.'
-  const error = episodes > 1 && std !== null ? ` ± ${mean(std / Math.sqrt(episodes))} (standard error)` : ''
+  const error = episodes > 1 && std !== null && !ignoresSeed ? ` ± ${mean(std / Math.sqrt(episodes))} (standard error)` : ''
   const result = `${mean(figures.mean)}${error} over ${plural(episodes, 'episode')}`
   if (source === 'training') return `The training return is ${result}. The policy was not evaluated, because ${unevaluated}.`
   if (randomMean === null) return `With greedy actions the policy returns ${result}. No baseline was measured.`

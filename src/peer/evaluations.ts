@@ -6,19 +6,18 @@
  */
 
 import { infoMetrics } from '../envs/infos/metrics.ts'
-import { EVALUATION_EPISODE_STEPS, EVALUATION_EPISODES } from '../learn/limits.ts'
+import { seedingWarnings } from '../learn/evaluate/warnings.ts'
 import type { EvaluationPlan, EvaluationReturns, ReplicaEvaluator } from '../ports/evaluator.ts'
 import type { Progress } from '../ports/learner.ts'
 import { withEvalEnvAdvice } from '../util/advice.ts'
 import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
-import { seededRandom } from '../util/random.ts'
 import { carriedOver, judge, scoreOf, tryConstants, unjudged, type Verdict } from './evaluating/baselines.ts'
 import { BestPolicy, type BestStore } from './evaluating/best.ts'
 import type { EvaluationBudget } from './evaluating/budget.ts'
 import type { Patience } from './evaluating/contest.ts'
 import { CHALLENGE_ROUNDS, CUT, EPISODES, FINAL_PATIENCE, LEAST_JUDGED_STEPS, MOST_FAILURES } from './evaluating/limits.ts'
-import { contestIn, type Policy, type PolicyContest } from './evaluating/players.ts'
+import { ASKED, hasCut, type Played, type Policy, type PolicyContest, Referee } from './evaluating/referee.ts'
 import type { Measured } from './evaluating/trend.ts'
 import { sampleOf } from './evaluating/verdict.ts'
 import type { PeerContext } from './membership/context.ts'
@@ -31,16 +30,6 @@ export interface Judged extends Verdict {
   readonly steps: number
   readonly version: number
 }
-
-/** An evaluation, with what lets a rival play the same episodes. */
-interface Played extends EvaluationReturns {
-  readonly seed: number
-  readonly plan: EvaluationPlan
-  readonly ms: number
-}
-
-/** The greedy part of an evaluation that the user asked for. */
-const ASKED: EvaluationPlan = { episodes: EVALUATION_EPISODES, mostLength: EVALUATION_EPISODE_STEPS }
 
 interface EvaluationsOptions extends PeerContext {
   readonly evaluator: ReplicaEvaluator
@@ -70,30 +59,45 @@ export class Evaluations {
   statistics: Readonly<Record<string, number>> = {}
   readonly inEvalEnv: boolean
   readonly #options: EvaluationsOptions
+  readonly #referee: Referee
   readonly #listeners = new Set<EvaluationListener>()
   /** The codes of warnings already emitted, which every evaluation would otherwise repeat. */
   readonly #warned = new Set<string>()
+  /** Policies from each doubling of the steps while the evaluator started, in which time a fast run can pass its peak. */
+  readonly #waiting: Policy[] = []
   #nextSteps: number
-  #made = 0
   #failures = 0
   #comparedAtMs = 0
   /** The latest comparison with the baselines. */
   #compared: Verdict | null = null
   #best: BestPolicy | null = null
   #running: Promise<void> | null = null
-  /** Whether `#playWhole` has found a length at which the evaluation environment's episodes end. */
+  /** Whether an evaluation has found a length at which the evaluation environment's episodes end. */
   #knowsLength = false
   #concluding = false
+  #concluded: Promise<void> | null = null
   #stopped = false
 
   constructor(options: EvaluationsOptions) {
     this.#options = options
+    this.#referee = new Referee(options)
     this.inEvalEnv = options.inEvalEnv ?? false
     this.#nextSteps = options.everySteps ?? 1
   }
 
+  /** Whether the episodes may depend on each other, so that their mean has no standard error. */
+  get ignoresSeed(): boolean {
+    return this.#warned.has('evaluation_repeats')
+  }
+
+  /** Why the end of the run would bring no evaluation, or null if it would. Continues "The policy was not evaluated, because". */
   get obstacle(): string | null {
-    return this.#options.obstacle?.() ?? null
+    const { learner, budget, obstacle } = this.#options
+    if (obstacle?.()) return obstacle()
+    if (this.#failures > 0) return 'its last evaluation failed'
+    if (this.inEvalEnv) return null
+    if (learner.progress().steps < LEAST_JUDGED_STEPS) return 'the run has been too short for that'
+    return budget?.final() ? null : 'its episodes take too long'
   }
 
   /** From now on, evaluations choose the best policy, and keep it in `store`. */
@@ -123,7 +127,12 @@ export class Evaluations {
   }
 
   /** Evaluates the final policy and compares it with the baselines and the best one, as far as the time allows. The learner must be paused. */
-  async conclude(reachedGoal = false): Promise<void> {
+  conclude(reachedGoal = false): Promise<void> {
+    this.#concluded ??= this.#conclude(reachedGoal)
+    return this.#concluded
+  }
+
+  async #conclude(reachedGoal: boolean): Promise<void> {
     const { budget, everySteps, learner, clock } = this.#options
     // Evaluations that the user asked for are part of the run, however long they take.
     if (everySteps !== null) await this.settled()
@@ -131,15 +140,11 @@ export class Evaluations {
     if (budget === undefined || (!reachedGoal && !this.inEvalEnv && learner.progress().steps < LEAST_JUDGED_STEPS)) return
     const patienceMs = (plannedMs: number): number => FINAL_PATIENCE.times * plannedMs + FINAL_PATIENCE.moreMs
     await within(clock, this.inEvalEnv ? budget.slowFinalMs : patienceMs(budget.finalMs), this.settled())
-    const mayPlay = (): boolean => this.#running === null && this.#failures < MOST_FAILURES
-    if (this.inEvalEnv && mayPlay() && (!this.#knowsLength || budget.final() === null)) {
-      this.#start(() => this.#measureLast())
-      await within(clock, patienceMs(budget.slowFinalMs), this.settled())
-    }
-    const final = mayPlay() ? budget.final() : null
-    if (final !== null) {
-      this.#start(() => this.#judgeLast(final.plan, final.mostMs))
-      await within(clock, patienceMs(final.mostMs), this.settled())
+    const final = budget.final()
+    const measures = this.inEvalEnv && (!this.#knowsLength || final === null)
+    if (this.#running === null && !this.#stopped && this.#failures < MOST_FAILURES && (measures || final !== null)) {
+      this.#start(() => this.#judgeLast(measures))
+      await within(clock, patienceMs(measures ? budget.slowFinalMs : final!.mostMs), this.settled())
     }
     if (this.#running !== null)
       this.#failed(new Error('The final evaluation took too long and was given up; grapevine eval has no time limit.'))
@@ -147,11 +152,21 @@ export class Evaluations {
 
   #consider({ steps, holding }: Progress): void {
     const { budget, everySteps } = this.#options
-    if (this.#stopped || this.#concluding || this.#running !== null || steps < this.#nextSteps) return
+    if (this.#stopped || this.#concluding || steps < this.#nextSteps) return
+    if (this.#running !== null) {
+      if (everySteps !== null || !budget!.beginsEarly || this.history.length > 0 || steps < 2 * this.#nextSteps) return
+      this.#nextSteps = steps
+      // A learner that fails reports that itself.
+      this.#present().then(
+        (policy) => this.#waiting.push(policy),
+        () => undefined,
+      )
+      return
+    }
     if (everySteps === null && (holding || this.#failures >= MOST_FAILURES)) return
-    if (this.#isComparisonDue()) this.#start(() => this.#compare(budget!.leftMs))
+    if (this.#waiting.length === 0 && this.#isComparisonDue()) this.#start(() => this.#compare(budget!.leftMs))
     else {
-      const plan = everySteps === null ? budget!.due() : undefined
+      const plan = everySteps === null ? budget!.due() : ASKED
       if (plan !== null) this.#start(() => this.#evaluate(plan))
     }
   }
@@ -169,7 +184,7 @@ export class Evaluations {
   }
 
   #start(work: () => Promise<void>): void {
-    if (this.obstacle !== null) return
+    if (this.#options.obstacle?.()) return
     const { budget, everySteps, learner } = this.#options
     this.#running = (everySteps === null ? budget!.spend(work) : work())
       .then(() => {
@@ -182,15 +197,15 @@ export class Evaluations {
       })
   }
 
-  async #evaluate(plan?: EvaluationPlan): Promise<void> {
+  async #evaluate(plan: EvaluationPlan): Promise<void> {
     const { everySteps, budget } = this.#options
-    const policy = await this.#present()
+    const policy = this.#waiting.shift() ?? (await this.#present())
     this.#nextSteps = everySteps === null ? policy.steps + 1 : (Math.floor(policy.steps / everySteps) + 1) * everySteps
-    const played = await (plan && this.inEvalEnv ? this.#playWhole(policy, plan, budget!.finalMs) : this.#play(policy, plan))
+    const played = await this.#play(policy, plan, plan !== ASKED && this.inEvalEnv ? budget!.finalMs : 0)
     await this.#report(policy, played)
-    const hasTime = plan === undefined ? () => true : budget!.patience(budget!.leftMs)
+    const hasTime = plan === ASKED ? () => true : budget!.patience(budget!.leftMs)
     const mayGoOn: Patience = (standing) => standing.state === 'leads' && standing.rounds < CHALLENGE_ROUNDS && hasTime(standing)
-    await this.#best?.challenge(policy, this.#contestAfter(policy, played), mayGoOn)
+    await this.#best?.challenge(policy, this.#referee.contestAfter(policy, played), mayGoOn)
   }
 
   async #compare(wantedMs: number): Promise<void> {
@@ -199,31 +214,25 @@ export class Evaluations {
     const plan = budget.plan(0, Number.POSITIVE_INFINITY)
     if (plan === null) return
     const policy = await this.#present()
-    const verdictOn = await this.#judgeIn(this.#freshContest(policy, plan), wantedMs, wantedMs)
+    const contest = this.#referee.contestAfter(policy, await this.#referee.evaluate(policy, plan))
+    const verdictOn = await this.#judgeIn(contest, wantedMs, wantedMs)
     this.#compared = this.latest = await verdictOn(policy)
   }
 
-  /** Finds out how long the evaluation environment's episodes are. If they are too slow for the baselines, these few are the result. */
-  async #measureLast(): Promise<void> {
+  /** If it `measures`, a few episodes first show how long they take. If that leaves no time for the baselines, those few are the result. */
+  async #judgeLast(measures: boolean): Promise<void> {
     const budget = this.#options.budget!
     const last = await this.#present()
-    const played = await this.#playWhole(last, budget.plan(0, Number.POSITIVE_INFINITY)!, budget.slowFinalMs / CUT.times)
-    if (budget.final() !== null) return
-    await this.#report(last, played)
-    const contest = this.#contestAfter(last, played)
-    const winner = await this.#best?.settle(last, contest, budget.patience(0))
-    if (winner !== undefined && winner !== last)
-      this.earlierBest = { ...unjudged(scoreOf(contest.outcomesOf(winner))), steps: winner.steps, version: winner.replica.version }
-  }
-
-  async #judgeLast(plan: EvaluationPlan, mostMs: number): Promise<void> {
-    const budget = this.#options.budget!
-    const last = await this.#present()
-    const played = await this.#playWhole(last, plan, mostMs)
-    if (this.#options.everySteps === null) await this.#report(last, played)
+    const few = measures ? await this.#play(last, budget.plan(0, Number.POSITIVE_INFINITY)!, budget.slowFinalMs / CUT.times) : null
+    const { plan, mostMs = 0 } = budget.final() ?? {}
+    const played = plan ? await this.#play(last, plan, mostMs) : few
+    if (played === null) return
+    if (this.#options.everySteps === null || played === few) await this.#report(last, played)
     // The first round is small, because the episodes of a baseline may be far longer than those of the policy.
     const episodes = budget.filled(EPISODES.first)
-    const contest = plan.episodes > episodes ? this.#freshContest(last, { ...played.plan, episodes }) : this.#contestAfter(last, played)
+    const isLarge = played.plan.episodes > episodes && this.#referee.seeding !== 'ordered'
+    const first = isLarge ? await this.#referee.evaluate(last, { ...played.plan, episodes }) : played
+    const contest = this.#referee.contestAfter(last, first, budget.finalMs)
     const verdictOn = await this.#judgeIn(contest, budget.finalMs, mostMs)
     this.latest = await verdictOn(last)
     const atItsBest: Policy = this.latest.needsSampling ? { ...last, samples: true } : last
@@ -232,11 +241,11 @@ export class Evaluations {
     if (winner !== undefined && winner !== atItsBest) this.earlierBest = await verdictOn(winner)
   }
 
-  /** Returns a function that judges a policy against the baselines, if those may be played. */
+  /** Returns a function that judges a policy against the baselines, if those may be played and there is time. */
   async #judgeIn(contest: PolicyContest, wantedMs: number, mostMs: number): Promise<(policy: Policy) => Promise<Judged>> {
     const { evaluator, playsBaselines, budget } = this.#options
     const facts = await evaluator.describe()
-    const constants = playsBaselines ? await tryConstants<Policy>(contest, facts, wantedMs) : null
+    const constants = playsBaselines && mostMs > 0 ? await tryConstants(contest, facts, wantedMs) : null
     return async (greedy) => {
       await contest.played(greedy)
       const sampled: Policy | null = facts.samples ? { ...greedy, samples: true } : null
@@ -253,56 +262,26 @@ export class Evaluations {
     return { replica, steps }
   }
 
-  #nextSeed(stream: string): number {
-    return seededRandom(this.#options.seed, stream, this.#made).uint32()
-  }
-
-  async #play({ replica }: Policy, plan?: EvaluationPlan): Promise<Played> {
-    const { evaluator, clock, budget } = this.#options
-    const seed = this.#nextSeed('evaluation')
-    this.#made++
-    // This starts the evaluator, which must not count as the time of the episodes.
-    await evaluator.describe()
-    const beganAtMs = clock.now()
-    const returns = await evaluator.evaluate(replica, seed, plan)
-    if (this.obstacle !== null) throw new Error(this.obstacle)
-    const ms = (clock.now() - beganAtMs) / (returns.stochastic === null ? 1 : 2)
-    budget?.timed((plan ?? ASKED).episodes, ms, plan?.mostLength)
-    return { ...returns, seed, plan: plan ?? ASKED, ms }
-  }
-
-  /** Greedy episodes may last far longer than those of training. If some are cut, longer ones are tried within `mostMs` each. */
-  async #playWhole(policy: Policy, plan: EvaluationPlan, mostMs: number): Promise<Played> {
-    const first = await this.#play(policy, plan)
-    let played = first
-    while (scoreOf(played.outcomes).cut > 0) {
-      const mostLength = CUT.times * played.plan.mostLength
-      if (played.ms > mostMs / (played === first ? 1 : CUT.times) || mostLength > EVALUATION_EPISODE_STEPS) return first
-      played = await this.#play(policy, { episodes: this.#options.budget!.filled(2 * EPISODES.least), mostLength })
+  async #play(policy: Policy, plan: EvaluationPlan, retryMs: number): Promise<Played> {
+    const { budget, emit } = this.#options
+    const played = await this.#referee.evaluate(policy, plan, retryMs)
+    const obstacle = this.#options.obstacle?.()
+    if (obstacle) throw new Error(obstacle)
+    budget?.timed(played.plan.episodes, played.ms, plan === ASKED ? undefined : played.plan.mostLength)
+    if (this.inEvalEnv && plan !== ASKED && !hasCut(played)) {
+      budget!.needed(played.plan.mostLength)
+      this.#knowsLength = true
     }
-    if (this.inEvalEnv) this.#options.budget!.needed(played.plan.mostLength)
-    this.#knowsLength = true
+    for (const warning of [...seedingWarnings(this.#referee.seeding, played.episodes, this.inEvalEnv), ...(played.warnings ?? [])]) {
+      if (!this.#warned.has(warning.code)) emit({ event: 'warning', ...warning, message: this.#worded(warning.message) })
+      this.#warned.add(warning.code)
+    }
     return played
-  }
-
-  #freshContest({ replica }: Policy, plan: EvaluationPlan): PolicyContest {
-    return contestIn(this.#options.evaluator, replica, this.#nextSeed('contest'), plan, this.#options.clock)
-  }
-
-  /** A contest whose first round is the evaluation that `policy` has `played`. */
-  #contestAfter(policy: Policy, played: Played): PolicyContest {
-    const contest = contestIn(this.#options.evaluator, policy.replica, played.seed, played.plan, this.#options.clock)
-    contest.enter(policy, played)
-    return contest
   }
 
   async #report(policy: Policy, played: Played): Promise<void> {
     const [{ emit }, { steps, replica }, { successRate, outcomes }] = [this.#options, policy, played]
-    emit({ event: 'evaluation', steps, ...finite(played), ...infoMetrics(played), ...(played.plan !== ASKED && { automatic: true }) })
-    for (const warning of played.warnings ?? []) {
-      if (!this.#warned.has(warning.code)) emit({ event: 'warning', ...warning, message: this.#worded(warning.message) })
-      this.#warned.add(warning.code)
-    }
+    emit({ event: 'evaluation', steps, ...finite(played), ...infoMetrics(played), ...(!played.plan.alsoSamples && { automatic: true }) })
     const sample = sampleOf(outcomes.flatMap((outcome) => outcome?.value ?? []))
     if (Number.isFinite(sample.mean)) {
       this.history.push({ ...sample, steps })
@@ -314,7 +293,7 @@ export class Evaluations {
   }
 
   #failed(error: unknown): void {
-    if (this.#stopped || this.obstacle !== null) return
+    if (this.#stopped || this.#options.obstacle?.()) return
     const isLast = ++this.#failures === MOST_FAILURES && this.#options.everySteps === null
     const message = `${messageOf(error)}${isLast ? ` After ${MOST_FAILURES} failures in a row, this peer trains on without evaluations.` : ''}`
     this.#options.emit({ event: 'warning', code: 'evaluation_failed', message: this.#worded(message) })

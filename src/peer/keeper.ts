@@ -20,7 +20,7 @@ import { resuming } from '../util/advice.ts'
 import { messageOf } from '../util/errors.ts'
 import type { RunManifest } from '../wire/manifest.ts'
 import type { BestStore } from './evaluating/best.ts'
-import type { Policy } from './evaluating/players.ts'
+import type { Policy } from './evaluating/referee.ts'
 import { ADDRESSES_PERIOD_MS } from './limits.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 

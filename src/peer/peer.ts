@@ -24,7 +24,7 @@ import type { RoundOptions } from './averaging/strategies/strategy.ts'
 import { EvaluationBudget } from './evaluating/budget.ts'
 import type { Allowance } from './evaluating/limits.ts'
 import { untilPlateau } from './evaluating/plateau.ts'
-import { type EvaluationListener, Evaluations } from './evaluations.ts'
+import { Evaluations } from './evaluations.ts'
 import { GradientAveraging, gradientsOf } from './gradients/gradients.ts'
 import type { Adopted } from './joining/adopt.ts'
 import { compareLater } from './joining/source-check.ts'
@@ -293,16 +293,6 @@ export class Peer {
   /** Bans a peer and drops what it sent. */
   shutOut(id: PeerId): void {
     this.#membership.shutOut(id)
-  }
-
-  /** Subscribes to evaluations and the replicas that they used; the returned function unsubscribes. */
-  onEvaluated(listener: EvaluationListener): () => void {
-    return this.evaluations?.onEvaluated(listener) ?? (() => undefined)
-  }
-
-  /** Resolves once no evaluation is under way or due. */
-  async evaluated(): Promise<void> {
-    await this.evaluations?.settled()
   }
 
   /**

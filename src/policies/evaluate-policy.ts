@@ -4,11 +4,11 @@ import type { Engine } from '../engines/engine.ts'
 import { emptyNormalisers } from '../envs/wrappers/wrap.ts'
 import { instancesWithin, withAllAgents } from '../learn/collect/instances.ts'
 import type { ActingReplica } from '../learn/evaluate/episode-runner.ts'
-import type { Evaluation, EvaluationOptions } from '../learn/evaluate/evaluate.ts'
+import { type Evaluation, type EvaluationOptions, finished } from '../learn/evaluate/evaluate.ts'
 import { Exploitability } from '../learn/evaluate/exploitability.ts'
 import { withMoreRows } from '../learn/evaluate/more-rows.ts'
 import type { OpponentChoice } from '../learn/evaluate/opponents.ts'
-import { keptLimitWarnings } from '../learn/evaluate/warnings.ts'
+import { keptLimitWarnings, repeatsWarning } from '../learn/evaluate/warnings.ts'
 import { MAX_EVALUATION_ROWS } from '../learn/limits.ts'
 import { SavedEvaluator } from '../platform/node/saved-evaluator.ts'
 import type { Importance } from '../ports/play.ts'
@@ -49,14 +49,16 @@ export function evaluatePolicy(policy: PlayedPolicy, engine: Engine, options: Po
   const exact = Exploitability.of(policy.facts, engine)
   try {
     const replica = replicaOf(policy)
-    const { games, ...evaluation } = evaluator.evaluate(replica, { ...options, probes: true })
+    const { games, ...evaluation } = evaluator.evaluate(replica, options)
+    const isWarned = evaluation.warnings.some(({ code }) => code === 'evaluation_repeats')
+    const repeats = !isWarned && evaluator.opened().describe().seeding === 'ordered' ? [repeatsWarning(rows - 1, rows)] : []
     const measured = exact && { exploitability: exact.measure(replica, options.deterministic) }
     return {
       ...evaluation,
       ...(games && { games: { ...games, ...measured } }),
-      sampled: evaluator.samples && !options.deterministic,
+      sampled: evaluator.opened().samples && !options.deterministic,
       nEnvs: rows,
-      warnings: [...evaluation.warnings, ...keptLimitWarnings(evaluation.lengths, policy.keptLimit)],
+      warnings: [...evaluation.warnings, ...repeats, ...keptLimitWarnings(evaluation.lengths, policy.keptLimit)],
     }
   } finally {
     evaluator.dispose()
@@ -69,11 +71,7 @@ export function explainPolicy(policy: PolicyFile, engine: Engine, options: Polic
   const explainer = new Explainer(policy.facts, engine, copiesFor(policy, options), options.opponent)
   let facts: PolicyFile['facts']
   try {
-    const explaining = explainer.explain(replicaOf(policy), options)
-    for (;;) {
-      const { done, value } = explaining.next()
-      if (done === true) return value
-    }
+    return finished(explainer.explain(replicaOf(policy), options))
   } catch (error) {
     facts = withMoreRows(policy.facts, error)
   } finally {

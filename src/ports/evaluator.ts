@@ -27,6 +27,8 @@ export interface EvaluationReturns extends InfoMetrics {
   readonly episodes: number
   /** The episodes of `deterministic`; null for one that was not played. Equal seeds and numbers of episodes give the same ones in order. */
   readonly outcomes: readonly (Outcome | null)[]
+  /** The time until the first reset of new environments had returned, which is when Python's processes start. */
+  readonly startMs?: number
   /** Absent if there are no warnings. */
   readonly warnings?: readonly EvaluationWarning[]
 }
@@ -38,7 +40,7 @@ export interface EvaluationReturns extends InfoMetrics {
  */
 export type Baseline = 'random' | number | readonly number[]
 
-/** An evaluation with one kind of actions, which are greedy by default. */
+/** The episodes of an evaluation and its actions, which are greedy by default. */
 export interface EvaluationPlan {
   readonly episodes: number
   /** The steps after which an episode without a time limit is cut. */
@@ -47,7 +49,17 @@ export interface EvaluationPlan {
   readonly samples?: true | undefined
   /** If set, these actions are played in place of the policy's. */
   readonly baseline?: Baseline
+  /** If set, a policy that can sample plays as many episodes again with sampled actions. */
+  readonly alsoSamples?: true
+  /** If true, one new instance plays all episodes, as an `ordered` environment needs. */
+  readonly inOrder?: boolean
 }
+
+/**
+ * What decides an environment's episodes. `seeded`: its seed, as far as is known. `ordered`: also the episodes that the instance has played
+ * before, as in a validation set that is taken in turn. `unseeded`: not even new instances repeat an episode.
+ */
+export type Seeding = 'seeded' | 'ordered' | 'unseeded'
 
 export interface EvaluatorFacts {
   /** Whether the policy can sample its actions. */
@@ -56,10 +68,12 @@ export interface EvaluatorFacts {
   readonly choices: readonly number[]
   readonly continuous: number
   readonly isMasked: boolean
+  /** Checked after the first evaluation. Absent means `seeded`. */
+  readonly seeding?: Seeding
 }
 
 export interface ReplicaEvaluator {
-  /** Starts the environments unless they are running. Rejects as `evaluate` does. */
+  /** Starts the evaluator unless it is running. Rejects as `evaluate` does. */
   describe(): Promise<EvaluatorFacts>
   /**
    * Runs one evaluation, with environments seeded from `seed`. Calls must not overlap. Rejects if the environment or the thread fails; the

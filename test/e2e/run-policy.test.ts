@@ -155,6 +155,18 @@ test('endless episodes are compared too, and what may be a real system is not st
   assert.match(note!, /latest one is taken \(900 steps\): .* may be a real system\. .*best-/)
 })
 
+test('episodes that outlast those of training are compared at their whole length', async () => {
+  const path = await folderOf(
+    [
+      [0, 9],
+      [1, 3],
+    ],
+    {},
+    await trained('--set', 'env.length=1200'),
+  )
+  assert.equal((await exported(path))[0], 3)
+})
+
 test('without its hosts, a folder names its steps, and refuses to give the starting weights', {
   skip: process.platform === 'linux' ? false : 'finds processes in /proc',
 }, async (context) => {

@@ -43,7 +43,12 @@ test('copies that walk through the same problems are reported, however few episo
   assert.match(played(policyIn({ shown: true, steps: 30 }), { deterministic: false }).said, /19 of 20 copies/)
 })
 
-test('so are copies that repeat each other in pairs', () => {
+test('seeded noise does not hide the order, and unseeded noise is not taken for one', () => {
+  assert.match(played(policyIn({ noise: 'seeded' }), {}).said, /19 of 20 copies/)
+  assert.equal(played(policyIn({ noise: 'unseeded', drawn: true }), {}).said, '')
+})
+
+test('copies that repeat each other in pairs are reported', () => {
   const repeats = new Repeats(4)
   for (let episode = 0; episode < 5; episode++) for (let copy = 0; copy < 4; copy++) repeats.add(copy, String(2 * episode + (copy % 2)))
   assert.equal(repeats.copies, 2)

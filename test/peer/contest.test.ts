@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { judge, tryConstants } from '../../src/peer/evaluating/baselines.ts'
 import { BestPolicy } from '../../src/peer/evaluating/best.ts'
 import { Contest } from '../../src/peer/evaluating/contest.ts'
-import type { Policy } from '../../src/peer/evaluating/players.ts'
+import type { Player, Policy } from '../../src/peer/evaluating/referee.ts'
 import type { Baseline, Outcome } from '../../src/ports/evaluator.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { type Noise, simulatedImproving, simulatedLearned } from '../support/verdicts.ts'
@@ -87,7 +87,7 @@ async function bestAfter(evaluations: readonly ((version: number, episode: numbe
   for (const [version, returnOf] of evaluations.entries()) {
     const [policy, contest] = [
       policyOf(version),
-      contestOf<Policy | Baseline>((player, episode) => returnOf((player as Policy).steps, episode)),
+      contestOf<Player | Baseline>((player, episode) => returnOf((player as Policy).steps, episode)),
     ]
     await contest.played(policy)
     await (version < evaluations.length - 1 ? best.challenge(policy, contest, never) : best.settle(policy, contest, always))

@@ -13,9 +13,9 @@ async function alone(flags: Readonly<Record<string, unknown>>, hear?: Evaluation
   // Slow enough for progress to be reported several times in an interval.
   const peer = await swarm.add({ flags: { deterministic: true, seed: 3, until: `steps=${STEPS}`, ...flags } })
   const { learner } = peer.peer.run
-  if (hear !== undefined) peer.peer.onEvaluated(hear)
+  if (hear !== undefined) peer.peer.evaluations!.onEvaluated(hear)
   await swarm.until(() => learner.progress().holding, 60_000, 'it learns to the end')
-  await swarm.during(peer.peer.evaluated())
+  if (peer.peer.evaluations !== null) await swarm.during(peer.peer.evaluations.settled())
   const digest = parameterDigest((await swarm.during(learner.snapshot())).parameters)
   const { returnMean } = learner.progress()
   await peer.leave()

@@ -45,6 +45,7 @@ async function scheduled(
   evaluate = async (baseline: unknown): Promise<number> => (baseline === undefined ? 10 : 0),
   allowance = ALLOWANCES.usual,
   episodeMs = 10,
+  startMs = 0,
 ) {
   const clock = new VirtualClock()
   const { signal } = new AbortController()
@@ -61,10 +62,17 @@ async function scheduled(
   const evaluator = {
     describe: async () => ({ samples: false, choices: [2], continuous: 0, isMasked: false }),
     async evaluate(_: unknown, __: number, { episodes, baseline }: { episodes: number; baseline?: unknown }) {
+      const started = spentMs === 0 ? startMs : 0
       spentMs += episodeMs * episodes
-      await clock.sleep(episodeMs * episodes, signal)
+      await clock.sleep(started + episodeMs * episodes, signal)
       const mean = await evaluate(baseline)
-      return { deterministic: mean, stochastic: null, episodes, outcomes: Array(episodes).fill({ value: mean, isCut: false }) }
+      return {
+        startMs: started,
+        deterministic: mean,
+        stochastic: null,
+        episodes,
+        outcomes: Array(episodes).fill({ value: mean, isCut: false }),
+      }
     },
   }
   const budget = new EvaluationBudget(clock, learner as never, allowance)
@@ -102,6 +110,19 @@ test('the win of a short run is followed up while a round takes at most a tenth 
 test('with the allowance of a plateau, a short run has enough evaluations to see one', async () => {
   const [usual, plateau] = [await scheduled(12), await scheduled(12, undefined, ALLOWANCES.plateau)]
   assert.deepEqual([isPlateau(usual.evaluations.history, 0), isPlateau(plateau.evaluations.history, 0)], [false, true])
+})
+
+test('a run that chooses its best policy also evaluates those from the time in which the evaluator started', async () => {
+  const { history } = (await scheduled(20, undefined, ALLOWANCES.choosing, 10, 8_000)).evaluations
+  assert.deepEqual(
+    history.slice(0, 6).map(({ steps }) => steps),
+    [100, 300, 600, 1_200, 2_400, 4_800],
+  )
+})
+
+test('a clear verdict takes four episodes where they are slow', async () => {
+  const { learned, greedy } = (await scheduled(60, undefined, undefined, 400)).evaluations.latest!
+  assert.deepEqual([learned, greedy.count], [true, 4])
 })
 
 test('the long episodes of a stuck policy do not rule out evaluations once episodes are cut sooner', () => {
@@ -156,6 +177,11 @@ test('the summary gives the result, the end and one next step', () => {
   assert.equal(lines({ peerSteps: [90_000, 0, 300_000, 10_000] })[1], `${lines({})[1]} Its 3 peers made 300,000, 90,000 and 10,000 steps.`)
   assert.match(lines({ peerSteps: [1, 2, 3, 4, 9, 5, 6, 7, 8] })[1]!, / Its 9 peers made 1 to 9 steps each\.$/)
   assert.match(lines({ learned: null }).join(), /^Too few episodes have ended to know.*Next: train for longer/)
+  assert.match(lines({}, { ignoresSeed: true })[0]!, /returns 900\S* over 16 episodes.* ignores its seed/)
+  assert.deepEqual(
+    [null, true].map((learned) => lines({ learned }, { judging: 'Resume.' })[0]!.endsWith('Resume.')),
+    [true, false],
+  )
   assert.match(lines({}, { constants: 3 })[0]!, /the best of 3 constant actions/)
   assert.match(lines({ mean: null, episodes: 0, cutEpisodes: 8, learned: null })[0]!, /its return is not known.*cut 8 of 8 episodes/)
   assert.match(lines({})[2]!, /^Next: check that the reward/)

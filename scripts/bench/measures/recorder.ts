@@ -29,8 +29,8 @@ if (import.meta.main) {
   ThreadEvaluator.prototype.describe = async () => ({ samples: false, choices: [], continuous: 0, isMasked: false })
   ThreadEvaluator.prototype.evaluate = async (replica, _, plan) => {
     const { parameters, normalisers } = replica
-    // Comparisons come with a plan, and have no event.
-    if (plan === undefined)
+    // Comparisons play one kind of actions, and have no event.
+    if (plan?.alsoSamples)
       await writeFile(fileOf(dataDir, made++), serialize({ parameters, normalisers, atMs: Date.now() } satisfies RecordedReplica))
     return { deterministic: 0, stochastic: 0, episodes: 0, outcomes: [] }
   }

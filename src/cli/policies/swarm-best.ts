@@ -3,14 +3,12 @@
 import { stat } from 'node:fs/promises'
 import { type RunRequest, updatedRun } from '../../daemon/results/run-policy.ts'
 import { choosingPlay } from '../../daemon/search-result.ts'
-import { choosingEnvironment, type PeerResult, playSwarm, type SwarmBest, swarmPolicies } from '../../daemon/swarm-best.ts'
+import { type PeerResult, playSwarm, type SwarmBest, swarmPolicies } from '../../daemon/swarm-best.ts'
 import { fetchSwarmPolicies } from '../../daemon/swarm-policies.ts'
-import { createEngine } from '../../engines/create.ts'
 import type { FetchedHosts } from '../../launch/asking/folder-hosts.ts'
 import { count, duration, harmless, mean, peerLabel, percent, plural } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
 import type { Fetched } from '../../peer/policies/kept.ts'
-import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts'
 import type { PolicyPlay } from '../../policies/evaluate-policy.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -50,7 +48,7 @@ export async function bestOfSwarm(
   { how, isFresh, playsNamed, episodes, isQuiet }: SwarmRequest,
   err: Output,
 ): Promise<ReportedBest> {
-  const { path, run, choice = {}, network = null } = request
+  const { path, run, choice = {} } = request
   if ((await stat(path).catch(() => null))?.isDirectory() === false)
     throw new GrapevineError(
       'usage',
@@ -68,15 +66,12 @@ export async function bestOfSwarm(
   if (failure !== null) err.write(`grapevine: The other peers cannot be asked, so the policies kept from them are used. ${failure}\n`)
   const kept = await hinted(() => swarmPolicies(request), path)
   const { played, differences } = await reportedPlay(kept.own, choice, err)
-  const engine = await createEngine(await registerSavedNetwork(played.facts.network, network), { deterministic: true })
-  const environment = playsNamed ? played.facts.environment : await choosingEnvironment(kept.own, request)
+  const named = playsNamed && played.facts.environment
   if (kept.peers.length === 0 && kept.members.length === 0)
     err.write(`grapevine: ${path} knows no trusted peer of this run, so its own best policy is the only one.\n`)
   const usual = (await how?.(played)) ?? choosingPlay(kept)
-  const play = (progress?: PolicyPlay['progress']) => {
-    const playing = { environment, engine, how: { ...usual, episodes: episodes ?? usual.episodes, progress } }
-    return hinted(() => playSwarm(kept, fetched, playing))
-  }
+  const play = (progress?: PolicyPlay['progress']) =>
+    hinted(() => playSwarm(kept, fetched, request, { ...usual, episodes: episodes ?? usual.episodes, progress }, named))
   const best = await (isQuiet ? play() : withProgress(err, play))
   return { ...best, manifest: kept.manifest, hosts: lacking ?? [], differences, table: tableOf(best.peers) }
 }

@@ -46,6 +46,7 @@ export interface TrainRequest {
   readonly hasFolder?: boolean
   /** True if no argument ends the run, so the settings file must. */
   readonly needsEnd?: boolean
+  readonly keep?: 'last' | 'best'
   readonly keywords: Readonly<Record<string, unknown>>
 }
 

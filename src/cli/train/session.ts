@@ -53,7 +53,8 @@ export async function trainSession(request: TrainRequest, context: Context, onWi
     (settings, overrides) => {
       if (continued !== null && 'newRun' in settings.run) requireSameRun(continued, settings.run.newRun, settings)
       const message = continued === null ? null : endedSchedule(continued)
-      const daemon = create(settings, { ...overrides, moreSteps: continued === null ? undefined : (steps ?? undefined) })
+      const moreSteps = continued === null ? undefined : (steps ?? undefined)
+      const daemon = create(settings, { ...overrides, moreSteps, keepsBest: request.keep === 'best' })
       resolved = settings
       if (message !== null) daemon.on(({ event }) => event === 'listening' && say({ event: 'warning', code: 'schedule_ended', message }))
       reporter = new Reporter(daemon, settings, request.join === null ? null : namedId(request, settings), say)

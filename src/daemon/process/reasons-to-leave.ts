@@ -10,6 +10,7 @@ import { type CommandSettings, continueWithRows } from '../../settings/machines/
 import type { Until } from '../../settings/settings.ts'
 import type { Deadline } from '../../store/deadline.ts'
 import { flag } from '../../util/advice.ts'
+import { within } from '../../util/deadline.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { RunManifest } from '../../wire/manifest.ts'
 import { type Ends, successWatch } from './success-goal.ts'
@@ -21,6 +22,17 @@ const GIB = 1_073_741_824
  * single timer would not do, because the clock jumps forward when another peer's is ahead.
  */
 const CLOCK_LOOK_MS = 1_000
+
+/** The time that a peer has for its verdict when it is asked to stop, in milliseconds. With the shutdown, it fits in PEER_STOP_MS. */
+const STOP_VERDICT_MS = 3_000
+
+/** Pauses training for the final evaluation, and waits a short time for it. A learner that fails reports that itself. */
+export async function concludeBriefly({ evaluations, run }: Peer, clock: Clock): Promise<void> {
+  if (evaluations?.obstacle !== null) return
+  const held = run.learner.hold().catch(() => undefined)
+  const concluded = held.then(() => evaluations.conclude())
+  await within(clock, STOP_VERDICT_MS, concluded)
+}
 
 export function outOfMemory(usedBytes: number, limitBytes: number): GrapevineError {
   const gib = (bytes: number) => `${(bytes / GIB).toFixed(2)} GiB`

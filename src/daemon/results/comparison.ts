@@ -9,12 +9,13 @@ import { LOCAL_OPTIONS } from '../../envs/python/tasks/arguments.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { instancesWithin } from '../../learn/collect/instances.ts'
 import type { EvaluationProgress } from '../../learn/evaluate/evaluate.ts'
+import { seedingWarnings } from '../../learn/evaluate/warnings.ts'
 import { MAX_ENVIRONMENT_SEED, MAX_EVALUATION_ROWS } from '../../learn/limits.ts'
 import { normalisersOf } from '../../learn/state.ts'
 import { plural } from '../../observe/format.ts'
 import { type Score, scoreOf } from '../../peer/evaluating/baselines.ts'
-import { Contest, type PlayRound } from '../../peer/evaluating/contest.ts'
 import { CUT, FOLLOW_UP_SHARE } from '../../peer/evaluating/limits.ts'
+import { Referee } from '../../peer/evaluating/referee.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
 import { awaitingIfNeeded } from '../../platform/node/modules/own-module.ts'
@@ -23,9 +24,9 @@ import { SavedEvaluator } from '../../platform/node/saved-evaluator.ts'
 import { type EnvironmentChoice, playedHere } from '../../policies/files/played-environment.ts'
 import type { RunCheckpoint } from '../../policies/files/run-checkpoints.ts'
 import { fromCheckpoint } from '../../policies/files/saved-policy.ts'
+import type { ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { PolicyFacts } from '../../ports/policy.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
-import { seededRandom } from '../../util/random.ts'
 import { decodeManifest } from '../../wire/manifest.ts'
 import { storedEvalEnv } from '../eval-env/stored.ts'
 import { mayBeRealSystem, REAL_SYSTEM } from '../real-system.ts'
@@ -49,6 +50,8 @@ export interface Compared extends RunCheckpoint {
   readonly score?: Score
 }
 
+type PlayedFacts = PolicyFacts & { readonly inEvalEnv: boolean }
+
 /** `contenders` are distinct, and the latest comes first. A single one is not played. */
 export async function bestOf(contenders: readonly RunCheckpoint[], how: Comparing): Promise<Compared> {
   let holder: Compared = contenders[0]!
@@ -68,42 +71,49 @@ export async function bestOf(contenders: readonly RunCheckpoint[], how: Comparin
 
 /** Yields the leading policy after each challenger's turn. */
 async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): AsyncGenerator<Compared> {
-  let holder = contenders[0]!
-  const facts = await playedFacts(holder, how)
+  const players = contenders.map((saved) => {
+    const { state } = saved.checkpoint
+    return { saved, replica: { parameters: state.parameters as Float32Array, normalisers: normalisersOf(state) } }
+  })
+  let holder = players[0]!
+  const facts = await playedFacts(holder.saved, how)
   const engine = await createEngine(await registerSavedNetwork(facts.network, how.network ?? null), { deterministic: true })
   const copies = instancesWithin(MAX_EVALUATION_ROWS, facts)
   const evaluator = new SavedEvaluator(facts, engine, copies)
-  const trained = holder.checkpoint.facts
+  const trained = holder.saved.checkpoint.facts
   // If no episode has ever ended, the returns of equally many steps are compared.
   const isEndless = trained.episodes === 0
   const mostLength = Math.max(CUT.least, isEndless ? 0 : Math.ceil((CUT.times * trained.steps) / trained.episodes))
   const giveUpAtMs = systemClock.now() + GIVE_UP_MS
-  let [steps, leftMs] = [0, FURTHER_ROUNDS_MS]
-  const play: PlayRound<RunCheckpoint> = async (player, round, episodes) => {
-    const { state } = player.checkpoint
-    const replica = { parameters: state.parameters as Float32Array, normalisers: normalisersOf(state) }
-    const seed = seededRandom(COMPARISON_SEED, 'round', round).below(MAX_ENVIRONMENT_SEED)
-    const [what, beganMs] = [`policy ${contenders.indexOf(player) + 1} of ${contenders.length}`, systemClock.now()]
+  let steps = 0
+  const evaluate: ReplicaEvaluator['evaluate'] = async (replica, seed, plan) => {
+    const what = `policy ${players.findIndex((player) => player.replica === replica) + 1} of ${players.length}`
     const progress: EvaluationProgress = (now) => {
       if (systemClock.now() > giveUpAtMs) throw new Error(`their episodes took over ${GIVE_UP_MS / 1_000} s`)
       how.progress?.(now, what)
     }
-    const played = interruptible(() => evaluator.evaluate(replica, { episodes, deterministic: true, seed, mostLength, progress }))
+    const options = { ...plan!, deterministic: true, seed: seed % MAX_ENVIRONMENT_SEED, progress }
+    const played = interruptible(() => evaluator.evaluate(replica, options))
     steps += played.lengths.reduce((sum, length) => sum + length, 0)
-    if (round > 0) leftMs -= systemClock.now() - beganMs
-    return played.outcomes.map((outcome) => (outcome && isEndless ? { ...outcome, isCut: false } : outcome))
+    const outcomes = played.outcomes.map((outcome) => (outcome && isEndless ? { ...outcome, isCut: false } : outcome))
+    return { deterministic: played.mean, stochastic: null, episodes: played.returns.length, outcomes }
   }
-  const contest = new Contest(play, copies * Math.ceil(FIRST_EPISODES / copies), systemClock)
+  const describe = async () => interruptible(() => evaluator.opened().describe())
+  const referee = new Referee({ evaluator: { describe, evaluate }, clock: systemClock, seed: COMPARISON_SEED })
   try {
-    for (const challenger of contenders.slice(1)) {
+    const first = await referee.evaluate(holder, { episodes: copies * Math.ceil(FIRST_EPISODES / copies), mostLength }, FURTHER_ROUNDS_MS)
+    for (const { message } of seedingWarnings(referee.seeding, first.episodes, facts.inEvalEnv)) how.warn(message)
+    const contest = referee.contestAfter(holder, first, FURTHER_ROUNDS_MS)
+    const endMs = systemClock.now() + (players.length - 1) * first.ms + FURTHER_ROUNDS_MS
+    for (const challenger of players.slice(1)) {
       steps = 0
       const wins = await contest.wins(challenger, holder, ({ state, nextMs }) => {
         // Most of the time is kept for a challenger that leads, since further episodes seldom change another standing.
         const share = state === 'leads' ? 1 : FOLLOW_UP_SHARE
-        return steps < share * MOST_PAIR_STEPS && nextMs < share * leftMs
+        return steps < share * MOST_PAIR_STEPS && nextMs < share * (endMs - systemClock.now())
       })
       if (wins) holder = challenger
-      yield isEndless ? holder : { ...holder, score: scoreOf(contest.outcomesOf(holder)) }
+      yield isEndless ? holder.saved : { ...holder.saved, score: scoreOf(contest.outcomesOf(holder)) }
     }
   } finally {
     evaluator.dispose()
@@ -114,17 +124,17 @@ async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): A
  * The policy's facts with the environment of the comparison: the run's evaluation environment, or else that of training. The environment
  * that the user names may hold a test set, on which no policy should be chosen, so it serves only where that of training cannot be created.
  */
-async function playedFacts({ checkpoint, from }: RunCheckpoint, { path, choice = {}, isAsked, warn }: Comparing): Promise<PolicyFacts> {
+async function playedFacts({ checkpoint, from }: RunCheckpoint, { path, choice = {}, isAsked, warn }: Comparing): Promise<PlayedFacts> {
   const manifest = decodeManifest(checkpoint.manifestBytes)
   if (manifest.program || sourceOf(manifest.environment.id).kind === 'program') throw new Error('your own loop steps the environment')
   const stored = await storedEvalEnv(path, checkpoint.facts.run, choice.id)
-  const playedIn = (chosen: EnvironmentChoice): { readonly facts: PolicyFacts; readonly differs: boolean } => {
+  const playedIn = (chosen: EnvironmentChoice): { readonly facts: PlayedFacts; readonly differs: boolean } => {
     const { played, differences } = playedHere(fromCheckpoint(checkpoint, from, chosen), chosen, true)
     const { environment } = played.facts
     // Giving an evaluation environment allows evaluations in it, but a running peer may be using the simulators of {index}.
     if (!isAsked && (stored === null ? mayBeRealSystem(environment, manifest.algorithm) : hasIndex(environment.options)))
       throw new Error(REAL_SYSTEM)
-    return { facts: played.facts, differs: differences.length > 0 }
+    return { facts: { ...played.facts, inEvalEnv: stored !== null }, differs: differences.length > 0 }
   }
   try {
     return playedIn(withLocalOptions(stored ?? {}, choice)).facts

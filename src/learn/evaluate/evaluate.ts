@@ -11,9 +11,10 @@
 
 import type { Engine } from '../../engines/engine.ts'
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
+import { hasIndex } from '../../envs/indexed.ts'
 import { InfoTable } from '../../envs/infos/table.ts'
 import { Repeats } from '../../envs/module/repeats.ts'
-import type { Baseline, EvaluationPlan, EvaluationWarning, EvaluatorFacts, Outcome } from '../../ports/evaluator.ts'
+import type { Baseline, EvaluationPlan, EvaluationWarning, EvaluatorFacts, Outcome, Seeding } from '../../ports/evaluator.ts'
 import type { InfoMetrics } from '../../ports/info.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import type { Random } from '../../ports/random.ts'
@@ -23,6 +24,7 @@ import { type ActingReplica, EpisodeRunner } from './episode-runner.ts'
 import type { Played, PlayedVector } from './match.ts'
 import { withMoreRows } from './more-rows.ts'
 import { type GameResults, gameResults } from './results.ts'
+import { seedingOf, TRACED_STEPS } from './seeding.ts'
 import { cutWarning, repeatsWarning } from './warnings.ts'
 
 /** `steps` is the total over all environments. `what` says which of several evaluations is running. */
@@ -31,7 +33,7 @@ export type EvaluationProgress = (
   what?: string,
 ) => void
 
-export interface EvaluationOptions extends Partial<Pick<EvaluationPlan, 'mostLength' | 'baseline'>> {
+export interface EvaluationOptions extends Partial<Pick<EvaluationPlan, 'mostLength' | 'baseline' | 'inOrder'>> {
   /** The total number of episodes, over all environments. */
   readonly episodes: number
   /** Takes the most probable actions instead of sampling. Policies of the algorithms with a replay buffer act greedily either way. */
@@ -42,11 +44,8 @@ export interface EvaluationOptions extends Partial<Pick<EvaluationPlan, 'mostLen
   readonly snapshot?: Float32Array
   /** Called for each episode that counts towards the result. */
   readonly ended?: EpisodeEnd
-  /**
-   * Environments that ignore their seed all play the same episodes, which causes a warning. If this is true and too few episodes were
-   * played to tell, environments that look alike play extra, uncounted episodes until it is clear.
-   */
-  readonly probes?: boolean
+  /** Called after the first reset of new environments. */
+  readonly started?: () => void
   /** Called after each step. */
   readonly progress?: EvaluationProgress | undefined
 }
@@ -69,8 +68,11 @@ export interface Evaluation extends InfoMetrics {
 export class Evaluator {
   readonly #engine: Engine
   #runner: EpisodeRunner
-  /** Returns other environments and their network after an error of these, or throws that error. */
-  #regrow: ((error: unknown) => readonly [PlayedVector, NetworkSpec]) | null = null
+  /** Replaces the environments. After an `error` the new ones have room for more rows, or that error is thrown. */
+  #renew: ((error?: unknown) => void) | null = null
+  #isUsed = false
+  /** Null if the next evaluation is to be traced, and then the check that replays it. */
+  #seeding: Seeding | (() => Seeding) | null = 'seeded'
   /** [rows] 1 once a row has played all its episodes. */
   readonly #played: Uint8Array
   /** The end-of-episode handler of the evaluation in progress. */
@@ -87,15 +89,24 @@ export class Evaluator {
   }
 
   /** An evaluator in the environments that `open` creates. If a Sequence has too many rows, it begins again in new ones with more room. */
-  static growing<P extends Played>(played: P, open: (played: P) => PlayedVector, engine: Engine): Evaluator {
+  static growing<P extends Played & { readonly inEvalEnv?: boolean | undefined }>(
+    played: P,
+    open: (played: P) => PlayedVector,
+    engine: Engine,
+  ): Evaluator {
     const evaluator = new Evaluator(open(played), played.network, engine)
     let current = played
-    evaluator.#regrow = (error) => {
-      current = withMoreRows(current, error)
+    evaluator.#renew = (error) => {
+      if (error !== undefined) current = withMoreRows(current, error)
       // A simulator may allow no further instances beside the old ones.
       evaluator.dispose()
-      return [open(current), current.network]
+      evaluator.#runner = evaluator.#runnerOf(open(current), current.network)
+      evaluator.#isUsed = false
     }
+    const { count, team, match } = evaluator.#runner.environment
+    // What may be a real system is not restarted for a check. Games count their distinct games instead.
+    const mayBeReal = hasIndex(played.environment.options) || (count === (team?.agents ?? 1) && !played.inEvalEnv)
+    if (!mayBeReal && match === undefined) evaluator.#seeding = null
     return evaluator
   }
 
@@ -106,10 +117,13 @@ export class Evaluator {
     return runner
   }
 
+  /** The first call after an evaluation checks the seeding. That plays a few uncounted steps, and may replace the environments. */
   describe(): EvaluatorFacts {
+    if (typeof this.#seeding === 'function') this.#seeding = this.#seeding()
     const { actionSpace: space, actionMasks } = this.#runner.environment
     const choices = space.kind === 'discrete' ? [space.n] : space.kind === 'box' ? [] : space.choices
-    return { samples: this.samples, choices, continuous: space.kind === 'discrete' ? 0 : space.low.length, isMasked: actionMasks != null }
+    const continuous = space.kind === 'discrete' ? 0 : space.low.length
+    return { samples: this.samples, choices, continuous, isMasked: actionMasks != null, seeding: this.#seeding ?? 'seeded' }
   }
 
   /** Whether deterministic and stochastic evaluation differ. */
@@ -123,39 +137,39 @@ export class Evaluator {
    * episodes are missing from the result.
    */
   evaluate(replica: ActingReplica, options: EvaluationOptions): Evaluation {
-    const playing = this.play(replica, options)
-    for (;;) {
-      const { done, value } = playing.next()
-      if (done === true) return value
-    }
+    return finished(this.play(replica, options))
   }
 
   /** Like `evaluate`, but yields after each vector step, so that the caller can do other work. Only one evaluation may run at a time. */
   *play(replica: ActingReplica, options: EvaluationOptions): Generator<undefined, Evaluation> {
+    if (options.inOrder && this.#isUsed) this.#renew!()
     for (;;) {
       try {
-        return yield* this.#playOnce(replica, options)
+        const trace = this.#seeding === null ? [] : null
+        const evaluation = yield* this.#playOnce(replica, options, trace)
+        if (trace !== null) this.#seeding = () => seedingOf(trace.join(), () => this.#replay(replica, options), this.#renew!)
+        return evaluation
       } catch (error) {
-        if (this.#regrow === null) throw error
-        this.#runner = this.#runnerOf(...this.#regrow(error))
+        if (this.#renew === null || error === undefined) throw error
+        this.#renew(error)
       }
     }
   }
 
-  *#playOnce(
-    replica: ActingReplica,
-    {
-      episodes,
-      deterministic,
-      seed,
-      snapshot,
-      ended,
-      probes,
-      progress,
-      baseline,
-      mostLength = EVALUATION_EPISODE_STEPS,
-    }: EvaluationOptions,
-  ): Generator<undefined, Evaluation> {
+  #replay(replica: ActingReplica, { ended: _, progress: __, ...options }: EvaluationOptions): string {
+    const trace: number[] = []
+    try {
+      const playing = this.#playOnce(replica, options, trace)
+      for (let step = 0; step < TRACED_STEPS; step++) playing.next()
+    } catch (error) {
+      this.#renew!(error)
+    }
+    return trace.join()
+  }
+
+  /** `trace` gets the observations and returns of the first TRACED_STEPS steps. */
+  *#playOnce(replica: ActingReplica, options: EvaluationOptions, trace: number[] | null): Generator<undefined, Evaluation> {
+    const { episodes, deterministic, seed, snapshot, ended, progress, baseline, inOrder, mostLength = EVALUATION_EPISODE_STEPS } = options
     const runner = this.#runner
     const { environment, running } = runner
     const { count: rows, match } = environment
@@ -164,7 +178,7 @@ export class Evaluator {
     const agents = environment.team?.agents ?? 1
     const count = rows / agents
     // Environment i plays the episodes from next[i] up to, but not including, end[i].
-    const end = Int32Array.from({ length: count }, (_, i) => Math.ceil(((i + 1) * episodes) / count))
+    const end = Int32Array.from({ length: count }, (_, i) => (inOrder ? episodes : Math.ceil(((i + 1) * episodes) / count)))
     const next = Int32Array.of(0, ...end.subarray(0, count - 1))
     const random = deterministic ? null : seededRandom(seed, 'evaluation')
     const blind = baseline === undefined ? null : drawsOf(baseline, seed)
@@ -177,7 +191,6 @@ export class Evaluator {
     // equal episodes end differently, and together with return and length, because some environments always start alike and differ only
     // later. Games count `distinct` games instead.
     const [starts, outcomes] = [new Repeats(count), new Repeats(count)]
-    const isProbing = (i: number) => probes === true && match === undefined && (outcomes.needsMore(i) || starts.needsMore(i))
     const began = new Int32Array(count)
     const begun = (i: number) => {
       began[i] = runner.seen(i * agents, agents)
@@ -194,24 +207,26 @@ export class Evaluator {
       if (match !== undefined) distinct.add(match.ended[row]!)
       ended?.(row, episodeReturn, length, info)
     }
-    const leaveFinished = () => {
-      for (let i = 0; i < count; i++) if (next[i] === end[i] && idle[i * agents] === 0 && !isProbing(i)) leave(i)
-    }
     this.#finish = (row, episodeReturn, length, info) => {
       if (idle[row] === 1) return
       const i = row / agents
-      if (next[i] !== end[i]) record(row, episodeReturn, length, info)
+      record(row, episodeReturn, length, info)
       outcomes.add(i, `${began[i]} ${episodeReturn} ${length}`)
       begun(i)
-      leaveFinished()
+      if (next[i] === end[i]) leave(i)
     }
     idle.fill(0)
     runner.load(replica, snapshot)
     runner.reset(seed)
+    if (!this.#isUsed) options.started?.()
+    this.#isUsed = true
     match?.seats.set(next.map((episode) => episode % 2))
     for (let i = 0; i < count; i++) begun(i)
-    leaveFinished()
-    while (idle.includes(0)) {
+    for (let i = 0; i < count; i++) if (next[i] === end[i]) leave(i)
+    for (let step = 0; idle.includes(0); step++) {
+      const traced = step < TRACED_STEPS ? trace : null
+      for (let row = 0; traced !== null && row < rows; row += agents)
+        if (idle[row] === 0) traced.push(runner.seen(row, agents), running.returnOf(row, agents))
       for (let i = 0; i < count; i++) now.steps += 1 - idle[i * agents]!
       if (blind === null) {
         runner.observe()
@@ -220,20 +235,23 @@ export class Evaluator {
       for (let i = 0, row = 0; i < count; i++, row += agents) {
         if (running.lengths[row] !== mostLength || idle[row] === 1 || environment.hasTimeLimit?.()) continue
         leave(i)
-        if (next[i] === end[i]) continue
         cut.add(next[i]!)
         record(row, running.returnOf(row, agents), mostLength)
       }
+      traced?.push(returns.reduce((sum, value) => sum + value, 0))
       progress?.(now)
       yield
     }
     const played = returns.filter((_, episode) => lengths[episode]! > 0)
     const repeating = match === undefined ? Math.max(starts.copies, outcomes.copies) : 0
+    const mean = played.reduce((sum, value) => sum + value, 0) / played.length
+    const squares = played.reduce((sum, value) => sum + (value - mean) * (value - mean), 0)
     return {
       returns: played,
       outcomes: Array.from(returns, (value, episode) => (lengths[episode]! > 0 ? { value, isCut: cut.has(episode) } : null)),
       lengths: lengths.filter((length) => length > 0),
-      ...summary(played),
+      mean,
+      deviation: played.length < 2 ? 0 : Math.sqrt(squares / (played.length - 1)),
       ...infos?.means(),
       ...(match && { games: gameResults(match.opponent.name, returns, lengths, distinct) }),
       warnings: [
@@ -256,8 +274,11 @@ function drawsOf(baseline: Baseline, seed: number): Pick<Random, 'uniform'> {
   return { uniform: () => positions[drawn++ % positions.length]! }
 }
 
-function summary(returns: Float64Array): { readonly mean: number; readonly deviation: number } {
-  const mean = returns.reduce((sum, value) => sum + value, 0) / returns.length
-  const squares = returns.reduce((sum, value) => sum + (value - mean) * (value - mean), 0)
-  return { mean, deviation: returns.length < 2 ? 0 : Math.sqrt(squares / (returns.length - 1)) }
+/** Plays to the end. `beforeStep` is called before each vector step. */
+export function finished<Result>(playing: Generator<undefined, Result>, beforeStep?: () => void): Result {
+  for (;;) {
+    beforeStep?.()
+    const { done, value } = playing.next()
+    if (done === true) return value
+  }
 }

@@ -23,24 +23,31 @@ export async function evaluatorFor(settings: LearnerSettings): Promise<Evaluator
 /** Runs the greedy and the sampled evaluation, or only the one that `plan` describes, yielding after each vector step. */
 export function* playBoth(
   evaluator: Evaluator,
+  clock: Pick<Clock, 'now'>,
   replica: ActingReplica,
   seed: number,
   plan?: EvaluationPlan,
 ): Generator<undefined, EvaluationReturns> {
+  const beganAtMs = clock.now()
+  let startMs = 0
   const options = (deterministic: boolean) => ({
     episodes: EVALUATION_EPISODES,
     ...plan,
+    started() {
+      startMs = clock.now() - beganAtMs
+    },
     deterministic: deterministic && !plan?.samples,
     seed: seededRandom(seed, deterministic ? 'deterministic' : 'stochastic').below(MAX_ENVIRONMENT_SEED),
   })
   const deterministic = yield* evaluator.play(replica, options(true))
-  const stochastic = evaluator.samples && plan === undefined ? yield* evaluator.play(replica, options(false)) : null
+  const stochastic = evaluator.samples && (plan === undefined || plan.alsoSamples) ? yield* evaluator.play(replica, options(false)) : null
   const warnings = [...deterministic.warnings, ...(stochastic?.warnings ?? [])]
   return {
     deterministic: deterministic.mean,
     stochastic: stochastic?.mean ?? null,
     episodes: deterministic.returns.length,
     outcomes: deterministic.outcomes,
+    startMs,
     ...infoMetrics(deterministic),
     ...(warnings.length === 0 ? {} : { warnings }),
   }
@@ -61,40 +68,37 @@ export class InlineEvaluator implements ReplicaEvaluator {
     this.#clock = clock
   }
 
-  async describe(): Promise<EvaluatorFacts> {
-    const evaluator = this.#evaluator ?? (await evaluatorFor(this.#settings))
-    const facts = evaluator.describe()
-    this.#evaluator = evaluator
-    if (this.#stopping.signal.aborted) this.#dispose(evaluator)
-    return facts
+  describe(): Promise<EvaluatorFacts> {
+    return this.#using(async (evaluator) => evaluator.describe())
   }
 
-  async evaluate(replica: ActingReplica, seed: number, plan?: EvaluationPlan): Promise<EvaluationReturns> {
-    const evaluator = this.#evaluator ?? (await evaluatorFor(this.#settings))
-    this.#evaluator = null
-    try {
-      const playing = playBoth(evaluator, replica, seed, plan)
+  evaluate(replica: ActingReplica, seed: number, plan?: EvaluationPlan): Promise<EvaluationReturns> {
+    return this.#using(async (evaluator) => {
+      const playing = playBoth(evaluator, this.#clock, replica, seed, plan)
       for (let step = 1; ; step++) {
         const { done, value } = playing.next()
-        if (done === true) {
-          this.#evaluator = evaluator
-          return value
-        }
+        if (done === true) return value
         if (step % EVALUATION_SLICE_STEPS === 0) await this.#clock.sleep(0, this.#stopping.signal)
       }
-    } finally {
-      // An evaluator that threw or was stopped is not reused.
-      if (this.#evaluator === null || this.#stopping.signal.aborted) this.#dispose(evaluator)
-    }
+    })
   }
 
   async stop(): Promise<void> {
     this.#stopping.abort()
-    if (this.#evaluator !== null) this.#dispose(this.#evaluator)
+    this.#evaluator?.dispose()
+    this.#evaluator = null
   }
 
-  #dispose(evaluator: Evaluator): void {
+  /** An evaluator that threw or was stopped is not reused. */
+  async #using<T>(work: (evaluator: Evaluator) => Promise<T>): Promise<T> {
+    const evaluator = this.#evaluator ?? (await evaluatorFor(this.#settings))
     this.#evaluator = null
-    evaluator.dispose()
+    try {
+      const result = await work(evaluator)
+      if (!this.#stopping.signal.aborted) this.#evaluator = evaluator
+      return result
+    } finally {
+      if (this.#evaluator === null) evaluator.dispose()
+    }
   }
 }

@@ -1,5 +1,5 @@
 /** Warnings for the user about what makes an evaluation's result misleading. */
-import type { EvaluationWarning } from '../../ports/evaluator.ts'
+import type { EvaluationWarning, Seeding } from '../../ports/evaluator.ts'
 import { assignment, byCaller } from '../../util/advice.ts'
 
 /** `cut` of the `played` episodes did not end; `wanted` were asked for. */
@@ -20,8 +20,22 @@ export function keptLimitWarnings(lengths: Int32Array, steps: number | undefined
   return cut === 0 ? [] : [{ code: 'evaluation_cut', message }]
 }
 
+function alone(): string {
+  return byCaller({ shell: 'eval --n-envs 1', python: 'policy.evaluate(n_envs=1)', typescript: 'policy.evaluate({ nEnvs: 1 })' })
+}
+
+/** Unseeded randomness alone does no harm, but in an evaluation environment it may hide that a validation set is played in order. */
+export function seedingWarnings(seeding: Seeding | null, episodes: number, inEvalEnv: boolean): EvaluationWarning[] {
+  if (seeding !== 'ordered' && !(seeding === 'unseeded' && inEvalEnv)) return []
+  const effect =
+    seeding === 'ordered'
+      ? `Each evaluation therefore plays the first ${episodes} or more episodes of a new instance, which may not be typical`
+      : 'Policies therefore meet different episodes, and if those come in a fixed order, returns and comparisons can mislead'
+  const message = `The ${inEvalEnv ? 'evaluation ' : ''}environment does not repeat an episode when reset gets the same seed. ${effect}. Draw episodes from that seed, or play a whole set in order with ${alone()}.`
+  return [{ code: 'evaluation_repeats', message }]
+}
+
 export function repeatsWarning(repeating: number, copies: number): EvaluationWarning {
-  const alone = byCaller({ shell: 'eval --n-envs 1', python: 'policy.evaluate(n_envs=1)', typescript: 'policy.evaluate({ nEnvs: 1 })' })
-  const message = `In the evaluation, ${repeating} of ${copies} copies of the environment repeated the episodes of another copy, so the same episodes count several times. Play a test set in order with ${alone}, or draw episodes from the seed that reset gets.`
+  const message = `In the evaluation, ${repeating} of ${copies} copies of the environment repeated the episodes of another copy, so the same episodes count several times. Play a test set in order with ${alone()}, or draw episodes from the seed that reset gets.`
   return { code: 'evaluation_repeats', message }
 }

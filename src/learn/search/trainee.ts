@@ -72,7 +72,9 @@ export class Trainee {
    */
   play(replica: ActingReplica, episodes: number, seed: number): Evaluation {
     this.#evaluator ??= evaluatorInLearner(this.#parts)
-    return this.#evaluator.evaluate(replica, { episodes, seed, deterministic: this.#parts.algorithm.target !== null })
+    const inOrder = this.#evaluator.describe().seeding === 'ordered'
+    const played = this.#evaluator.evaluate(replica, { episodes, seed, inOrder, deterministic: this.#parts.algorithm.target !== null })
+    return !inOrder && this.#evaluator.describe().seeding === 'ordered' ? this.play(replica, episodes, seed) : played
   }
 
   dispose(): void {

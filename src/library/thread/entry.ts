@@ -7,7 +7,6 @@ import { serveCalls } from '../../platform/node/threads/serve-calls.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Flags } from '../daemon.ts'
 import type { Job, JobResult, Loading } from '../results.ts'
-import type { Keep } from '../train/options.ts'
 import type { Notice } from './protocol.ts'
 import type { Trained } from './training.ts'
 
@@ -32,8 +31,8 @@ function sayState(): void {
 
 const calls = {
   /** Resolves with null if training was stopped before it began. */
-  async train(request: TrainRequest, keep: Keep): Promise<Trained | null> {
-    return (await import('./training.ts')).trainHere(request, keep, leaving.signal, say)
+  async train(request: TrainRequest): Promise<Trained | null> {
+    return (await import('./training.ts')).trainHere(request, leaving.signal, say)
   },
 
   /** Ends `train`. */

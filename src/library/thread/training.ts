@@ -11,7 +11,6 @@ import type { PolicyFile } from '../../ports/policy.ts'
 import type { RunSummary } from '../../ports/summary.ts'
 import { earlyAssignments, environmentOptions } from '../../settings/assignments.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import type { Keep } from '../train/options.ts'
 import type { Notice } from './protocol.ts'
 
 export interface Trained {
@@ -28,12 +27,7 @@ const UNTRAINED: RunSummary = {
 }
 
 /** Resolves with null if `leaving` aborted before training began. */
-export async function trainHere(
-  request: TrainRequest,
-  keep: Keep,
-  leaving: AbortSignal,
-  say: (notice: Notice) => void,
-): Promise<Trained | null> {
+export async function trainHere(request: TrainRequest, leaving: AbortSignal, say: (notice: Notice) => void): Promise<Trained | null> {
   const seen: { folder?: string; summary?: RunSummary; error?: GrapevineError; winner?: SavedPolicy } = {}
   const take = (event: PeerEvent | SessionEvent): void => {
     if (event.event === 'ready') seen.folder = event.dataDir
@@ -56,7 +50,7 @@ export async function trainHere(
   const { chosenCheckpoint, policyOfChosen } = await import('../../daemon/results/run-policy.ts')
   const { policyFileOf } = await import('../results.ts')
   const asked = { path: folder, choice: { options: environmentOptions(earlyAssignments([request.set]), false) }, warn }
-  const chosen = winner === undefined ? await chosenCheckpoint(keep === 'best' ? 'best' : 'self', asked) : null
+  const chosen = winner === undefined ? await chosenCheckpoint(request.keep === 'best' ? 'best' : 'self', asked) : null
   const policy = policyFileOf(winner ?? (await policyOfChosen(chosen, asked)))
   return { policy, summary: summaryOfPolicy(policy.facts, chosen, summary), isUnsolved: code === UNSOLVED }
 }

@@ -11,7 +11,7 @@ import type { Trained } from '../thread/training.ts'
 import { Curriculum } from './curriculum.ts'
 import { Display } from './display.ts'
 import { onInterrupt } from './interrupts.ts'
-import type { Keep, Statistics, TrainOptions } from './options.ts'
+import type { Statistics, TrainOptions } from './options.ts'
 
 export class Call {
   readonly thread = new LibraryThread('train.ts', (notice) => {
@@ -47,9 +47,9 @@ export class Call {
     options.signal?.addEventListener('abort', this.#stop)
   }
 
-  async run(keep: Keep, request: TrainRequest): Promise<Trained> {
+  async run(request: TrainRequest): Promise<Trained> {
     const { signal, until } = this.#options
-    const trained = await this.thread.call('train', request, keep).catch((error: unknown) => {
+    const trained = await this.thread.call('train', request).catch((error: unknown) => {
       this.#failure ??= { error }
       return null
     })

@@ -10,8 +10,6 @@ import type { PeerFlags } from '../choices.ts'
 import type { EnvironmentLike, Kwargs } from '../environments.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 
-export type Keep = 'last' | 'best'
-
 /** How training stands, as a callback gets it. Means are over the last 100 episodes since `setAttr` changed a value. */
 export interface Statistics {
   /** The environment steps of this peer, with those of earlier calls in the same data folder. */
@@ -70,7 +68,7 @@ export interface OwnOptions {
   /** Called up to four times a second, and at the end. Training ends when it returns false. It is not called again while it is awaited. */
   readonly callback?: (now: Statistics) => unknown
   /** The policy to return: the last (the default), or the best by evaluations. */
-  readonly keep?: Keep
+  readonly keep?: 'last' | 'best'
   /** The invite token or address of a run to take part in, which then decides algorithm, seed and hyperparameters. */
   readonly join?: string | readonly string[]
   /** The worker processes of a Python environment. By default as many as pay. */

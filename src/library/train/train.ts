@@ -43,8 +43,9 @@ export async function train(env: EnvironmentLike, options: TrainOptions = {}): P
   try {
     const { thread } = call
     const local = processes === undefined ? [] : [`processes=${processes}`]
-    const result = await call.run(keep, {
+    const result = await call.run({
       ...asked,
+      keep,
       env: thread.flagOf(trained),
       set: [...[...trained.options, ...local].map((one) => `env.${one}`), ...(evaluated?.options.map((one) => `evalEnv.${one}`) ?? [])],
       keywords: { ...asked.keywords, ...(evaluated?.named && { evalEnv: thread.flagOf(evaluated.named) }) },

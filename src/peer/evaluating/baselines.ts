@@ -94,7 +94,8 @@ export async function judge<Policy>(
   }
   await contest.played('random')
   const isWon = await beatsAll(greedy)
-  const whileLeading: Patience = (standing) => standing.state === 'leads' && mayGoOn(standing)
+  // Once greedy actions have won, sampled ones cannot change the verdict, and get only the time of a follow-up.
+  const whileLeading: Patience = (standing) => standing.state === 'leads' && mayGoOn(isWon ? { ...standing, state: 'won' } : standing)
   const samplesBetter = sampled !== null && (await contest.wins(sampled, greedy, whileLeading))
   const needsSampling = !isWon && sampled !== null && (samplesBetter || score(greedy).cut > 0) && (await beatsAll(sampled))
   const baselines = { random: score('random'), constant: score(ranked(tried)[0]!), constants: tried.length, hasAllConstants: areAll }

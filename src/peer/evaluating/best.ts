@@ -5,7 +5,7 @@
  */
 import type { Evaluated } from '../../store/checkpoint-file.ts'
 import type { Patience } from './contest.ts'
-import type { Policy, PolicyContest } from './players.ts'
+import type { Policy, PolicyContest } from './referee.ts'
 
 /** Where the best policy outlives the process. Neither method rejects. */
 export interface BestStore {

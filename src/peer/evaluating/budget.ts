@@ -52,8 +52,18 @@ export class EvaluationBudget {
     return this.#allowedMs - (this.#spentMs || START_MS)
   }
 
+  get beginsEarly(): boolean {
+    return this.#allowance.advanceMs > 0
+  }
+
   get #allowedMs(): number {
     return this.#allowance.share * this.elapsedMs + this.#allowance.advanceMs
+  }
+
+  /** The mean length of training's episodes. A resumed peer may know only how many there were. */
+  get #lengthMean(): number | null {
+    const { lengthMean, steps, episodes } = this.#learner.progress()
+    return lengthMean ?? (episodes > 0 ? steps / episodes : null)
   }
 
   get finalMs(): number {
@@ -101,7 +111,7 @@ export class EvaluationBudget {
 
   /** A plan that takes about `wantedMs`. Null if even the smallest takes over `mostMs`, or no training episode has ended to judge by. */
   plan(wantedMs: number, mostMs: number): EvaluationPlan | null {
-    const { lengthMean } = this.#learner.progress()
+    const lengthMean = this.#lengthMean
     if (lengthMean === null && !this.#inEvalEnv) return null
     const mostLength = Math.max(this.#leastCut, Math.ceil(CUT.times * (lengthMean ?? 0)))
     const episodeMs = this.#expectedMs(mostLength)
@@ -121,7 +131,7 @@ export class EvaluationBudget {
     if (this.#episodeMs !== null) return this.#episodeMs * Math.min(1, mostLength / this.#timedLength)
     // The first evaluation is as small as can be, and measures the time.
     if (this.#inEvalEnv) return ACTING_MS
-    return this.#learner.progress().lengthMean! * (ACTING_MS + (this.#learner.describe().machine?.step?.stepMs ?? 0) / this.#workers)
+    return this.#lengthMean! * (ACTING_MS + (this.#learner.describe().machine?.step?.stepMs ?? 0) / this.#workers)
   }
 
   /** Reports that `episodes` took `ms`, without the start of the evaluator. They were cut after `mostLength` steps. */
@@ -135,7 +145,8 @@ export class EvaluationBudget {
     try {
       await work()
     } finally {
-      this.#spentMs += this.#clock.now() - beganAtMs
+      // The first evaluation starts the evaluator, which on a busy machine would use up the whole advance.
+      this.#spentMs += this.#spentMs === 0 && this.beginsEarly ? START_MS : this.#clock.now() - beganAtMs
     }
   }
 }

@@ -8,12 +8,14 @@ export interface Allowance {
 
 /**
  * With the final evaluation, the default stays within 5 % of a run. A run that ends at a plateau spends more, because its evaluations decide
- * when it ends. Its advance pays for starting the evaluator and for the baselines, after which a short run would otherwise go unwatched.
+ * when it ends. Its advance pays for the baselines, after which a short run would otherwise go unwatched.
+ * A run that is `choosing` its best policy has an advance too, because a policy that overfits is at its best early.
  */
-export const ALLOWANCES = { usual: { share: 0.04, advanceMs: 0 }, plateau: { share: 0.2, advanceMs: 10_000 } } satisfies Record<
-  string,
-  Allowance
->
+export const ALLOWANCES = {
+  usual: { share: 0.04, advanceMs: 0 },
+  choosing: { share: 0.1, advanceMs: 5_000 },
+  plateau: { share: 0.2, advanceMs: 10_000 },
+} satisfies Record<string, Allowance>
 
 /** The time for the final evaluation and the baselines: `share` of the run's time, but at least `leastMs`, so that a short run has them. */
 export const FINAL_TIME = { share: 0.01, leastMs: 2_000 }
@@ -34,7 +36,10 @@ export const START_MS = 400
 export const ACTING_MS = 0.02
 
 /** The episodes of one evaluation. Fewer give no estimate of the noise, and more gain little. `first` is the most until one was timed. */
-export const EPISODES = { least: 4, first: 20, most: 100 }
+export const EPISODES = { least: 4, retried: 8, first: 20, most: 100 }
+
+/** An ordered environment is evaluated on as many episodes as its copies first played in this time, in milliseconds. */
+export const ORDERED_MS = 1_500
 
 /** The fewest episodes on which a policy that leads the baselines is called no better than them. */
 export const SURE_EPISODES = 32

@@ -1,5 +1,5 @@
 /** Whether one policy returns more than another beyond noise, as pure functions. */
-import { BEYOND_NOISE } from './limits.ts'
+import { BEYOND_NOISE, EPISODES } from './limits.ts'
 
 export interface Sample {
   readonly mean: number
@@ -33,10 +33,11 @@ export function beats(own: Sample, other: Sample): boolean {
 }
 
 /**
- * Whether the mean of `gains`, one for each episode that two players shared, is above 0 beyond noise. The worst loss counts twice, or a tie
- * is added if there is none, because a small sample tends to lack its share of rare losses.
+ * Whether the mean of `gains`, one for each episode that two players shared, is above 0 beyond noise. The worst loss or tie counts twice,
+ * because a small sample tends to lack its share of rare losses.
  */
 export function isGain(gains: readonly number[]): boolean {
-  const sample = sampleOf([...gains, gains.reduce((worst, gain) => Math.min(worst, gain), 0)])
-  return isBeyond(sample.mean, errorOf(sample), sample.count)
+  const worst = gains.reduce((least, gain) => Math.min(least, gain), Number.POSITIVE_INFINITY)
+  const sample = sampleOf(worst > 0 ? gains : [...gains, worst])
+  return gains.length >= EPISODES.least && isBeyond(sample.mean, errorOf(sample), sample.count)
 }

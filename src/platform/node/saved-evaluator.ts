@@ -44,16 +44,11 @@ export class SavedEvaluator {
     this.#key = JSON.stringify([facts.environment, copies])
   }
 
-  /** Whether greedy and sampled actions differ. */
-  get samples(): boolean {
-    return this.#opened().samples
-  }
-
   /** Throws the environment's errors, and `network_mismatch` if its spaces do not fit. */
   evaluate(replica: ActingReplica, options: EvaluationOptions): Evaluation {
     const isOpen = this.#canSpread() && this.#facts.environment.options.processes === undefined && !chosenWorkers.has(this.#key)
-    if (!isOpen) return this.#opened().evaluate(replica, options)
-    const found = unlessSlow(this.#opened().play(replica, options), this.#copies)
+    if (!isOpen) return this.opened().evaluate(replica, options)
+    const found = unlessSlow(this.opened().play(replica, options), this.#copies)
     if ('returns' in found) return found
     this.dispose()
     const machine = { cores: availableCores(), memoryBytes: defaultMemoryLimit() }
@@ -64,13 +59,13 @@ export class SavedEvaluator {
       options.progress?.(now)
     }
     try {
-      return this.#opened().evaluate(replica, { ...options, progress })
+      return this.opened().evaluate(replica, { ...options, progress })
     } catch (error) {
       if (hasStepped) throw error
       // The environment cannot start in several workers, for example because it locks a file.
       this.dispose()
       chosenWorkers.set(this.#key, 1)
-      return this.#opened().evaluate(replica, options)
+      return this.opened().evaluate(replica, options)
     }
   }
 
@@ -98,9 +93,8 @@ export class SavedEvaluator {
     }
   }
 
-  #opened(): Evaluator {
-    if (this.#evaluator !== null) return this.#evaluator
-    this.#evaluator = Evaluator.growing(this.#facts, (facts) => this.#environments(facts), this.#engine)
+  opened(): Evaluator {
+    this.#evaluator ??= Evaluator.growing(this.#facts, (facts) => this.#environments(facts), this.#engine)
     return this.#evaluator
   }
 

@@ -10,7 +10,7 @@ import { gymnasiumId, namedSource, sourceOf } from '../../envs/source.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { hyperparameterMeant } from '../../learn/other-names.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
-import { caller, flag, flagsText } from '../../util/advice.ts'
+import { caller, flag, flagsText, keyword } from '../../util/advice.ts'
 import { commandLine, type Flags, flagWords } from '../../util/shell/command.ts'
 import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import { type EvalEnvSettings, withEvalEnvFlags } from '../eval-env.ts'
@@ -72,6 +72,13 @@ export function exportCommand(
 export function exportFlags(settings: CommandSettings, environment: string): string {
   const { env, set, network } = choosingFlags(settings, environment)
   return flagWords({ env, set, network }).join(' ')
+}
+
+/** How a stopped run gets its final evaluation: it is resumed with a limit that it has reached, or reaches at once. */
+export function verdictAdvice(settings: CommandSettings, folder: string, manifest: RunManifest): string {
+  const resume = resumeCommand(settings, folder, manifest)
+  if (caller() === 'train') return `For a verdict, call train again with ${resume} and ${keyword('steps', 1)}.`
+  return `For a verdict without further training: ${resume} ${flag('until', 'steps=1')}`
 }
 
 /** Advice on how to get the best policy of the run in `folder`. */

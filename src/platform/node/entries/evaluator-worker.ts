@@ -2,8 +2,10 @@
  * Entry point of the evaluator thread. It increments a shared counter at each step, so that a hang can be detected. Its environments are
  * closed when it exits.
  */
+
 import { workerData } from 'node:worker_threads'
 import { beforeCall, watchCalls } from '../../../envs/python/life/instances.ts'
+import { finished } from '../../../learn/evaluate/evaluate.ts'
 import { evaluatorFor, playBoth } from '../../../learn/evaluate/replica-evaluation.ts'
 import type { EvaluationPlan, EvaluationReturns, EvaluatorFacts } from '../../../ports/evaluator.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
@@ -31,13 +33,8 @@ async function prepare({ settings, beats }: EvaluatorData) {
   return {
     describe: (): EvaluatorFacts => evaluator.describe(),
     evaluate(replica: Pick<Replica, 'parameters' | 'normalisers'>, seed: number, plan?: EvaluationPlan): EvaluationReturns {
-      const playing = playBoth(evaluator, replica, seed, plan)
-      for (;;) {
-        // Called here so that built-in environments also increment the counter, and so that the thread exits if it was asked to.
-        beforeCall()
-        const { done, value } = playing.next()
-        if (done === true) return value
-      }
+      // With `beforeCall`, built-in environments also increment the counter, and the thread exits if it was asked to.
+      return finished(playBoth(evaluator, performance, replica, seed, plan), beforeCall)
     },
   }
 }

@@ -133,6 +133,7 @@ def train(
         "totalSteps": None if total_steps is None else _whole("total_steps", total_steps),
         "minutes": None if minutes is None else float(minutes),
         "join": [join] if isinstance(join, str) else _plain("join", join),
+        "keep": keep,
         "needsEnd": needs_end,
         "hasFolder": data_dir is not None,
         "keywords": {name: _plain(name, value) for name, value in {**given, **settings}.items()},
