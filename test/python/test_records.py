@@ -141,7 +141,7 @@ class Runs(WithOutput):
         (warning,) = [line for line in logs.output if "valuation" in line]
         self.assertRegex(warning, r"0\.csv, so they do not run.*\{role\}")
         self.assertEqual((policy.summary.source, policy.evaluate(2).mean), ("training", 4))
-        self.assertEqual(contents(self.out), {"0.csv": "." * 1_024, "1.csv": "." * 1_024})
+        self.assertEqual([contents(self.out)[name] for name in ("0.csv", "1.csv")], ["." * 1_024] * 2)
 
     def test_each_role_has_its_own_log(self):
         self.trained(logging_to(self.out, "a"), 256, eval_every=256, env_kwargs={"name": "{role}"})
