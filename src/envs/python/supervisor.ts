@@ -61,8 +61,6 @@ export class Supervisor {
   readonly #indices: readonly number[]
   /** The seed that the vector's first world last got. */
   #seed = 0
-  /** Random numbers drawn during import define the task, so the processes of all shards share this seed, also after a restart. */
-  #importSeed: number | undefined
   #child: PythonChild | null = null
   /** Whether the child has opened the shared file through which it answers direct steps. */
   #isDirect = false
@@ -191,7 +189,6 @@ export class Supervisor {
       (notice) => this.#owner.notice(notice),
       { lost: () => this.#endDirectSteps(), alive: () => this.#owner.changed() },
     )
-    this.#importSeed ??= Math.max(0, this.#seed - firstRowInPeer(this.#plan))
     const given = withRole(options.arguments, options.use)
     const indexed = indexedOptions(given)
     const request = {
@@ -206,7 +203,6 @@ export class Supervisor {
       maxEpisodeSteps,
       autoreset,
       indexed: this.#worlds.map((world) => withIndex(indexed, this.#indices[world] ?? 0)),
-      seed: this.#importSeed,
       seeds: this.#seeds(true),
       separateRandom: options.separateRandom,
       keepsVariant: options.keepsVariant,

@@ -47,6 +47,8 @@ describe('the vectors of shards', { skip: withoutGymnasium() }, () => {
   test('keep what the import drew when a worker is restarted after another seed', (context) => {
     const { faults, reset, step } = begun(context, 2, { [FIRST_ENVIRONMENT]: 6 })
     const [ofImport] = step()
+    // Python's first random() after seed(0), whatever the vector's seed is.
+    assert.equal(ofImport, Math.fround(0.8444218515250481))
     reset(1_000)
     for (const pid of children()) process.kill(pid, 'SIGKILL')
     assert.equal(step()[0], ofImport)

@@ -6,7 +6,7 @@
 `bridge.py` answers frames on its standard input with frames on its standard output until the input ends; what the environments print
 goes to standard error. A frame is a header of four little-endian 32-bit words (MAGIC, kind, sequence, length of the payload) and the payload:
 
-    OPEN   JSON: task, arguments, count (of worlds), indexed (each world's own arguments), seed (of the import), seeds (of each
+    OPEN   JSON: task, arguments, count (of worlds), indexed (each world's own arguments), seeds (of each
            world's constructor), separateRandom, keepsVariant, attributes (the file of set_attr), answerFile,
            use (what the instances are for: grapevine_bridge/records),
            maxEpisodeSteps (null: none), autoreset, mask, faults (how many are borne)                       -> READY, JSON: the spaces
@@ -123,7 +123,7 @@ def load_bridge():
 
 
 def open_task(request):
-    task = tasks.load(request["task"], request.get("seed", 0))
+    task = tasks.load(request["task"])
     modules = load_bridge()
     if task.is_vector:
         from grapevine_bridge.vectors import description, rows
@@ -170,11 +170,10 @@ def serve(pipes):
                 answer_file = open_answer_file(request["answerFile"])
                 guard_files(request, lambda reason: pipes.write_json(FAILED, pipes.sequence, {"code": "file", "reason": reason}))
                 task, _, rows_module, *_ = open_task(request)
-                seeds = [None if seed == request["seed"] else seed for seed in request["seeds"]]
                 if request["separateRandom"]:
-                    instances.on_turn = SeparateGlobals(seeds)
-                elif seeds[0] is not None:
-                    seed_globals(seeds[0])
+                    instances.on_turn = SeparateGlobals(request["seeds"])
+                else:
+                    seed_globals(request["seeds"][0])
                 rows = rows_module.Rows(task, request, HEADER.size)
                 pipes.write_json(READY, sequence, {**rows.form.described(), "direct": answer_file is not None})
                 continue

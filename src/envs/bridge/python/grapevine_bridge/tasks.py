@@ -32,10 +32,11 @@ def import_gymnasium():
     return gymnasium
 
 
-def load(request, seed=0):
-    """The task of a request. `seed`: of what its modules and constructors draw from the global generators. Raises Refusal."""
+def load(request):
+    """The task of a request. Raises Refusal."""
     gymnasium = import_gymnasium()
-    seed_globals(seed)
+    # What a file draws at import defines the task, so it must be the same in every worker, evaluation and peer, and for every policy.
+    seed_globals(0)
     # A file that parses the command line when it is imported finds none of ours.
     sys.argv = [request.get("file") or request.get("module") or request["id"]]
     if request.get("file"):

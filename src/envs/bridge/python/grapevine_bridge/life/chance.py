@@ -90,10 +90,10 @@ _latest = _LatestSeed()
 class SeparateGlobals:
     """Gives each instance its own state of the shared generators, so that it draws the same whichever instances share its process.
 
-    It costs some 30 microseconds a step. `seeds`: of each instance's first draws; None: they follow those of the import.
+    It costs some 30 microseconds a step. `seeds`: of each instance's first draws.
     """
 
-    def __init__(self, seeds: list[int | None]) -> None:
+    def __init__(self, seeds: list[int]) -> None:
         self._seeds = seeds
         self._states: dict[int, list[tuple[Any, Any]]] = {}
         self._current: int | None = None
@@ -107,8 +107,8 @@ class SeparateGlobals:
         if at in self._states:
             for restore, state in self._states[at]:
                 restore(state)
-        elif (seed := self._seeds[at]) is not None:
-            seed_globals(seed)
+        else:
+            seed_globals(self._seeds[at])
 
 
 def _saved(generator: Any) -> tuple[Any, Any]:
