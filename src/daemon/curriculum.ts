@@ -5,6 +5,7 @@
 import { unwatchFile, watchFile } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { type Attributes, METHOD } from '../platform/node/modules/attributes.ts'
+import { byCaller } from '../util/advice.ts'
 
 /** The polling interval of the file, in milliseconds. Callbacks run up to four times a second. */
 const LOOK_EVERY_MS = 100
@@ -18,9 +19,11 @@ export class CurriculumWatch {
   #turn = Promise.resolve()
   readonly #path: string
   readonly #changed: () => Promise<unknown>
+  readonly #warn: (code: string, message: string) => void
 
   /** `changed` is called after a value has changed or a method was called, but not for what the file held at the start. */
-  constructor(path: string, changed: () => Promise<unknown>) {
+  constructor(path: string, changed: () => Promise<unknown>, warn: (code: string, message: string) => void) {
+    this.#warn = warn
     this.#path = path
     this.#changed = changed
     watchFile(path, { interval: LOOK_EVERY_MS, persistent: false }, this.#look)
@@ -41,8 +44,15 @@ export class CurriculumWatch {
     const content = JSON.stringify(
       entries.map(([name, [calls, value]]) => JSON.stringify([name, name.endsWith(METHOD) ? calls : value])).sort(),
     )
+    for (const [name, [calls]] of this.#content === null ? entries : [])
+      if (name.endsWith(METHOD) && calls > 1) this.#warn('curriculum_not_restored', lostCallsText(name, calls))
     if (content !== (this.#content ?? content)) await this.#changed()
     this.#content = content
     this.calls = entries.reduce((sum, [, [calls]]) => sum + calls, 0)
   }
+}
+
+function lostCallsText(method: string, calls: number): string {
+  const [call, set] = [byCaller({ shell: 'env_method', typescript: 'envMethod' }), byCaller({ shell: 'set_attr', typescript: 'setAttr' })]
+  return `This run called ${method} ${calls} times with ${call}, and its new instances get only the last call. If the calls build on each other, the curriculum is not where it was; pass the level as an argument, or use ${set}.`
 }

@@ -277,7 +277,7 @@ class Daemon implements PeerDaemon {
     })
     if (run.environment !== null && takesAttributes(run.environment.id, settings.modules.length > 0)) {
       const changed = () => Promise.all([run.learner.restartEpisodeWindow(), keeper.forgetTrainingBest()])
-      this.#curriculum = new CurriculumWatch(join(folder, attributesName(run.manifest)), changed)
+      this.#curriculum = new CurriculumWatch(join(folder, attributesName(run.manifest)), changed, this.#warn)
       this.#life.closers.push(() => this.#curriculum!.close())
     }
     if (link !== null) link.save = () => keeper.checkpoint()
