@@ -1,5 +1,6 @@
 /** Warns, when a run starts, about properties of a custom environment that would spoil the run without causing an error. */
 
+import { withoutMaxRows } from '../envs/max-rows.ts'
 import { isFar } from '../envs/module/bounds.ts'
 import { farOutsideText, identicalEpisodesText, seedingHint, sharedStateText, unsavedTexts } from '../envs/module/findings.ts'
 import { oneAgentTexts } from '../envs/module/one-agent.ts'
@@ -7,8 +8,10 @@ import { noMoverTexts } from '../envs/module/turns.ts'
 import { variantKeeping } from '../envs/registry.ts'
 import { uncomparedFiles } from '../peer/joining/same-environment.ts'
 import type { Run } from '../peer/run/run.ts'
+import { drawsAtImport } from '../platform/node/modules/import-draws.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { flag } from '../util/advice.ts'
+import { listed } from '../util/listed.ts'
 
 export function warnOfEnvironment(
   { manifest, environment, joined }: Run,
@@ -19,8 +22,20 @@ export function warnOfEnvironment(
   for (const text of unsavedTexts(environment)) warn('statistics_not_saved', text)
   for (const text of noMoverTexts(environment.id)) warn('no_player', text)
   for (const text of oneAgentTexts(manifest.environment, environment)) warn('no_self_play', text)
+  if (settings.modules.some(({ file }) => drawsAtImport(file)))
+    warn(
+      'draws_at_import',
+      `${environment.id} calls Math.random when it is imported, so each thread, evaluation and peer gets other numbers; if they define the task, draw them from a fixed seed.`,
+    )
   const uncompared = joined ? uncomparedFiles(manifest, environment, settings) : null
   if (uncompared !== null) warn('files_not_compared', uncompared)
+  const given = 'newRun' in settings.run ? settings.run.newRun.environmentOptions : manifest.environment.options
+  const kept = Object.keys(withoutMaxRows(manifest.environment.options)).filter((name) => !(name in given))
+  if (kept.length > 0)
+    warn(
+      'arguments_kept',
+      `This run continues with the ${listed(kept)} that its environment was created with. For the defaults, begin a new run with ${flag('init-from')}.`,
+    )
   const hindsightWarning =
     'newRun' in settings.run && manifest.algorithm.hyperparameters.hindsight !== true && settings.run.newRun.hindsightWarning
   if (hindsightWarning) warn('no_hindsight', hindsightWarning)

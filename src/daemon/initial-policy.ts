@@ -1,11 +1,16 @@
 /** Reads the policy that `--init-from` names, and adapts a new run to its network and wrappers before that run is planned. */
 
 import { ENGINES } from '../engines/capabilities.ts'
+import { PART_ORDER } from '../envs/fit/order.ts'
+import { inOrderOf } from '../envs/fit/spaces.ts'
 import { takesTurns } from '../envs/registry.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
+import type { StatedSpaces } from '../ports/files.ts'
 import type { InitialWeights } from '../ports/tensors.ts'
 import { forGoalPolicy, forPolicy } from '../settings/alternatives.ts'
+import type { NewRun } from '../settings/new-run.ts'
 import type { PeerSettings } from '../settings/settings.ts'
+import { withSurvey } from './surveyed.ts'
 
 /** Of a data folder, these are the weights of the whole run's best policy. Fails with `init_from`. */
 export async function bestInitialWeights(settings: PeerSettings, path: string, warn: (message: string) => void): Promise<InitialWeights> {
@@ -23,9 +28,9 @@ export async function withInitialPolicy(settings: PeerSettings): Promise<PeerSet
   if (initFrom === null || !('newRun' in run) || run.newRun.source !== undefined) return settings
   const { readInitialWeights } = await import('../policies/files/initial-weights.ts')
   // An unreadable file is reported later, when the run is created. A run that is continued does not need the file.
-  const source = (await readInitialWeights(initFrom).catch(() => null))?.architecture
+  const { architecture: source, environment } = (await readInitialWeights(initFrom).catch(() => null)) ?? {}
   if (source === undefined) return settings
-  const newRun = forGoalPolicy(forPolicy(run.newRun, source.network), source)
+  const newRun = await inOrder(forGoalPolicy(forPolicy(run.newRun, source.network), source), environment?.spaces, settings)
   const { memory = source.network.memory, cooperation } = newRun
   const canRecur =
     newRun.network === undefined &&
@@ -36,4 +41,13 @@ export async function withInitialPolicy(settings: PeerSettings): Promise<PeerSet
     !takesTurns(newRun.environment, newRun.environmentOptions)
   const recurrent = memory !== undefined && canRecur && { memory, cooperation: { ...cooperation, network: 'recurrent' as const } }
   return { ...settings, run: { newRun: { ...newRun, source, ...recurrent } } }
+}
+
+/** The run with its parts in the order of `trained`. A survey lists its findings by part, so it is repeated if the order changes. */
+async function inOrder(newRun: NewRun, trained: StatedSpaces | undefined, settings: PeerSettings): Promise<NewRun> {
+  const environmentOptions = inOrderOf(trained, newRun.environment, newRun.environmentOptions)
+  if (!(PART_ORDER in environmentOptions)) return newRun
+  const { survey: _, ...ordered } = { ...newRun, environmentOptions }
+  const { run } = await withSurvey({ ...settings, run: { newRun: ordered as NewRun } })
+  return { ...ordered, survey: run.newRun.survey ?? null }
 }

@@ -7,8 +7,10 @@
 
 import { GrapevineError } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'
+import { sortedJson } from '../util/sorted-json.ts'
 import { withTeam } from './agents/team-rows.ts'
 import { BUILTIN } from './builtin/catalogue.ts'
+import { PART_ORDER } from './fit/order.ts'
 import { USE } from './indexed.ts'
 import { VECTOR_ROWS_MAX } from './limits.ts'
 import { maxRowsIn, requireSequence } from './max-rows.ts'
@@ -157,6 +159,8 @@ function keepsByReset(id: string, options: Options): boolean {
 
 /** Whether the entry has a `makeVector` that can be used with these options. */
 function hasVectorForm(spec: EnvironmentSpec, options: Options): boolean {
+  // A module's own vector form writes flat rows, whose parts cannot be put in order.
+  if (PART_ORDER in options && !sourceOf(spec.id).inPython) return false
   return spec.makeVector !== undefined && !hasRanges(options) && !keepsByReset(spec.id, options)
 }
 
@@ -264,10 +268,10 @@ type Found<T> = WeakMap<EnvironmentSpec, Map<string, T>>
 const traits: Found<Traits> = new WeakMap()
 const keepings: Found<Keeping> = new WeakMap()
 
-function lookedOnce<T>(found: Found<T>, spec: EnvironmentSpec, options: Options, look: () => T): T {
+export function lookedOnce<T>(found: Found<T>, spec: EnvironmentSpec, options: Options, look: () => T): T {
   const known = found.get(spec) ?? new Map<string, T>()
   found.set(spec, known)
-  const key = JSON.stringify(options)
+  const key = sortedJson(options)
   const answer = known.get(key) ?? look()
   known.set(key, answer)
   return answer

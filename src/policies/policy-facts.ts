@@ -4,6 +4,7 @@
  */
 
 import { actingPart } from '../engines/layout/layout.ts'
+import { declaredSpacesOf } from '../envs/module/stored-spaces.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
 import { hasTrials, TRIAL_EPISODES, withoutTrials } from '../envs/trials/option.ts'
 import type { BoxSpace, Space } from '../envs/types.ts'
@@ -23,7 +24,6 @@ import { LOG_STD_BOUNDS } from '../learn/maths/squashed.ts'
 import type { NetworkSpec } from '../ports/model.ts'
 import type { ActionStage, ObservationStage, PolicyFacts, SequenceFacts } from '../ports/policy.ts'
 import type { Normaliser } from '../ports/replica.ts'
-import { declaredSpacesOf } from './forms/stored-spaces.ts'
 
 export interface TrainedReplica {
   readonly environment: { readonly id: string; readonly options: Readonly<Record<string, unknown>> }

@@ -11,6 +11,23 @@ export interface ListedFiles {
   readonly excluded?: readonly string[] | undefined
 }
 
+/** A leaf of a space, such as `['observation.jobs[].size', 'Box(2)']`. */
+export type SpacePart = readonly [name: string, space: string]
+
+/** What a policy sees and does in an environment (envs/fit). An empty list or an absent field is unknown. Stored runs depend on the texts. */
+export interface StatedSpaces {
+  /** In the order in which the network has them. */
+  readonly observation: readonly SpacePart[]
+  readonly action: readonly SpacePart[]
+  readonly masked: boolean
+  /** In steps, or null for none. */
+  readonly timeLimit?: number | null
+  readonly observationRange?: string
+  readonly actionRange?: string
+  /** Set if the environment lists its parts in another order, because the run began with a policy that has this one. */
+  readonly reordered?: true
+}
+
 /** The description of an environment in a manifest or a policy file. */
 export interface StatedEnvironment {
   readonly id: string
@@ -32,6 +49,8 @@ export interface StatedEnvironment {
   readonly opponent?: string | undefined
   /** Absent if the environment has at most one file, and in runs created by earlier releases. */
   readonly files?: ListedFiles | undefined
+  /** Absent for a built-in environment, and in runs created by earlier releases. */
+  readonly spaces?: StatedSpaces | undefined
 }
 
 /** What an environment's instances are for, and what that means for the files that they write. */

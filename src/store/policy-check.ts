@@ -49,8 +49,9 @@ function fitsItsSequence(stage: object, sequences: unknown): boolean {
 
 function isEnvironment(environment: unknown): boolean {
   if (!isObject(environment) || !isObject(environment.options)) return false
-  const { files } = environment
+  const { files, spaces } = environment
   const isTexts = (value: unknown) => isListOf(value, (each) => typeof each === 'string')
+  if (spaces !== undefined && !(isObject(spaces) && isListOf(spaces.observation, isTexts) && isListOf(spaces.action, isTexts))) return false
   return (
     files === undefined ||
     (isObject(files) && isListOf(files.digests, isTexts) && [files.included ?? [], files.excluded ?? []].every(isTexts))

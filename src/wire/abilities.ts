@@ -37,6 +37,7 @@ interface Plan {
 const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'atari-lives': ({ environment: { options = {} } = {} }) => 'episodicLife' in options || 'fireReset' in options,
   'environment-files': ({ environment }) => environment?.files !== undefined,
+  'part-order': ({ environment }) => environment?.spaces?.reordered === true,
   games: ({ environment }) => environment?.players !== undefined,
   'unconventional-games': ({ environment }) => environment?.unconventional === true,
   'environment-data': ({ environment }) => environment?.coversData === 'more',
@@ -84,9 +85,8 @@ export function withProtocol<Planned extends Plan>(plan: Planned): Planned {
   const [major] = PROTOCOL_VERSION
   const needs = Object.keys(ABILITIES).filter((name) => ABILITIES[name]!(plan))
   if (needs.length > 0) return { ...plan, protocol: [major, GROWING_MINOR], needs: needs.sort() }
-  // `coversData` says how much of a pickled environment's data its digest covers. Older peers can safely skip it, `sizing` and `boost`,
-  // so these fields need protocol 1.2 but no ability.
-  if (plan.environment?.coversData !== undefined || plan.algorithm?.sizing !== undefined || plan.averaging?.boost)
+  // Older peers can safely skip these fields, so they need protocol 1.2 but no ability.
+  if (plan.environment?.coversData || plan.environment?.spaces || plan.algorithm?.sizing !== undefined || plan.averaging?.boost)
     return { ...plan, protocol: [major, GROWING_MINOR] }
   return { ...plan, protocol: PROTOCOL_VERSION }
 }

@@ -14,6 +14,9 @@ export const MAX_MANIFEST_DEPTH = 8
 /** The longest name or id in a manifest, in characters. Each is printed on one terminal line. */
 export const MAX_MANIFEST_TEXT = 200
 
+/** The most characters of JSON for the spaces in a manifest: some 400 parts, which leaves room for the files and the network. */
+export const MAX_MANIFEST_SPACES = 16_384
+
 /**
  * The most abilities (features of Grapevine) that a manifest may require of a peer: far more than any version has, but few enough to list
  * in one message.

@@ -243,6 +243,18 @@ const files = z.strictObject({
   excluded: z.exactOptional(z.array(id)),
 })
 
+const spaceParts = z.array(z.tuple([id, id]))
+
+export const spacesSchema = z.strictObject({
+  observation: spaceParts,
+  action: spaceParts,
+  masked: z.boolean(),
+  timeLimit: z.exactOptional(z.nullable(count)),
+  observationRange: z.exactOptional(text),
+  actionRange: z.exactOptional(text),
+  reordered: z.exactOptional(z.literal(true)),
+})
+
 const searchRange = z.strictObject({
   low: z.number(),
   high: z.number(),
@@ -260,6 +272,7 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
     coversData: z.exactOptional(z.enum(['same', 'more'])),
     opponent: z.exactOptional(id),
     files: z.exactOptional(files),
+    spaces: z.exactOptional(spacesSchema),
   }),
   wrappers: z.array(z.strictObject(configured)),
   algorithm: z.strictObject({

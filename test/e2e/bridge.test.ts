@@ -110,7 +110,7 @@ describe('a run on Gymnasium', { skip: withoutGymnasium() }, () => {
       refused(...args(ours, harder)),
     ])
     assert.match(changed, /gym:walk-v0 are not the same here: walk\.py differs from the run's copy; /)
-    assert.match(other, /Option "level" of gym:walk-v0 is "sha256:\w{16}" in this run and "sha256:\w{16}" here/)
+    assert.match(other, /option env\.level is "sha256:\w{16}" here and was "sha256:\w{16}" in training/)
     const [, pasted = ''] = /gym:walk-v0 is a custom one of the run's creator; .*: `grapevine (.+)`\.$/.exec(unnamed) ?? []
     assert.match(pasted, new RegExp(`^join ${address} .*--set env.level=FILE --data-dir \\S+ --allow-python .*--env ./walk.py$`))
     const words = pasted.replace('./walk.py', ours).replace('FILE', level).split(' ')

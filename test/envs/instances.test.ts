@@ -1,6 +1,7 @@
 /** Instances of custom environments in this thread: their indices, their closing, and what a survey finds. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { clausesOf, differencesOf } from '../../src/envs/fit/fit.ts'
 import { withIndex } from '../../src/envs/indexed.ts'
 import { surveyEnvironment } from '../../src/envs/module/survey.ts'
 import { optionsHere } from '../../src/envs/python/tasks/arguments.ts'
@@ -76,7 +77,9 @@ test('{role} says what an instance is for', () => {
 test('a peer may choose another offset and nothing else', () => {
   const stated = { id: 'Test/Ports-v0', version: '1', options: { port: '{index+5000}', level: 2 } }
   assert.deepEqual(optionsHere(stated, { port: '{index+6000}' }), { port: '{index+6000}', level: 2 })
-  assert.throws(() => optionsHere(stated, { level: '{index}' }), { code: 'option', message: /is 2 in this run/ })
+  assert.deepEqual(clausesOf(differencesOf(stated, { ...stated, options: { port: '{index+6000}', level: '{index}' } })), [
+    'option env.level is "{index}" here and was 2 in training',
+  ])
 })
 
 test('where a second instance cannot be created, the first is closed and the way out is named', () => {

@@ -168,7 +168,7 @@ test('what cannot be learned from is refused in a sentence', () => {
   const bad: [unknown, RegExp][] = [
     [{ a: 2, b: [0, 0] }, /returned 2 as "a", which is none of 0 to 1/],
     [{ a: 0, b: [0] }, /returned "b" of 1 numbers, but its space has 2/],
-    [{ a: 0 }, /returned "b" that is not made of numbers/],
+    [{ a: 0 }, /returned an observation without "b"/],
     [{ a: 0, b: [0, Number.NaN] }, /^Element 3 of the environment's observation is NaN, not a finite number\.$/],
     [{ a: 0, b: [1e30, 0] }, /^Element 2 .* is 1.*e\+30, too large to learn from\.$/],
   ]

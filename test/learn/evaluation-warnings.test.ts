@@ -79,6 +79,7 @@ test("the training's time limit is reported where it cuts the episodes of anothe
   const policy = policyIn({ steps: 9, maxEpisodeSteps: 5 })
   const said = (options: Record<string, number>) => played(playedHere(policy, { options }, true).played, { episodes: 1 }).said
   assert.match(said({ steps: 20 }), /cut at the time limit of training, 5 steps/)
+  assert.match(said({ steps: 20, maxEpisodeSteps: 5 }), /cut at the time limit of training/)
   assert.deepEqual([said({}), said({ steps: 3 }), said({ maxEpisodeSteps: 6 })], ['', '', ''])
 })
 

@@ -155,7 +155,7 @@ test('an observation that does not fit is named', async () => {
   const policy = await loaded(dict({ side: discrete(2), jobs: sequence(box(1)) }), discrete(2), 1)
   const refuses = (observation: unknown, code: string, message: RegExp) => assert.throws(() => policy.act(observation), { code, message })
   refuses({ side: 2, jobs: [] }, 'observation', /^The policy got 2 as "side", which is none of 0 to 1; give an observation as/)
-  refuses({ jobs: [] }, 'observation', /^The policy got "side" that is not made of numbers/)
+  refuses({ jobs: [] }, 'observation', /^The policy got an observation without "side"/)
   refuses({ side: 0, jobs: [1, 2] }, 'shape', /^"jobs" has 2 rows, and the dense layers of this policy read at most 1/)
   refuses({ side: 0, jobs: [1, Number.NaN] }, 'observation', /is NaN, not a finite number/)
   refuses([0, 1], 'shape', /or flattened to 4 numbers/)

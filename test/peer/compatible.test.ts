@@ -53,7 +53,7 @@ describe('can this peer run that manifest?', () => {
     assert.match(refusal({ algorithm: { ...algorithm, hyperparameters: { gamma: 7 } } }).message, /gamma/)
     assert.match(refusal({ wrappers: [{ id: 'telescope', options: {} }] }).message, /wrapper telescope is not known here/)
     const stacked = [{ id: 'frameStack', options: { frames: 4 } }]
-    assert.match(refusal({ wrappers: stacked }).message, /network \S+ is 4x64 there and 16x64 here/)
+    assert.match(refusal({ wrappers: stacked }).message, /shape \[4\], and here they have shape \[16\]/)
     assert.match(refusal({ averaging: { ...averaging, strategy: 'telepathy' } }).message, /strategy telepathy is not known here/)
     assert.match(refusal({ averaging: { ...averaging, codec: 'f64' } }).message, /codec f64 is not known here/)
     assert.match(
@@ -62,7 +62,7 @@ describe('can this peer run that manifest?', () => {
     )
     assert.match(refusal({ experience: { share: 0.5 } }).message, /a share of 0.5 of others' experience is over 0.2/)
     const heads = network.heads.map((head) => (head.name === 'logits' ? { ...head, size: 4 } : head))
-    assert.match(refusal({ network: { ...network, heads } }).message, /network logits is 64x4 there and 64x2 here/)
+    assert.match(refusal({ network: { ...network, heads } }).message, /size 4, and here they have size 2/)
     const gym = { ...environment, id: 'gym:CartPole-v1' }
     assert.equal(
       refusal({ environment: gym }).message,
@@ -96,7 +96,7 @@ describe('can this peer run that manifest?', () => {
     )
     assert.match(
       refusal({ network: wide }, GIB, false, given(own.digest)).message,
-      /: network output logits is 1000000 there and 2 here\.$/,
+      /: its actions have size 1000000, and here they have size 2\.$/,
     )
     assert.equal(
       refusal({}, GIB, false, given(own.digest)).message,
@@ -142,8 +142,9 @@ describe('can this peer run that manifest?', () => {
     )
     assert.equal(
       joining({ ...gym, options: { xml_file: '/etc/passwd' } }, { xml_file: '/home/robot.xml' }),
-      `${before} Option "xml_file" of gym:Hopper-v5 is "/etc/passwd" in this run and "/home/robot.xml" here.`,
+      `${before} option env.xml_file is "/home/robot.xml" here and was "/etc/passwd" in training; give the environment as the run has it.`,
     )
+    assert.match(joining(gym, { arms: 2 }), /env\.arms is 2 here and was not set/)
     const own = { id: 'gym:Level-v0', version: 'gym:levels:Level-v0 levels-1.2', options: { level: 3, map: 'sha256:0123456789abcdef' } }
     const paste = 'if you have it, and trust it, name it yourself: `grapevine join 127.0.0.1:4001'
     assert.equal(

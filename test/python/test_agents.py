@@ -43,5 +43,5 @@ class Agents(InHome):
         result = policy.evaluate(episodes=4, deterministic=False, opponent=policy)
         self.assertEqual([seat.wins + seat.draws + seat.losses for seat in result.seats], [2, 2])
         self.assertEqual(result.mean, (result.wins - result.losses) / 4)
-        with self.assertRaisesRegex(ValueError, r"^The policy given as opponent= does not fit\. It has observations of shape \[7\]"):
+        with self.assertRaisesRegex(ValueError, r"^The policy given as opponent= does not fit\. It does not fit the spaces of .* in training"):
             policy.evaluate(opponent=train("KuhnPoker-v0", 128, n_envs=2, n_steps=32))

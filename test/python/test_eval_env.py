@@ -54,7 +54,7 @@ class EvalEnv(unittest.TestCase):
         self.assertEqual(self.summary(Wage, env_kwargs={"days": 4}, eval_env=vector, keep="best").mean, 10)
 
     def test_other_spaces_are_refused(self) -> None:
-        with self.assertRaisesRegex(ValueError, r"observations Discrete\(3\).* training environment has observations Discrete\(2\)"):
+        with self.assertRaisesRegex(ValueError, r"observation is Discrete\(3\) here and was Discrete\(2\) in training"):
             self.summary(Wage, eval_env=lambda: Wage(signs=3))
 
     def test_a_later_failure_costs_a_warning(self) -> None:

@@ -16,3 +16,5 @@ test('the summary, the best policy and the plateau', { skip }, () => runPython('
 test('the summary is that of the policy that is returned', { skip }, () => runPython('test_verdict'))
 
 test('evaluations play eval_env', { skip }, () => runPython('test_eval_env'))
+
+test('an environment fits a policy by the names of its parts', { skip }, () => runPython('test_fit'))

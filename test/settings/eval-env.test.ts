@@ -32,7 +32,7 @@ test('it stays out of the manifest, and survives --dry-run, the resume command a
 test('contradictions and other spaces are refused', async () => {
   for (const other of [{ 'eval-every': 0 }, { search: true }, { resume: true, observe: true }])
     assert.throws(() => settingsOf({ ...GIVEN, ...other }), /--eval-env is for evaluations/)
-  await assert.rejects(checkEvalEnv(settingsOf({ 'eval-env': 'Acrobot-v1' })), /\(6,\).*Discrete\(3\).*training.*\(4,\).*Discrete\(2\)/)
+  await assert.rejects(checkEvalEnv(settingsOf({ 'eval-env': 'Acrobot-v1' })), /Box\(6\).*Box\(4\).*Discrete\(3\).*Discrete\(2\)/)
 })
 
 test('a data folder remembers it, but names no code to run', async (context) => {

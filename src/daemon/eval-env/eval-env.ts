@@ -1,11 +1,13 @@
 /** A daemon's evaluation environment from start to use: it is loaded first, checked once the run's environment is known, and then recorded. */
+
+import { inOrderOf } from '../../envs/fit/spaces.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../../peer/run/run.ts'
 import type { Workers } from '../../ports/workers.ts'
 import { hasEvalEnv } from '../../settings/eval-env.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
-import { flag } from '../../util/advice.ts'
+import { assignment, flag, withEvalEnvAdvice } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { requireSameSpaces } from './fit.ts'
+import { requireFit } from './fit.ts'
 import { evalEnvBeside, type LoadedEnvironment, loadEvalEnv } from './load.ts'
 import { rememberEvalEnv, withRememberedEvalEnv } from './remembered.ts'
 
@@ -15,6 +17,7 @@ const CHANGED =
 export class EvalEnv {
   readonly #settings: PeerSettings
   readonly #named: LoadedEnvironment | null
+  #fit: Awaited<ReturnType<typeof requireFit>> | undefined
 
   private constructor(settings: PeerSettings, named: LoadedEnvironment | null) {
     this.#settings = settings
@@ -35,7 +38,7 @@ export class EvalEnv {
           const message = `This run is a search, which scores its candidates in the training environment; leave ${flag('eval-env')} and its options out.`
           throw new GrapevineError('usage', 'local', message)
         }
-        await requireSameSpaces(learner.environment, evalEnvBeside(learner.environment, this.#named, this.#settings))
+        this.#fit = await requireFit(learner.environment, evalEnvBeside(learner.environment, this.#named, this.#settings))
         return workers.learner(learner)
       },
     }
@@ -47,6 +50,18 @@ export class EvalEnv {
     if (!hasEvalEnv(settings)) return null
     const named = this.#named ?? (await loadEvalEnv(settings))
     if (await rememberEvalEnv(settings, named, storage, run.id)) warn('eval_env_changed', CHANGED)
-    return evalEnvBeside(learnerSettings(run.manifest, settings, network.id, run.joined).environment, named, settings)
+    const trained = learnerSettings(run.manifest, settings, network.id, run.joined).environment
+    const evaluated = evalEnvBeside(trained, named, settings)
+    const { spaces = run.manifest.environment?.spaces, remarks = [] } = this.#fit ?? {}
+    if (remarks.length > 0) warn('eval_env_differs', `The evaluation environment differs: ${remarks.join('; ')}.`)
+    const { maxEpisodeSteps: limit } = evaluated.options
+    if (typeof limit === 'number' && limit === trained.options.maxEpisodeSteps) {
+      const remedy = withEvalEnvAdvice(assignment('env.maxEpisodeSteps', 'N'))
+      warn(
+        'evaluation_cut',
+        `Episodes of the evaluation environment are cut at the time limit of training, ${limit} steps; if they should be longer, give ${remedy}.`,
+      )
+    }
+    return { ...evaluated, options: inOrderOf(spaces, evaluated.id, evaluated.options) }
   }
 }

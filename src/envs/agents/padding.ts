@@ -10,10 +10,10 @@
  */
 import type { Role } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import type { OwnSpaces } from '../fit/order.ts'
 import { hasSequence } from '../max-rows.ts'
 import { type ActionForm, actionForm, spaceOf } from '../module/acting.ts'
 import { noteDeclaration } from '../module/declarations.ts'
-import type { OwnEnvironment } from '../module/declared.ts'
 import { type ObservationForm, observationForm } from '../module/observing.ts'
 import { joined } from '../module/values.ts'
 import type { BoxSpace, ObservationPart, Space } from '../types.ts'
@@ -33,7 +33,7 @@ export interface AgentForms {
 }
 
 /** The conversions for an environment that declares either one space for all `agents` or a list with one each. Throws `space`. */
-export function agentForms(own: OwnEnvironment, agents: number, maxRows?: number): AgentForms {
+export function agentForms(own: OwnSpaces, agents: number, maxRows?: number): AgentForms {
   const forms = sharedForms(own, agents, maxRows)
   const { seen, acted } = forms.each[0]!
   noteDeclaration(seen.space, own.observationSpace)
@@ -41,7 +41,7 @@ export function agentForms(own: OwnEnvironment, agents: number, maxRows?: number
   return forms
 }
 
-function sharedForms({ observationSpace, actionSpace }: OwnEnvironment, agents: number, maxRows: number | undefined): AgentForms {
+function sharedForms({ observationSpace, actionSpace }: OwnSpaces, agents: number, maxRows: number | undefined): AgentForms {
   const seen = formOfEach('observationSpace', observationSpace, agents, (declared) => observationForm(declared, maxRows))
   const acted = formOfEach('actionSpace', actionSpace, agents, actionForm)
   const own = seen.map((form, i) => ({ seen: form, acted: acted[i]! }))

@@ -4,6 +4,7 @@
  * every agent has left or been flagged.
  */
 import { GrapevineError } from '../../util/errors.ts'
+import type { OwnSpaces } from '../fit/order.ts'
 import type { OwnEnvironment } from '../module/declared.ts'
 import { aheadOf } from '../module/members.ts'
 import { maskIn, type Result, readBeginning, readResult, requireReward } from '../module/results.ts'
@@ -35,9 +36,9 @@ export class Team implements Environment {
   /** The last observation of every agent. An agent that gets no new observation keeps its row. */
   #last: Float32Array
 
-  constructor(own: OwnEnvironment, agents: number, maxRows?: number) {
+  constructor(own: OwnEnvironment, spaces: OwnSpaces, agents: number, maxRows?: number) {
     this.#own = own
-    this.#forms = agentForms(own, agents, maxRows)
+    this.#forms = agentForms(spaces, agents, maxRows)
     const { seen, acted } = this.#forms.each[0]!
     this.observationSpace = seen.space
     this.actionSpace = acted.space

@@ -1,11 +1,8 @@
 /**
- * Describes how the local files and arguments of an environment differ from a run's. The run's file names are only compared and shown,
+ * Describes how the local files of an environment differ from a run's. The run's file names are only compared and shown,
  * never opened.
  */
 import type { ListedFiles, StatedEnvironment } from '../../ports/files.ts'
-import { byCaller } from '../../util/advice.ts'
-import { sortedJson } from '../../util/sorted-json.ts'
-import { MAX_ROWS_OPTION } from '../max-rows.ts'
 import { SHOWN_NAMES_MAX } from './limits.ts'
 
 export interface FileDifference {
@@ -43,32 +40,15 @@ export function fileClauses({ changed, missing, extra }: FileDifference): string
   ]
 }
 
-/**
- * One clause of a message for each way in which `here` differs from the environment of training. Files are compared if both have a file
- * list.
- */
-export function trainingDifferences(trained: StatedEnvironment, here: StatedEnvironment): string[] {
-  const options = [...new Set([...Object.keys(trained.options), ...Object.keys(here.options)])]
-    // The padding of a Sequence changes nothing that a policy sees.
-    .filter((name) => name !== MAX_ROWS_OPTION && sortedJson(trained.options[name]) !== sortedJson(here.options[name]))
-    .map((name) => optionClause(name, trained.options[name], here.options[name]))
-  if (trained.id !== here.id) return [`the environment is ${here.id} here and was ${trained.id} in training`, ...options]
-  if (trained.files !== undefined && here.files !== undefined)
-    return [...options, ...fileClauses(fileDifference(trained.files.digests, here.files.digests))]
-  if (trained.version === here.version) return options
+/** One clause of a message for each way in which the code differs from that of training. Files are compared if both have a file list. */
+export function codeClauses(trained: StatedEnvironment, here: StatedEnvironment): string[] {
+  if (trained.id !== here.id) return [`the environment is ${here.id} here and was ${trained.id} in training`]
+  if (trained.files !== undefined && here.files !== undefined) return fileClauses(fileDifference(trained.files.digests, here.files.digests))
+  if (trained.version === here.version) return []
   // A single-file run, or a run of an earlier release, has no file list, only one digest over all its files.
   const names = here.files?.digests.map(([name]) => name) ?? []
-  if (names.length > 0)
-    return [...options, `${names.length === 1 ? '' : 'at least one of '}${shownNames(names)} differs from the run's copy`]
-  return [...options, `${here.id} has changed: it is version ${here.version} here and was ${trained.version} in training`]
-}
-
-function optionClause(name: string, trained: unknown, here: unknown): string {
-  const [is, was] = [`is ${sortedJson(here) ?? 'not set'} here`, `was ${sortedJson(trained) ?? 'not set'} in training`]
-  // A user of the Python package may have set an argument inside the pickled environment, where the options do not show it. So the message
-  // for that user omits the side that lacks the argument, instead of saying "not set".
-  const known = here === undefined ? was : trained === undefined ? is : `${is} and ${was}`
-  return byCaller({ shell: `option env.${name} ${is} and ${was}`, policy: `${name} ${known}` })
+  if (names.length > 0) return [`${names.length === 1 ? '' : 'at least one of '}${shownNames(names)} differs from the run's copy`]
+  return [`${here.id} has changed: it is version ${here.version} here and was ${trained.version} in training`]
 }
 
 export function shownNames(names: readonly string[]): string {

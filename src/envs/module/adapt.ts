@@ -6,6 +6,7 @@
 
 import { GrapevineError } from '../../util/errors.ts'
 import { Team } from '../agents/team.ts'
+import { type OwnSpaces, spacesInOrder } from '../fit/order.ts'
 import { encodeGoalInfo } from '../goals/infos.ts'
 import { rewardsOf } from '../goals/module.ts'
 import { requireSequence } from '../max-rows.ts'
@@ -23,15 +24,24 @@ type Info = Readonly<Record<string, unknown>>
 
 /**
  * `made` is whatever the user's factory returned. `players` is the number of players that the registry entry states (2 for a turn-based
- * game); null forces a single-player environment. `maxRows` is that of `observationForm`.
+ * game); null forces a single-player environment. `maxRows` is that of `observationForm`, and `order` that of `spacesInOrder`.
  * Throws `environment` if `made` is not an environment, and `space` for an invalid space.
  */
-export function adaptEnvironment(made: unknown, id: string, players?: number | null, maxRows?: number): Environment {
+export function adaptEnvironment(
+  made: unknown,
+  id: string,
+  players?: number | null,
+  maxRows?: number,
+  order?: readonly string[],
+): Environment {
   const own = requireEnvironment(made, id)
   const { agents = 1, saveState, restoreState, render } = own
   const declared = players === null || (players ?? 1) > 1 ? players : own.players
+  const spaces = spacesInOrder(own, order)
   const adapted =
-    agents === 1 ? new Adapted(own, declared === 2 && !namesMovers(own, id) ? 1 : declared, maxRows) : new Team(own, agents, maxRows)
+    agents === 1
+      ? new Adapted(own, spaces, declared === 2 && !namesMovers(own, id) ? 1 : declared, maxRows)
+      : new Team(own, spaces, agents, maxRows)
   requireSequence(id, maxRows, adapted.observationSpace)
   return Object.assign(
     adapted,
@@ -70,8 +80,8 @@ class Adapted implements Environment {
   /** The player to move in a game. */
   #mover = 0
 
-  constructor(own: OwnEnvironment, players: unknown, maxRows: number | undefined) {
-    const [seen, acted] = [observationForm(own.observationSpace, maxRows), actionForm(own.actionSpace)]
+  constructor(own: OwnEnvironment, spaces: OwnSpaces, players: unknown, maxRows: number | undefined) {
+    const [seen, acted] = [observationForm(spaces.observationSpace, maxRows), actionForm(spaces.actionSpace)]
     this.players = players === 2 ? 2 : 1
     this.#players = players
     this.#own = own

@@ -4,6 +4,7 @@
  */
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { noteThrown } from '../../util/thrown.ts'
+import { PART_ORDER } from '../fit/order.ts'
 import { besideOthers } from '../indexed.ts'
 import { maxRowsIn, withoutMaxRows } from '../max-rows.ts'
 import { callInstance, openInstance } from '../python/life/instances.ts'
@@ -33,7 +34,7 @@ export function isEnvironmentClass(value: unknown): boolean {
 
 /** Throws what `make` and `adaptEnvironment` throw. */
 export function ownInstance(id: string, options: Options, make: (options: Options) => unknown, players?: number): Environment {
-  const { [ONE_AGENT]: isOneAgent, ...own } = withoutMaxRows(options)
+  const { [ONE_AGENT]: isOneAgent, [PART_ORDER]: order, ...own } = withoutMaxRows(options)
   const maxRows = maxRowsIn(options)
   const opened = openInstance(own, (given) => noting(make, given))
   const { made } = opened
@@ -43,7 +44,9 @@ export function ownInstance(id: string, options: Options, make: (options: Option
     const returned = opened.close()
     if (isPromise(returned)) notePromise(returned)
   }
-  const environment = orClosing([{ close }], () => adaptEnvironment(made, id, isOneAgent === true ? null : players, maxRows))
+  const environment = orClosing([{ close }], () =>
+    adaptEnvironment(made, id, isOneAgent === true ? null : players, maxRows, order as string[] | undefined),
+  )
   const [reset, step] = [environment.reset.bind(environment), environment.step.bind(environment)]
   return Object.assign(environment, {
     reset: (how) => callInstance(() => noting(reset, how), 'reset'),

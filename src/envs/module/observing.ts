@@ -205,7 +205,9 @@ function writeNumbers(value: unknown, out: Float32Array, at: number, size: numbe
   if (count === size) return
   const what = name === WHOLE ? 'an observation' : name === ROW ? 'a row' : `"${name}"`
   const returned = Number.isNaN(count) ? `${what} that is not made of numbers` : `${what} of ${count} numbers`
-  const message = `The environment returned ${returned}, but its space has ${size}; correct one of them.`
+  const isMissing = value === undefined && name !== WHOLE && name !== ROW
+  const problem = isMissing ? `an observation without ${what}, which its space has` : `${returned}, but its space has ${size}`
+  const message = `The environment returned ${problem}; correct one of them.`
   throw new GrapevineError('observation', 'local', message)
 }
 

@@ -6,6 +6,7 @@
  */
 import type { StatedEnvironment } from '../../ports/files.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { inOrderOf } from '../fit/spaces.ts'
 import { takesTurns } from '../registry.ts'
 import { sourceOf } from '../source.ts'
 import type { EnvironmentSpec } from '../types.ts'
@@ -15,13 +16,12 @@ type Options = Readonly<Record<string, unknown>>
 
 /**
  * The options for recreating the environment of a run or policy. Adds the option `ONE_AGENT`, which turns self-play off, if the environment
- * would now be detected as a game but was not trained as one.
+ * would now be detected as a game but was not trained as one. Its parts are put in the order of training.
  */
-export function asTrained({ id, players }: Pick<StatedEnvironment, 'id' | 'players'>, options: Options): Options {
+export function asTrained({ id, players, spaces }: Pick<StatedEnvironment, 'id' | 'players' | 'spaces'>, options: Options): Options {
   const { kind, inPython } = sourceOf(id)
-  return players === undefined && (kind === 'module' || inPython) && isTakenForGame(id, options)
-    ? { ...options, [ONE_AGENT]: true }
-    : options
+  const isOneAgent = players === undefined && (kind === 'module' || inPython) && isTakenForGame(id, options)
+  return inOrderOf(spaces, id, isOneAgent ? { ...options, [ONE_AGENT]: true } : options)
 }
 
 function isTakenForGame(id: string, options: Options): boolean {
@@ -41,7 +41,7 @@ export function oneAgentTexts(stated: StatedEnvironment, environment: Environmen
     const remedy = 'Self-play needs two players whose rewards sum to zero; otherwise apply all moves at the end of a cycle.'
     return environment.hidesTurns ? [`${atOnce}, and some moves will be illegal. ${remedy}`] : []
   }
-  if (asTrained(stated, stated.options)[ONE_AGENT] === undefined) return []
+  if (asTrained({ ...stated, spaces: undefined }, stated.options)[ONE_AGENT] === undefined) return []
   return [
     `${stated.id} has players that take turns, but this run was created without self-play, so it goes on training as one agent. For self-play, start a new run.`,
   ]

@@ -1,12 +1,16 @@
 /** Whether a network fits the spaces of an environment. */
+
+import { makeVectorEnv } from '../../envs/registry.ts'
 import type { VectorEnvironment } from '../../envs/types.ts'
+import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
+import type { Architecture } from '../../ports/tensors.ts'
 import { policyOutputs } from './policy-head.ts'
 
 type Spaces = Pick<VectorEnvironment, 'observationSpace' | 'actionSpace'>
 
 /** The network as it would have to be for these spaces. */
-export function fitted(network: NetworkSpec, { observationSpace, actionSpace }: Spaces): NetworkSpec {
+function fitted(network: NetworkSpec, { observationSpace, actionSpace }: Spaces): NetworkSpec {
   const { heads, vectors } = policyOutputs(actionSpace, [])
   const sizes = new Map([...heads, ...vectors].map(({ name, size }) => [name, size])).set('value', 1)
   if (actionSpace.kind === 'discrete') sizes.set('advantage', actionSpace.n)
@@ -32,4 +36,14 @@ export function spacesFault(network: NetworkSpec, spaces: Spaces): string | null
   const sizes = outputs(needed).map(({ size }) => size)
   const other = outputs(network).findIndex(({ size }, i) => size !== sizes[i])
   return other === -1 ? null : `its actions have size ${outputs(network)[other]!.size}, and here they have size ${sizes[other]}`
+}
+
+/** `spacesFault` for an environment behind a run's wrappers. It decides where names cannot: for runs that state no spaces, and flattened parts. */
+export function networkFault({ network, wrappers }: Architecture, id: string, options: Readonly<Record<string, unknown>>): string | null {
+  const probe = makeVectorEnv(id, 1, options)
+  try {
+    return spacesFault(network, wrapFor(network.input, probe, wrappers))
+  } finally {
+    probe.close()
+  }
 }

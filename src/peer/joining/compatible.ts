@@ -11,17 +11,15 @@ import { isFileOf } from '../../envs/files/listing.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import { optionsHere, requireNamed } from '../../envs/python/tasks/arguments.ts'
 import { namingFlags } from '../../envs/python/tasks/naming.ts'
-import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
+import { findEnvironment } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
-import type { EnvironmentSpec, VectorEnvironment } from '../../envs/types.ts'
-import { wrapFor } from '../../envs/wrappers/channels-first.ts'
+import type { EnvironmentSpec } from '../../envs/types.ts'
 import { wrapperIds } from '../../envs/wrappers/wrap.ts'
 import { ALGORITHMS } from '../../learn/algorithms/registry.ts'
 import { gameFaults } from '../../learn/games-support.ts'
 import { hyperparameterFaults } from '../../learn/hyperparameters.ts'
 import { MAX_FOREIGN_SHARE } from '../../learn/limits.ts'
-import { describeDifference } from '../../learn/networks/difference.ts'
-import { fitted } from '../../learn/networks/fit.ts'
+import { networkFault } from '../../learn/networks/fit.ts'
 import { spaceFaults } from '../../learn/search/ranges.ts'
 import { sharesAll } from '../../learn/sharing/sharing.ts'
 import { sharingFault } from '../../learn/sharing-support.ts'
@@ -98,6 +96,8 @@ function checkAveraging({ averaging }: Pick<RunManifest, 'averaging'>): void {
 
 function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): EnvironmentSpec {
   const { id } = manifest.environment
+  const named = 'newRun' in settings.run && settings.run.newRun.asked.given.env !== undefined ? settings.run.newRun.environment : id
+  if (named !== id) throw cannotJoin('environment', `it trains ${id}, not ${named}; for a new run, give another ${flag('data-dir')}`)
   let environment: EnvironmentSpec
   try {
     environment = findEnvironment(id, optionsHere(manifest.environment, settings.environmentOptions))
@@ -109,7 +109,7 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
     )
   }
   if (sourceOf(id).inPython) checkBridged(manifest, settings, stored)
-  const fault = environmentFault(manifest, environment, settings, stored)
+  const fault = ofEnvironment(() => environmentFault(manifest, environment, settings, stored))
   if (fault !== null) throw cannotJoin('environment', fault)
   return environment
 }
@@ -171,23 +171,16 @@ function checkOwnModel({ own }: NetworkSpec, { networkModule, engine }: Pick<Pee
 }
 
 function checkNetwork(manifest: Manifest, settings: Own, stored: boolean): void {
-  let theirs: ReturnType<typeof layout>
   try {
-    theirs = layout(manifest.network)
+    layout(manifest.network)
   } catch (error) {
     throw cannotJoin('network', `its network cannot be built: ${messageOf(error)}`)
   }
   checkMemory(manifest, settings, stored)
-  const probe = makeProbe(manifest, optionsHere(manifest.environment, settings.environmentOptions))
-  const ours = layout(fitted(manifest.network, probe))
-  probe.close()
-  const difference = describeDifference(ours.slices, theirs.slices)
-  if (difference !== null) throw cannotJoin('network', difference)
-  // Compare the output sizes too. A custom model is told its output sizes, and its list of weights need not reveal them.
-  for (const [i, { name, size }] of theirs.outputs.entries()) {
-    const here = ours.outputs[i]!.size
-    if (size !== here) throw cannotJoin('network', `network output ${name} is ${size} there and ${here} here`)
-  }
+  const { environment } = manifest
+  const options = optionsHere(environment, settings.environmentOptions)
+  const fault = ofEnvironment(() => networkFault(manifest, environment.id, asTrained(environment, options)))
+  if (fault !== null) throw cannotJoin('network', fault)
 }
 
 function checkMemory(manifest: RunManifest, settings: Own, stored: boolean): void {
@@ -195,9 +188,9 @@ function checkMemory(manifest: RunManifest, settings: Own, stored: boolean): voi
   if (fault !== null) throw cannotJoin('network', fault)
 }
 
-function makeProbe({ environment, wrappers, network }: Manifest, options: Readonly<Record<string, unknown>>): VectorEnvironment {
+function ofEnvironment(check: () => string | null): string | null {
   try {
-    return wrapFor(network.input, makeVectorEnv(environment.id, 1, asTrained(environment, options)), wrappers)
+    return check()
   } catch (error) {
     throw cannotJoin('environment', error instanceof Error ? error.message.replace(/\.$/, '') : String(error))
   }

@@ -6,12 +6,15 @@
 import { toString as encodeText } from 'uint8arrays/to-string'
 import type { Cooperation } from '../../cooperation/types.ts'
 import { layout } from '../../engines/layout/layout.ts'
-import { trainingDifferences } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
 import { dataCovered } from '../../envs/files/pickled.ts'
 import type { FileChoice } from '../../envs/files/used.ts'
+import { clausesOf, differencesOf } from '../../envs/fit/fit.ts'
+import { PART_ORDER } from '../../envs/fit/order.ts'
+import { hasParts, probeSpaces } from '../../envs/fit/spaces.ts'
 import { manifestOptions } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment, takesTurns } from '../../envs/registry.ts'
+import { sourceOf } from '../../envs/source.ts'
 import { noMoments } from '../../envs/wrappers/moments.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { requireFits } from '../../learn/footprint.ts'
@@ -30,11 +33,11 @@ import type { PeerSettings } from '../../settings/settings.ts'
 import { assignedName, flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
-import { withProtocol } from '../../wire/abilities.ts'
+import { canGrow, withProtocol } from '../../wire/abilities.ts'
 import { experienceBytes } from '../../wire/experience.ts'
 import { horizonAsRead, horizonAsWritten } from '../../wire/horizon.ts'
-import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
-import { decodeManifest, encodeManifest, type Manifest } from '../../wire/manifest.ts'
+import { MAX_EXPERIENCE_BYTES, MAX_MANIFEST_SPACES } from '../../wire/limits.ts'
+import { decodeManifest, encodeManifest, type Manifest, spacesSchema } from '../../wire/manifest.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
 import { agreedBy } from './agreed.ts'
 
@@ -90,7 +93,16 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
   }
   // For older protocols, writing a manifest encodes schedule settings into its nonce (wire/horizon.ts). The creator's learner names a file
   // by the nonce before the manifest is written, so the plan must already have the final nonce.
-  return { plan: horizonAsRead(horizonAsWritten(withProtocol(plan))), cooperation }
+  return { plan: horizonAsRead(horizonAsWritten(withProtocol(withSpaces(plan, newRun)))), cooperation }
+}
+
+/** A checkpoint knows its spaces only from the manifest. Protocol 1.0 cannot state them, and is given up only where parts could be confused. */
+function withSpaces(plan: RunPlan, { environment: id, environmentOptions: options }: NewRun): RunPlan {
+  if (sourceOf(id).kind === 'builtin') return plan
+  const spaces = { ...probeSpaces(id, options).spaces, ...(PART_ORDER in options && { reordered: true as const }) }
+  const isWanted = hasParts(spaces) || canGrow(withProtocol(plan).protocol[1])
+  const isStorable = JSON.stringify(spaces).length <= MAX_MANIFEST_SPACES && spacesSchema.safeParse(spaces).success
+  return spaces.reordered || (isWanted && isStorable) ? { ...plan, environment: { ...plan.environment, spaces } } : plan
 }
 
 /** The samples times epochs of `Facts.periodWork`. */
@@ -149,7 +161,8 @@ export async function initialiseFrom(
   const { parameters, left } = takenWeights(run.learner.describe().slices, run.initial, tensors, path)
   if (left.length > 0)
     warn('init_from', `These parts of the network were not taken from ${path} and start from their initial values: ${left.join(', ')}.`)
-  const differences = environment === undefined || run.manifest.program ? [] : trainingDifferences(environment, run.manifest.environment)
+  const differences =
+    environment === undefined || run.manifest.program ? [] : clausesOf(differencesOf(environment, run.manifest.environment))
   if (differences.length > 0)
     warn('init_from', `This run begins with the weights in ${path}, which were trained otherwise: ${differences.join('; ')}.`)
   // Normaliser statistics are useless if they come from different wrappers or a different observation size.

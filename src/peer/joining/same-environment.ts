@@ -1,28 +1,56 @@
-/** Checks whether the local environment is the same as the run's: by its files if the manifest lists them, and otherwise by its version. */
+/** Checks whether the local environment is the same as the run's: its arguments, its files or else its version, and its spaces. */
 
 import { type FileDifference, fileClauses, fileDifference, shownNames } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
 import { withCurrentDigest } from '../../envs/files/pickled.ts'
+import { clausesOf, type Difference, differencesOf } from '../../envs/fit/fit.ts'
+import { probeSpaces } from '../../envs/fit/spaces.ts'
+import { asTrained } from '../../envs/module/one-agent.ts'
 import { hasVersion } from '../../envs/module/version.ts'
-import { optionsHere } from '../../envs/python/tasks/arguments.ts'
+import { comparableOptions, optionsHere } from '../../envs/python/tasks/arguments.ts'
+import { rangesOf } from '../../envs/singles/varying.ts'
 import { lentName } from '../../envs/source.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
-import type { ListedFiles } from '../../ports/files.ts'
+import type { ListedFiles, StatedEnvironment } from '../../ports/files.ts'
 import { type CommandSettings, successorCommand } from '../../settings/machines/commands.ts'
 import { byCaller, flagsText } from '../../util/advice.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 
+/** Peers of a run may differ only in the bounds of observations, which vary between versions of Gymnasium. */
+const REFUSED: readonly Difference['kind'][] = ['argument', 'padding', 'misfit', 'form', 'more masks', 'time limit']
+
 /**
  * Returns null if the environments match, and otherwise a message with the difference and how to fix it. `stored` is true if the manifest
- * comes from this machine's data folder. Throws what `listFiles` throws.
+ * comes from this machine's data folder. Throws what `listFiles` and the environment throw.
  */
 export function environmentFault(manifest: Manifest, here: EnvironmentSpec, settings: CommandSettings, stored: boolean): string | null {
+  const run = manifest.environment
+  const fault = (changes: Partial<StatedEnvironment>): string | null => {
+    const clauses = clausesOf(differencesOf(run, { ...run, ...changes }), REFUSED)
+    return clauses.length === 0
+      ? null
+      : `${clauses.join('; ')}; give the environment as the run has it${orNewRun(manifest, settings, stored)}`
+  }
+  const typed = settings.environmentOptions
+  // Each peer may choose its own ranges, and giving a default changes nothing.
+  const isDefault = (name: string) => typed[name] === (name === 'maxEpisodeSteps' ? here.maxEpisodeSteps : here.options?.[name]?.initial)
+  const compared = Object.entries(typed).filter(([name]) => !(name in rangesOf(typed)) && (name in run.options || !isDefault(name)))
+  return (
+    fault({ options: { ...run.options, ...comparableOptions(run.options, run.id, Object.fromEntries(compared)) } }) ??
+    codeFault(manifest, here, settings, stored) ??
+    (run.spaces === undefined ? null : fault(probeSpaces(run.id, asTrained(run, optionsHere(run, typed)))))
+  )
+}
+
+function orNewRun(manifest: Manifest, settings: CommandSettings, stored: boolean): string {
+  if (!stored || settings.dataDir === null) return ''
+  return `, or begin a new run with what this one learned: \`${successorCommand(settings, manifest, settings.dataDir)}\``
+}
+
+function codeFault(manifest: Manifest, here: EnvironmentSpec, settings: CommandSettings, stored: boolean): string | null {
   const { id, version, files } = withCurrentDigest(manifest.environment, here)
   const module = settings.modules.find((own) => own.version === here.version)
-  const restart =
-    module === undefined || !stored || settings.dataDir === null
-      ? ''
-      : `, or begin a new run with what this one learned: \`${successorCommand(settings, manifest, settings.dataDir)}\``
+  const restart = module === undefined ? '' : orNewRun(manifest, settings, stored)
   const options = optionsHere(manifest.environment, settings.environmentOptions)
   const listing = files === undefined ? null : listFiles(here, options, settings, files.excluded)
   // An environment registered through the library has no file list, so only its version is compared, unless the run used `--include`.

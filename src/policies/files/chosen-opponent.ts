@@ -3,7 +3,10 @@
  * the given value.
  */
 import { stat } from 'node:fs/promises'
+import { clausesOf, differencesOf } from '../../envs/fit/fit.ts'
+import { trainedEnvironment } from '../../envs/fit/spaces.ts'
 import { type NamedOpponent, type OpponentChoice, opponentNames, requireOpponent } from '../../learn/evaluate/opponents.ts'
+import { networkFault } from '../../learn/networks/fit.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { policyOf } from '../trained-policy.ts'
@@ -23,9 +26,10 @@ export async function chosenOpponent(
   const refused = (why: string) => new GrapevineError('opponent', 'local', `${given} cannot be the opponent. ${why}`, { opponent: given })
   try {
     const saved = await load(given, game.id)
-    const [theirs, ours] = [spacesText(saved.facts), spacesText(facts)]
     const { id, players } = saved.facts.environment
-    if (theirs !== ours) throw refused(`It has ${theirs} (${id}), and ${game.id} has ${ours}; name a policy of this game.`)
+    const misfits = clausesOf(differencesOf(trainedEnvironment(saved.facts), trainedEnvironment(facts)), ['misfit'])
+    const fault = misfits.join('; ') || networkFault(saved.facts, game.id, game.options)
+    if (fault !== null) throw new GrapevineError('network_mismatch', 'local', fault, { fault })
     if (players === undefined) throw refused(`It was trained in ${id}, which is not a game in turns; name a policy of this game.`)
     const policy = policyOf(saved)
     const act: NamedOpponent['act'] = (observation, mask, random) =>
@@ -36,10 +40,4 @@ export async function chosenOpponent(
     const { fault } = error.data
     throw refused(fault === undefined ? error.message : `It does not fit the spaces of ${game.id}: ${fault}; name a policy of this game.`)
   }
-}
-
-function spacesText({ observationShape, action }: PolicyFacts): string {
-  const choices = action.kind === 'box' ? [] : [`${action.kind === 'discrete' ? action.n : `[${action.choices}]`} discrete`]
-  const numbers = action.kind === 'discrete' || action.size === 0 ? [] : [`${action.size} continuous`]
-  return `observations of shape [${observationShape}] and ${[...choices, ...numbers].join(' and ')} actions`
 }

@@ -7,6 +7,7 @@
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { layout } from '../../engines/layout/layout.ts'
+import { trainedEnvironment } from '../../envs/fit/spaces.ts'
 import { emptyNormalisers } from '../../envs/wrappers/wrap.ts'
 import { normalisersOf } from '../../learn/state.ts'
 import { readTensorFile } from '../../platform/node/bounded-file.ts'
@@ -38,11 +39,11 @@ export async function readInitialWeights(path: string, choose = lastIn): Promise
     if (file.metadata.format?.startsWith('grapevine policy')) requireWhole(bytes)
     if (!isPolicy(file)) return { tensors: file.tensors, normalisers: [] }
     const { facts } = decodePolicy(bytes, (network) => layout(network).slices)
-    const { environment, network, wrappers } = facts
+    const { network, wrappers } = facts
     return {
       tensors: Object.fromEntries(Object.entries(file.tensors).filter(([name]) => !name.startsWith(CRITICS_PREFIX))),
       normalisers: exportedNormalisers(facts),
-      environment,
+      environment: facts.environment && trainedEnvironment(facts),
       ...(Array.isArray(wrappers) && { architecture: { network, wrappers } }),
     }
   } catch (error) {

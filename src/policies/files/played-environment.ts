@@ -3,21 +3,20 @@
  * even another environment are allowed, and are reported.
  */
 
-import { trainingDifferences } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
 import { withCurrentDigest } from '../../envs/files/pickled.ts'
+import { clausesOf, differencesOf } from '../../envs/fit/fit.ts'
+import { inOrderOf, probeSpaces, trainedEnvironment } from '../../envs/fit/spaces.ts'
 import { MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
-import { ONE_AGENT } from '../../envs/module/turns.ts'
 import { hasVersion } from '../../envs/module/version.ts'
-import { manifestOptions, optionsForNamed, optionsHere, readArguments, requireNamed } from '../../envs/python/tasks/arguments.ts'
-import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
+import { comparableOptions, optionsForNamed, optionsHere, readArguments, requireNamed } from '../../envs/python/tasks/arguments.ts'
+import { findEnvironment } from '../../envs/registry.ts'
 import { usedFor } from '../../envs/role.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { TRIAL_EPISODES } from '../../envs/trials/option.ts'
-import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import { networkFor } from '../../learn/evaluate/more-rows.ts'
-import { spacesFault } from '../../learn/networks/fit.ts'
+import { networkFault } from '../../learn/networks/fit.ts'
 import type { StatedEnvironment } from '../../ports/files.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -41,7 +40,7 @@ export interface EnvironmentChoice {
  */
 const ALWAYS_KEPT = [TRIAL_EPISODES, MAX_ROWS_OPTION]
 
-type Trained = Pick<PolicyFacts, 'environment' | 'wrappers' | 'network'>
+type Trained = Pick<PolicyFacts, 'environment' | 'wrappers' | 'network' | 'spaces' | 'declaredSpaces' | 'masked'>
 
 /**
  * Returns the id and options of the environment to create. `stored` is true if the policy comes from this machine's own data folder, whose
@@ -49,7 +48,7 @@ type Trained = Pick<PolicyFacts, 'environment' | 'wrappers' | 'network'>
  * `network_mismatch` if the spaces do not fit, and the environment registry's errors.
  */
 export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, stored: boolean): { id: string; options: Options } {
-  const { environment, wrappers, network } = trained
+  const environment = trainedEnvironment(trained)
   const { id = environment.id, options: given = {} } = choice
   const typed = sourceOf(id).inPython ? readArguments(given) : given
   const isInherited = (name: string) => !Object.hasOwn(typed, name) && (!choice.hasAllOptions || ALWAYS_KEPT.includes(name))
@@ -59,10 +58,11 @@ export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, s
   if (id === environment.id && named === null) requireNamed(kept, {}, stored)
   const always = Object.fromEntries(Object.entries(untyped).filter(([name]) => ALWAYS_KEPT.includes(name)))
   const options =
-    id === environment.id ? asTrained(environment, { ...(named ?? optionsHere(kept, {})), ...typed }) : { ...always, ...typed }
-  const probe = wrapFor(network.input, makeVectorEnv(id, 1, options), wrappers)
-  const fault = spacesFault(networkFor(network, options), probe)
-  probe.close()
+    id === environment.id
+      ? asTrained(environment, { ...(named ?? optionsHere(kept, {})), ...typed })
+      : inOrderOf(environment.spaces, id, { ...always, ...typed })
+  const misfits = clausesOf(differencesOf(environment, { ...environment, ...probeSpaces(id, options) }), ['misfit'])
+  const fault = misfits.join('; ') || networkFault({ ...trained, network: networkFor(trained.network, options) }, id, options)
   if (fault === null) return { id, options }
   const message = `This policy does not fit the spaces of ${id}: ${fault}; use the environment and the options that it was trained with.`
   throw new GrapevineError('network_mismatch', 'local', message, { id, fault })
@@ -78,11 +78,11 @@ export function playedHere<Policy extends PolicyFile>(
 ): { readonly played: Policy & PlayedPolicy; readonly differences: readonly string[] } {
   const { environment } = policy.facts
   const played = playedEnvironment(policy.facts, choice, stored)
-  const trained = withCurrentDigest(environment, findEnvironment(played.id, played.options))
-  const differences = trainingDifferences(trained, statedHere(trained, played))
+  const trained = withCurrentDigest(trainedEnvironment(policy.facts), findEnvironment(played.id, played.options))
+  const differences = clausesOf(differencesOf(trained, statedHere(trained, played)))
   const { maxEpisodeSteps: keptLimit } = played.options
-  const isKept = differences.length > 0 && typeof keptLimit === 'number' && choice.options?.maxEpisodeSteps === undefined
   const options = usedFor(played.id, played.options, { role: 'eval', keeps: differences.length > 0 ? 'new files' : 'new folders' })
+  const isKept = differences.length > 0 && typeof keptLimit === 'number' && keptLimit === environment.options.maxEpisodeSteps
   return {
     played: {
       ...policy,
@@ -96,11 +96,8 @@ export function playedHere<Policy extends PolicyFile>(
 /** Describes the local environment as a manifest would, as far as it can be compared with `trained`. */
 function statedHere(trained: StatedEnvironment, { id, options }: { id: string; options: Options }): StatedEnvironment {
   const spec = findEnvironment(id, options)
-  // Older runs store file paths in their options where newer runs store digests. So an option that equals the trained one as it is stays
-  // unconverted.
-  const { [ONE_AGENT]: _, ...stated } = manifestOptions(id, options)
-  const shown = Object.entries(stated).map(([name, value]) => [name, options[name] === trained.options[name] ? options[name] : value])
-  const here = { id, version: hasVersion(spec, trained.version) ? trained.version : spec.version, options: Object.fromEntries(shown) }
+  const version = hasVersion(spec, trained.version) ? trained.version : spec.version
+  const here = { id, version, options: comparableOptions(trained.options, id, options), ...probeSpaces(id, options) }
   if (trained.files === undefined && here.version === trained.version) return here
   const listing = listFiles(spec, options, { include: [], exclude: [] }, trained.files?.excluded)
   if (listing === null) return here

@@ -45,8 +45,8 @@ def spaces_in_file(stored: Any, max_rows: int | None = None) -> Spaces | None:
 
 
 class Spaces:
-    def __init__(self, env: Any, agent: Any = None, max_rows: int | None = None) -> None:
-        """`env`: one environment (of PettingZoo: the spaces of `agent`, by default of the first), or a vector of Gymnasium's or Stable-Baselines3's. Raises ValueError for spaces that Grapevine cannot learn with."""
+    def __init__(self, env: Any, agent: Any = None, max_rows: int | None = None, fit: Any = None) -> None:
+        """`env`: one environment (of PettingZoo: the spaces of `agent`, by default of the first), or a vector of Gymnasium's or Stable-Baselines3's. `fit` checks and orders the pair of spaces. Raises ValueError for spaces that Grapevine cannot learn with."""
         find_bridge()
         from grapevine_bridge.actions import Actions
         from grapevine_bridge.mask_sources import MASK, has_mask, without_flat_mask
@@ -58,6 +58,8 @@ class Spaces:
         if callable(space):
             agent = env.possible_agents[0] if agent is None else agent
             space, actions = space(agent), actions(agent)
+        if fit is not None:
+            space, actions = fit((space, actions))
         self.observation_space, self.action_space = space, actions
         try:
             self._actions = Actions(actions)

@@ -10,6 +10,7 @@ second value that `predict` returns, and `stable_baselines3.common.evaluation.ev
 
 from __future__ import annotations
 
+import functools
 import json
 import logging
 import math
@@ -19,6 +20,7 @@ from typing import Any, Mapping, Sequence
 
 import numpy as np
 
+from ._fit import fitted
 from ._inputs import is_plain, without_tables
 from ._inside import BEYOND, INPUT, OBSERVED, gaussian_of, probabilities_of, q_values_of, values_of
 from ._masks import allowed_flags
@@ -134,7 +136,9 @@ class Policy:
         agents = {self._roles.get(str(agent)): agent for agent in getattr(env, "possible_agents", ())}
         if self._roles and (not agents or None in agents):
             raise ValueError(f"This policy plays the agents {', '.join(self._roles)}, and this environment has others; it was trained in {trained}.")
-        found = {role: Spaces(env, agent, self._max_rows()) for role, agent in (agents if self._roles else {None: None}).items()}
+        stored = zip(dict.fromkeys(self._roles.values()) or [None], self.facts.get("spaces") or self.facts.get("declaredSpaces", ()))
+        fits = {role: functools.partial(fitted, trained=own, masked=own.get("masked", "masked" in self.facts)) for role, own in stored}
+        found = {role: Spaces(env, agent, self._max_rows(), fits.get(role)) for role, agent in (agents if self._roles else {None: None}).items()}
         for role, spaces in found.items():
             width = math.prod(self._shape) if role is None else role.width
             if spaces.width != width:

@@ -116,10 +116,7 @@ test('evaluation and export take other options and changed files and report them
     if (words[0] === 'eval') assert.equal(JSON.parse(printed).mean, 12)
   }
   const wider = await said(['export', dataDir, '--out', out, '--env', file, '--set', 'env.width=3'])
-  assert.match(
-    wider.err,
-    /does not fit the spaces of shop-v0: its network takes observations of shape \[1\], and here they have shape \[3\]/,
-  )
+  assert.match(wider.err, /does not fit the spaces of shop-v0: observation is Box\(3\) here and was Box\(1\) in training/)
   assert.notEqual(wider.code, 0)
 })
 

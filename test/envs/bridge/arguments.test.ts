@@ -64,14 +64,12 @@ test('of others’ arguments only numbers and plain words reach Python, and of a
   for (const value of ['/etc/passwd', '../x', 'os.path', '~', 'file:x', ['a', '/b'], { 'a.b': 1 }, { a: 'b.c' }]) {
     assert.equal(refused({ xml_file: value }), 'unnamed', JSON.stringify(value))
     assert.equal(refused({ xml_file: value }, { xml_file: value }), null)
-    assert.equal(refused({ xml_file: value }, { xml_file: 'other' }), 'option')
   }
   const own = 'gym:robots:Hopper-v5 robots-1.0'
   assert.equal(refused({}, {}, own), 'unnamed')
   nameTask({ file: 'gym:robots:Hopper-v5', version: own })
   assert.equal(refused({ legs: 4 }, {}, own), 'unnamed')
   assert.equal(refused({ legs: 4 }, { legs: 4 }, own), null)
-  assert.equal(refused({ legs: 4 }, { legs: 4, arms: 2 }, own), 'option')
   assert.equal(refused({ maxEpisodeSteps: 50 }, {}, own), null)
   // In a folder of this machine lies what its person typed, but for what a digest stands for.
   assert.equal(refused({ legs: 4, xml_file: '/home/me/robot.xml' }, {}, own, true), null)

@@ -7,12 +7,13 @@
  * participant, and is only compared with the manifest.
  */
 import { statSync } from 'node:fs'
-import { spelled } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { EARLIER_FORMS } from '../../files/limits.ts'
 import { argumentDigest } from '../../files/listing.ts'
+import { PART_ORDER } from '../../fit/order.ts'
 import { indexedOptions, isIndex, sameButOffsets } from '../../indexed.ts'
-import { MAX_ROWS, MAX_ROWS_OPTION } from '../../max-rows.ts'
+import { MAX_ROWS_OPTION } from '../../max-rows.ts'
+import { ONE_AGENT } from '../../module/turns.ts'
 import { rangesOf } from '../../singles/varying.ts'
 import { sourceOf } from '../../source.ts'
 import { TRIAL_EPISODES } from '../../trials/option.ts'
@@ -35,9 +36,24 @@ export function readArguments(options: Options): Options {
 }
 
 /** The options as a run's manifest stores them: without machine-specific options, and with digests in place of file paths. */
-export function manifestOptions(id: string, options: Options): Options {
+export function manifestOptions(id: string, { [PART_ORDER]: _, [ONE_AGENT]: __, ...options }: Options): Options {
   if (!sourceOf(id).inPython) return options
   return Object.fromEntries(Object.entries(shared(options)).map(([name, value]) => [name, shown(value as Argument)]))
+}
+
+/**
+ * `manifestOptions`, for a comparison with those of `trained`. Earlier releases stated a file argument as its plain path, or as a digest that
+ * depends on line endings, so an option that matches in such a form keeps it.
+ */
+export function comparableOptions(trained: Options, id: string, options: Options): Options {
+  const entries = Object.entries(manifestOptions(id, options)).map(([name, value]) => {
+    const isTheirs = (form: unknown) => sameButOffsets(form, trained[name])
+    const isEarlier = (_: unknown, form: number) => isTheirs(shown(options[name] as Argument, form))
+    const isSame =
+      isTheirs(value) || isTheirs(options[name]) || (sourceOf(id).inPython && Array.from({ length: EARLIER_FORMS }).some(isEarlier))
+    return [name, isSame ? trained[name] : value]
+  })
+  return Object.fromEntries(entries)
 }
 
 function shared(options: Options): Options {
@@ -69,23 +85,18 @@ interface Stated {
 }
 
 /**
- * The options for creating a manifest's environment on this machine. `typed` has the user's options, which `requireNamed` has accepted. A
+ * The options for creating a manifest's environment on this machine. `typed` has the user's options, which have been found to fit. A
  * non-Python environment gets the manifest's options, plus two kinds that each peer may choose itself: ranges for domain randomisation, and
  * the offsets N in `{index+N}`, which number the instances.
  */
 export function optionsHere({ id, options }: Stated, typed: Options): Options {
   if (sourceOf(id).inPython) return { ...shared(options), ...typed }
-  for (const [name, value] of Object.entries(indexedOptions(typed))) {
-    if (!sameButOffsets(value, options[name]))
-      throw differs(id, name, `is ${JSON.stringify(options[name]) ?? 'not set'} in this run; only the N of {index+N} may differ`)
-  }
   return { ...options, ...rangesOf(typed), ...indexedOptions(typed) }
 }
 
 /**
- * Ensures that only the local user, never another peer, names what is loaded on this machine. Throws `option` if `typed` differs from the
- * run's options, and `unnamed`, with the needed `flags`, if the user still has to type something. `stored` is true if the manifest comes
- * from this machine's own data folder.
+ * Ensures that only the local user, never another peer, names what is loaded on this machine. Throws `unnamed`, with the needed
+ * `flags`, if the user still has to type something. `stored` is true if the manifest comes from this machine's own data folder.
  */
 export function requireNamed({ id, version, options }: Stated, typed: Options, stored: boolean): void {
   if (!sourceOf(id).inPython) return
@@ -98,17 +109,6 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
     throw unnamed(`its environment ${id} is a custom one${stored ? ', and a run does not store its code' : " of the run's creator"}.`)
   }
   const theirs = shared(options)
-  for (const [name, ours] of Object.entries(manifestOptions(id, typed))) {
-    if (!(name in theirs)) throw differs(id, name, 'is not set in this run; leave it out')
-    // Manifests of earlier releases state a file argument as its plain path, or as a digest that depends on line endings. Both forms are
-    // accepted.
-    const isTheirs = (value: unknown) => sameButOffsets(value, theirs[name])
-    const earlier = (form: number) => shown(typed[name] as Argument, form)
-    if (isTheirs(ours) || isTheirs(typed[name]) || Array.from({ length: EARLIER_FORMS }).some((_, form) => isTheirs(earlier(form))))
-      continue
-    const file = isDigest(ours) ? `: ${typed[name]} differs from the run's copy` : ''
-    throw differs(id, name, `is ${JSON.stringify(theirs[name])} in this run and ${JSON.stringify(ours)} here${file}`)
-  }
   const isTaken = (value: unknown) => (stored ? !isDigest(value) : !own && isHarmless(value as Argument))
   const untyped = Object.keys(theirs).filter((name) => !OURS.includes(name) && !(name in typed) && !isTaken(theirs[name]))
   if (untyped.length > 0)
@@ -123,11 +123,6 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
 export function optionsForNamed({ id, version, options }: Stated): Options | null {
   if (!isOwnTask(id, version) && !isOwnTask(id, taskOf(id)?.version ?? GYMNASIUM_VERSION)) return null
   return Object.fromEntries(Object.entries(options).filter(([name]) => OURS.includes(name)))
-}
-
-function differs(id: string, name: string, how: string): GrapevineError {
-  const subject = name === MAX_ROWS_OPTION ? spelled(MAX_ROWS) : `Option "${name}"`
-  return new GrapevineError('option', 'local', `${subject} of ${id} ${how}.`, { id, option: name })
 }
 
 /** Replaces each file path in `value` with the digest of the file's contents. */

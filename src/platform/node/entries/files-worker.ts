@@ -7,6 +7,7 @@ import { dirname } from 'node:path'
 import { workerData } from 'node:worker_threads'
 import { TRACKING_ATTEMPTS } from '../../../envs/files/limits.ts'
 import type { UsedFiles } from '../../../envs/files/used.ts'
+import { PART_ORDER } from '../../../envs/fit/order.ts'
 import { withIndex, withRole } from '../../../envs/indexed.ts'
 import { withoutMaxRows } from '../../../envs/max-rows.ts'
 import type { AsyncEnvironment } from '../../../envs/module/declared.ts'
@@ -59,7 +60,7 @@ function begins(seed: number): boolean {
 
 /** `begins` for an asynchronous module. Its instance is created here, since files that another thread opens would not be seen. */
 function beginsLater(seed: number): Promise<boolean> {
-  const { maxEpisodeSteps: _, ...own } = withIndex(withoutMaxRows(withoutTrials(withRole(options))), claimIndex())
+  const { maxEpisodeSteps: _, [PART_ORDER]: __, ...own } = withIndex(withoutMaxRows(withoutTrials(withRole(options))), claimIndex())
   return asProgram(file, async () => {
     const made = (await moduleParts(file, exported).make(own)) as AsyncEnvironment
     try {

@@ -23,6 +23,7 @@ import { readAgentFile, registerAgent } from '../agents/task.ts'
 import { systemClock } from '../clock.ts'
 import { noteStack } from '../notes.ts'
 import { followingAttributes } from './attributes.ts'
+import { watchingDraws } from './import-draws.ts'
 import { keepPrintsApart } from './prints.ts'
 import { remoteModule } from './remote/instance.ts'
 import { importOwn, placeOf } from './sources.ts'
@@ -97,7 +98,7 @@ function knownOf(module: OwnModule): Pick<EnvironmentSpec, 'inThreads' | 'player
 async function exportsOf(file: string, isRemote: boolean): Promise<ReturnType<typeof remoteModule>> {
   onThrown(noteStack)
   if (isRemote) return remoteModule(file)
-  const { exported, files } = await importedModule(file)
+  const { exported, files } = await watchingDraws(file, () => importedModule(file))
   const parts = moduleParts(file, exported)
   return { exported: { ...parts, make: followingAttributes(parts.make) }, files }
 }

@@ -23,6 +23,8 @@ Opponent = str | os.PathLike[str] | bytes | None
 CHECKPOINT = b'"grapevine checkpoint 1"'
 # Part of the error for an argument that an environment does not take.
 NO_ARGUMENT = " has no argument "
+# Part of the error for an environment that lacks the masks of training.
+NO_MASK = "the action mask is missing here"
 
 
 def export_at(path: Path, env: Any, keep: str) -> bytes:
@@ -119,10 +121,16 @@ def _export_in(path: Path, env: Any, keep: str) -> Answer:
             else:
                 if not any(NO_ARGUMENT in note for note in result.said.get("notes", ())):
                     return result
-    return _export(path, _with_spaces_of(env), keep)
+    try:
+        return _export(path, _with_spaces_of(env), keep)
+    except ValueError as error:
+        if NO_MASK not in str(error):
+            raise
+    # The caller gives masks to `predict`, so the instance need not show them.
+    return _export(path, _with_spaces_of(env, masked=True), keep)
 
 
-def _with_spaces_of(env: Any) -> Environment:
+def _with_spaces_of(env: Any, masked: bool = False) -> Environment:
     """An environment that has the spaces and masks of `env` and does nothing, so that no second simulator is started to read a checkpoint."""
     import gymnasium
 
@@ -131,7 +139,7 @@ def _with_spaces_of(env: Any) -> Environment:
 
     observations, actions, flags = spaces.observation_space, spaces.action_space, spaces.mask_layout.size
     inner = getattr(env, "unwrapped", env)
-    gives_masks = hasattr(inner, "action_masks") or may_give_masks(env)
+    gives_masks = masked or hasattr(inner, "action_masks") or may_give_masks(env)
     is_masked = flags > 0 and gives_masks
     each = {name: (env.observation_space(name), env.action_space(name)) for name in getattr(env, "possible_agents", ())}
     if any(own != (observations, actions) for own in each.values()):

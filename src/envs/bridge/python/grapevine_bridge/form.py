@@ -21,6 +21,7 @@ from .caller import note_spaces
 from .goals import check_goals
 from .mask_sources import MASK, PROBE_STEPS, may_give_masks, says_mask
 from .observations import require_numbers
+from .order import PART_ORDER, spaces_in_order
 from .refusal import Refusal, Trouble, reason_of
 from .sequences import MAX_ROWS, TooManyRows
 from .stored_spaces import stored_spaces
@@ -40,6 +41,7 @@ def make_world(task, arguments, limit, in_turns=False):
     arguments, make = dict(arguments), task.make
     arguments.pop(ONE_AGENT, None)
     max_rows = arguments.pop(MAX_ROWS, None)
+    order = arguments.pop(PART_ORDER, ())
     if arguments.pop(ATARI, False):
         from . import atari
 
@@ -74,6 +76,7 @@ def make_world(task, arguments, limit, in_turns=False):
     except AttributeError as error:
         raise Refusal("make", reason=reason_of(error)) from None
     world.lives, world.max_rows = episodic, max_rows
+    world.spaces = [spaces_in_order(both, order) for both in world.spaces]
     return world
 
 
@@ -214,7 +217,7 @@ def as_played(world):
     if not isinstance(world.env, Cycles):
         return world, False
     game = GameWorld(world.env.aec_env, None)
-    game.max_rows = world.max_rows
+    game.max_rows, game.spaces = world.max_rows, world.spaces
     try:
         trial = TurnTrial(game, Form(game, found_mask(game, Form(game, None))))
     except Refusal:

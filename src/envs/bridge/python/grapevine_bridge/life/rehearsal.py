@@ -25,6 +25,7 @@ from ..agents.random_play import random_actions
 from ..caller import ANSWERED, ASKED, VARIABLE
 from ..form import ATARI, Form, found_mask
 from ..lives import SWITCHES
+from ..order import PART_ORDER
 from ..refusal import reason_of
 from ..sequences import MAX_ROWS
 from ..timing import queued_s
@@ -54,8 +55,8 @@ class Played(NamedTuple):
 
 
 def of_constructor(arguments: Mapping[str, Any]) -> dict[str, Any]:
-    """Without the options of Atari's preprocessing and of padding, which the bridge applies around the environment."""
-    return {name: value for name, value in arguments.items() if name not in (ATARI, MAX_ROWS, *SWITCHES)}
+    """Without the options of Atari's preprocessing, padding and order, which the bridge applies around the environment."""
+    return {name: value for name, value in arguments.items() if name not in (ATARI, MAX_ROWS, PART_ORDER, *SWITCHES)}
 
 
 def answer_caller(create: Callable[[], Any]) -> None:

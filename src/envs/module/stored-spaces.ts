@@ -2,13 +2,14 @@
  * The declared spaces of a JavaScript environment as JSON for a policy file, in the format in which Python stores Gymnasium's spaces. Bounds
  * are left out: those of an image would be large, and those of actions are in the policy's action stages.
  */
-import { type Declaration, declarationOf } from '../../envs/module/declarations.ts'
-import { type ChoicesLeaf, type DeclaredSpace, leavesOf, type NumbersLeaf } from '../../envs/module/declared.ts'
-import { pictureOf } from '../../envs/module/observing.ts'
-import { makeEnv } from '../../envs/registry.ts'
-import { sourceOf } from '../../envs/source.ts'
-import type { Environment } from '../../envs/types.ts'
+
 import type { DeclaredSpaces, StoredSpace } from '../../ports/policy.ts'
+import { makeEnv } from '../registry.ts'
+import { sourceOf } from '../source.ts'
+import type { Environment } from '../types.ts'
+import { type Declaration, declarationOf } from './declarations.ts'
+import { type ChoicesLeaf, type DeclaredSpace, leavesOf, type NumbersLeaf } from './declared.ts'
+import { pictureOf } from './observing.ts'
 
 type FlatSpaces = Pick<Environment, 'observationSpace' | 'actionSpace'>
 

@@ -1,0 +1,94 @@
+/**
+ * Whether an environment fits a run or a policy. Every entry point asks `differencesOf`: no difference means that it is the same, and the
+ * kind of each says whether a policy can still act there. Python's `load_policy` runs without Node, so grapevine/_fit.py repeats the rules
+ * for parts; test/vectors/fit.json checks both.
+ */
+import type { SpacePart, StatedEnvironment, StatedSpaces } from '../../ports/files.ts'
+import { byCaller, spelled } from '../../util/advice.ts'
+import { sortedJson } from '../../util/sorted-json.ts'
+import { codeClauses } from '../files/difference.ts'
+import { sameButOffsets } from '../indexed.ts'
+import { MAX_ROWS, MAX_ROWS_OPTION } from '../max-rows.ts'
+
+export interface Difference {
+  /**
+   * With a `misfit` the policy would read or do the wrong thing. With another `form` it can act, though its numbers may mean something
+   * else. `padding` changes nothing that it sees.
+   */
+  readonly kind: 'misfit' | 'form' | 'observation bounds' | 'more masks' | 'time limit' | 'argument' | 'padding' | 'code'
+  /** A clause of a message, which names what differs. */
+  readonly text: string
+}
+
+/** Spaces are compared if both sides state them. `here` should have been put in order (`inOrderOf`), since another order is a misfit. */
+export function differencesOf(trained: StatedEnvironment, here: StatedEnvironment): Difference[] {
+  const options = [...new Set([...Object.keys(trained.options), ...Object.keys(here.options)])]
+    .filter((name) => !sameButOffsets(trained.options[name], here.options[name]))
+    .map((name) => ofOption(name, trained.options[name], here.options[name]))
+  const stated = [...options, ...codeClauses(trained, here).map((text): Difference => ({ kind: 'code', text }))]
+  if (trained.spaces === undefined || here.spaces === undefined) return stated
+  const isLimitAnOption = trained.options.maxEpisodeSteps !== here.options.maxEpisodeSteps
+  return [
+    ...stated,
+    ...ofSpaces(trained.spaces, here.spaces),
+    ...changed('form', 'the number of players in turns is', trained.players ?? 1, here.players ?? 1),
+    ...(isLimitAnOption ? [] : changed('time limit', 'the time limit is', trained.spaces.timeLimit, here.spaces.timeLimit)),
+  ]
+}
+
+/** The clauses of the differences of these kinds, or of all that matter to a policy. */
+export function clausesOf(differences: readonly Difference[], kinds?: readonly Difference['kind'][]): string[] {
+  return differences.filter(({ kind }) => kinds?.includes(kind) ?? kind !== 'padding').map(({ text }) => text)
+}
+
+/** An undefined value is unknown, and so no difference. */
+function changed(kind: Difference['kind'], subject: string, trained: unknown, here: unknown): Difference[] {
+  if (trained === here || trained === undefined || here === undefined) return []
+  return [{ kind, text: `${subject} ${here ?? 'missing'} here and was ${trained ?? 'missing'} in training` }]
+}
+
+function ofOption(name: string, trained: unknown, here: unknown): Difference {
+  const [is, was] = [`is ${sortedJson(here) ?? 'not set'} here`, `was ${sortedJson(trained) ?? 'not set'} in training`]
+  if (name === MAX_ROWS_OPTION) return { kind: 'padding', text: `${spelled(MAX_ROWS)} ${is} and ${was}` }
+  // A user of the Python package may have set an argument inside the pickled environment, where the options do not show it. So the message
+  // for that user omits the side that lacks the argument, instead of saying "not set".
+  const known = here === undefined ? was : trained === undefined ? is : `${is} and ${was}`
+  return { kind: 'argument', text: byCaller({ shell: `option env.${name} ${is} and ${was}`, policy: `${name} ${known}` }) }
+}
+
+function ofSpaces(trained: StatedSpaces, here: StatedSpaces): Difference[] {
+  const given = ({ masked }: StatedSpaces) => (masked ? 'given' : null)
+  const found = [
+    ...ofParts(trained.observation, here.observation),
+    ...ofParts(trained.action, here.action),
+    ...changed(trained.masked ? 'misfit' : 'more masks', 'the action mask is', given(trained), given(here)),
+  ]
+  if (found.some(({ kind }) => kind === 'misfit')) return found
+  return [
+    ...found,
+    ...changed('form', 'the range of actions is', trained.actionRange, here.actionRange),
+    ...changed('observation bounds', 'the range of observations is', trained.observationRange, here.observationRange),
+  ]
+}
+
+function ofParts(trained: readonly SpacePart[], here: readonly SpacePart[]): Difference[] {
+  if (trained.length === 0 || here.length === 0) return []
+  const [theirs, ours] = [new Map(trained), new Map(here)]
+  const isFlattened = mayBeFlattened(trained, here) || mayBeFlattened(here, trained)
+  const found = [...new Set([...theirs.keys(), ...ours.keys()])].flatMap((name) => {
+    const [was = null, is = null] = [theirs.get(name), ours.get(name)]
+    const isShifted = was?.split(' from ')[0] === is?.split(' from ')[0]
+    return changed(isFlattened || isShifted ? 'form' : 'misfit', `${name} is`, was, is)
+  })
+  if (isFlattened || found.some(({ kind }) => kind === 'misfit')) return found
+  return [...found, ...changed('misfit', 'the order of parts is', [...theirs.keys()].join(', '), [...ours.keys()].join(', '))]
+}
+
+/** Whether `flat` may be `parts` behind FlattenObservation, or their only array. Names cannot tell, so the size of the network decides. */
+function mayBeFlattened(parts: readonly SpacePart[], [flat]: readonly SpacePart[]): boolean {
+  const seen = parts.filter(([name]) => name !== 'observation.action_mask').map(([, space]) => space)
+  const [whole, space] = flat!
+  const isInside = ([name, own]: SpacePart) => (name === whole ? own.includes('Discrete') : name.includes('[]') === whole.includes('[]'))
+  if (!['observation', 'observation[]'].includes(whole) || space.includes('Discrete') || !parts.every(isInside)) return false
+  return String(seen) === space || [...seen, space].every((one) => /^Box\(\d+\)|Discrete/.test(one))
+}

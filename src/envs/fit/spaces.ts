@@ -1,0 +1,106 @@
+/** Describes the spaces of an environment or of a policy file, in the form that `differencesOf` compares and a manifest stores. */
+import type { SpacePart, StatedEnvironment, StatedSpaces } from '../../ports/files.ts'
+import type { DeclaredSpaces, PolicyFacts, StoredSpace } from '../../ports/policy.ts'
+import { sha256Hex } from '../../util/sha256.ts'
+import { imageShape } from '../module/observing.ts'
+import { declaredSpacesOf } from '../module/stored-spaces.ts'
+import { findEnvironment, lookedOnce, makeVectorEnv } from '../registry.ts'
+import { sourceOf } from '../source.ts'
+import { withoutTrials } from '../trials/option.ts'
+import type { Space } from '../types.ts'
+import { PART_ORDER } from './order.ts'
+
+type Options = Readonly<Record<string, unknown>>
+
+/** Bounds beyond this count as infinite, because Gymnasium's versions write either infinity or the largest float. */
+const UNBOUNDED = 1e38
+
+/** The most characters of a list that are kept. Two such lists fit into one text of a manifest. */
+const SHOWN_CHARACTERS = 70
+
+const probed = new WeakMap()
+
+/** A module is created only at the first call with these options, because a real system has no instance to spare once it trains. */
+export function probeSpaces(id: string, options: Options): Pick<StatedEnvironment, 'players'> & { readonly spaces: StatedSpaces } {
+  const spec = findEnvironment(id, options)
+  return lookedOnce(probed, spec, options, () => {
+    const vector = makeVectorEnv(id, 1, withoutTrials(options))
+    vector.close()
+    const { maxEpisodeSteps: timeLimit = spec.maxEpisodeSteps } = options
+    const spaces = {
+      ...partsOfRoles(spec.storedSpaces ?? declaredSpacesOf(id, options, vector) ?? []),
+      masked: vector.actionMasks !== undefined,
+      timeLimit: timeLimit as number | null,
+      // Each range is listed once, so that the padding of a Sequence does not count.
+      observationRange: shortened([...new Set(rangesIn(vector.observationSpace))]),
+      actionRange: shortened(rangesIn(vector.actionSpace)),
+    }
+    return { spaces, players: vector.movers && 2 }
+  })
+}
+
+/** The environment that a policy was trained in. If its run stated no spaces, they are those in the policy's file. */
+export function trainedEnvironment(facts: Pick<PolicyFacts, 'environment' | 'spaces' | 'declaredSpaces' | 'masked'>): StatedEnvironment {
+  const { environment, spaces = facts.declaredSpaces, masked = false } = facts
+  return spaces === undefined ? environment : { spaces: { ...partsOfRoles(spaces), masked }, ...environment }
+}
+
+/** The options with which `id` has its parts in the order of `trained`. Masked actions keep theirs, since a flat mask has no names. */
+export function inOrderOf(trained: StatedSpaces | undefined, id: string, { [PART_ORDER]: _, ...options }: Options): Options {
+  if (trained === undefined || !hasParts(trained) || sourceOf(id).kind === 'program') return options
+  const here = probeSpaces(id, options).spaces
+  const order = (['observation', 'action'] as const).flatMap((side) => {
+    const [wanted, found] = [trained[side].map(([name]) => name), here[side].map(([name]) => name)]
+    const isShuffled = String(wanted) !== String(found) && String(wanted.toSorted()) === String(found.toSorted())
+    return isShuffled && !(side === 'action' && here.masked) ? wanted.map((name) => name.replace(/ of role \d+$/, '')) : []
+  })
+  return order.length === 0 ? options : { ...options, [PART_ORDER]: order }
+}
+
+export function hasParts({ observation, action }: StatedSpaces): boolean {
+  return observation.length > 1 || action.length > 1
+}
+
+function partsOfRoles(roles: readonly DeclaredSpaces[]): Pick<StatedSpaces, 'observation' | 'action'> {
+  const of = (side: 'observation' | 'action') =>
+    roles.flatMap((role, i) => partsOf(role[side], side).map(([name, space]): SpacePart => [i > 0 ? `${name} of role ${i}` : name, space]))
+  return { observation: of('observation'), action: of('action') }
+}
+
+function partsOf(space: StoredSpace | null, name: string): SpacePart[] {
+  if (space === null) return []
+  if (space.kind === 'Sequence') return partsOf(space.parts[0]!, `${name}[]`)
+  if ('parts' in space) return space.parts.flatMap((part, i) => partsOf(part, `${name}.${space.kind === 'Dict' ? space.keys[i] : i}`))
+  if ('n' in space) {
+    const [counts, starts] = [[space.n].flat(Infinity), [space.start].flat(Infinity)]
+    return [
+      [
+        name,
+        `${counts.length > 1 ? 'Multi' : ''}Discrete(${shortened(counts)})${starts.some(Boolean) ? ` from ${shortened(starts)}` : ''}`,
+      ],
+    ]
+  }
+  const isObserved = name.startsWith('observation')
+  if (isObserved && space.kind === 'Box' && space.image) return [[name, `Image(${imageShape(space.shape).shape.join(', ')})`]]
+  // Observed bits are read as numbers, and an axis of length 1 changes nothing.
+  return [[name, `${isObserved ? 'Box' : space.kind}(${space.shape.filter((length) => length !== 1).join(', ') || 1})`]]
+}
+
+/** One text for each discrete component, and one for each run of elements with the same bounds. */
+function rangesIn(space: Space): string[] {
+  if (space.kind === 'discrete') return [`${space.n} choices`]
+  const { low, high } = space
+  const shown = (bound: number) => (Math.abs(bound) < UNBOUNDED ? Number(bound.toPrecision(6)) : bound < 0 ? '-inf' : 'inf')
+  const ranges = space.kind === 'box' ? [] : space.choices.map((n) => `${n} choices`)
+  for (let i = 0; i < low.length; i++)
+    if (low[i] !== low[i - 1] || high[i] !== high[i - 1]) ranges.push(`${shown(low[i]!)} to ${shown(high[i]!)}`)
+  return ranges
+}
+
+/** A long list ends in a digest, so that it still differs from every other. */
+function shortened(items: readonly unknown[]): string {
+  const text = items.join(', ')
+  return text.length <= SHOWN_CHARACTERS
+    ? text
+    : `${text.slice(0, SHOWN_CHARACTERS)}... #${sha256Hex(new TextEncoder().encode(text)).slice(0, 8)}`
+}
