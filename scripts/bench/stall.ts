@@ -170,6 +170,7 @@ function switchedLearner(learner: Learner, gossip: { readonly on: boolean }): Le
     mergeNormalisers: (others) => learner.mergeNormalisers(others),
     setRunTime: (ms) => learner.setRunTime(ms),
     shortenSchedules: (share) => learner.shortenSchedules(share),
+    transitions: () => learner.transitions(),
     restartEpisodeWindow: () => learner.restartEpisodeWindow(),
     setOthersSteps: (others) => learner.setOthersSteps(others),
     setRateFactor: (factor) => learner.setRateFactor(factor),

@@ -325,7 +325,8 @@ class Daemon implements PeerDaemon {
     await peer.start()
     keeper.start()
     watchSwarm(running, knownAddresses.length)
-    const ends = { stop: (reason: string) => this.#end(reason, true), fail: (error: unknown) => this.#fail(error, 'failed') }
+    const stop = (reason: string) => void this.#summariser!.examiner.examine().then(() => this.#end(reason, true))
+    const ends = { stop, fail: (error: unknown) => this.#fail(error, 'failed') }
     this.#life.closers.push(watchUntil(settings.until, systemClock, peer, keeper, { ...ends, warn: this.#warn }, deadline))
   }
 

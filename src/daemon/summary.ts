@@ -1,15 +1,17 @@
 /** Builds a daemon's summary of its run, from its evaluations or else from its training returns. */
+import { resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { Curves } from '../observe/dashboard/history.ts'
 import type { PeerStatus } from '../observe/events.ts'
 import { endOf, type ResultNotes, resultLine, type SummaryFigures, withLines } from '../observe/summary-text.ts'
 import { stepsOfRun, summaryOfHosts } from '../observe/whole-run.ts'
-import { RISING } from '../peer/evaluating/limits.ts'
-import { isImproving, type Measured } from '../peer/evaluating/trend.ts'
+import { FLAT, RISING, TREND } from '../peer/evaluating/limits.ts'
+import { isImproving, type Measured, wasFlat } from '../peer/evaluating/trend.ts'
 import type { Judged } from '../peer/evaluations.ts'
 import type { Peer } from '../peer/peer.ts'
 import { hasEnded } from '../ports/hosts.ts'
 import type { Progress } from '../ports/learner.ts'
 import type { RunSummary } from '../ports/summary.ts'
+import { Examiner } from './findings.ts'
 
 /** The most training returns that are kept for the trend. */
 const TRAINING_POINTS = 32
@@ -26,12 +28,15 @@ interface TrainingPoint extends Measured {
 }
 
 export class Summariser {
+  readonly examiner: Examiner
   readonly #peer: Peer
   readonly #unevaluated: string | null
   readonly #taking: string
   /** Tells the user how a stopped run gets its verdict. Undefined if baselines may not be played. */
   readonly #judging: string | undefined
   readonly #training = new Curves<TrainingPoint>(TRAINING_POINTS)
+  /** The steps until which the learning rate was high. */
+  #highSteps = 0
 
   /** `unevaluated` says why the peer has no evaluations, and is null if it has them. `taking` tells the user how to get the best policy. */
   constructor(peer: Peer, unevaluated: string | null, taking: string, judging?: string) {
@@ -39,7 +44,11 @@ export class Summariser {
     this.#peer = peer
     this.#unevaluated = unevaluated
     this.#taking = taking
+    this.examiner = new Examiner(peer.run)
+    const { algorithm } = peer.run.manifest
+    const firstRate = algorithm && resolveHyperparameters(algorithm.id, algorithm.hyperparameters).learningRate
     peer.run.learner.onProgress((progress) => {
+      if (progress.statistics['train/learning_rate']! >= FLAT.rate * Number(firstRate)) this.#highSteps = progress.steps
       const point = trainingPoint(progress)
       if (point !== null) this.#training.add(point)
     })
@@ -56,7 +65,8 @@ export class Summariser {
     const { history = [], latest = null, earlierBest = null } = evaluations ?? {}
     const judged = latest !== null && latest.steps >= RECENT * progress.steps ? latest : null
     const ofRun = {
-      improving: this.#isImproving(judged, history),
+      improving: this.#isImproving(judged, history, reason),
+      findings: this.examiner.findings(judged?.learned ?? null),
       ...steps,
       reason: reason && endOf(reason),
       ...(evaluations?.inEvalEnv && { inEvalEnv: true }),
@@ -88,12 +98,16 @@ export class Summariser {
   }
 
   /** The training returns decide where there are few evaluations. Asking both would give chance two tries. */
-  #isImproving(judged: Judged | null, history: readonly Measured[]): boolean | null {
+  #isImproving(judged: Judged | null, history: readonly Measured[], reason: string | null): boolean | null {
     const { baselines } = judged ?? {}
     const floor = baselines ? Math.max(baselines.random.mean, baselines.constant.mean) : undefined
     const evaluated = judged === null || judged.needsSampling ? [] : history
-    if (this.#peer.evaluations?.inEvalEnv) return isImproving(evaluated, floor)
-    return isImproving(evaluated, floor) ?? (evaluated.length < RISING.spans ? isImproving(apart(this.#training.points)) : null)
+    if (reason === 'plateau' && judged !== null) return this.#highSteps >= TREND.early * judged.steps ? false : null
+    const isEvaluated = this.#peer.evaluations?.inEvalEnv || evaluated.length >= RISING.spans
+    const curve = isEvaluated ? evaluated : apart(this.#training.points)
+    if (isImproving(curve, floor)) return true
+    // A policy that has learned nothing may still take off.
+    return judged?.learned !== false && wasFlat(curve, this.#highSteps, floor) ? false : null
   }
 }
 

@@ -47,6 +47,7 @@ export abstract class CalledByName implements LearnerCalls {
   readonly setOthersSteps = this.#named('setOthersSteps')
   readonly setRunTime = this.#named('setRunTime')
   readonly shortenSchedules = this.#named('shortenSchedules')
+  readonly transitions = this.#named('transitions')
   readonly restartEpisodeWindow = this.#named('restartEpisodeWindow')
   readonly setShrink = this.#named('setShrink')
   readonly setDivision = this.#named('setDivision')
@@ -105,6 +106,7 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
     setOthersSteps: (others) => core.setOthersSteps(others),
     setRunTime: (ms) => core.setRunTime(ms),
     shortenSchedules: (share) => core.shortenSchedules(share),
+    transitions: () => core.transitions(),
     restartEpisodeWindow: () => core.restartEpisodeWindow(),
     setShrink: (times, batchTimes) => core.setShrink(times, batchTimes),
     setDivision: (division) => core.setDivision(division),

@@ -14,7 +14,7 @@ import { type RunningMoments, withCount } from '../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { SharedExperience } from '../ports/experience.ts'
 import type { GroupDescription } from '../ports/group.ts'
-import type { Division, LearnerDescription, OthersSteps, Progress } from '../ports/learner.ts'
+import type { Division, LearnerDescription, OthersSteps, Progress, Transitions } from '../ports/learner.ts'
 import type { Horizon, LearnerSettings } from '../ports/learner-settings.ts'
 import type { LearnerState, MomentMix, Normaliser, Replica, SaveOptions } from '../ports/replica.ts'
 import type { SearchAnswer, SearchCall } from '../ports/search.ts'
@@ -318,6 +318,10 @@ export class LearnerCore {
       ...(goalWarning && { goalWarning }),
       ...(this.population && { search: this.population.progress() }),
     }
+  }
+
+  transitions(): Transitions | null {
+    return this.#algorithm.episodes.signs.recorder.latest
   }
 
   /** The optimiser's step count, to which its moments belong. */

@@ -3,6 +3,7 @@ import type { RunSummary } from '../ports/summary.ts'
 import { byCaller } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 import { count, mean, plural } from './format.ts'
+import { findingsText, nextStep } from './next-step.ts'
 
 export type SummaryFigures = Omit<RunSummary, 'lines'>
 
@@ -46,9 +47,10 @@ export function endOf(reason: string): string {
 export function withLines(figures: SummaryFigures, result: string, taking: string): RunSummary {
   const { steps, reason, improving } = figures
   const peerSteps = figures.peerSteps?.filter((made) => made > 0).sort((a, b) => b - a) ?? []
-  const trend = improving === null ? '' : `; the return was ${improving ? 'still' : 'no longer'} rising`
+  const unknown = reason === 'steps' || reason === 'minutes' ? '; whether more steps would help is not known' : ''
+  const trend = improving === null ? unknown : `; the return was ${improving ? 'still' : 'no longer'} rising`
   const ending = reason && [
-    `The run ended after ${plural(steps, 'step')}, because ${ENDS[reason] ?? 'it was stopped'}${trend}.${sharesText(peerSteps)}`,
+    `The run ended after ${plural(steps, 'step')}, because ${ENDS[reason] ?? 'it was stopped'}${trend}.${sharesText(peerSteps)}${findingsText(figures)}`,
     `Next: ${nextStep(figures, taking)}`,
   ]
   return { ...figures, peerSteps, lines: [result, ...(ending || [])] }
@@ -102,16 +104,4 @@ function samplingText({ greedy, sampled }: NonNullable<ResultNotes['sampling']>)
   const how = byCaller({ shell: 'without --deterministic', python: 'with deterministic=False', typescript: 'with deterministic: false' })
   const ofGreedy = greedy === null ? 'do not end their episodes' : `only ${mean(greedy)}`
   return `Sampled actions return ${mean(sampled)} and greedy ones ${ofGreedy}, so run the policy ${how}.`
-}
-
-function nextStep(figures: SummaryFigures, taking: string): string {
-  const { mean: known, learned, improving, reason, randomMean } = figures
-  if (reason === 'failed') return 'follow the advice of the error, or fix its cause and resume the run.'
-  if (known === null) return 'train for longer, or give the episodes a time limit.'
-  if (improving && reason !== 'solved' && reason !== 'success') return 'train for longer.'
-  if (learned === null && randomMean !== null) return 'train for longer, which also leaves time for more episodes.'
-  if (learned === false && figures.inEvalEnv)
-    return 'if the training return is good, the policy does not generalise, so train on more varied data; otherwise check the reward.'
-  if (learned === false) return 'check that the reward depends on the actions, and that the observation shows what the policy needs.'
-  return taking
 }

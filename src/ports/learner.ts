@@ -12,6 +12,7 @@ import type { MachineUse } from './machine.ts'
 import type { Slice } from './model.ts'
 import type { LearnerState, MomentKind, MomentMix, Normaliser, Replica, SaveOptions, Snapshot } from './replica.ts'
 import type { SearchAnswer, SearchCall, SearchProgress } from './search.ts'
+import type { Findings } from './summary.ts'
 
 export interface LearnerDescription {
   readonly slices: readonly Slice[]
@@ -89,6 +90,19 @@ export interface LearningSigns {
   readonly window: { readonly count: number; readonly std: number }
   /** The fraction of recent continuous actions that are at the bounds of the action space. */
   readonly atBounds: number
+  /** The first continuous action that is nearly always at the same bound. */
+  readonly stuck?: Findings['stuck']
+  readonly lengthsDiffer?: boolean
+}
+
+/** T consecutive steps of B `environments`, as the policy saw them. Step t of environment b is row t * B + b. */
+export interface Transitions {
+  readonly environments: number
+  readonly observations: Float32Array
+  readonly actions: Float32Array
+  readonly rewards: Float32Array
+  /** 1 where the step ended its episode. */
+  readonly ends: Uint8Array
 }
 
 /**
@@ -133,6 +147,8 @@ export interface LearnerCalls {
    * `share`, which starts at 0 and is not saved in checkpoints.
    */
   shortenSchedules(share: number): Promise<void>
+  /** A few thousand recent steps of training. Null if none were recorded. */
+  transitions(): Promise<Transitions | null>
   /** Empties the window of recent episodes, because the environment has changed. Episodes that began before the change do not enter it. */
   restartEpisodeWindow(): Promise<void>
   /**

@@ -27,8 +27,9 @@ export interface RunSummary {
    * Whether the policy beats both random and constant actions by more than the noise of the measurement. Null if that is not known.
    */
   readonly learned: boolean | null
-  /** Whether the return was still rising. Null if that is not known. */
+  /** True if the return was still rising, and false if it was flat while the learning rate was high. Otherwise null. */
   readonly improving: boolean | null
+  readonly findings?: Findings | undefined
   /** The steps of all peers. */
   readonly steps: number
   /** The steps of each peer that made any, most first, whether it is running or has left. Absent in earlier releases. */
@@ -37,6 +38,16 @@ export interface RunSummary {
   readonly reason: string | null
   /** This summary in sentences for the user. Once the run has ended, the last sentence suggests what to do next. */
   readonly lines: readonly string[]
+}
+
+/** What training has shown beside the return. */
+export interface Findings {
+  /** Set if the run could have a recurrent layer and has none: whether earlier observations were found to predict what the present does not. */
+  readonly hiddenState?: boolean | undefined
+  /** A continuous action that is nearly always at one bound. */
+  readonly stuck?: { readonly action: number; readonly bound: 'lower' | 'upper' } | undefined
+  /** True if the policy ends its episodes at once, although they can last longer. */
+  readonly quits?: boolean | undefined
 }
 
 /** What one trusted peer has contributed to a run, whether it is running or has finished. */

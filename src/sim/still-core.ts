@@ -69,6 +69,8 @@ export class StillCore implements PacedCore {
 
   setRunTime(): void {}
   shortenSchedules(): void {}
+
+  readonly transitions = (): null => null
   restartEpisodeWindow(): void {}
   setShrink(): void {}
   setDivision(): void {}

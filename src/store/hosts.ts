@@ -26,7 +26,10 @@ const [text, number] = [z.nullable(z.string()), z.nullable(z.number())]
 
 const flag = z.nullable(z.boolean())
 
+const stuck = z.object({ action: z.number(), bound: z.enum(['lower', 'upper']) })
+
 const summaryFields = {
+  findings: z.optional(z.partial(z.object({ hiddenState: z.boolean(), stuck, quits: z.boolean() }))),
   ...{ source: z.enum(['evaluation', 'training']), mean: number, std: number, episodes: z.number(), steps: z.number(), reason: text },
   ...{ randomMean: number, constantMean: number, learned: flag, improving: flag, lines: z.array(z.string()) },
   ...{ trainingMean: z.optional(number), inEvalEnv: z.optional(z.boolean()), peerSteps: z.optional(z.array(z.number())) },

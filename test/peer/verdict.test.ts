@@ -19,7 +19,7 @@ test('a plateau needs evidence, and a rise needs more than noise', () => {
   assert.deepEqual(judged(curve(flat, 4)), [false, true])
   assert.deepEqual(judged(curve(flat, 100)), [false, false])
   assert.deepEqual(judged(curve(() => 100, 0, 6)), [false, false])
-  assert.deepEqual(judged(curve(flat, 4, 1)), [null, false])
+  assert.deepEqual(judged(curve(flat, 4, 1)), [false, false])
 })
 
 test('a plateau ends a run only once it has lasted, and a new rise begins the wait again', () => {

@@ -3,6 +3,7 @@ import { CONTROL } from './control.ts'
 import { CYCLIC } from './cyclic.ts'
 import { COSTLY, DELAYED } from './delayed.ts'
 import { FALLING } from './falling.ts'
+import { HIDDEN } from './hidden.ts'
 import { IMMEDIATE, NOISY } from './immediate.ts'
 import { PROBES } from './probes.ts'
 import { SPARSE } from './sparse.ts'
@@ -10,7 +11,7 @@ import type { SmallTask } from './task.ts'
 
 export const SMALL = { ...IMMEDIATE, ...NOISY, ...DELAYED, ...COSTLY, ...CYCLIC, ...FALLING, ...SPARSE, ...CONTROL }
 
-export const TASKS: Readonly<Record<string, SmallTask>> = { ...SMALL, ...PROBES }
+export const TASKS: Readonly<Record<string, SmallTask>> = { ...SMALL, ...PROBES, ...HIDDEN }
 
 export function studyTasks(tasks = TASKS): Record<string, { readonly task: string; readonly steps: number }> {
   return Object.fromEntries(Object.entries(tasks).map(([task, { thousands }]) => [task, { task, steps: 1_000 * thousands }]))

@@ -206,6 +206,7 @@ export class Collector {
     this.#options.noise?.endRollout()
     const actions = length < into.shape.steps ? into.actions.subarray(0, (into.actions.length / into.shape.steps) * length) : into.actions
     this.#options.episodes?.signs?.noteActions(actions, this.#options.environment.actionSpace)
+    this.#options.episodes?.signs?.recorder.note(into, length)
     return length
   }
 

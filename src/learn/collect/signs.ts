@@ -2,6 +2,7 @@
 
 import type { Space } from '../../envs/types.ts'
 import type { LearningSigns } from '../../ports/learner.ts'
+import { Recorder } from './recorder.ts'
 
 /** The share of an action's range, at each end, that counts as being at the bound, because tanh never quite reaches it. */
 const BOUND_MARGIN = 0.01
@@ -9,6 +10,8 @@ const BOUND_MARGIN = 0.01
 const SAMPLED_ROWS = 64
 /** `atBounds` is a moving average over about this many sampled action values. */
 const BOUND_WINDOW = 128
+/** An action is stuck if it is at one bound this much more often than at the other, as a share of its values. */
+const STUCK_SHARE = 0.8
 
 export interface EpisodeSigns {
   readonly episodes: number
@@ -20,6 +23,9 @@ export interface EpisodeSigns {
 export class Signs {
   /** The share of recent action values at their bounds. Set directly if the actions are seen only in other threads. */
   atBounds = 0
+  readonly recorder = new Recorder()
+  /** For each continuous action, the recent share of its values at the upper bound less the share at the lower. */
+  readonly #leanings: number[] = []
   #episodes = 0
   #first: EpisodeSigns['first'] = null
   #returnsDiffer = false
@@ -60,15 +66,26 @@ export class Signs {
     for (let at = 0; at < actions.length; at += stride) {
       for (let k = 0; k < low.length; k++) {
         const place = (actions[at + k]! - low[k]!) / (high[k]! - low[k]!)
-        const isAtBound = Number.isFinite(high[k]) && (place < BOUND_MARGIN || place > 1 - BOUND_MARGIN)
+        const isAtBound = Number.isFinite(high[k]) && high[k]! > low[k]! && (place < BOUND_MARGIN || place > 1 - BOUND_MARGIN)
         this.atBounds += (Number(isAtBound) - this.atBounds) / BOUND_WINDOW
+        const leaning = this.#leanings[k] ?? 0
+        this.#leanings[k] = leaning + ((isAtBound ? Math.sign(place - 0.5) : 0) - leaning) / BOUND_WINDOW
       }
     }
   }
 
   read(): Omit<LearningSigns, 'window'> {
     const same = this.#returnsDiffer ? null : (this.#first?.episodeReturn ?? null)
+    const action = this.#leanings.findIndex((leaning) => Math.abs(leaning) > STUCK_SHARE)
+    const stuck = action < 0 ? undefined : ({ action, bound: this.#leanings[action]! > 0 ? 'upper' : 'lower' } as const)
+    const lengthsDiffer = this.#lengthsDiffer
     // Equal returns in episodes of different lengths differ once discounted, so there is still something to learn.
-    return { episodes: this.#episodes, onlyReturn: same === 0 || !this.#lengthsDiffer ? same : null, atBounds: this.atBounds }
+    return {
+      episodes: this.#episodes,
+      onlyReturn: same === 0 || !lengthsDiffer ? same : null,
+      atBounds: this.atBounds,
+      stuck,
+      lengthsDiffer,
+    }
   }
 }

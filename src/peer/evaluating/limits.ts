@@ -89,6 +89,9 @@ export const RISING = { errors: 2, falls: 2.5, spans: 8, leastSpans: 6 }
  */
 export const TREND = { early: 0.5, late: 0.75, gain: 0.02, points: 3 }
 
+/** A learning rate is high from `rate` of its first value. A return is flat if it changes by less than `gain` of what it has gained. */
+export const FLAT = { rate: 1 / 3, gain: 0.03 }
+
 /** A plateau must last until the steps have grown by this factor, because a greedy policy often rests on a step before it rises again. */
 export const LASTING = 1.5
 

@@ -1,5 +1,5 @@
 /** Conclusions from a learning curve, as pure functions: whether the return is still rising, and whether it has reached a plateau. */
-import { LASTING, RISING, TREND } from './limits.ts'
+import { FLAT, LASTING, RISING, TREND } from './limits.ts'
 import { combined, errorOf, type Sample, sampleOf } from './verdict.ts'
 
 /** A mean return after `steps` environment steps. The points of a curve share no episodes. */
@@ -25,17 +25,28 @@ function riseOf(points: readonly Measured[], floor: number): { rise: number; err
 }
 
 /**
- * Whether the return has risen lately, or null if that is not known. A policy that only wanders falls as far as it rises, so the rise must
- * also exceed the curve's deepest fall.
+ * Whether the return has risen lately. A policy that only wanders falls as far as it rises, so the rise must also exceed the curve's
+ * deepest fall.
  */
-export function isImproving(points: readonly Measured[], floor = points[0]?.mean ?? 0): boolean | null {
+export function isImproving(points: readonly Measured[], floor = points[0]?.mean ?? 0): boolean {
   const { rise, error, count } = riseOf(points, floor)
-  if (count === 0) return null
-  if (rise <= error) return false
   const spans = Array.from({ length: RISING.spans }, (_, i) => spanOf(points, i / RISING.spans, (i + 1) / RISING.spans))
   const means = spans.flatMap((span) => (span.count > 0 ? span.mean : []))
   const fall = Math.max(...means.map((mean, i) => mean - Math.min(...means.slice(i))))
-  return means.length >= RISING.leastSpans && rise > Math.max(RISING.errors * error, RISING.falls * fall) ? true : null
+  return count > 0 && means.length >= RISING.leastSpans && rise > Math.max(RISING.errors * error, RISING.falls * fall)
+}
+
+/**
+ * Whether the return was already at its final level while the learning rate was high, which it was for the first `highSteps` steps.
+ * Annealing flattens any curve, so a flat end alone shows nothing. Noise counts against it, and so does a return that has gained nothing.
+ */
+export function wasFlat(points: readonly Measured[], highSteps: number, floor = points[0]?.mean ?? 0): boolean {
+  const high = Math.min(1, highSteps / (points.at(-1)?.steps ?? 1))
+  const early = spanOf(points, TREND.early * high, TREND.late * high)
+  return [spanOf(points, TREND.late * high, high), spanOf(points, TREND.late, 1)].every(
+    ({ count, mean, error }) =>
+      count * early.count > 0 && Math.abs(mean - early.mean) + combined(early.error, error) < FLAT.gain * (mean - floor),
+  )
 }
 
 /** Whether the return has stopped rising. This needs evidence: noise counts against it. */

@@ -209,6 +209,8 @@ export class ProgramLearner implements Learner {
 
   async setRunTime(): Promise<void> {}
   async shortenSchedules(): Promise<void> {}
+
+  readonly transitions = async (): Promise<null> => null
   async restartEpisodeWindow(): Promise<void> {}
 
   async release(): Promise<void> {}

@@ -1,0 +1,114 @@
+/**
+ * Tests whether earlier observations predict what the present one does not. Two small networks learn to predict the reward and the change
+ * of each observed value. Both get the observation and the action, one also gets earlier observations, and steps that neither was trained
+ * on decide between them.
+ */
+import type { Engine } from '../engines/engine.ts'
+import { RunningMoments } from '../envs/wrappers/moments.ts'
+import type { Transitions } from '../ports/learner.ts'
+import { seededRandom } from '../util/random.ts'
+import { initialParameters } from './networks/initialise.ts'
+
+/** How many steps ago the earlier observations were made. None is from before the episode, so the last is the episode's first. */
+const LAGS = [1, 2, 3, 4, Number.POSITIVE_INFINITY]
+/** Up to this many discrete actions are one-hot encoded. */
+const MOST_CHOICES = 32
+/** Values are clipped at this many standard deviations, so that no single step decides. */
+const CLIP = 5
+/** A value's squared changes count from this share of its variance. Smaller ones may be only the drift of the observation normaliser. */
+const LEAST_CHANGE = 1e-4
+/** The network without the past tries `again`, for longer, on the values that it predicted worse. */
+const UPDATES = { usual: 400, again: 1_600 }
+const FIT = { batch: 128, learningRate: 0.02, heldOut: 1_024 }
+const LAYER = { kind: 'dense', units: 32, activation: 'relu' } as const
+
+/**
+ * A value is hidden if the present leaves `unexplained` of its variance, and the past removes `removed` of that, beyond `errors` standard
+ * errors. The first two are large, because the past also helps a little wherever the dynamics are only hard to fit.
+ */
+const HIDDEN = { unexplained: 0.1, removed: 0.35, errors: 4 }
+
+/** Yields often, so that other work can run. */
+export function* hasHiddenState(engine: Engine, transitions: Transitions): Generator<void, boolean> {
+  const rows = rowsOf(transitions)
+  const present = standardised(rows.map((row) => row.present))
+  const withPast = standardised(rows.map((row) => row.present.concat(row.past)))
+  function* suspectsAmong(values: readonly number[], updates: number): Generator<void, number[]> {
+    const targets = standardised(rows.map(({ target }) => values.map((k) => target[k]!)))
+    const without = yield* heldOutErrors(engine, present, targets, rows.length, updates)
+    const gains = (yield* heldOutErrors(engine, withPast, targets, rows.length, UPDATES.usual)).map((error, i) => without[i]! - error)
+    const [{ mean: left }, { mean, m2 }] = [momentsOf(without, FIT.heldOut), momentsOf(gains, FIT.heldOut)]
+    const least = (k: number) => Math.max(HIDDEN.removed * left[k]!, (HIDDEN.errors * Math.sqrt(m2[k]!)) / FIT.heldOut)
+    return values.filter((_, k) => left[k]! > HIDDEN.unexplained && mean[k]! > least(k))
+  }
+  const spread = momentsOf(transitions.observations, transitions.ends.length).m2
+  const changes = (k: number) => rows.reduce((sum, { target }) => sum + target[k]! * target[k]!, 0) > LEAST_CHANGE * spread[k]!
+  const suspects = yield* suspectsAmong([...spread.keys()].filter(changes).concat(spread.length), UPDATES.usual)
+  return suspects.length > 0 && (yield* suspectsAmong(suspects, UPDATES.again)).length > 0
+}
+
+function rowsOf({ environments, observations, actions, rewards, ends }: Transitions) {
+  const choices = actions.length === ends.length && actions.every(Number.isInteger) ? Math.max(...actions) + 1 : 0
+  const rowOf = (values: Float32Array, row: number, size = values.length / ends.length) => [
+    ...values.subarray(row * size, (row + 1) * size),
+  ]
+  const seen = Array.from(ends, (_, row) => rowOf(observations, row))
+  const ages = new Int32Array(environments)
+  return seen.slice(0, -environments).map((now, row) => {
+    const age = ages[row % environments]!
+    ages[row % environments] = ends[row] ? 0 : age + 1
+    const changeTo = (other: number[]) => other.map((value, k) => value - now[k]!)
+    const [last, ...earlier] = LAGS.map((lag) => seen[row - environments * Math.min(lag, age)]!)
+    const oneHot = Array.from({ length: choices > MOST_CHOICES ? 0 : choices }, (_, choice) => Number(choice === actions[row]))
+    return {
+      present: now.concat(rowOf(actions, row), oneHot),
+      past: changeTo(last!).concat(...earlier),
+      target: changeTo(ends[row] ? now : seen[row + environments]!).concat(rewards[row]!),
+    }
+  })
+}
+
+function momentsOf(values: Float32Array, count: number) {
+  const moments = new RunningMoments(values.length / count)
+  moments.add(values, count)
+  return moments.own()
+}
+
+function standardised(rows: readonly number[][]): Float32Array {
+  const size = rows[0]!.length
+  const values = new Float32Array(rows.length * size)
+  for (const [i, row] of rows.entries()) values.set(row, i * size)
+  const { mean, m2 } = momentsOf(values, rows.length)
+  return values.map((value, i) => Math.max(-CLIP, Math.min(CLIP, (value - mean[i % size]!) / Math.sqrt(m2[i % size]! / rows.length) || 0)))
+}
+
+/** Fits a network to all but the last of `count` rows, and returns its squared errors on those last rows [heldOut, targets]. */
+function* heldOutErrors(
+  engine: Engine,
+  inputs: Float32Array,
+  targets: Float32Array,
+  count: number,
+  updates: number,
+): Generator<void, Float32Array> {
+  const [width, size, trained] = [inputs.length / count, targets.length / count, count - FIT.heldOut]
+  const spec = { input: [width], torso: [LAYER, LAYER], heads: [{ name: 'value', layers: [], size, gain: 0.1 }], vectors: [] }
+  const network = engine.build(spec, FIT.heldOut)
+  const [parameters, gradient, random] = [network.allocate(), network.allocate(), seededRandom(0)]
+  const optimiser = network.createOptimiser({ kind: 'adamw', beta1: 0.9, beta2: 0.99, epsilon: 1e-8, weightDecay: 0.3 })
+  network.write(parameters, initialParameters(spec, 0))
+  const batch = new Float32Array(FIT.batch * width)
+  for (let update = 0; update < updates; update++) {
+    const rows = Array.from({ length: FIT.batch }, () => random.below(trained))
+    for (const [i, row] of rows.entries()) batch.set(inputs.subarray(row * width, (row + 1) * width), i * width)
+    network.forward(parameters, batch, FIT.batch)
+    const [outputs, slopes] = [network.output('value'), network.outputGradient('value')]
+    for (let i = 0; i < slopes.length; i++) slopes[i] = outputs[i]! - targets[rows[Math.floor(i / size)]! * size + (i % size)]!
+    network.backward(parameters, batch, FIT.batch, gradient)
+    network.step(optimiser, parameters, gradient, FIT.learningRate * (1 - update / updates), null)
+    yield
+  }
+  network.forward(parameters, inputs.subarray(trained * width), FIT.heldOut)
+  const errors = network.output('value').map((output, i) => output - targets[trained * size + i]!)
+  network.dispose()
+  return errors.map((error) => error * error)
+}
