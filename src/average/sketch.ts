@@ -7,7 +7,7 @@
 import { GrapevineError } from '../util/errors.ts'
 import { seededRandom } from '../util/random.ts'
 import { SKETCH_BUCKETS } from '../wire/limits.ts'
-import { squaredDistance, sumOfSquares } from './distance.ts'
+import { meanOf, squaredDistance, sumOfSquares } from './distance.ts'
 import { FAR_RATIO, LEAST_FAR, MOST_HEAD_START, OUTLIER_RATIO } from './limits.ts'
 
 /**
@@ -16,8 +16,7 @@ import { FAR_RATIO, LEAST_FAR, MOST_HEAD_START, OUTLIER_RATIO } from './limits.t
  */
 export class Sketcher {
   readonly dimension: number
-  /** Sum of squares of the initial parameters, and their sketch. */
-  readonly #originSquares: number
+  /** The sketch of the initial parameters. */
   readonly #origin: Float64Array
   /**
    * For each coordinate, the bucket in the low 8 bits and the sign in the ninth. The value indexes an array of positive sums followed by
@@ -31,7 +30,6 @@ export class Sketcher {
     const random = seededRandom('sketch', key)
     for (let i = 0; i < initial.length; i++) this.#table[i] = random.uint32() >>> 23
     this.#origin = this.#project(initial)
-    this.#originSquares = sumOfSquares(initial)
   }
 
   /** Maps `parameters` [dimension] to a sketch [SKETCH_BUCKETS], in one pass with float64 sums. Throws `shape` (fault local). */
@@ -46,18 +44,6 @@ export class Sketcher {
     const sums = this.#project(parameters)
     for (let b = 0; b < SKETCH_BUCKETS; b++) sums[b]! -= this.#origin[b]!
     return new Float32Array(sums)
-  }
-
-  /**
-   * The estimated consensus distance divided by the root mean square of the mean replica, or null if that is zero. The mean's norm is
-   * estimated from the exact norm of the initial parameters and the sketched change since then.
-   */
-  relativeConsensusDistance(sketches: readonly Float32Array[]): number | null {
-    const kept = withoutOutliers(sketches)
-    const mean = meanSketch(kept)
-    let meanSquares = this.#originSquares
-    for (let b = 0; b < SKETCH_BUCKETS; b++) meanSquares += (2 * this.#origin[b]! + mean[b]!) * mean[b]!
-    return meanSquares > 0 ? spread(kept, mean) / Math.sqrt(meanSquares) : null
   }
 
   #project(values: Float32Array): Float64Array {
@@ -76,7 +62,8 @@ export class Sketcher {
  */
 export function consensusDistance(sketches: readonly Float32Array[], dimension: number): number {
   const kept = withoutOutliers(sketches)
-  return spread(kept, meanSketch(kept)) / Math.sqrt(dimension)
+  const mean = meanOf(kept)
+  return Math.sqrt(kept.reduce((sum, sketch) => sum + squaredDistance(sketch, mean), 0) / kept.length) / Math.sqrt(dimension)
 }
 
 /** The median of `values`: the mean of the two middle values if their number is even, and NaN if there are none. */
@@ -126,16 +113,4 @@ function withoutOutliers(sketches: readonly Float32Array[]): readonly Float32Arr
   const distances = sketches.map((sketch) => Math.sqrt(squaredDistance(sketch, centre)))
   const limit = OUTLIER_RATIO * median(distances)
   return sketches.filter((_, i) => distances[i]! <= limit)
-}
-
-function meanSketch(sketches: readonly Float32Array[]): Float64Array {
-  const mean = new Float64Array(SKETCH_BUCKETS)
-  for (const sketch of sketches) for (let b = 0; b < SKETCH_BUCKETS; b++) mean[b]! += sketch[b]!
-  for (let b = 0; b < SKETCH_BUCKETS; b++) mean[b]! /= sketches.length
-  return mean
-}
-
-/** Root mean square over sketches of their distance from `mean`. */
-function spread(sketches: readonly Float32Array[], mean: Float64Array): number {
-  return Math.sqrt(sketches.reduce((sum, sketch) => sum + squaredDistance(sketch, mean), 0) / sketches.length)
 }

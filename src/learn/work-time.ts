@@ -7,9 +7,9 @@ import type { GroupAnswer, GroupOrder, Worked } from '../ports/group.ts'
 export class WorkTime {
   #worked: Worked = { collecting: 0, updating: 0, ahead: 0 }
 
-  collected(ms: number, isAhead: boolean): void {
+  collectedAhead(ms: number): void {
     this.#worked.collecting += ms
-    if (isAhead) this.#worked.ahead += ms
+    this.#worked.ahead += ms
   }
 
   /**

@@ -12,7 +12,6 @@
 import type { PeerId } from '../ports/network.ts'
 import type { Normaliser } from '../ports/replica.ts'
 import { PEER_ID_BYTES, peerIdBytes, peerIdText } from '../util/addresses/peer-id.ts'
-import { equalBytes } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { SHA256_BYTES, sha256 } from '../util/sha256.ts'
 import { Reader, Writer } from './binary.ts'
@@ -55,7 +54,6 @@ export type FrameErrorCode =
   | 'unknown_codec'
   | 'bad_author'
   | 'bad_header'
-  | 'bad_digest'
   | 'too_large'
   | 'bad_normaliser'
 
@@ -132,7 +130,7 @@ export function decodeFrameHeader(bytes: Uint8Array): FrameHeader {
   return { runPrefix, author, incarnation, sequence, version, epoch, codec, count, payloadBytes, digest }
 }
 
-/** Decodes and validates a frame, except for the payload's digest (see `checkDigest`). Throws a FrameErrorCode (fault peer). */
+/** Decodes and validates a frame, except for the payload's digest. Throws a FrameErrorCode (fault peer). */
 export function decodeFrame(bytes: Uint8Array): Frame {
   const header = decodeFrameHeader(bytes)
   if (header.payloadBytes > bytes.length - HEADER_BYTES) {
@@ -144,11 +142,6 @@ export function decodeFrame(bytes: Uint8Array): Frame {
   const normalisers = readNormalisers(section, refuse)
   if (section.remaining > 0) throw badFrame('bad_length', `${section.remaining} bytes follow after its end`)
   return { ...header, payload: bytes.subarray(HEADER_BYTES, end), normalisers }
-}
-
-/** Throws `bad_digest` (fault peer) unless the payload matches the header's digest. This hashes the whole payload. */
-export function checkDigest(frame: Frame): void {
-  if (!equalBytes(sha256(frame.payload), frame.digest)) throw badFrame('bad_digest', 'its payload is not what its header says')
 }
 
 function badFrame(code: FrameErrorCode, problem: string): GrapevineError<FrameErrorCode> {

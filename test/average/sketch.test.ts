@@ -66,27 +66,23 @@ for (const n of [2, 3, 8, 16]) {
   test(`the estimated consensus distance of ${n} replicas has an error of at most 10 % (RMS over seeds)`, () => {
     const seeds = 40
     let squaredError = 0
-    let squaredRelativeError = 0
     for (let seed = 0; seed < seeds; seed++) {
       const { initial, replicas } = swarm(seed, n, 2000, 0.05, 0.01)
       const sketcher = new Sketcher(`run ${seed}`, initial)
       const sketches = replicas.map((replica) => sketcher.sketch(replica))
       const exact = exactConsensusDistance(replicas)
       squaredError += (consensusDistance(sketches, sketcher.dimension) / exact.distance - 1) ** 2
-      squaredRelativeError += (sketcher.relativeConsensusDistance(sketches)! / exact.relative! - 1) ** 2
     }
     assert.ok(Math.sqrt(squaredError / seeds) < 0.06, String(Math.sqrt(squaredError / seeds)))
-    assert.ok(Math.sqrt(squaredRelativeError / seeds) < 0.1, String(Math.sqrt(squaredRelativeError / seeds)))
   })
 }
 
-test('equal replicas are at distance 0, and a zero swarm has no relative distance', () => {
+test('equal replicas are at distance 0', () => {
   const initial = new Float32Array(100)
   const sketcher = new Sketcher('run', initial)
   const sketch = sketcher.sketch(initial.map(() => 1))
   assert.equal(consensusDistance([sketch, sketch], 100), 0)
   assert.equal(consensusDistance([sketch], 100), 0)
-  assert.equal(sketcher.relativeConsensusDistance([sketcher.sketch(initial)]), null)
 })
 
 test('a minority of invented sketches hardly moves the estimate', () => {
@@ -97,9 +93,6 @@ test('a minority of invented sketches hardly moves the estimate', () => {
   const invented = [1e30, -1e6, 10].map((value) => new Float32Array(SKETCH_BUCKETS).fill(value))
   const after = consensusDistance([...honest, ...invented], sketcher.dimension)
   assert.ok(Math.abs(after / before - 1) < 0.02, `${before} ${after}`)
-  assert.ok(
-    Math.abs(sketcher.relativeConsensusDistance([...honest, ...invented])! / sketcher.relativeConsensusDistance(honest)! - 1) < 0.02,
-  )
 })
 
 test('medians', () => {

@@ -4,17 +4,14 @@ import { Pcg64Rows } from '../../src/envs/builtin/pcg64.ts'
 
 /** Answers of numpy.random.default_rng(seed). */
 const known = [
-  { seed: 0, word: 'a30febcfd9c2825f', doubles: [0.6369616873214543, 0.2697867137638703] },
-  { seed: 42, word: 'c621fbcd16d92688', doubles: [0.7739560485559633, 0.4388784397520523] },
-  { seed: 123, word: 'aeae9c9903f3e9cd', doubles: [0.6823518632481435, 0.053821018802222675] },
+  { seed: 0, doubles: [0.6369616873214543, 0.2697867137638703] },
+  { seed: 42, doubles: [0.7739560485559633, 0.4388784397520523] },
+  { seed: 123, doubles: [0.6823518632481435, 0.053821018802222675] },
 ]
 
-test("words and doubles are NumPy's", () => {
+test("doubles are NumPy's", () => {
   const streams = new Pcg64Rows(3)
-  for (const [row, { seed, word, doubles }] of known.entries()) {
-    streams.seed(row, seed)
-    const [high, low] = streams.next64(row)
-    assert.equal(high.toString(16).padStart(8, '0') + low.toString(16).padStart(8, '0'), word)
+  for (const [row, { seed, doubles }] of known.entries()) {
     streams.seed(row, seed)
     for (const double of doubles) assert.equal(streams.random(row), double)
   }
@@ -28,16 +25,12 @@ test('the stream equals the definition in big integers', () => {
   const limbs = Array.from(streams.words, BigInt)
   let state = limbs.slice(0, 4).reduceRight((sum, limb) => (sum << 32n) | limb, 0n)
   const increment = limbs.slice(4).reduceRight((sum, limb) => (sum << 32n) | limb, 0n)
-  const twin = new Pcg64Rows(1)
-  twin.words.set(streams.words)
   for (let i = 0; i < 2000; i++) {
     state = (state * multiplier + increment) & mask
     const folded = (state >> 64n) ^ (state & 0xffffffffffffffffn)
     const turn = state >> 122n
     const expected = ((folded >> turn) | (folded << (64n - turn))) & 0xffffffffffffffffn
-    const [high, low] = streams.next64(0)
-    assert.equal((BigInt(high) << 32n) | BigInt(low), expected)
-    assert.equal(twin.random(0), Number(expected >> 11n) / 2 ** 53)
+    assert.equal(streams.random(0), Number(expected >> 11n) / 2 ** 53)
   }
 })
 

@@ -38,9 +38,11 @@ test('what cannot be is refused', () => {
   }
   for (const index of [-1, 4, 0.5]) assert.throws(() => tree.set(index, 1), { code: 'shape' })
   assert.throws(() => tree.get(4), { code: 'shape', message: 'Leaf 4 was asked of a sum tree with 4 leaves.' })
-  assert.throws(() => tree.find(0.5), { code: 'replay_empty', message: 'Nothing can be drawn from a sum tree whose priorities are all 0.' })
+  assert.throws(() => leafAt(tree, 0.5), {
+    code: 'replay_empty',
+    message: 'Nothing can be drawn from a sum tree whose priorities are all 0.',
+  })
   tree.set(0, 1)
-  for (const query of [-0.1, 1.1, Number.NaN]) assert.throws(() => tree.find(query), { code: 'query' })
 })
 
 test('a query finds the leaf in which its fraction of the total falls', () => {
@@ -48,7 +50,7 @@ test('a query finds the leaf in which its fraction of the total falls', () => {
   tree.set(2, 1)
   tree.set(3, 3)
   assert.deepEqual(
-    [0, 0.1, 0.2499, 0.25, 0.9, 1].map((query) => tree.find(query)),
+    [0, 0.1, 0.2499, 0.25, 0.9, 1].map((query) => leafAt(tree, query)),
     [2, 2, 2, 3, 3, 3],
   )
 })
@@ -57,7 +59,7 @@ test('a single leaf is always found', () => {
   const tree = new SumTree(100)
   tree.set(5, 1)
   const random = seededRandom('single')
-  for (let i = 0; i < 100; i++) assert.equal(tree.find(random.uniform()), 5)
+  for (let i = 0; i < 100; i++) assert.equal(leafAt(tree, random.uniform()), 5)
 })
 
 test('stratified draws from equal leaves give each in order', () => {
@@ -83,7 +85,7 @@ test('sums follow every change of a leaf', () => {
   const tree = treeOf([0.5, 1, 0.5, 0.5])
   assert.equal(tree.total, 2.5)
   assert.deepEqual(
-    [0, 0.199, 0.2, 0.599, 0.6, 0.799, 0.8].map((query) => tree.find(query)),
+    [0, 0.199, 0.2, 0.599, 0.6, 0.799, 0.8].map((query) => leafAt(tree, query)),
     [0, 0, 1, 1, 2, 2, 3],
   )
   tree.set(1, 0)
@@ -105,7 +107,7 @@ test('leaves of priority 0 are never drawn, and sums are exact however often lea
         const fresh = new SumTree(21)
         for (let i = 0; i < 21; i++) fresh.set(i, tree.get(i))
         assert.equal(tree.total, fresh.total)
-        for (const query of [0, ...queries, 1]) assert.ok(tree.get(tree.find(query)) > 0)
+        for (const query of [0, ...queries, 1]) assert.ok(tree.get(leafAt(tree, query)) > 0)
       },
     ),
     { seed: 7 },
@@ -133,7 +135,7 @@ test('many at once are drawn and changed as one by one, to the bit', () => {
     all.sample(first, drawn)
     assert.deepEqual(
       [...drawn],
-      Array.from({ length: 64 }, (_, i) => one.find((i + second.uniform()) / 64)),
+      Array.from({ length: 64 }, (_, i) => leafAt(one, (i + second.uniform()) / 64)),
     )
     for (let i = 0; i < 64; i++) priorities[i] = values.uniform() * 1000
     // One of them twice: the last counts.
@@ -153,3 +155,10 @@ test('what cannot be among many changes none of them', () => {
   assert.deepEqual([tree.total, tree.get(0), tree.get(1)], [3, 1, 2])
   assert.throws(() => new SumTree(4).sample(seededRandom('empty'), new Int32Array(2)), { code: 'replay_empty' })
 })
+
+/** The leaf in which the fraction `query` of the total falls. */
+function leafAt(tree: SumTree, query: number): number {
+  const drawn = new Int32Array(1)
+  tree.sample(Object.assign(seededRandom(0), { uniform: () => query }), drawn)
+  return drawn[0]!
+}

@@ -37,6 +37,5 @@ test('a ledger remembers the latest and counts all; a simulation forgets nothing
     for (let i = 0; i < MAX_LEDGER_ENTRIES + 5; i++) ledger.add(entry(String(i), 'responder', true, null))
     assert.equal(ledger.entries.length, keeps ? MAX_LEDGER_ENTRIES + 5 : MAX_LEDGER_ENTRIES)
     assert.equal(ledger.count, MAX_LEDGER_ENTRIES + 5)
-    assert.equal(ledger.norm, MAX_LEDGER_ENTRIES + 5)
   }
 })

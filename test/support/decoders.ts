@@ -15,7 +15,7 @@ import {
   encodeExperienceRequest,
   encodeExperienceResponse,
 } from '../../src/wire/experience.ts'
-import { checkDigest, decodeFrame, encodeFrame, RUN_PREFIX_BYTES } from '../../src/wire/frame.ts'
+import { decodeFrame, encodeFrame, RUN_PREFIX_BYTES } from '../../src/wire/frame.ts'
 import { freezeReplica } from '../../src/wire/frozen.ts'
 import { decodeMessage, encodeMessage } from '../../src/wire/group/messages.ts'
 import { decodeInvitation, encodeInvitation } from '../../src/wire/invitation.ts'
@@ -128,7 +128,7 @@ export const DECODERS: readonly Decoder[] = [
   },
   {
     name: 'frame',
-    decode: (bytes) => checkDigest(decodeFrame(bytes)),
+    decode: decodeFrame,
     valid: [
       encodeFrame({
         runPrefix: new Uint8Array(RUN_PREFIX_BYTES),

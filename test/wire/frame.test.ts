@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { sha256 } from '../../src/util/sha256.ts'
 import type { FrameErrorCode } from '../../src/wire/frame.ts'
-import { checkDigest, decodeFrame, decodeFrameHeader, encodedFrameBytes, encodeFrame, RUN_PREFIX_BYTES } from '../../src/wire/frame.ts'
+import { decodeFrame, decodeFrameHeader, encodedFrameBytes, encodeFrame, RUN_PREFIX_BYTES } from '../../src/wire/frame.ts'
 import { MAX_NORMALISER_VALUES, MAX_NORMALISERS, MAX_PARAMETERS } from '../../src/wire/limits.ts'
 import { examplePeerId } from '../support/peer-ids.ts'
 import { accepts, refusal, survivesDamage } from '../support/refusal.ts'
@@ -38,7 +38,6 @@ test('a frame of an author that is none is not made', () => {
 test('a frame survives the round trip, with and without normalisers', () => {
   const frame = decodeFrame(bytes)
   assert.deepEqual(frame, { ...sent, payloadBytes: 12, digest: sha256(sent.payload) })
-  checkDigest(frame)
   const { payload: _, normalisers: __, ...header } = frame
   assert.deepEqual(decodeFrameHeader(bytes.subarray(0, HEADER_BYTES)), header)
   const sizes = sent.normalisers.map(({ mean }) => mean.length)
@@ -84,7 +83,6 @@ test('every lie has its code', () => {
     assert.equal(error.code, code, `case ${i}`)
     assert.equal(error.fault, 'peer')
   }
-  assert.equal(refusal(() => checkDigest(decodeFrame(changed(HEADER_BYTES, 1)))).code, 'bad_digest')
 })
 
 test('a header may claim the largest model, and nothing more', () => {

@@ -26,13 +26,11 @@ const TWO_M53 = 1 / 9007199254740992
 const PCG64_WORDS = 8
 
 export class Pcg64Rows {
-  readonly count: number
   /** The state of all streams [count, PCG64_WORDS]. An environment saves and restores this array with its own state. */
   readonly words: Uint32Array
 
   /** Row i starts as if seeded with i. */
   constructor(count: number) {
-    this.count = count
     this.words = new Uint32Array(count * PCG64_WORDS)
     for (let row = 0; row < count; row++) this.seed(row, row)
   }
@@ -90,22 +88,6 @@ export class Pcg64Rows {
     words[at + 1] = c2 - f2 * 65536 + (c3 - f3 * 65536) * 65536
     words[at + 2] = c4 - f4 * 65536 + (c5 - f5 * 65536) * 65536
     words[at + 3] = c6 - f6 * 65536 + (c7 - f7 * 65536) * 65536
-  }
-
-  /** The next 64 bits of a row's stream as [high, low]. Meant for tests; `random` repeats this code to avoid allocating the pair. */
-  next64(row: number): [number, number] {
-    const at = row * PCG64_WORDS
-    this.#advance(at)
-    const { words } = this
-    const low = words[at]! ^ words[at + 2]!
-    const high = words[at + 1]! ^ words[at + 3]!
-    const turn = words[at + 3]! >>> 26
-    const swap = turn >= 32
-    const near = swap ? high : low
-    const far = swap ? low : high
-    const shift = turn & 31
-    if (shift === 0) return [far >>> 0, near >>> 0]
-    return [((far >>> shift) | (near << (32 - shift))) >>> 0, ((near >>> shift) | (far << (32 - shift))) >>> 0]
   }
 
   /** Uniform double in [0, 1) with 53 bits: NumPy's random(). */

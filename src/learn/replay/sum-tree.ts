@@ -1,14 +1,14 @@
 /**
  * A binary tree of sums over a replay buffer's priorities. It sets one priority, or draws in proportion to all, in O(log capacity). Every
  * sum is recomputed as left + right when a leaf changes, so rounding errors do not accumulate. A leaf of priority 0 is never drawn. Errors:
- * `shape` (capacity, index, length), `priority` (negative or not finite), `query` (outside [0, 1]), `replay_empty` (all priorities are 0).
+ * `shape` (capacity, index, length), `priority` (negative or not finite), `replay_empty` (all priorities are 0).
  * [Schaul et al. 2016, arXiv 1511.05952, B.2.1]
  */
 import type { Random } from '../../ports/random.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { allocateShared } from '../../util/memory.ts'
 import type { StateFields } from '../state.ts'
-import { sumTreeBytes } from './size.ts'
+import { leavesFor, sumTreeBytes } from './size.ts'
 
 export class SumTree {
   /** The number of leaves: the requested capacity, rounded up to a power of two. */
@@ -29,14 +29,8 @@ export class SumTree {
         capacity,
       })
     }
-    let leaves = 1
-    let levels = 1
-    while (leaves < capacity) {
-      leaves *= 2
-      levels++
-    }
-    this.capacity = leaves
-    this.levels = levels
+    this.capacity = leavesFor(capacity)
+    this.levels = 32 - Math.clz32(this.capacity)
     this.#nodes = new Float64Array(allocateShared(sumTreeBytes(capacity)))
   }
 
@@ -89,36 +83,15 @@ export class SumTree {
     }
   }
 
-  /** The leaf in which the fraction `query` of the total falls; 0 <= query <= 1. */
-  find(query: number): number {
-    if (!(query >= 0 && query <= 1)) {
-      throw new GrapevineError('query', 'local', `A sum tree is asked with a fraction from 0 to 1, not ${query}.`, { query })
-    }
-    const nodes = this.#nodes
-    if (nodes[1] === 0) throw emptyTree()
-    let rest = query * nodes[1]!
-    let node = 1
-    while (node < this.capacity) {
-      node *= 2
-      const left = nodes[node]!
-      // The strict comparison never enters an empty left subtree. The second test keeps rounding, or a query of 1, out of an empty right
-      // one.
-      if (rest < left || nodes[node + 1] === 0) continue
-      rest -= left
-      node++
-    }
-    return node - this.capacity
-  }
-
   /**
-   * Draws one leaf from each of `indices.length` equal strata of the total, in order. This is `find` for all draws at once, level by level.
+   * Draws one leaf from each of `indices.length` equal strata of the total, in order. All draws descend at once, level by level.
    * A single descent waits for a cache miss at every level. Descending together overlaps those waits, and takes a quarter of the time.
    */
   sample(random: Random, indices: Int32Array): void {
     const nodes = this.#nodes
     const n = indices.length
     const total = nodes[1]!
-    if (total === 0) throw emptyTree()
+    if (total === 0) throw new GrapevineError('replay_empty', 'local', 'Nothing can be drawn from a sum tree whose priorities are all 0.')
     this.#room(n)
     const at = this.#at
     const rests = this.#rests
@@ -130,6 +103,7 @@ export class SumTree {
       for (let i = 0; i < n; i++) {
         const child = 2 * at[i]!
         const left = nodes[child]!
+        // The strict comparison never enters an empty left subtree. The second test keeps rounding out of an empty right one.
         const goLeft = rests[i]! < left || nodes[child + 1] === 0
         at[i] = goLeft ? child : child + 1
         if (!goLeft) rests[i]! -= left
@@ -178,8 +152,4 @@ function requirePriority(priority: number): void {
   throw new GrapevineError('priority', 'local', `A priority must be a finite number of at least 0, but ${priority} was given.`, {
     priority,
   })
-}
-
-function emptyTree(): GrapevineError<'replay_empty'> {
-  return new GrapevineError('replay_empty', 'local', 'Nothing can be drawn from a sum tree whose priorities are all 0.')
 }

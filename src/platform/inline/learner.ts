@@ -130,7 +130,7 @@ export class InlineLearner extends CalledByName implements Learner {
     const orderedAtMs = this.#clock.now()
     const overlaps = order.kind === 'begin' && this.#control.isOn && this.#core.description.group?.collectsAhead
     this.#ahead.ms = overlaps ? Math.min(orderedAtMs - this.#ahead.sinceMs, USUAL_COLLECTING * partOf(order) * this.#pace.updateMs) : 0
-    this.#work.collected(this.#ahead.ms, true)
+    this.#work.collectedAhead(this.#ahead.ms)
     const answer = new Promise<GroupAnswer | null>((settle) =>
       this.#control.orderStage(order, (answered) => {
         if (order.kind !== 'continue') this.#ahead.sinceMs = this.#clock.now()

@@ -22,12 +22,11 @@ export interface LedgerEntry {
   readonly delta: Float32Array | null
 }
 
-/** Keeps the latest MAX_LEDGER_ENTRIES entries (all of them in a simulation), and the count and summed norms of all entries. */
+/** Keeps the latest MAX_LEDGER_ENTRIES entries (all of them in a simulation), and the count of all entries. */
 export class Ledger {
   readonly keepsDeltas: boolean
   readonly #entries: LedgerEntry[] = []
   count = 0
-  norm = 0
 
   constructor(keepsDeltas: boolean) {
     this.keepsDeltas = keepsDeltas
@@ -39,7 +38,6 @@ export class Ledger {
 
   add(entry: LedgerEntry): void {
     this.count++
-    this.norm += entry.norm
     this.#entries.push(entry)
     if (!this.keepsDeltas && this.#entries.length > MAX_LEDGER_ENTRIES) this.#entries.shift()
   }

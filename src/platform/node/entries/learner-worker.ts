@@ -144,7 +144,7 @@ class LearnerThread {
   /** Collects ahead for one vector step, so that the environments are not idle during an all-reduce, or else sleeps. */
   #awaitGroup(): void {
     const beganAtMs = performance.now()
-    if (this.#core.member?.collectAhead()) this.#work.collected(performance.now() - beganAtMs, true)
+    if (this.#core.member?.collectAhead()) this.#work.collectedAhead(performance.now() - beganAtMs)
     else this.#rest(this.#tempo.waitMs() || undefined)
   }
 
