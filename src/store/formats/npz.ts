@@ -5,7 +5,7 @@
 import { crc32, inflateRawSync } from 'node:zlib'
 import type { NamedArrays, NumericArray } from '../../ports/demonstrations.ts'
 import { byteSize } from '../../util/byte-size.ts'
-import { readHalves } from '../../wire/floats.ts'
+import { fromHalf } from '../../util/halves.ts'
 
 const END_SIGNATURE = Buffer.from('PK\x05\x06', 'latin1')
 const ENTRY_SIGNATURE = 0x02014b50
@@ -74,17 +74,9 @@ const ELEMENTS: Readonly<Record<string, (view: DataView, at: number, little: boo
   i4: (view, at, little) => view.getInt32(at, little),
   u8: (view, at, little) => Number(view.getBigUint64(at, little)),
   i8: (view, at, little) => Number(view.getBigInt64(at, little)),
-  f2: (view, at, little) => halfToFloat(view.getUint16(at, little)),
+  f2: (view, at, little) => fromHalf(view.getUint16(at, little)),
   f4: (view, at, little) => view.getFloat32(at, little),
   f8: (view, at, little) => view.getFloat64(at, little),
-}
-
-const [halfBytes, halfValue] = [Buffer.alloc(2), new Float32Array(1)]
-
-function halfToFloat(bits: number): number {
-  halfBytes.writeUInt16LE(bits)
-  readHalves(halfBytes, halfValue)
-  return halfValue[0]!
 }
 
 function arrayOf(name: string, bytes: Buffer): NumericArray {

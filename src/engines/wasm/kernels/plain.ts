@@ -3,6 +3,7 @@
  * SIMD. Everything except `dot` gives the same bits as the kernels. Arrays of unequal length throw GrapevineError `shape`.
  */
 import { GrapevineError } from '../../../util/errors.ts'
+import { fromHalf, halfBits } from '../../../util/halves.ts'
 
 /** The array operations that learning and averaging use. */
 export interface ArrayMaths {
@@ -82,7 +83,7 @@ export const plain: ArrayMaths = {
   encodeF16(x, h) {
     sameLength(x, h)
     const bits = new Uint32Array(x.buffer, x.byteOffset, x.length)
-    for (let i = 0; i < x.length; i++) h[i] = toHalf(x[i]!, bits[i]!)
+    for (let i = 0; i < x.length; i++) h[i] = halfBits(bits[i]!)
   },
   decodeF16(h, x) {
     sameLength(x, h)
@@ -117,41 +118,4 @@ const ROUND = 6_755_399_441_055_744
 /** NaN stays NaN, which an integer array stores as 0. */
 function roundToEven(value: number): number {
   return value + ROUND - ROUND
-}
-
-/** The smallest magnitude that would round to infinity in half precision. */
-const HALF_LIMIT = 65_520
-const LARGEST_HALF_BITS = 0x7bff
-const INFINITE_HALF_BITS = 0x7c00
-const NAN_HALF_BITS = 0x7e00
-/** The smallest normal half, 2^-14, and the reciprocal of the smallest subnormal half, 2^-24. */
-const SMALLEST_NORMAL_HALF = 1 / 16_384
-const SMALLEST_HALVES = 16_777_216
-
-/** Returns the half-precision bits of `value`. `bits` are its float32 bits. */
-function toHalf(value: number, bits: number): number {
-  const sign = (bits >>> 16) & 0x8000
-  const magnitude = Math.abs(value)
-  if (Number.isNaN(value)) return sign | NAN_HALF_BITS
-  if (magnitude === Number.POSITIVE_INFINITY) return sign | INFINITE_HALF_BITS
-  if (magnitude >= HALF_LIMIT) return sign | LARGEST_HALF_BITS
-  if (magnitude < SMALLEST_NORMAL_HALF) return sign | roundToEven(magnitude * SMALLEST_HALVES)
-  // Rebias the exponent from 127 to 15 and round the mantissa to 10 bits. A carry out of the mantissa correctly increments the exponent.
-  const exponent = ((bits >>> 23) & 255) - 112
-  return sign | ((exponent << 10) + roundToEven((bits & 0x7fffff) / 8192))
-}
-
-/** The value of one mantissa step for each half-precision exponent. */
-const STEPS = Float64Array.from({ length: 31 }, (_, exponent) => 2 ** (Math.max(exponent, 1) - 25))
-
-function fromHalf(bits: number): number {
-  const exponent = (bits >>> 10) & 31
-  const mantissa = bits & 1023
-  const magnitude =
-    exponent === 31
-      ? mantissa === 0
-        ? Number.POSITIVE_INFINITY
-        : Number.NaN
-      : (exponent > 0 ? 1024 + mantissa : mantissa) * STEPS[exponent]!
-  return bits & 0x8000 ? -magnitude : magnitude
 }
