@@ -5,60 +5,27 @@
  * Event: wall_time = 1 (double), step = 2 (int64), file_version = 3 (string), summary = 5.
  * Summary: value = 1 (tag = 1, simple_value = 2 float).
  */
+import { Message } from '../../util/protobuf.ts'
 
 /** The first record of a file. */
 export function fileHeader(unixSeconds: number): Uint8Array {
-  return record([...double(1, unixSeconds), ...text(3, 'brain.Event:2')])
+  return record(new Message().double(1, unixSeconds).text(3, 'brain.Event:2').encode())
 }
 
 /** A record with one scalar per tag at `step`, which must be a non-negative integer. */
 export function scalars(unixSeconds: number, step: number, values: Readonly<Record<string, number>>): Uint8Array {
-  const summary = Object.entries(values).flatMap(([tag, value]) => bytes(1, [...text(1, tag), ...float(2, value)]))
-  return record([...double(1, unixSeconds), key(2, VARINT), ...varint(step), ...bytes(5, summary)])
+  const summary = new Message()
+  for (const [tag, value] of Object.entries(values)) summary.message(1, new Message().text(1, tag).float(2, value))
+  return record(new Message().double(1, unixSeconds).varint(2, step).message(5, summary).encode())
 }
 
-const VARINT = 0
-const FIXED_64 = 1
-const LENGTH_DELIMITED = 2
-const FIXED_32 = 5
-
-function record(event: readonly number[]): Uint8Array {
+function record(event: Uint8Array): Uint8Array {
   const out = new Uint8Array(16 + event.length)
   const view = new DataView(out.buffer)
   view.setUint32(0, event.length, true)
   out.set(event, 12)
   view.setUint32(8, maskedCrc(out.subarray(0, 8)), true)
   view.setUint32(12 + event.length, maskedCrc(out.subarray(12, 12 + event.length)), true)
-  return out
-}
-
-/** Fields below 16 have a key of one byte. */
-function key(field: number, wireType: number): number {
-  return (field << 3) | wireType
-}
-
-function bytes(field: number, content: readonly number[]): number[] {
-  return [key(field, LENGTH_DELIMITED), ...varint(content.length), ...content]
-}
-
-function text(field: number, value: string): number[] {
-  return bytes(field, [...new TextEncoder().encode(value)])
-}
-
-function double(field: number, value: number): number[] {
-  return [key(field, FIXED_64), ...new Uint8Array(Float64Array.of(value).buffer)]
-}
-
-function float(field: number, value: number): number[] {
-  return [key(field, FIXED_32), ...new Uint8Array(Float32Array.of(value).buffer)]
-}
-
-/** Encodes a varint: seven bits per byte, lowest first. It uses division because shifts work on only 32 bits. */
-function varint(value: number): number[] {
-  const out: number[] = []
-  let rest = value
-  for (; rest >= 128; rest = Math.floor(rest / 128)) out.push((rest % 128) | 128)
-  out.push(rest)
   return out
 }
 

@@ -3,7 +3,7 @@ import type { Planes } from '../../envs/wrappers/grid.ts'
 import { type ResolvedLayer, type Shape, span, type WindowedLayer } from '../../learn/networks/graph.ts'
 import type { Slice } from '../../ports/model.ts'
 import type { GraphActivation, GraphLayer } from '../../ports/policy.ts'
-import { Message } from './protobuf.ts'
+import { Message } from '../../util/protobuf.ts'
 
 export const FLOAT = 1
 export const INT64 = 7

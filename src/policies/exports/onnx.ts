@@ -16,11 +16,11 @@ import { layout } from '../../engines/layout/layout.ts'
 import { graphOf, POOLED_ROWS, type ResolvedLayer, ROW_OUTPUTS, resolveGraph, type Shape } from '../../learn/networks/graph.ts'
 import { sequencesOf } from '../../learn/networks/tables.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
+import { Message } from '../../util/protobuf.ts'
 import { type InputNormalisation, inputNormalisations, inputPlanes, inputSequences, rowNormalisations } from './normalisation.ts'
 import { addAction } from './onnx-action.ts'
 import { BOOL, FLOAT, Graph, int, ints } from './onnx-graph.ts'
 import { OnnxTables, padded, paddedSize, withoutSequences } from './onnx-tables.ts'
-import { Message } from './protobuf.ts'
 
 const LARGEST_FLOAT = 3.4028234663852886e38
 const OPSET = 17

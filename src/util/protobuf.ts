@@ -1,4 +1,5 @@
-/** The subset of the protobuf wire format that ONNX files need: varint, float, bytes, text and nested message fields. */
+/** The subset of the protobuf wire format that ONNX and TensorBoard need: varint, float, double, bytes, text and nested message fields. */
+import { joined } from './bytes.ts'
 export class Message {
   readonly #parts: Uint8Array[] = []
 
@@ -16,6 +17,10 @@ export class Message {
     return this.#put(field, 5, new Uint8Array(Float32Array.of(value).buffer))
   }
 
+  double(field: number, value: number): this {
+    return this.#put(field, 1, new Uint8Array(Float64Array.of(value).buffer))
+  }
+
   bytes(field: number, value: Uint8Array): this {
     return this.#put(field, 2, varint(value.length), value)
   }
@@ -29,13 +34,7 @@ export class Message {
   }
 
   encode(): Uint8Array {
-    const whole = new Uint8Array(this.#parts.reduce((sum, { length }) => sum + length, 0))
-    let at = 0
-    for (const part of this.#parts) {
-      whole.set(part, at)
-      at += part.length
-    }
-    return whole
+    return joined(this.#parts)
   }
 
   #put(field: number, wireType: number, ...parts: readonly Uint8Array[]): this {
