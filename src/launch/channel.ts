@@ -6,6 +6,7 @@
 import { once } from 'node:events'
 import type { Writable } from 'node:stream'
 import { GrapevineError, messageOf } from '../util/errors.ts'
+import { parsedJson } from '../util/json.ts'
 
 /** The type of a function that calls the methods of `Served` from the other end. */
 export type Calls<Served> = <Name extends keyof Served & string>(
@@ -92,9 +93,5 @@ export function hostFailure(cause: string): GrapevineError {
 }
 
 function parsed(line: string): Message {
-  try {
-    return Object(JSON.parse(line))
-  } catch {
-    return {}
-  }
+  return Object(parsedJson(line))
 }

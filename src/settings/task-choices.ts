@@ -23,6 +23,7 @@ import type { TaskChoices } from '../learn/task-plan.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import type { Activation, LayerSpec, NetworkSpec } from '../ports/model.ts'
 import { assignedName } from '../util/advice.ts'
+import { parsedJson } from '../util/json.ts'
 import { networkSchema } from '../wire/manifest.ts'
 import { type Assigned, assignedBetween, wholeAssignment } from './assignments.ts'
 import { type Faults, hint } from './faults.ts'
@@ -85,17 +86,13 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
 
 /** Parses a list from a settings file, which arrives as JSON. Returns null if `value` is not a list. */
 function listIn(value: HyperValue): readonly unknown[] | null {
-  const parsed = parsedJson(value)
+  const parsed = structureIn(value)
   return Array.isArray(parsed) ? parsed : null
 }
 
-function parsedJson(value: HyperValue): unknown {
+function structureIn(value: HyperValue): unknown {
   if (typeof value !== 'string' || !/^\s*[[{]/.test(value)) return null
-  try {
-    return JSON.parse(value)
-  } catch {
-    return null
-  }
+  return parsedJson(value) ?? null
 }
 
 /** Splits a comma-separated text. "none" gives an empty list. */
@@ -160,5 +157,5 @@ function readNormalize(value: HyperValue): TaskChoices['normalisers'] | null {
 }
 
 function readNetwork(value: HyperValue): NetworkSpec | null {
-  return networkSchema.safeParse(parsedJson(value)).data ?? null
+  return networkSchema.safeParse(structureIn(value)).data ?? null
 }

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'
+import { parsedJson } from '../util/json.ts'
 import { MAX_STORED_ADDRESSES, MAX_STORED_RUNS } from './limits.ts'
 
 const FILE = 'addresses.json'
@@ -35,11 +36,5 @@ export async function saveAddresses(storage: Storage, run: string, addresses: re
 }
 
 async function load(storage: Storage): Promise<Stored> {
-  const bytes = await storage.read(FILE)
-  if (bytes === null) return []
-  try {
-    return schema.parse(JSON.parse(new TextDecoder().decode(bytes)))
-  } catch {
-    return []
-  }
+  return schema.safeParse(parsedJson(await storage.read(FILE))).data ?? []
 }

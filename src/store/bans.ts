@@ -6,6 +6,7 @@ import * as z from 'zod'
 import type { PeerId } from '../ports/network.ts'
 import type { Storage } from '../ports/storage.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { parsedJson } from '../util/json.ts'
 import { MAX_STORED_BANS } from './limits.ts'
 
 const FILE = 'bans.json'
@@ -25,12 +26,10 @@ export interface Ban {
 export async function loadBans(storage: Storage): Promise<readonly Ban[]> {
   const bytes = await storage.read(FILE)
   if (bytes === null) return []
-  try {
-    return schema.parse(JSON.parse(new TextDecoder().decode(bytes)))
-  } catch {
-    const message = `The file ${FILE} in the data folder is damaged: restore it from a copy, or delete it to lift all bans.`
-    throw new GrapevineError('bad_bans', 'local', message, { file: FILE })
-  }
+  const { data: bans } = schema.safeParse(parsedJson(bytes))
+  if (bans !== undefined) return bans
+  const message = `The file ${FILE} in the data folder is damaged: restore it from a copy, or delete it to lift all bans.`
+  throw new GrapevineError('bad_bans', 'local', message, { file: FILE })
 }
 
 /** Keeps only the newest MAX_STORED_BANS. */

@@ -9,6 +9,7 @@ import * as z from 'zod/mini'
 import type { LearnerState } from '../ports/replica.ts'
 import type { TensorFile } from '../ports/tensors.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { parsedJson } from '../util/json.ts'
 import { decodeSafetensors } from './formats/safetensors.ts'
 import { openSealed, vectors } from './formats/sealed-tensors.ts'
 
@@ -96,7 +97,7 @@ export function decodeCheckpoint(bytes: Uint8Array): Checkpoint {
 
 export function checkpointHeader(metadata: TensorFile['metadata']): CheckpointHeader {
   if (metadata.format !== FORMAT) throw bad(`it is "${metadata.format ?? 'nothing'}" where "${FORMAT}" is read`)
-  const header = schema.safeParse(parsed(metadata.header ?? ''))
+  const header = schema.safeParse(parsedJson(metadata.header ?? ''))
   if (!header.success) throw bad(`its header cannot be used (${header.error.issues[0]?.path.join('.') ?? ''})`)
   const { manifest, ...facts } = header.data
   return { facts, manifestBytes: decodeText(manifest, 'base64pad') }
@@ -108,14 +109,6 @@ function opened(bytes: Uint8Array): TensorFile {
   } catch (error) {
     if (!(error instanceof GrapevineError && error.code === 'bad_tensors')) throw error
     throw bad(String(error.data.problem))
-  }
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return null
   }
 }
 

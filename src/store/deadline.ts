@@ -5,6 +5,7 @@
 import * as z from 'zod/mini'
 import type { Clock } from '../ports/clock.ts'
 import type { Storage } from '../ports/storage.ts'
+import { parsedJson } from '../util/json.ts'
 
 /** The time is relative, so that it can be passed between machines whose clocks differ. */
 export interface Deadline {
@@ -19,15 +20,12 @@ const fileOf = (run: string) => `deadlines/${run}.json`
 
 /** Null if there is none, or if it has passed. */
 export async function loadDeadline(storage: Storage, run: string, clock: Clock): Promise<Deadline | null> {
-  const bytes = await storage.read(fileOf(run))
-  try {
-    const { minutes, endUnixSeconds } = schema.parse(JSON.parse(new TextDecoder().decode(bytes ?? undefined)))
-    // The wall clock may have been set back.
-    const leftMs = Math.min(60_000 * minutes, 1_000 * (endUnixSeconds - clock.unixSeconds()))
-    return leftMs > 0 ? { minutes, leftMs } : null
-  } catch {
-    return null
-  }
+  const { data: stored } = schema.safeParse(parsedJson(await storage.read(fileOf(run))))
+  if (stored === undefined) return null
+  const { minutes, endUnixSeconds } = stored
+  // The wall clock may have been set back.
+  const leftMs = Math.min(60_000 * minutes, 1_000 * (endUnixSeconds - clock.unixSeconds()))
+  return leftMs > 0 ? { minutes, leftMs } : null
 }
 
 /** Null removes the stored deadline. */

@@ -3,6 +3,7 @@ import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { parsedJson } from '../util/json.ts'
 
 const schema = z.object({
   /** The environment's id, or null for the training environment, whose options are then overridden by `options`. */
@@ -20,7 +21,7 @@ export async function loadEvalEnvRecord(storage: Storage, run: string): Promise<
   const bytes = await storage.read(fileOf(run))
   if (bytes === null) return null
   try {
-    const { options, ...rest } = schema.parse(JSON.parse(new TextDecoder().decode(bytes)))
+    const { options, ...rest } = schema.parse(parsedJson(bytes))
     // An interpreter is code too.
     const { python: _, ...others } = options
     return { ...rest, options: others }

@@ -6,6 +6,7 @@
 import * as z from 'zod/mini'
 import type { HostPeer, HostRow } from '../ports/hosts.ts'
 import type { Storage } from '../ports/storage.ts'
+import { parsedJson } from '../util/json.ts'
 import type { Checkpoint } from './checkpoint-file.ts'
 import { readCheckpoint } from './checkpoints.ts'
 import { digitsOf } from './numbered-files.ts'
@@ -89,12 +90,9 @@ export async function loadHosts(storage: Storage, run: string): Promise<KnownHos
   const hosts: KnownHost[] = []
   for (const name of await storage.list(folderOf(run))) {
     if (!name.endsWith('.json')) continue
-    const bytes = await storage.read(`${folderOf(run)}/${name}`)
-    try {
-      hosts.push(schema.parse(JSON.parse(new TextDecoder().decode(bytes ?? undefined))))
-    } catch {
-      // A damaged file is skipped. The host's next status replaces it.
-    }
+    const { data: host } = schema.safeParse(parsedJson(await storage.read(`${folderOf(run)}/${name}`)))
+    // A damaged file is skipped. The host's next status replaces it.
+    if (host !== undefined) hosts.push(host)
   }
   return hosts
 }

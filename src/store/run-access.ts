@@ -4,6 +4,7 @@
  */
 import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'
+import { parsedJson } from '../util/json.ts'
 
 const schema = z.object({
   /** True if this peer has ever listened for other machines in this run, or joined through one. */
@@ -18,11 +19,7 @@ export type RunAccess = z.infer<typeof schema>
 export async function loadRunAccess(storage: Storage, run: string): Promise<RunAccess> {
   const bytes = await storage.read(fileOf(run))
   if (bytes === null) return { open: false, source: null }
-  try {
-    return schema.parse(JSON.parse(new TextDecoder().decode(bytes)))
-  } catch {
-    return { open: true, source: null }
-  }
+  return schema.safeParse(parsedJson(bytes)).data ?? { open: true, source: null }
 }
 
 export function saveRunAccess(storage: Storage, run: string, access: RunAccess): Promise<void> {

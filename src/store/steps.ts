@@ -5,6 +5,7 @@
 
 import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'
+import { parsedJson } from '../util/json.ts'
 import { launchedPeers } from './hosts.ts'
 
 export type StepsByPeer = Readonly<Record<string, number>>
@@ -14,24 +15,15 @@ const schema = z.record(z.string(), z.int().check(z.nonnegative()))
 export const encodeSteps = (steps: StepsByPeer): Uint8Array => new TextEncoder().encode(JSON.stringify(steps))
 
 /** Throws if `bytes` are malformed. */
-export const decodeSteps = (bytes: Uint8Array): StepsByPeer => schema.parse(JSON.parse(new TextDecoder().decode(bytes)))
+export const decodeSteps = (bytes: Uint8Array): StepsByPeer => schema.parse(parsedJson(bytes))
 
 const fileOf = (run: string) => `steps/${run}.json`
 
 /** The stored step counts, updated with any higher ones that launched hosts have reported since. */
 export async function loadSteps(storage: Storage, run: string): Promise<StepsByPeer> {
-  const all = { ...(await savedSteps(storage, run)) }
+  const all = schema.safeParse(parsedJson(await storage.read(fileOf(run)))).data ?? {}
   for (const { id, steps } of await launchedPeers(storage, run)) all[id] = Math.max(all[id] ?? 0, steps)
   return all
-}
-
-async function savedSteps(storage: Storage, run: string): Promise<StepsByPeer> {
-  const bytes = await storage.read(fileOf(run))
-  try {
-    return bytes === null ? {} : decodeSteps(bytes)
-  } catch {
-    return {}
-  }
 }
 
 export async function saveSteps(storage: Storage, run: string, steps: StepsByPeer): Promise<void> {

@@ -8,6 +8,7 @@ import type { LearnerState } from '../ports/replica.ts'
 import type { Storage } from '../ports/storage.ts'
 import { equalBytes } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { parsedJson } from '../util/json.ts'
 import { decodeManifest, requireOwn, runId } from '../wire/manifest.ts'
 import { candidateLengths, isCandidateField } from './candidate-policies.ts'
 import { type Checkpoint, decodeCheckpoint } from './checkpoint-file.ts'
@@ -46,11 +47,7 @@ export interface PolicyShape {
 /** `run` is the run's id in hex. */
 export async function loadRoster(storage: Storage, run: string): Promise<Roster> {
   const bytes = await storage.read(rosterName(run))
-  try {
-    return rosterSchema.parse(JSON.parse(new TextDecoder().decode(bytes ?? undefined)))
-  } catch {
-    return { name: null, swarmKeyFile: null, peers: [] }
-  }
+  return rosterSchema.safeParse(parsedJson(bytes)).data ?? { name: null, swarmKeyFile: null, peers: [] }
 }
 
 export function saveRoster(storage: Storage, run: string, roster: Roster): Promise<void> {

@@ -10,9 +10,10 @@
 import { once } from 'node:events'
 import { closeSync, write } from 'node:fs'
 import { assignment } from '../../util/advice.ts'
+import { parsedJson } from '../../util/json.ts'
 import { showPrinted } from '../../util/prints.ts'
 import { pixelPicture } from '../picture.ts'
-import { decodeHeader, HEADER_BYTES, type Header, isRowsLength, KIND, newFrame, type RowsLayout, readJson, setSequence } from './frames.ts'
+import { decodeHeader, HEADER_BYTES, type Header, isRowsLength, KIND, newFrame, type RowsLayout, setSequence } from './frames.ts'
 import { endProcess } from './interpreter.ts'
 import type { Started, WorkerProcess } from './life/start.ts'
 import type { Warden } from './life/warden.ts'
@@ -120,7 +121,7 @@ export class PythonChild {
     const text = new TextEncoder().encode(JSON.stringify(request))
     const frame = newFrame(KIND[kind], text.length)
     frame.set(text, HEADER_BYTES)
-    const answer = readJson(await this.#ask(frame, kind === 'open' ? KIND.ready : KIND.moved, null, timeoutMs))
+    const answer = parsedJson(await this.#ask(frame, kind === 'open' ? KIND.ready : KIND.moved, null, timeoutMs))
     if (answer === undefined) throw this.#end(new ChildFailure('answered with text that is not JSON'))
     return answer
   }
@@ -288,13 +289,13 @@ export class PythonChild {
       return
     }
     if (header.kind === KIND.notice) {
-      const notice = readJson(payload) as RowNotice | undefined
+      const notice = parsedJson(payload) as RowNotice | undefined
       if (notice === undefined) this.#end(new ChildFailure('reported a fault with text that is not JSON'))
       else this.#onNotice(notice)
       return
     }
     if (header.kind === KIND.failed) {
-      const refusal = readJson(payload)
+      const refusal = parsedJson(payload)
       this.#end(refusal === undefined ? new ChildFailure('failed with text that is not JSON') : refused(this.#id, this.#python, refusal))
       return
     }

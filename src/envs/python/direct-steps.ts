@@ -4,8 +4,9 @@
  * group of environments that one worker steps.
  */
 import { readSync, writeSync } from 'node:fs'
+import { parsedJson } from '../../util/json.ts'
 import { RECEIPT_WORDS } from './answer-file.ts'
-import { HEADER_BYTES, isRowsLength, KIND, newFrame, readJson, setSequence } from './frames.ts'
+import { HEADER_BYTES, isRowsLength, KIND, newFrame, setSequence } from './frames.ts'
 import { LaneSlots } from './lane-slots.ts'
 import { TEXT_BYTES_MAX } from './limits.ts'
 import { ANSWER_FILE, type BridgePlan, LISTENING, PIPE, PULSE, READY, RECEIPTS, type RowNotice, SENT, WRITING } from './plan.ts'
@@ -125,7 +126,7 @@ export class DirectSteps {
     if (noticeBytes > 0) {
       const text = new Uint8Array(noticeBytes)
       readSync(file, text, 0, noticeBytes, noticesAt)
-      const notices = readJson(text)
+      const notices = parsedJson(text)
       if (!Array.isArray(notices)) return 'reported a fault with text that is not JSON'
       for (const notice of notices) this.#owner.notice(lane, notice)
     }

@@ -99,15 +99,6 @@ export function setSequence(frame: Uint8Array, sequence: number): void {
   for (let byte = 0; byte < 4; byte++) frame[8 + byte] = sequence >>> (8 * byte)
 }
 
-/** Returns undefined for invalid JSON. */
-export function readJson(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(new TextDecoder().decode(bytes))
-  } catch {
-    return undefined
-  }
-}
-
 /** A value of the terminated or truncated flag: a fault ended the row's episode, so its final observation is the last one that was seen. */
 const LOST = 2
 

@@ -11,6 +11,7 @@ import { networkInterfaces } from 'node:os'
 import { renderSVG } from 'uqr'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { parsedJson } from '../../util/json.ts'
 import { MAX_BODY_BYTES, MAX_HEADER_BYTES, MAX_HTTP_CONNECTIONS, REQUEST_ARRIVAL_MS } from '../limits.ts'
 import { type PageFile, readPage } from './files.ts'
 import { type Door, judge } from './guard.ts'
@@ -241,12 +242,8 @@ async function bodyOf(request: IncomingMessage): Promise<{ readonly peer: string
     if (bytes > MAX_BODY_BYTES) throw new GrapevineError('too_large', 'local', `A command has at most ${MAX_BODY_BYTES} bytes.`)
     chunks.push(chunk)
   }
-  try {
-    const value = JSON.parse(Buffer.concat(chunks).toString('utf8')) as { peer?: unknown } | null
-    return value !== null && typeof value.peer === 'string' ? { peer: value.peer } : null
-  } catch {
-    return null
-  }
+  const { peer } = Object(parsedJson(Buffer.concat(chunks).toString('utf8')))
+  return typeof peer === 'string' ? { peer } : null
 }
 
 function one(header: string | string[] | undefined): string | undefined {

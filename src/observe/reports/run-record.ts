@@ -5,6 +5,8 @@
  * On disk, a record is lines of JSON, and each appended line describes one thing that happened. `lines()` writes the whole record in
  * compact form, which stays below MAX_RECORD_BYTES. Reading skips and counts invalid lines, because a crash may have cut a line short.
  */
+
+import { parsedJson } from '../../util/json.ts'
 import { keep, Mean, MixMeans, type Point, pointOf } from '../dashboard/history.ts'
 import { isSnapshotMix, type PeerEvent, type PeerStatus } from '../events.ts'
 import {
@@ -236,10 +238,8 @@ export class RunRecord {
   }
 
   #read(row: string): void {
-    let value: unknown
-    try {
-      value = JSON.parse(row)
-    } catch {
+    const value = parsedJson(row)
+    if (value === undefined) {
       this.damaged++
       return
     }

@@ -14,6 +14,7 @@ import { dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { flag, flagsText } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { parsedJson } from '../../util/json.ts'
 import {
   CONTROL_TIMEOUT_MS,
   MAX_CONTROL_ANSWER_BYTES,
@@ -211,12 +212,8 @@ async function answerTo(line: string, handlers: ControlHandlers, caller: Caller)
 }
 
 function requestOf(line: string): ControlRequest | null {
-  try {
-    const request: unknown = JSON.parse(line)
-    return typeof request === 'object' && request !== null ? (request as ControlRequest) : null
-  } catch {
-    return null
-  }
+  const request = parsedJson(line)
+  return typeof request === 'object' && request !== null ? (request as ControlRequest) : null
 }
 
 function parseAnswer(line: string): Answer | null {

@@ -13,6 +13,7 @@ import { dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { parsedJson } from '../../util/json.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import { LOCK_MAX_MS, LOCK_QUIET_MS, LOCK_REFRESH_MS, LOCK_REREAD_MS, LOCK_STALE_MS, LOCK_WATCH_MS, TAKEOVER_MAX_MS } from './limits.ts'
 import { distance, isRunning, ownName, ownPlace, type Place, type ProcessName } from './processes.ts'
@@ -242,13 +243,9 @@ async function readLock(path: string): Promise<LockFile | 'absent' | 'broken'> {
 }
 
 function parseLock(text: string): LockFile | null {
-  try {
-    const { pid, began, token, place } = JSON.parse(text) as Record<string, unknown>
-    if (!Number.isSafeInteger(pid) || (pid as number) < 1 || typeof token !== 'string') return null
-    return { pid: pid as number, began: textOrNull(began), token, place: placeOf(place) }
-  } catch {
-    return null
-  }
+  const { pid, began, token, place } = Object(parsedJson(text)) as Record<string, unknown>
+  if (!Number.isSafeInteger(pid) || (pid as number) < 1 || typeof token !== 'string') return null
+  return { pid: pid as number, began: textOrNull(began), token, place: placeOf(place) }
 }
 
 function placeOf(value: unknown): Place | null {

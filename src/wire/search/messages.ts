@@ -12,6 +12,7 @@
 import * as z from 'zod/mini'
 import type { CandidateState, CandidateStatus, Copy } from '../../ports/search.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { parsedJson } from '../../util/json.ts'
 import { Reader, Writer } from '../binary.ts'
 import { readFloats, writeFloats } from '../floats.ts'
 import { PROTOCOL_VERSION } from '../protocol.ts'
@@ -119,11 +120,9 @@ function parsed<T>(schema: z.ZodMiniType<T>, bytes: Uint8Array): T {
 }
 
 function json(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(new TextDecoder().decode(bytes))
-  } catch {
-    throw bad('it is no JSON')
-  }
+  const value = parsedJson(bytes)
+  if (value === undefined) throw bad('it is no JSON')
+  return value
 }
 
 function bad(problem: string): GrapevineError {

@@ -9,6 +9,7 @@ import type { Goals } from '../../../ports/goals.ts'
 import type { StepCost } from '../../../ports/machine.ts'
 import type { Role, StoredSpaces } from '../../../ports/policy.ts'
 import { GrapevineError } from '../../../util/errors.ts'
+import { parsedJson } from '../../../util/json.ts'
 import type { UsedFiles } from '../../files/used.ts'
 import { USE, useOf, withIndex, withRole } from '../../indexed.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../../limits.ts'
@@ -232,20 +233,12 @@ function joined(parts: readonly (Bounds & { readonly shape: readonly number[] })
 }
 
 function parsed(text: string): { readonly description: unknown } | { readonly refusal: unknown } | null {
-  try {
-    const value: unknown = JSON.parse(text)
-    return typeof value === 'object' && value !== null && ('description' in value || 'refusal' in value) ? value : null
-  } catch {
-    return null
-  }
+  const value = parsedJson(text)
+  return typeof value === 'object' && value !== null && ('description' in value || 'refusal' in value) ? value : null
 }
 
 function timesIn(line: string): CallTimes | null {
-  try {
-    return JSON.parse(line)
-  } catch {
-    return null
-  }
+  return (parsedJson(line) ?? null) as CallTimes | null
 }
 
 /** Validates `value` as a description, including all its sizes. Throws `environment_failed`. */

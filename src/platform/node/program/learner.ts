@@ -14,6 +14,7 @@ import type { Division, Learner, LearnerDescription, Progress } from '../../../p
 import type { Slice } from '../../../ports/model.ts'
 import type { ProgramOffer, ProgramSpec } from '../../../ports/program.ts'
 import type { LearnerState, Normaliser, Replica, Snapshot } from '../../../ports/replica.ts'
+import { parsedJson } from '../../../util/json.ts'
 import { allocateFloats } from '../../../util/memory.ts'
 import { arrange } from './arrangement.ts'
 import type { ProgramLine, ToldMoments } from './link.ts'
@@ -336,12 +337,4 @@ function keepPositive(variances: readonly Slice[], replica: Float32Array, pendin
 
 function told({ count: samples, mean, m2 }: Normaliser): ToldMoments {
   return { count: samples, mean: [...mean], m2: [...m2] }
-}
-
-function parsedJson(line: string): unknown {
-  try {
-    return JSON.parse(line)
-  } catch {
-    return null
-  }
 }
