@@ -5,6 +5,7 @@
  */
 import { setMaxListeners } from 'node:events'
 import type { Clock } from '../ports/clock.ts'
+import { follow, unlessAborted } from '../util/abort.ts'
 import { DEADLINE_SLICES } from './limits.ts'
 
 export interface Deadline {
@@ -21,7 +22,7 @@ export class Operation {
   constructor(clock: Clock, ...parents: readonly (AbortSignal | undefined)[]) {
     this.#clock = clock
     setMaxListeners(Number.POSITIVE_INFINITY, this.#controller.signal)
-    for (const parent of parents) if (parent !== undefined) this.#follow(parent)
+    for (const parent of parents) if (parent !== undefined) this.#endings.push(follow(parent, this.#controller))
   }
 
   get signal(): AbortSignal {
@@ -56,31 +57,13 @@ export class Operation {
     }
   }
 
-  /** Settles as `promise` does, or rejects with the signal's reason when that comes first; a late rejection of `promise` is swallowed. */
-  async race<T>(promise: Promise<T>): Promise<T> {
-    promise.catch(() => {})
-    const { signal } = this.#controller
-    signal.throwIfAborted()
-    const aborted = Promise.withResolvers<never>()
-    const onAbort = () => aborted.reject(signal.reason)
-    signal.addEventListener('abort', onAbort, { once: true })
-    try {
-      return await Promise.race([promise, aborted.promise])
-    } finally {
-      signal.removeEventListener('abort', onAbort)
-    }
+  race<T>(promise: Promise<T>): Promise<T> {
+    return unlessAborted(promise, this.signal)
   }
 
   end(): void {
     for (const ending of this.#endings) ending()
     this.#endings.length = 0
-  }
-
-  #follow(parent: AbortSignal): void {
-    const onAbort = () => this.#controller.abort(parent.reason)
-    if (parent.aborted) onAbort()
-    parent.addEventListener('abort', onAbort, { once: true })
-    this.#endings.push(() => parent.removeEventListener('abort', onAbort))
   }
 }
 

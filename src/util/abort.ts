@@ -27,3 +27,17 @@ export function sleepOn(after: (ms: number, run: () => void) => () => void): (ms
       signal?.addEventListener('abort', onAbort, { once: true })
     })
 }
+
+/** Settles as `promise` does, or rejects with the signal's reason when that comes first; a late rejection of `promise` is swallowed. */
+export async function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  promise.catch(() => {})
+  signal?.throwIfAborted()
+  const aborted = Promise.withResolvers<never>()
+  const onAbort = () => aborted.reject(signal?.reason)
+  signal?.addEventListener('abort', onAbort, { once: true })
+  try {
+    return await Promise.race([promise, aborted.promise])
+  } finally {
+    signal?.removeEventListener('abort', onAbort)
+  }
+}

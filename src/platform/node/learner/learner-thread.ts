@@ -17,6 +17,7 @@ import type { AllReduce, GroupCall, GroupResult } from '../../../ports/group.ts'
 import type { Learner, LearnerDescription, Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { LearnerState } from '../../../ports/replica.ts'
+import { unlessAborted } from '../../../util/abort.ts'
 import { checking } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { LEARNER_HANG_MS, LEARNER_STOP_MS, WAITING_MIXES } from '../limits.ts'
@@ -42,18 +43,12 @@ export async function startLearnerThread(
   hangMs = LEARNER_HANG_MS,
 ): Promise<Learner> {
   const learner = new ThreadLearner(settings, thread, hangMs)
-  const aborted = Promise.withResolvers<never>()
-  const onAbort = () => aborted.reject(signal.reason)
-  signal.addEventListener('abort', onAbort, { once: true })
   try {
-    signal.throwIfAborted()
-    await Promise.race([learner.built, aborted.promise])
+    await unlessAborted(learner.built, signal)
     return learner
   } catch (error) {
     await learner.discard()
     throw error
-  } finally {
-    signal.removeEventListener('abort', onAbort)
   }
 }
 

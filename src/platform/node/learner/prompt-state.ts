@@ -7,6 +7,7 @@ import { withWaiting } from '../../../learn/calls.ts'
 import { isOfSnapshot, savedSnapshot } from '../../../learn/state.ts'
 import type { LearnerDescription } from '../../../ports/learner.ts'
 import type { LearnerState, SaveOptions, Snapshot } from '../../../ports/replica.ts'
+import { unlessAborted } from '../../../util/abort.ts'
 import { LEARNER_ANSWER_MS } from '../limits.ts'
 import { LAST_MIX_FIELD } from './learner-protocol.ts'
 import type { OpenCalls } from './open-calls.ts'
@@ -55,7 +56,8 @@ export class PromptState {
   /** The published state never contains the replay buffer, so with `replay` this waits for the learner until `hurry` aborts. */
   async saveState({ replay }: SaveOptions, hurry?: AbortSignal): Promise<LearnerState> {
     const asked = this.#once(`state ${replay}`, () => this.#calls.make('saveState', [{ replay }]))
-    if (replay && hurry?.aborted !== true) await orAborted(asked, hurry)
+    // If `asked` has failed, `orLater` throws its error.
+    if (replay) await unlessAborted(asked, hurry).catch(() => undefined)
     return orLater(asked, () => this.last())
   }
 
@@ -78,17 +80,5 @@ async function orLater<T>(asked: Promise<T>, left: () => T | null): Promise<T> {
     return (await Promise.race([asked, late.promise])) ?? left() ?? (await asked)
   } finally {
     clearTimeout(timer)
-  }
-}
-
-/** Waits until `asked` settles or `signal` aborts. */
-async function orAborted(asked: Promise<unknown>, signal?: AbortSignal): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>()
-  const abort = () => resolve()
-  signal?.addEventListener('abort', abort, { once: true })
-  try {
-    await Promise.race([asked, promise])
-  } finally {
-    signal?.removeEventListener('abort', abort)
   }
 }
