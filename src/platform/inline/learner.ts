@@ -21,6 +21,7 @@ import {
 } from '../../learn/calls.ts'
 import { IterationControl } from '../../learn/iteration-control.ts'
 import { PROGRESS_INTERVAL_MS, USUAL_COLLECTING } from '../../learn/limits.ts'
+import { ReachWaiters } from '../../learn/reach-waiters.ts'
 import type { StepPace } from '../../learn/step-pace.ts'
 import { WorkTime } from '../../learn/work-time.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -54,15 +55,15 @@ function partOf({ share, growth = 1 }: Share): number {
 }
 
 export class InlineLearner extends CalledByName implements Learner {
-  readonly failed: Promise<never>
+  readonly #failure = Promise.withResolvers<never>()
+  readonly failed = this.#failure.promise
   readonly #core: PacedCore
   readonly #answers: Answers
   readonly #control: IterationControl
   readonly #clock: Clock
   readonly #pace: Pace
-  readonly #fail: (error: unknown) => void
   readonly #listeners = new Set<(progress: Progress) => void>()
-  readonly #waiters = new Set<{ readonly updates: number; readonly settle: () => void }>()
+  readonly #waiters = new ReachWaiters()
   readonly #work = new WorkTime()
   /** When the last rollout in a group was complete, and how much of the next one counts as collected since then. */
   #ahead = { sinceMs: 0, ms: 0 }
@@ -77,9 +78,6 @@ export class InlineLearner extends CalledByName implements Learner {
 
   constructor(core: PacedCore, clock: Clock, pace: Pace) {
     super()
-    const failure = Promise.withResolvers<never>()
-    this.failed = failure.promise
-    this.#fail = failure.reject
     // Avoids an unhandled rejection. A caller that ignores `failed` still sees that the learner is paused.
     this.failed.catch(() => undefined)
     this.#core = core
@@ -98,22 +96,10 @@ export class InlineLearner extends CalledByName implements Learner {
     this.#requireAlive()
     signal?.throwIfAborted()
     if (!this.#running || this.#core.updates >= updates) return Promise.resolve(this.progress())
-    return new Promise((resolve, reject) => {
-      const abort = () => {
-        this.#waiters.delete(waiter)
-        reject(signal?.reason)
-      }
-      const settle = () => {
-        signal?.removeEventListener('abort', abort)
-        this.#waiters.delete(waiter)
-        resolve(this.progress())
-      }
-      const waiter = { updates, settle }
-      this.#waiters.add(waiter)
-      this.#cancel()
-      this.#schedule(this.#sliceStartMs)
-      signal?.addEventListener('abort', abort, { once: true })
-    })
+    const reached = this.#waiters.wait(updates, signal)
+    this.#cancel()
+    this.#schedule(this.#sliceStartMs)
+    return reached
   }
 
   async inGroup(call: GroupCall, allReduce?: AllReduce): Promise<GroupResult | null> {
@@ -209,9 +195,8 @@ export class InlineLearner extends CalledByName implements Learner {
     const { isOn, stage } = this.#control
     const share = stage?.kind === 'begin' ? partOf(stage) : stage === null ? (this.#core.share ?? 1) : 0
     const updateMs = share * this.#pace.updateMs - (stage === null ? 0 : this.#ahead.ms)
-    let updates = isOn ? 1 : this.#pace.sliceUpdates
     const due = updateMs === 0 ? 0 : Math.floor((this.#clock.now() - startMs) / updateMs)
-    for (const waiter of this.#waiters) updates = Math.min(updates, Math.max(1, due, waiter.updates - this.#core.updates))
+    const updates = isOn ? 1 : Math.min(this.#pace.sliceUpdates, Math.max(1, due, this.#waiters.next - this.#core.updates))
     this.#sliceStartMs = startMs
     this.#cancel = this.#clock.after(Math.max(0, startMs + updates * updateMs - this.#clock.now()), () => this.#slice(updates))
   }
@@ -223,14 +208,14 @@ export class InlineLearner extends CalledByName implements Learner {
       this.#handOver()
     } catch (error) {
       this.#halt()
-      this.#fail(error)
+      this.#failure.reject(error)
       return
     }
     if (this.#core.exhausted) {
       this.#halt()
       return
     }
-    for (const waiter of [...this.#waiters]) if (this.#core.updates >= waiter.updates) waiter.settle()
+    this.#waiters.settle(this.#core.updates, this)
     this.#report(false)
     if (this.#running) this.#next()
   }
@@ -241,7 +226,7 @@ export class InlineLearner extends CalledByName implements Learner {
     this.#control.release()
     if (!this.#running) return
     this.#running = false
-    for (const waiter of [...this.#waiters]) waiter.settle()
+    this.#waiters.settle(Number.POSITIVE_INFINITY, this)
     this.#report(true)
   }
 

@@ -53,11 +53,11 @@ export async function startLearnerThread(
 }
 
 class ThreadLearner extends CalledByName implements Learner {
-  readonly failed: Promise<never>
+  readonly #failure = Promise.withResolvers<never>()
+  readonly failed = this.#failure.promise
   /** Resolves when the first thread is ready, and rejects if the learner fails before that. */
   readonly built: Promise<void>
   readonly #built = Promise.withResolvers<void>()
-  readonly #fail: (error: unknown) => void
   readonly #settings: LearnerSettings
   readonly #hangMs: number
   readonly #listeners = new Set<(progress: Progress) => void>()
@@ -85,9 +85,6 @@ class ThreadLearner extends CalledByName implements Learner {
 
   constructor(settings: LearnerSettings, thread: RaisedThread, hangMs: number) {
     super()
-    const failure = Promise.withResolvers<never>()
-    this.failed = failure.promise
-    this.#fail = failure.reject
     // Avoids an unhandled rejection. A caller that ignores `failed` still sees every call rejected.
     this.failed.catch(() => undefined)
     this.#built.promise.catch(() => undefined)
@@ -270,7 +267,7 @@ class ThreadLearner extends CalledByName implements Learner {
   #crash(error: GrapevineError): void {
     if (this.#over !== null) return
     // Reject `failed` first, so that the cause is known by the time a pending call is rejected.
-    this.#fail(error)
+    this.#failure.reject(error)
     this.#end(error)
     this.#progress = { ...this.#progress, holding: true }
     for (const listener of [...this.#listeners]) listener(this.#progress)

@@ -9,7 +9,8 @@ import { infoStatistics } from '../../../envs/infos/metrics.ts'
 import { readInfo } from '../../../envs/infos/read.ts'
 import { RunningMoments } from '../../../envs/wrappers/moments.ts'
 import { Episodes } from '../../../learn/collect/episodes.ts'
-import { restoreFields, type StateFields, saveFields } from '../../../learn/state.ts'
+import { ReachWaiters } from '../../../learn/reach-waiters.ts'
+import { normaliserFields, restoreFields, type StateFields, saveFields } from '../../../learn/state.ts'
 import type { Division, Learner, LearnerDescription, Progress } from '../../../ports/learner.ts'
 import type { Slice } from '../../../ports/model.ts'
 import type { ProgramOffer, ProgramSpec } from '../../../ports/program.ts'
@@ -34,14 +35,9 @@ const boundary = z.object({
   normalisers: z.array(z.object({ count, mean: z.array(z.number()), m2: z.array(z.number().nonnegative()) })),
 })
 
-interface Waiter {
-  readonly updates: number
-  readonly settle: () => void
-}
-
 export class ProgramLearner implements Learner {
-  readonly failed: Promise<never>
-  readonly #fail: (error: unknown) => void
+  readonly #failure = Promise.withResolvers<never>()
+  readonly failed = this.#failure.promise
   readonly #link: ProgramLine
   readonly #offer: ProgramOffer
   readonly #slices: readonly Slice[]
@@ -55,7 +51,7 @@ export class ProgramLearner implements Learner {
   readonly #normalisers: readonly RunningMoments[]
   readonly #episodes: Episodes
   readonly #listeners = new Set<(progress: Progress) => void>()
-  #waiters: readonly Waiter[] = []
+  readonly #waiters = new ReachWaiters()
   #mixes = 0
   #rateFactor = 1
   #shrink = 1
@@ -74,10 +70,7 @@ export class ProgramLearner implements Learner {
    * compatible with the offer.
    */
   constructor(link: ProgramLine, offer: ProgramOffer, threshold: number | null, run: ProgramSpec = offer.spec) {
-    const failure = Promise.withResolvers<never>()
-    this.failed = failure.promise
     this.failed.catch(() => undefined)
-    this.#fail = failure.reject
     this.#link = link
     this.#offer = offer
     this.#slices = programSlices(run)
@@ -121,32 +114,14 @@ export class ProgramLearner implements Learner {
   async hold(): Promise<void> {
     if (this.#begun && !this.#holding) this.#link.say({ hold: true })
     this.#holding = true
-    this.#settle(Number.POSITIVE_INFINITY)
+    this.#waiters.settle(Number.POSITIVE_INFINITY, this)
     this.#tell()
   }
 
   reach(updates: number, signal?: AbortSignal): Promise<Progress> {
     signal?.throwIfAborted()
     if (this.#holding || this.#updates >= updates) return Promise.resolve(this.progress())
-    return new Promise((resolve, reject) => {
-      const leave = () => {
-        this.#waiters = this.#waiters.filter((other) => other !== waiter)
-        signal?.removeEventListener('abort', abort)
-      }
-      const abort = () => {
-        leave()
-        reject(signal?.reason)
-      }
-      const waiter = {
-        updates,
-        settle: () => {
-          leave()
-          resolve(this.progress())
-        },
-      }
-      this.#waiters = [...this.#waiters, waiter]
-      signal?.addEventListener('abort', abort, { once: true })
-    })
+    return this.#waiters.wait(updates, signal)
   }
 
   progress(): Progress {
@@ -246,7 +221,7 @@ export class ProgramLearner implements Learner {
   }
 
   async stop(): Promise<void> {
-    this.#settle(Number.POSITIVE_INFINITY)
+    this.#waiters.settle(Number.POSITIVE_INFINITY, this)
     this.#listeners.clear()
   }
 
@@ -262,8 +237,7 @@ export class ProgramLearner implements Learner {
       },
     )
     this.#episodes.state(fields.under('episodes'))
-    for (const [i, { memory }] of this.#normalisers.entries())
-      for (const [part, array] of memory.entries()) fields.array(`normaliser/${i}/${part}`, array)
+    normaliserFields(fields, this.#normalisers)
   }
 
   /** Handles a line from the program. An invalid line fails this learner and thereby stops the daemon, which tells the program why. */
@@ -271,7 +245,7 @@ export class ProgramLearner implements Learner {
     try {
       this.#boundary(line)
     } catch (error) {
-      this.#fail(error)
+      this.#failure.reject(error)
     }
   }
 
@@ -292,7 +266,7 @@ export class ProgramLearner implements Learner {
     this.#episodes.steps += steps
     for (const [i, each] of returns.entries()) this.#episodes.recordFinished(each, 0, readInfo(infos.at(i - returns.length)))
     this.#answer()
-    this.#settle(this.#updates)
+    this.#waiters.settle(this.#updates, this)
     this.#tell()
     if (save === true) void Promise.resolve(this.#link.save?.()).then(() => this.#link.say({ saved: true }))
   }
@@ -310,10 +284,6 @@ export class ProgramLearner implements Learner {
     if (!this.#isNewsOfOthers) return {}
     this.#isNewsOfOthers = false
     return { others: this.#normalisers.map((moments) => told(moments.others())) }
-  }
-
-  #settle(updates: number): void {
-    for (const waiter of this.#waiters.filter((each) => each.updates <= updates)) waiter.settle()
   }
 
   #tell(): void {
