@@ -11,11 +11,11 @@ import type { LearnerCore, SnapshotTarget } from './learner.ts'
 
 /**
  * The part of LearnerCore that calls and the update loop use. The simulator substitutes a core that does not learn when it benchmarks
- * averaging alone.
+ * averaging alone, and that core leaves out the calls that concern learning.
  */
 export type PacedCore = Pick<
   LearnerCore,
-  | Exclude<keyof LearnerCalls, keyof Pacer>
+  | ('snapshot' | 'mix' | 'transitions' | 'adopt' | 'saveState' | 'restoreState')
   | 'description'
   | 'hasTarget'
   | 'updates'
@@ -30,7 +30,7 @@ export type PacedCore = Pick<
   | 'normalisers'
   | 'dispose'
 > &
-  Partial<Pick<LearnerCore, 'member' | 'population' | 'share'>>
+  Partial<Pick<LearnerCore, Exclude<CallName, keyof Pacer> | 'member' | 'population' | 'share'>>
 
 export type CallName = keyof LearnerCalls
 export type CallArguments<Name extends CallName> = Parameters<LearnerCalls[Name]>
@@ -101,19 +101,19 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
       requireMix(description, delta, moments)
       core.mix(delta, moments)
     },
-    mergeNormalisers: (others) => core.mergeNormalisers(others),
-    setRateFactor: (factor) => core.setRateFactor(factor),
-    setOthersSteps: (others) => core.setOthersSteps(others),
-    setRunTime: (ms) => core.setRunTime(ms),
-    shortenSchedules: (share) => core.shortenSchedules(share),
+    mergeNormalisers: (others) => core.mergeNormalisers?.(others),
+    setRateFactor: (factor) => core.setRateFactor?.(factor),
+    setOthersSteps: (others) => core.setOthersSteps?.(others),
+    setRunTime: (ms) => core.setRunTime?.(ms),
+    shortenSchedules: (share) => core.shortenSchedules?.(share),
     transitions: () => core.transitions(),
-    restartEpisodeWindow: () => core.restartEpisodeWindow(),
-    setShrink: (times, batchTimes) => core.setShrink(times, batchTimes),
-    setDivision: (division) => core.setDivision(division),
-    offerExperience: (most) => core.offerExperience(most),
-    takeExperience: (author, experience) => core.takeExperience(author, experience),
+    restartEpisodeWindow: () => core.restartEpisodeWindow?.(),
+    setShrink: (times, batchTimes) => core.setShrink?.(times, batchTimes),
+    setDivision: (division) => core.setDivision?.(division),
+    offerExperience: (most) => core.offerExperience?.(most) ?? null,
+    takeExperience: (author, experience) => core.takeExperience?.(author, experience) ?? false,
     release: () => pacer.release(),
-    search: (call) => core.search(call),
+    search: (call) => core.search?.(call) ?? null,
     adopt(replica) {
       requireHolding(pacer)
       requireReplica(replica, parameterCount)

@@ -61,31 +61,7 @@ export class StillCore implements PacedCore {
     return { own: [], all: [] }
   }
 
-  mergeNormalisers(): void {}
-
-  setRateFactor(): void {}
-
-  setOthersSteps(): void {}
-
-  setRunTime(): void {}
-  shortenSchedules(): void {}
-
   readonly transitions = (): null => null
-  restartEpisodeWindow(): void {}
-  setShrink(): void {}
-  setDivision(): void {}
-
-  offerExperience(): null {
-    return null
-  }
-
-  takeExperience(): boolean {
-    return false
-  }
-
-  search(): null {
-    return null
-  }
 
   adopt(replica: Replica): void {
     this.#parameters.set(replica.parameters)
