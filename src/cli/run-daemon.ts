@@ -9,12 +9,12 @@ import type { Launcher } from '../launch/launcher.ts'
 import { HOSTS_STOP_MS } from '../launch/limits.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { harmless } from '../observe/format.ts'
+import { statusOf } from '../observe/status.ts'
 import { greeting } from '../observe/terminal/terminal.ts'
 import { systemLog } from '../platform/node/log.ts'
 import type { Clock } from '../ports/clock.ts'
 import { exportCommand, joinFlags } from '../settings/machines/commands.ts'
 import type { PeerSettings, Until } from '../settings/settings.ts'
-import { GrapevineError } from '../util/errors.ts'
 import { decodeInvitation } from '../wire/invitation.ts'
 import { DONE, exitCodeOf, FAILURE, UNSOLVED } from './exit.ts'
 import { detachedText } from './hosts/detached.ts'
@@ -175,16 +175,6 @@ function tokenToPaste({ invitation = null }: PeerDaemon): string | null {
   if (invitation === null) return null
   const { secret, swarmKey } = decodeInvitation(invitation)
   return secret === undefined && swarmKey === null ? null : invitation
-}
-
-/** The daemon's status, or null if it is not running. */
-function statusOf(daemon: PeerDaemon): PeerStatus | null {
-  try {
-    return daemon.status()
-  } catch (error) {
-    if (error instanceof GrapevineError) return null
-    throw error
-  }
 }
 
 function logTo(presenter: Presenter, options: RunOptions, io: Io) {

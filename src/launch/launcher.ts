@@ -16,15 +16,14 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
 import { createPeer } from '../daemon/daemon.ts'
-import { Listeners } from '../daemon/listeners.ts'
+import { DaemonProxy } from '../daemon/proxy.ts'
 import { requireStartable } from '../daemon/refusals.ts'
 import { fetchSwarmPolicies } from '../daemon/swarm-policies.ts'
-import type { PeerEvent, PeerStatus } from '../observe/events.ts'
+import type { PeerEvent } from '../observe/events.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { askDaemon, stopDaemon } from '../platform/node/control.ts'
 import type { DataFolder } from '../platform/node/data-folder.ts'
 import { lockHolder } from '../platform/node/lock.ts'
-import { systemLog } from '../platform/node/log.ts'
 import { ProgramLink } from '../platform/node/program/link.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import { type HostPeer, type HostRow, hasEnded } from '../ports/hosts.ts'
@@ -52,14 +51,12 @@ import { type Task, taskOf } from './task.ts'
 import { type SourceFile, sourceFiles } from './tree.ts'
 import { apartWarning, reasonOfAll, untilEnded, untilTraining } from './waiting.ts'
 
-export class Launcher implements PeerDaemon {
+export class Launcher extends DaemonProxy implements PeerDaemon {
   readonly #overrides: DaemonOverrides
   readonly #ssh: Ssh
   /** An ssh that never prompts, for later logins when the user may be away. */
   readonly #silentSsh: Ssh
   readonly #watch = new HostsWatch((event) => this.#emit(event))
-  readonly #listeners: Listeners
-  readonly #finish = Promise.withResolvers<{ readonly reason: string }>()
   readonly #leaving = new AbortController()
   /** The last failure of each host. */
   readonly #failures = new Map<string, string>()
@@ -70,7 +67,6 @@ export class Launcher implements PeerDaemon {
   #restarts: Restarts | null = null
   /** The hosts of an earlier launcher that are not in this launcher's settings. */
   #former: readonly LaunchedHost[] = []
-  #daemon: PeerDaemon | null = null
   #run: string | null = null
   /**
    * The connection to the user's training loop, which gets host events before there is a daemon. When the connection closes, the peers on
@@ -86,16 +82,11 @@ export class Launcher implements PeerDaemon {
   #stopping: Promise<void> | null = null
 
   constructor(settings: PeerSettings, overrides: DaemonOverrides, ssh: SshOptions) {
+    super(overrides.log)
     this.#settings = settings
     this.#overrides = overrides
     this.#ssh = new Ssh(ssh)
     this.#silentSsh = new Ssh({ ...ssh, interactive: false })
-    this.#listeners = new Listeners(overrides.log ?? systemLog({ level: 'warn', json: true }))
-    this.finished.catch(() => undefined)
-  }
-
-  get finished(): Promise<{ readonly reason: string }> {
-    return this.#finish.promise
   }
 
   /** The settings, including the swarm key once one has been created. */
@@ -116,40 +107,15 @@ export class Launcher implements PeerDaemon {
   }
 
   get attributesName(): string | undefined {
-    return this.#daemon?.attributesName
+    return this.daemon?.attributesName
   }
 
   get attributeCalls(): number | undefined {
-    return this.#daemon?.attributeCalls
-  }
-
-  get dataDir(): string | null {
-    return this.#daemon?.dataDir ?? null
-  }
-
-  get dashboard(): PeerDaemon['dashboard'] {
-    return this.#daemon?.dashboard ?? null
+    return this.daemon?.attributeCalls
   }
 
   get tabLink(): string | null {
-    return this.#daemon?.tabLink ?? null
-  }
-
-  get invitation(): string | null {
-    return this.#daemon?.invitation ?? null
-  }
-
-  get events(): AsyncIterable<PeerEvent> {
-    return this.#listeners.stream()
-  }
-
-  on(listener: (event: PeerEvent) => void): () => void {
-    return this.#listeners.add(listener)
-  }
-
-  status(): PeerStatus {
-    if (this.#daemon !== null) return this.#daemon.status()
-    throw new GrapevineError('not_running', 'local', 'This peer is not running: await start() first.')
+    return this.daemon?.tabLink ?? null
   }
 
   /** Resolves when every host has started its peers or failed, or earlier if the run ends. */
@@ -303,11 +269,11 @@ export class Launcher implements PeerDaemon {
       { ...this.#settings, dataDir: this.#settings.dataDir ?? folder },
       { ...this.#overrides, end, shown, link: this.#link, folder: this.#held, launched: () => this.rows },
     )
-    this.#daemon = daemon
+    this.daemon = daemon
     daemon.on((event) => {
       if (event.event === 'warning' || event.event === 'error')
-        return this.#listeners.tell({ ...event, message: withKeptHosts(event.message, this.#settings, this.#givenBack()) })
-      if (event.event !== 'stopped') return this.#listeners.tell(event)
+        return this.listeners.tell({ ...event, message: withKeptHosts(event.message, this.#settings, this.#givenBack()) })
+      if (event.event !== 'stopped') return this.listeners.tell(event)
       // If the daemon has failed, this event is how the launcher learns that it ended.
       this.#steps = event.steps
       end(event.reason, false)
@@ -332,19 +298,19 @@ export class Launcher implements PeerDaemon {
     if (this.#ownsPeers && this.#run !== null)
       await saveDeadline(folderStorage(this.#context!.folder), this.#run, systemClock, null).catch(() => undefined)
     await this.#leaveHosts()
-    await this.#daemon?.stop(reason)
+    await this.daemon?.stop(reason)
     this.#link?.close(reason)
-    this.#listeners.tellLast({ event: 'stopped', reason, steps: this.#steps })
-    this.#finish.resolve(this.#daemon?.finished ?? { reason })
+    this.listeners.tellLast({ event: 'stopped', reason, steps: this.#steps })
+    this.finish.resolve(this.daemon?.finished ?? { reason })
   }
 
   /** Cleans up after a failed start. Peers that are running on the hosts are left alone. */
   async #abandon(error: unknown): Promise<void> {
     this.detach()
     await this.#leaveHosts()
-    await this.#daemon?.stop('failed')
+    await this.daemon?.stop('failed')
     this.#link?.close(null)
-    this.#finish.reject(error)
+    this.finish.reject(error)
   }
 
   async #leaveHosts(): Promise<void> {
@@ -358,7 +324,7 @@ export class Launcher implements PeerDaemon {
   readonly #emit = (event: PeerEvent) => {
     if (event.event === 'host' && event.state === 'failed') this.#failures.set(event.host, event.message)
     this.#record(event)
-    this.#listeners.tell(event)
+    this.listeners.tell(event)
   }
 
   /** Warns if the data folder of `--init-from` still has peers on hosts, because this run does not replace them. */

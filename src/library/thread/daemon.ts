@@ -1,53 +1,23 @@
 /** Stands for a daemon in the library's thread. Its status is the one that came with the last event, or up to 100 ms ago. */
 import type { PeerDaemon } from '../../daemon/contract.ts'
-import { Listeners } from '../../daemon/listeners.ts'
-import type { PeerEvent, PeerStatus } from '../../observe/events.ts'
-import { systemLog } from '../../platform/node/log.ts'
+import { DaemonProxy, type ShownDaemon } from '../../daemon/proxy.ts'
+import type { PeerEvent } from '../../observe/events.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Flags } from '../daemon.ts'
-import type { DaemonState, Notice } from './protocol.ts'
+import type { Notice } from './protocol.ts'
 import { LibraryThread, withNames } from './thread.ts'
 
-export class ThreadDaemon implements PeerDaemon {
-  readonly #listeners = new Listeners(systemLog({ level: 'warn', json: true }))
-  readonly #finish = Promise.withResolvers<{ readonly reason: string }>()
-  readonly finished = this.#finish.promise
+export class ThreadDaemon extends DaemonProxy<ShownDaemon> implements PeerDaemon {
   readonly #flagsIn: (thread: LibraryThread) => Flags
   #thread: LibraryThread | undefined
   #starting: Promise<void> | undefined
-  #state: DaemonState = { dataDir: null, dashboard: null, invitation: null, status: null }
   /** The reason of `stop`, once that has been called. */
   #reason: string | undefined
 
   /** `flagsIn` gives the flags, with the environments as the thread finds them. */
   constructor(flagsIn: (thread: LibraryThread) => Flags) {
+    super()
     this.#flagsIn = flagsIn
-    this.finished.catch(() => undefined)
-  }
-
-  get dataDir(): PeerDaemon['dataDir'] {
-    return this.#state.dataDir
-  }
-
-  get dashboard(): PeerDaemon['dashboard'] {
-    return this.#state.dashboard
-  }
-
-  get invitation(): string | null {
-    return this.#state.invitation ?? null
-  }
-
-  get events(): AsyncIterable<PeerEvent> {
-    return this.#listeners.stream()
-  }
-
-  on(listener: (event: PeerEvent) => void): () => void {
-    return this.#listeners.add(listener)
-  }
-
-  status(): PeerStatus {
-    if (this.#state.status !== null) return this.#state.status
-    throw new GrapevineError('not_running', 'local', 'This peer is not running: await start() first.')
   }
 
   start(signal?: AbortSignal): Promise<void> {
@@ -80,7 +50,7 @@ export class ThreadDaemon implements PeerDaemon {
     const wasAsked = (): boolean => this.#reason !== undefined || signal?.aborted === true
     finished.then(
       (outcome) => this.#end(outcome),
-      (error: unknown) => this.#end(this.#state.status === null && wasAsked() ? { reason: this.#reason ?? 'stopped' } : { error }),
+      (error: unknown) => this.#end(!this.daemon?.status() && wasAsked() ? { reason: this.#reason ?? 'stopped' } : { error }),
     )
     try {
       await started
@@ -94,16 +64,16 @@ export class ThreadDaemon implements PeerDaemon {
 
   /** The daemon has sent `stopped` already, unless it never started. */
   #end(outcome: { readonly reason: string } | { readonly error: unknown }): void {
-    this.#listeners.tellLast({ event: 'stopped', reason: 'reason' in outcome ? outcome.reason : 'failed', steps: 0 })
-    if ('reason' in outcome) this.#finish.resolve(outcome)
-    else this.#finish.reject(outcome.error)
+    this.listeners.tellLast({ event: 'stopped', reason: 'reason' in outcome ? outcome.reason : 'failed', steps: 0 })
+    if ('reason' in outcome) this.finish.resolve(outcome)
+    else this.finish.reject(outcome.error)
   }
 
   #take(notice: Notice): void {
-    if ('state' in notice) this.#state = notice.state
+    if ('state' in notice) this.daemon = { ...notice.state, status: () => notice.state.status }
     if (!('event' in notice)) return
     const event = notice.event as PeerEvent
-    if (event.event === 'stopped') this.#listeners.tellLast(event)
-    else this.#listeners.tell('message' in event ? { ...event, message: withNames(event.message) } : event)
+    if (event.event === 'stopped') this.listeners.tellLast(event)
+    else this.listeners.tell('message' in event ? { ...event, message: withNames(event.message) } : event)
   }
 }

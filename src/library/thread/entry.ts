@@ -2,9 +2,9 @@
 import { type MessagePort, workerData } from 'node:worker_threads'
 import type { TrainRequest } from '../../cli/train/request.ts'
 import type { PeerDaemon } from '../../daemon/contract.ts'
+import { statusOf } from '../../observe/status.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { serveCalls } from '../../platform/node/threads/serve-calls.ts'
-import { GrapevineError } from '../../util/errors.ts'
 import type { Flags } from '../daemon.ts'
 import type { Job, JobResult, Loading } from '../results.ts'
 import type { Notice } from './protocol.ts'
@@ -21,12 +21,7 @@ let stopReason: string | undefined
 
 function sayState(): void {
   const { dataDir, dashboard, invitation = null } = daemon!
-  try {
-    say({ state: { dataDir, dashboard, invitation, status: daemon!.status() } })
-  } catch (error) {
-    if (!(error instanceof GrapevineError)) throw error
-    say({ state: { dataDir, dashboard, invitation, status: null } })
-  }
+  say({ state: { dataDir, dashboard, invitation, status: statusOf(daemon!) } })
 }
 
 const calls = {

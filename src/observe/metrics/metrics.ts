@@ -5,10 +5,10 @@
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
-import { GrapevineError } from '../../util/errors.ts'
 import type { Observed } from '../dashboard/source.ts'
 import { isSnapshotMix, type PeerEvent, type PeerState } from '../events.ts'
 import { latestScore } from '../search/text.ts'
+import { statusOf } from '../status.ts'
 import { METRICS, type MetricName, type MetricSpec } from './metric-specs.ts'
 
 export interface Metrics {
@@ -138,14 +138,5 @@ export function createMetrics(observed: Observed): Metrics {
       delay.disable()
       registry.clear()
     },
-  }
-}
-
-function statusOf(observed: Observed) {
-  try {
-    return observed.status()
-  } catch (error) {
-    if (error instanceof GrapevineError) return null
-    throw error
   }
 }
