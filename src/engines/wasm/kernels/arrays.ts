@@ -22,8 +22,6 @@ interface ArrayKernels extends KernelExports {
 
 /** The number of elements per block. The blocks of one operation fit in the L1 cache. */
 const BLOCK = SUMMED
-/** Arrays shorter than this are processed in TypeScript, because copying them would cost more than SIMD saves. */
-const SHORT = 256
 
 let shared: ArrayMaths | null = null
 
@@ -69,10 +67,6 @@ class KernelArrays implements ArrayMaths {
   }
 
   axpy(y: Float32Array, a: number, x: Float32Array): void {
-    if (y.length < SHORT) {
-      plain.axpy(y, a, x)
-      return
-    }
     sameLength(y, x)
     this.#coefficient.floats[0] = a
     for (let at = 0; at < y.length; at += BLOCK) {
@@ -97,7 +91,6 @@ class KernelArrays implements ArrayMaths {
   }
 
   difference(x: Float32Array, y: Float32Array, weight: number): number {
-    if (x.length < SHORT) return plain.difference(x, y, weight)
     sameLength(x, y)
     let sum = 0
     for (let at = 0; at < x.length; at += BLOCK) {
@@ -111,7 +104,6 @@ class KernelArrays implements ArrayMaths {
   }
 
   sumOfSquares(x: Float32Array): number {
-    if (x.length < SHORT) return plain.sumOfSquares(x)
     let sum = 0
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = x.subarray(at, at + BLOCK)
@@ -122,10 +114,6 @@ class KernelArrays implements ArrayMaths {
   }
 
   scale(x: Float32Array, weight: number): void {
-    if (x.length < SHORT) {
-      plain.scale(x, weight)
-      return
-    }
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = x.subarray(at, at + BLOCK)
       this.#a.floats.set(part)
@@ -135,7 +123,6 @@ class KernelArrays implements ArrayMaths {
   }
 
   allFinite(x: Float32Array): boolean {
-    if (x.length < SHORT) return plain.allFinite(x)
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = x.subarray(at, at + BLOCK)
       this.#a.floats.set(part)
@@ -145,7 +132,6 @@ class KernelArrays implements ArrayMaths {
   }
 
   largest(x: Float32Array): number {
-    if (x.length < SHORT) return plain.largest(x)
     let result = 0
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = x.subarray(at, at + BLOCK)
@@ -156,10 +142,6 @@ class KernelArrays implements ArrayMaths {
   }
 
   encodeInt8(x: Float32Array, inverse: number, q: Int8Array): void {
-    if (x.length < SHORT) {
-      plain.encodeInt8(x, inverse, q)
-      return
-    }
     sameLength(x, q)
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = x.subarray(at, at + BLOCK)
@@ -170,10 +152,6 @@ class KernelArrays implements ArrayMaths {
   }
 
   decodeInt8(q: Int8Array, scale: number, x: Float32Array): void {
-    if (x.length < SHORT) {
-      plain.decodeInt8(q, scale, x)
-      return
-    }
     sameLength(x, q)
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = q.subarray(at, at + BLOCK)
@@ -184,10 +162,6 @@ class KernelArrays implements ArrayMaths {
   }
 
   encodeF16(x: Float32Array, h: Uint16Array): void {
-    if (x.length < SHORT) {
-      plain.encodeF16(x, h)
-      return
-    }
     sameLength(x, h)
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = x.subarray(at, at + BLOCK)
@@ -198,10 +172,6 @@ class KernelArrays implements ArrayMaths {
   }
 
   decodeF16(h: Uint16Array, x: Float32Array): void {
-    if (x.length < SHORT) {
-      plain.decodeF16(h, x)
-      return
-    }
     sameLength(x, h)
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = h.subarray(at, at + BLOCK)
