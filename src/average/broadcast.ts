@@ -18,13 +18,7 @@ export function broadcastDelta(
 ): void {
   const n = mine.length
   const k = theirs.length
-  if (k === 0 || factors.length !== k || out.length !== n || theirs.some((values) => values.length !== n)) {
-    throw new GrapevineError(
-      'shape',
-      'local',
-      `A round of broadcast needs snapshots of ${n} values each, at least one; this is a bug of ours.`,
-    )
-  }
+  requireSnapshots(theirs, n, out, factors)
   // A factor of 0 marks a snapshot with non-finite values. Such a snapshot must be skipped, because 0 times NaN or infinity is NaN.
   const used = theirs.filter((_, j) => factors[j] !== 0)
   const weights = Float64Array.from(
@@ -37,4 +31,10 @@ export function broadcastDelta(
     for (let j = 0; j < used.length; j++) sum += weights[j]! * (used[j]![i]! - x)
     out[i] = sum
   }
+}
+
+/** Throws `shape` unless there is at least one snapshot, each has a factor, and all vectors have `n` values. */
+export function requireSnapshots(theirs: readonly Float32Array[], n: number, out: Float32Array, factors: readonly number[]): void {
+  if (theirs.length > 0 && factors.length === theirs.length && [out, ...theirs].every(({ length }) => length === n)) return
+  throw new GrapevineError('shape', 'local', `A mix needs at least one vector of ${n} values; this is a bug of ours.`)
 }

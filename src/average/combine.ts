@@ -9,7 +9,7 @@
  * three or more. [coordinate median and trimmed mean: Yin et al., arXiv 1803.01498]
  */
 import { GrapevineError } from '../util/errors.ts'
-import { broadcastDelta } from './broadcast.ts'
+import { broadcastDelta, requireSnapshots } from './broadcast.ts'
 import { TRIMMED_SHARE } from './limits.ts'
 
 export const ROBUST_RULES = ['clip', 'none', 'median', 'trimmed'] as const
@@ -41,9 +41,7 @@ export function robustDelta(
     return
   }
   const n = mine.length
-  if (theirs.length === 0 || factors.length !== theirs.length || out.length !== n || theirs.some((values) => values.length !== n)) {
-    throw new GrapevineError('shape', 'local', `A mix needs at least one vector of ${n} values; this is a bug of ours.`)
-  }
+  requireSnapshots(theirs, n, out, factors)
   const votes = theirs.length + 1
   // With an even number of votes, the median is the mean of the two middle ones.
   const dropped = rule === 'median' ? Math.floor((votes - 1) / 2) : Math.floor(TRIMMED_SHARE * votes)

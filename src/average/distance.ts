@@ -1,14 +1,10 @@
-/**
- * Exact distances between replicas, in float64. They are used for a pair of replicas, and for small swarms in one process (tests, the
- * simulator).
- */
-import { GrapevineError } from '../util/errors.ts'
+import { requireLength } from '../util/shapes.ts'
 
 type Vector = Float32Array | Float64Array
 
 /** ||a - b||^2, both [n]. Throws `shape` (fault local). */
 export function squaredDistance(a: Vector, b: Vector): number {
-  checkSameLength(a, b)
+  requireLength('replica', a, b.length)
   let sum = 0
   let i = 0
   // Unrolled for speed. The additions keep the order of a plain loop, because deterministic runs depend on that order.
@@ -40,7 +36,7 @@ export function relativeDistance(a: Float32Array, b: Float32Array): number | nul
 /** Coordinate-wise mean of at least one replica, each [n], as float64 [n]. */
 export function meanOf(replicas: readonly Vector[]): Float64Array {
   const mean = new Float64Array(replicas[0]!.length)
-  for (const replica of replicas) checkSameLength(replica, mean)
+  for (const replica of replicas) requireLength('replica', replica, mean.length)
   let next = 0
   for (; next + 4 <= replicas.length; next += 4) addFour(mean, replicas.slice(next, next + 4) as Four)
   for (const replica of replicas.slice(next)) for (let i = 0; i < mean.length; i++) mean[i]! += replica[i]!
@@ -86,14 +82,4 @@ export function exactConsensusDistance(replicas: readonly Float32Array[]): { rea
   for (const replica of replicas.slice(next)) deviation += squaredDistance(replica, mean)
   const distance = Math.sqrt(deviation / (replicas.length * mean.length))
   return { distance, relative: norm === 0 ? null : distance / Math.sqrt(norm / mean.length) }
-}
-
-function checkSameLength(a: Vector, b: Vector): void {
-  if (a.length !== b.length) {
-    throw new GrapevineError(
-      'shape',
-      'local',
-      `Replicas of ${a.length} and ${b.length} parameters cannot be compared; this is a bug of ours.`,
-    )
-  }
 }

@@ -1,11 +1,5 @@
-/**
- * Count sketches: a summary of a whole replica in SKETCH_BUCKETS numbers, small enough to send in every heartbeat. Each coordinate is added
- * to one bucket with one sign. Both are pseudo-random and seeded by the run id, so all peers of a run use the same projection. Sketching is
- * linear, and E ||sketch(x)||^2 = ||x||^2 with a variance of at most 2/256 ||x||^4, so the norm of a difference is estimated to about 4.4
- * %. [Charikar, Chen, Farach-Colton 2002; AMS for the second moment]
- */
-import { GrapevineError } from '../util/errors.ts'
 import { seededRandom } from '../util/random.ts'
+import { requireLength } from '../util/shapes.ts'
 import { SKETCH_BUCKETS } from '../wire/limits.ts'
 import { meanOf, squaredDistance, sumOfSquares } from './distance.ts'
 import { FAR_RATIO, LEAST_FAR, MOST_HEAD_START, OUTLIER_RATIO } from './limits.ts'
@@ -34,13 +28,7 @@ export class Sketcher {
 
   /** Maps `parameters` [dimension] to a sketch [SKETCH_BUCKETS], in one pass with float64 sums. Throws `shape` (fault local). */
   sketch(parameters: Float32Array): Float32Array {
-    if (parameters.length !== this.dimension) {
-      throw new GrapevineError(
-        'shape',
-        'local',
-        `A sketch of ${this.dimension} parameters was given ${parameters.length}; this is a bug of ours.`,
-      )
-    }
+    requireLength('parameters', parameters, this.dimension)
     const sums = this.#project(parameters)
     for (let b = 0; b < SKETCH_BUCKETS; b++) sums[b]! -= this.#origin[b]!
     return new Float32Array(sums)

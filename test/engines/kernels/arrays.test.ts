@@ -175,7 +175,7 @@ test('refuses arrays of different lengths', () => {
       assert.throws(() => maths.axpy(x, 1, longer), { code: 'shape' })
       assert.throws(() => maths.dot(x, longer), {
         code: 'shape',
-        message: `Arrays of ${length} and ${length + 1} elements were given where equal lengths are needed.`,
+        message: new RegExp(`has ${length + 1} elements where ${length} are needed`),
       })
       assert.throws(() => maths.encodeInt8(x, 1, new Int8Array(length + 1)), { code: 'shape' })
       assert.throws(() => maths.decodeInt8(new Int8Array(length), 1, longer), { code: 'shape' })

@@ -3,9 +3,11 @@
  * on every machine. The caller's arrays are copied block by block through a small memory of this thread. SIMD saves more than the copies
  * cost: on 1M floats, plain loops take from 1.3 (dot) to 6 times (largest) as long.
  */
+
+import { requireLength } from '../../../util/shapes.ts'
 import { type KernelExports, loadKernels } from './load.ts'
 import { createMemory, Heap } from './memory.ts'
-import { type ArrayMaths, plain, SUMMED, sameLength } from './plain.ts'
+import { type ArrayMaths, plain, SUMMED } from './plain.ts'
 
 /** The common exports, plus those that only the deterministic build has (assembly/maths/index.ts). */
 interface ArrayKernels extends KernelExports {
@@ -67,7 +69,7 @@ class KernelArrays implements ArrayMaths {
   }
 
   axpy(y: Float32Array, a: number, x: Float32Array): void {
-    sameLength(y, x)
+    requireLength('x', x, y.length)
     this.#coefficient.floats[0] = a
     for (let at = 0; at < y.length; at += BLOCK) {
       const part = y.subarray(at, at + BLOCK)
@@ -79,7 +81,7 @@ class KernelArrays implements ArrayMaths {
   }
 
   dot(x: Float32Array, y: Float32Array): number {
-    sameLength(x, y)
+    requireLength('y', y, x.length)
     let sum = 0
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = x.subarray(at, at + BLOCK)
@@ -91,7 +93,7 @@ class KernelArrays implements ArrayMaths {
   }
 
   difference(x: Float32Array, y: Float32Array, weight: number): number {
-    sameLength(x, y)
+    requireLength('y', y, x.length)
     let sum = 0
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = x.subarray(at, at + BLOCK)
@@ -142,7 +144,7 @@ class KernelArrays implements ArrayMaths {
   }
 
   encodeInt8(x: Float32Array, inverse: number, q: Int8Array): void {
-    sameLength(x, q)
+    requireLength('q', q, x.length)
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = x.subarray(at, at + BLOCK)
       this.#a.floats.set(part)
@@ -152,7 +154,7 @@ class KernelArrays implements ArrayMaths {
   }
 
   decodeInt8(q: Int8Array, scale: number, x: Float32Array): void {
-    sameLength(x, q)
+    requireLength('q', q, x.length)
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = q.subarray(at, at + BLOCK)
       this.#a.bytes.set(part)
@@ -162,7 +164,7 @@ class KernelArrays implements ArrayMaths {
   }
 
   encodeF16(x: Float32Array, h: Uint16Array): void {
-    sameLength(x, h)
+    requireLength('h', h, x.length)
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = x.subarray(at, at + BLOCK)
       this.#a.floats.set(part)
@@ -172,7 +174,7 @@ class KernelArrays implements ArrayMaths {
   }
 
   decodeF16(h: Uint16Array, x: Float32Array): void {
-    sameLength(x, h)
+    requireLength('h', h, x.length)
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = h.subarray(at, at + BLOCK)
       this.#a.halves.set(part)

@@ -1,9 +1,5 @@
-/**
- * Array maths in plain TypeScript. It is the reference for the kernels, and is used for small arrays and on machines without WebAssembly
- * SIMD. Everything except `dot` gives the same bits as the kernels. Arrays of unequal length throw GrapevineError `shape`.
- */
-import { GrapevineError } from '../../../util/errors.ts'
 import { fromHalf, halfBits } from '../../../util/halves.ts'
+import { requireLength } from '../../../util/shapes.ts'
 
 /** The array operations that learning and averaging use. */
 export interface ArrayMaths {
@@ -32,18 +28,18 @@ export interface ArrayMaths {
 
 export const plain: ArrayMaths = {
   axpy(y, a, x) {
-    sameLength(y, x)
+    requireLength('x', x, y.length)
     const rate = Math.fround(a)
     for (let i = 0; i < y.length; i++) y[i] = y[i]! + Math.fround(rate * x[i]!)
   },
   dot(x, y) {
-    sameLength(x, y)
+    requireLength('y', y, x.length)
     let sum = 0
     for (let i = 0; i < x.length; i++) sum += x[i]! * y[i]!
     return sum
   },
   difference(x, y, weight) {
-    sameLength(x, y)
+    requireLength('y', y, x.length)
     for (let i = 0; i < x.length; i++) x[i] = x[i]! - y[i]!
     const squares = plain.sumOfSquares(x)
     plain.scale(x, weight)
@@ -71,22 +67,22 @@ export const plain: ArrayMaths = {
     return result
   },
   encodeInt8(x, inverse, q) {
-    sameLength(x, q)
+    requireLength('q', q, x.length)
     const rate = Math.fround(inverse)
     for (let i = 0; i < x.length; i++) q[i] = roundToEven(Math.min(Math.max(Math.fround(x[i]! * rate), -127), 127))
   },
   decodeInt8(q, scale, x) {
-    sameLength(x, q)
+    requireLength('q', q, x.length)
     const rate = Math.fround(scale)
     for (let i = 0; i < x.length; i++) x[i] = q[i]! * rate
   },
   encodeF16(x, h) {
-    sameLength(x, h)
+    requireLength('h', h, x.length)
     const bits = new Uint32Array(x.buffer, x.byteOffset, x.length)
     for (let i = 0; i < x.length; i++) h[i] = halfBits(bits[i]!)
   },
   decodeF16(h, x) {
-    sameLength(x, h)
+    requireLength('h', h, x.length)
     for (let i = 0; i < x.length; i++) x[i] = fromHalf(h[i]!)
   },
 }
@@ -103,13 +99,6 @@ function squaresOf(x: Float32Array): number {
   let sum = a + c + (e + g) + (b + d + (f + h))
   for (let i = whole; i < x.length; i++) sum += x[i]! * x[i]!
   return sum
-}
-
-export function sameLength(a: { readonly length: number }, b: { readonly length: number }): void {
-  if (a.length === b.length) return
-  throw new GrapevineError('shape', 'local', `Arrays of ${a.length} and ${b.length} elements were given where equal lengths are needed.`, {
-    lengths: [a.length, b.length],
-  })
 }
 
 /** Adding and subtracting 1.5 * 2^52 rounds a small double to the nearest whole number, ties to even. */
