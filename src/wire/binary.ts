@@ -132,3 +132,25 @@ export class Writer {
     return offset
   }
 }
+
+/**
+ * Decodes a whole message of a request-response protocol, which is a byte for its kind and then the fields that `read` reads. `read`
+ * returns null for an unknown kind. In a request, that throws `unknown_request`, because it may come from a later version.
+ */
+export function decodeWhole<T>(
+  bytes: Uint8Array,
+  what: 'a request' | 'an answer',
+  maxBytes: number,
+  refuse: Refusal,
+  read: (kind: number, reader: Reader) => T | null,
+): T {
+  if (bytes.length > maxBytes) throw refuse(`${what} of ${bytes.length} bytes is over the limit of ${maxBytes}`, false)
+  const reader = new Reader(bytes, refuse)
+  const kind = reader.u8()
+  const message = read(kind, reader)
+  if (message === null && what === 'an answer') throw refuse(`an answer of kind ${kind} is not known here`, false)
+  if (message === null)
+    throw new GrapevineError('unknown_request', 'peer', `A peer asked for something this version does not know (kind ${kind}).`)
+  reader.end()
+  return message
+}

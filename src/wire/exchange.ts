@@ -16,7 +16,7 @@
  * incarnation. The connection identifies the initiator. A message is one byte for its kind, followed by its fields in little-endian order.
  */
 import { GrapevineError } from '../util/errors.ts'
-import { Reader, Writer } from './binary.ts'
+import { decodeWhole, type Reader, Writer } from './binary.ts'
 import {
   EXCHANGE_RANGE_BYTES,
   MAX_EXCHANGE_RESPONSE_BYTES,
@@ -146,15 +146,7 @@ export function encodeExchangeRequest(request: ExchangeRequest): Uint8Array {
  * the first RANGE_BYTES of the frame, or the whole frame if that is shorter.
  */
 export function decodeExchangeRequest(bytes: Uint8Array): ExchangeRequest {
-  if (bytes.length > MAX_RESPONSE_BYTES) throw badMessage(`a request of ${bytes.length} bytes is over the limit of ${MAX_RESPONSE_BYTES}`)
-  const reader = new Reader(bytes, badMessage)
-  const kind = reader.u8()
-  const request = readRequest(kind, reader)
-  if (request === null) {
-    throw new GrapevineError('unknown_request', 'peer', `A peer asked for something this version does not know (kind ${kind}).`)
-  }
-  reader.end()
-  return request
+  return decodeWhole(bytes, 'a request', MAX_RESPONSE_BYTES, badMessage, readRequest)
 }
 
 function readRequest(kind: number, reader: Reader): ExchangeRequest | null {
@@ -237,15 +229,10 @@ export const RANGE_HEAD_BYTES = 1
 
 /** Throws `bad_message` (fault peer). Byte arrays in the result are views of `bytes`, not copies. */
 export function decodeExchangeResponse(bytes: Uint8Array): ExchangeResponse {
-  if (bytes.length > MAX_EXCHANGE_RESPONSE_BYTES)
-    throw badMessage(`an answer of ${bytes.length} bytes is over the limit of ${MAX_EXCHANGE_RESPONSE_BYTES}`)
-  const reader = new Reader(bytes, badMessage)
-  const response = readResponse(reader.u8(), reader)
-  reader.end()
-  return response
+  return decodeWhole(bytes, 'an answer', MAX_EXCHANGE_RESPONSE_BYTES, badMessage, readResponse)
 }
 
-function readResponse(kind: number, reader: Reader): ExchangeResponse {
+function readResponse(kind: number, reader: Reader): ExchangeResponse | null {
   switch (kind) {
     case OPEN: {
       const frameBytes = reader.u53()
@@ -265,7 +252,7 @@ function readResponse(kind: number, reader: Reader): ExchangeResponse {
       return { kind: 'error', code, incarnation: reader.u53() }
     }
     default:
-      throw badMessage(`an answer of kind ${kind} is not known here`)
+      return null
   }
 }
 

@@ -22,7 +22,7 @@ import type {
   TransitionFormat,
 } from '../ports/experience.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { Reader, Writer } from './binary.ts'
+import { decodeWhole, Reader, Writer } from './binary.ts'
 import { readFloats, writeFloats } from './floats.ts'
 import { RUN_PREFIX_BYTES } from './frame.ts'
 import { MAX_EXPERIENCE_BYTES, MAX_EXPERIENCE_VALUE, MAX_REQUEST_BYTES } from './limits.ts'
@@ -109,15 +109,11 @@ export function encodeExperienceRequest({ after, all }: ExperienceRequest): Uint
 
 /** Throws `unknown_request` for a request kind from a later version, and `bad_message` (fault peer) for anything malformed. */
 export function decodeExperienceRequest(bytes: Uint8Array): ExperienceRequest {
-  if (bytes.length > MAX_REQUEST_BYTES) throw badMessage(`a request of ${bytes.length} bytes is over the limit of ${MAX_REQUEST_BYTES}`)
-  const reader = new Reader(bytes, badMessage)
-  const kind = reader.u8()
-  if (kind !== PULL && kind !== PULL_ALL) {
-    throw new GrapevineError('unknown_request', 'peer', `A peer asked for something this version does not know (kind ${kind}).`)
-  }
-  const after = { incarnation: reader.u53(), sequence: reader.u53() }
-  reader.end()
-  return kind === PULL ? { after } : { after, all: true }
+  return decodeWhole(bytes, 'a request', MAX_REQUEST_BYTES, badMessage, (kind, reader) => {
+    if (kind !== PULL && kind !== PULL_ALL) return null
+    const after = { incarnation: reader.u53(), sequence: reader.u53() }
+    return kind === PULL ? { after } : { after, all: true }
+  })
 }
 
 /** Combines as many leading responses as fit into MAX_EXPERIENCE_BYTES, and at least one. `count` says how many were combined. */
@@ -203,20 +199,16 @@ function writeActions(writer: Writer, actions: Int32Array): void {
 
 /** Throws `bad_message` (fault peer) unless `bytes` is one complete, valid response in this format. */
 export function decodeExperienceResponse(bytes: Uint8Array, format: ExperienceFormat): ExperienceResponse {
-  if (bytes.length > MAX_EXPERIENCE_BYTES)
-    throw badMessage(`an answer of ${bytes.length} bytes is over the limit of ${MAX_EXPERIENCE_BYTES}`)
-  const reader = new Reader(bytes, badMessage)
-  const response = readResponse(reader, bytes.length, format)
-  reader.end()
-  return response
+  return decodeWhole(bytes, 'an answer', MAX_EXPERIENCE_BYTES, badMessage, (kind, reader) =>
+    readResponse(kind, reader, bytes.length, format),
+  )
 }
 
-function readResponse(reader: Reader, length: number, format: ExperienceFormat): ExperienceResponse {
-  const kind = reader.u8()
+function readResponse(kind: number, reader: Reader, length: number, format: ExperienceFormat): ExperienceResponse | null {
   if (kind === NOTHING) return { kind: 'nothing' }
   // An unknown error code, from a later version, is treated as `refused`.
   if (kind === ERROR) return { kind: 'error', code: REFUSALS[reader.u8()] ?? 'refused' }
-  if (kind !== EXPERIENCE) throw badMessage(`an answer of kind ${kind} is not known here`)
+  if (kind !== EXPERIENCE) return null
   const runPrefix = reader.bytes(RUN_PREFIX_BYTES).slice()
   const number = { incarnation: reader.u53(), sequence: reader.u53() }
   const count = reader.u32()

@@ -16,7 +16,7 @@
 import { equalBytes } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { SHA256_BYTES, sha256 } from '../util/sha256.ts'
-import { Reader, Writer } from './binary.ts'
+import { decodeWhole, type Reader, Writer } from './binary.ts'
 import { MAX_CHUNKS, MAX_PROGRAM_MANIFEST_BYTES, MAX_REQUEST_BYTES, MAX_RESPONSE_BYTES, RANGE_BYTES } from './limits.ts'
 
 export type StateRequest =
@@ -101,17 +101,10 @@ export function encodeStateRequest(request: StateRequest): Uint8Array {
  * length must be in [1, RANGE_BYTES].
  */
 export function decodeStateRequest(bytes: Uint8Array): StateRequest {
-  if (bytes.length > MAX_REQUEST_BYTES) throw badMessage(`a request of ${bytes.length} bytes is over the limit of ${MAX_REQUEST_BYTES}`)
-  const reader = new Reader(bytes, badMessage)
-  const kind = reader.u8()
-  const request = readRequest(kind, reader)
-  if (request === null) {
-    throw new GrapevineError('unknown_request', 'peer', `A peer asked for something this version does not know (kind ${kind}).`)
-  }
+  const request = decodeWhole(bytes, 'a request', MAX_REQUEST_BYTES, badMessage, readRequest)
   if ('length' in request && (request.length < 1 || request.length > RANGE_BYTES)) {
     throw badMessage(`a range of ${request.length} bytes is not between 1 and ${RANGE_BYTES}`)
   }
-  reader.end()
   return request
 }
 
@@ -153,13 +146,7 @@ function responseBytes(response: StateResponse): number {
 
 /** Throws `bad_message` (fault peer) for a malformed response, including an offer whose chunk digests do not match its body id. */
 export function decodeStateResponse(bytes: Uint8Array): StateResponse {
-  if (bytes.length > MAX_RESPONSE_BYTES) throw badMessage(`an answer of ${bytes.length} bytes is over the limit of ${MAX_RESPONSE_BYTES}`)
-  const reader = new Reader(bytes, badMessage)
-  const kind = reader.u8()
-  const response = readResponse(kind, reader)
-  if (response === null) throw badMessage(`an answer of kind ${kind} is not known here`)
-  reader.end()
-  return response
+  return decodeWhole(bytes, 'an answer', MAX_RESPONSE_BYTES, badMessage, readResponse)
 }
 
 function readResponse(kind: number, reader: Reader): StateResponse | null {
