@@ -9,6 +9,7 @@ import { besideOthers } from '../indexed.ts'
 import { maxRowsIn, withoutMaxRows } from '../max-rows.ts'
 import { callInstance, openInstance } from '../python/life/instances.ts'
 import { ATTRIBUTES_FILE } from '../python/tasks/attributes.ts'
+import { closeBroken } from '../singles/patience.ts'
 import type { Environment, VectorEnvironment } from '../types.ts'
 import { adaptEnvironment } from './adapt.ts'
 import { isPromise, notePromise } from './promises.ts'
@@ -135,13 +136,7 @@ function orClosing<T>(open: readonly { close(): void }[], work: () => T): T {
   try {
     return work()
   } catch (error) {
-    for (const one of open) {
-      try {
-        one.close()
-      } catch {
-        // Report the original error, not the failure to close.
-      }
-    }
+    for (const one of open) closeBroken(one)
     throw error
   }
 }

@@ -9,7 +9,7 @@ import { allocateMovers } from '../buffers.ts'
 import { NUMBER_MAX } from '../limits.ts'
 import { isPromise } from '../module/promises.ts'
 import type { ActionMasks, BoxSpace, Movers, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
-import { Patience } from './patience.ts'
+import { closeBroken, Patience } from './patience.ts'
 
 /**
  * Wraps the vector environment from `make`, which is called again after each fault. Offers saving state, rendering and `restart` if the
@@ -131,11 +131,7 @@ class MendedVector implements VectorEnvironment {
   #mend(error: unknown, observations: Float32Array): void {
     for (let failure = error; ; ) {
       const told = this.#patience.failed(failure)
-      try {
-        this.inner.close()
-      } catch {
-        // The broken vector is being replaced, and the original fault is the one to report.
-      }
+      closeBroken(this.inner)
       this.#tell(told)
       try {
         this.inner = this.#make()

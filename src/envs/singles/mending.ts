@@ -14,8 +14,9 @@ import { BROKEN_MEMORY_EPISODES, BROKEN_SHARE_OF_TASK } from '../limits.ts'
 import { withoutResets } from '../module/members.ts'
 import type { Picture } from '../picture.ts'
 import { sizeOf } from '../spaces.ts'
-import type { Ahead, BoxSpace, Environment, FaultTeller, ResetOptions, Space, StepResult } from '../types.ts'
-import { Patience } from './patience.ts'
+import type { Ahead, Environment, FaultTeller, ResetOptions, StepResult } from '../types.ts'
+import { closeBroken, Patience } from './patience.ts'
+import { Wrapper } from './wrapper.ts'
 
 /**
  * Wraps the environment from `make`, which is called again after each fault. Messages call it environment `number` of `id`. Offers saving
@@ -33,12 +34,7 @@ export function mended(make: () => Environment, id: string, number: number, tell
   )
 }
 
-class Mended implements Environment {
-  readonly observationSpace: BoxSpace
-  readonly actionSpace: Space
-  readonly agents: number
-  readonly players: 1 | 2
-  inner: Environment
+class Mended extends Wrapper implements Environment {
   readonly #make: () => Environment
   readonly #patience: Patience
   readonly #teller: FaultTeller
@@ -60,11 +56,7 @@ class Mended implements Environment {
   #unseeded = false
 
   constructor(make: () => Environment, first: Environment, name: string, teller: FaultTeller) {
-    this.inner = first
-    this.observationSpace = first.observationSpace
-    this.actionSpace = first.actionSpace
-    this.agents = first.agents ?? 1
-    this.players = first.players ?? 1
+    super(first)
     this.#make = make
     this.#patience = new Patience(name)
     this.#teller = teller
@@ -121,10 +113,6 @@ class Mended implements Environment {
     this.#unseeded = false
   }
 
-  close(): void {
-    this.inner.close()
-  }
-
   #see({ observation, info }: Pick<StepResult, 'observation' | 'info'>): void {
     this.#seen.set(observation)
     this.#mask = info.actionMask
@@ -138,11 +126,7 @@ class Mended implements Environment {
   /** Replaces `inner`. Throws if it has failed too often. */
   #mend(error: unknown): void {
     const told = this.#patience.failed(error)
-    try {
-      this.inner.close()
-    } catch {
-      // The broken environment is being replaced, and the original fault is the one to report.
-    }
+    closeBroken(this.inner)
     this.#teller.tell(told)
     try {
       this.inner = this.#make()

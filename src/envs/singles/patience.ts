@@ -54,3 +54,10 @@ export class Patience {
 export function isEnvironmentGivenUp(error: unknown): boolean {
   return error instanceof GrapevineError && ['environment_failed', 'environment_hung', TOO_MANY_ROWS].includes(error.code)
 }
+
+/** Closes an environment after a fault. An error of `close` is dropped, because the original fault is the one to report. */
+export function closeBroken(environment: { close(): void }): void {
+  try {
+    environment.close()
+  } catch {}
+}

@@ -3,7 +3,8 @@
 import { episodeOver } from '../builtin/rows.ts'
 import { checkStateLength } from '../memory.ts'
 import type { Picture } from '../picture.ts'
-import type { Ahead, BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
+import type { Ahead, Environment, ResetOptions, StepResult } from '../types.ts'
+import { Wrapper } from './wrapper.ts'
 
 const COUNTER_BYTES = 4
 
@@ -24,37 +25,28 @@ export function limitTime(environment: Environment, maxEpisodeSteps: number): En
   )
 }
 
-class TimeLimited implements Environment {
-  readonly observationSpace: BoxSpace
-  readonly actionSpace: Space
-  readonly agents: number
-  readonly players: 1 | 2
-  readonly #inner: Environment
+class TimeLimited extends Wrapper implements Environment {
   readonly #limit: number
   #elapsed: number
 
   constructor(inner: Environment, limit: number) {
-    this.#inner = inner
+    super(inner)
     this.#limit = limit
     this.#elapsed = 0
-    this.observationSpace = inner.observationSpace
-    this.actionSpace = inner.actionSpace
-    this.agents = inner.agents ?? 1
-    this.players = inner.players ?? 1
   }
 
   get ahead(): Ahead | undefined {
-    return this.#inner.ahead
+    return this.inner.ahead
   }
 
   reset(options?: ResetOptions): { observation: Float32Array; info: Readonly<Record<string, unknown>> } {
     this.#elapsed = 0
-    return this.#inner.reset(options)
+    return this.inner.reset(options)
   }
 
   step(action: number | Float32Array): StepResult {
     if (this.#elapsed >= this.#limit) throw episodeOver(false)
-    const result = this.#inner.step(action)
+    const result = this.inner.step(action)
     this.#elapsed += 1
     return this.#elapsed >= this.#limit ? { ...result, truncated: true } : result
   }
@@ -71,9 +63,5 @@ class TimeLimited implements Environment {
     if (bytes.length < COUNTER_BYTES) checkStateLength(bytes, COUNTER_BYTES)
     this.#elapsed = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0, true)
     return bytes.subarray(COUNTER_BYTES)
-  }
-
-  close(): void {
-    this.#inner.close()
   }
 }

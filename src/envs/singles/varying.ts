@@ -8,7 +8,8 @@ import { seededRandom } from '../../util/random.ts'
 import { withoutResets } from '../module/members.ts'
 import type { Picture } from '../picture.ts'
 import { sizeOf } from '../spaces.ts'
-import type { Ahead, BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
+import type { Ahead, Environment, ResetOptions, Space, StepResult } from '../types.ts'
+import { Wrapper } from './wrapper.ts'
 
 /** A range in place of a numeric option. Both ends are included. */
 export interface Range {
@@ -94,25 +95,16 @@ function sameActions(a: Space, b: Space): boolean {
   return a.kind === b.kind && sizeOf(a) === sizeOf(b)
 }
 
-class Varied implements Environment {
-  readonly observationSpace: BoxSpace
-  readonly actionSpace: Space
-  readonly agents: number
-  readonly players: 1 | 2
-  inner: Environment
+class Varied extends Wrapper implements Environment {
   readonly #draw: (random: Random) => Environment
   readonly #keeps: boolean
   #random = seededRandom(0, 'variation')
   #hasStepped = false
 
   constructor(draw: (random: Random) => Environment, first: Environment, keeps: boolean) {
+    super(first)
     this.#keeps = keeps
-    this.inner = first
     this.#draw = draw
-    this.observationSpace = first.observationSpace
-    this.actionSpace = first.actionSpace
-    this.agents = first.agents ?? 1
-    this.players = first.players ?? 1
   }
 
   get ahead(): Ahead | undefined {
@@ -132,9 +124,5 @@ class Varied implements Environment {
   step(action: number | Float32Array): StepResult {
     this.#hasStepped = true
     return this.inner.step(action)
-  }
-
-  close(): void {
-    this.inner.close()
   }
 }

@@ -1,0 +1,22 @@
+/** The base of a single environment that wraps another. Its spaces stay those of the first `inner`, which may be replaced later. */
+import type { BoxSpace, Environment, Space } from '../types.ts'
+
+export class Wrapper {
+  readonly observationSpace: BoxSpace
+  readonly actionSpace: Space
+  readonly agents: number
+  readonly players: 1 | 2
+  inner: Environment
+
+  constructor(inner: Environment) {
+    this.observationSpace = inner.observationSpace
+    this.actionSpace = inner.actionSpace
+    this.agents = inner.agents ?? 1
+    this.players = inner.players ?? 1
+    this.inner = inner
+  }
+
+  close(): void {
+    this.inner.close()
+  }
+}
