@@ -10,6 +10,7 @@
  */
 import type { MomentKind } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { sumOf } from '../util/numbers.ts'
 import { CODEC_FORMS, type CodecChoice, type CodecName, readCodecName } from '../wire/codec-names.ts'
 import { coordinatesOf } from './coordinates.ts'
 import { FORMATS } from './formats.ts'
@@ -73,7 +74,7 @@ function codecOf(choice: CodecChoice, model: CodecModel | undefined): Omit<Codec
   const coordinates = coordinatesOf(choice.coordinates, model?.run ?? '')
   const slicesOf = (count: number) => {
     if (model === undefined) return [count]
-    checkLengths('parameters', sum(model.slices), count)
+    checkLengths('parameters', sumOf(model.slices), count)
     return model.slices
   }
   const bytesFor = (count: number) => format.bytesFor(coordinates.chosen(count), slicesOf(count).length)
@@ -122,10 +123,6 @@ function chosenLengths(indices: Uint32Array, slices: readonly number[]): readonl
     while (at < indices.length && indices[at]! < end) at++
     return at - from
   })
-}
-
-function sum(lengths: readonly number[]): number {
-  return lengths.reduce((total, length) => total + length, 0)
 }
 
 function checkLengths(what: string, expected: number, found: number): void {

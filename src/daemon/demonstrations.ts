@@ -8,7 +8,6 @@ import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { hasTrials } from '../envs/trials/option.ts'
 import { normalisationOf } from '../learn/defaults/normalisers.ts'
-import { elementsOf } from '../learn/demonstrations/columns.ts'
 import { stepsOf } from '../learn/demonstrations/items.ts'
 import { MAX_FILE_BYTES } from '../learn/demonstrations/limits.ts'
 import { readEpisodes, type Spaces } from '../learn/demonstrations/read.ts'
@@ -27,6 +26,7 @@ import { digitsOf } from '../store/numbered-files.ts'
 import { byCaller, flag } from '../util/advice.ts'
 import { equalBytes } from '../util/bytes.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
+import { product } from '../util/shapes.ts'
 
 /** If the environment has no time limit, the cloned policy's episodes are truncated at this multiple of the longest demonstration. */
 const LONGEST_EPISODE_TIMES = 10
@@ -73,7 +73,7 @@ export class Demonstrations {
       const warn = (text: string) => this.#context.warn('demonstrations', `In the demonstrations, ${text}.`)
       // An existing run has no limit on episodes, because version 0.3.0 accepted more of them than a new run does.
       const options = run === null ? { warn, isReplayed: replays } : { maxEpisodes: Number.POSITIVE_INFINITY }
-      const episodes = readEpisodes(decodeNpz(bytes, MAX_FILE_BYTES), spaces, elementsOf(settings.network.input), options)
+      const episodes = readEpisodes(decodeNpz(bytes, MAX_FILE_BYTES), spaces, product(settings.network.input), options)
       const { lacksRewards } = episodes[0]!
       const imitates = Number(settings.algorithm.hyperparameters.imitationUpdates) > 0
       if (run === null && replays && lacksRewards)

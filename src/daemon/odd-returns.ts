@@ -3,6 +3,8 @@
  * peer's environment is probably different. These are pure functions of the peers' reported mean returns. A "window" is the set of recent
  * episodes that one reported mean covers. Chance is estimated from how the means vary between windows.
  */
+
+import { meanOf } from '../util/numbers.ts'
 import { ODD_RETURN_DEVIATIONS, ODD_RETURN_SHARE, ODD_RETURN_WINDOWS, RETURN_HISTORY_WINDOWS } from './limits.ts'
 
 /** What a peer reported at `atMs`: its steps so far, and the mean return of its last episodes. */
@@ -51,9 +53,9 @@ export function oddReturns(history: ReturnHistory): OddReturns[] {
     const others = series.flat() as number[]
     const gap = Math.max(lowest(theirs) - highest(others), lowest(others) - highest(theirs))
     const chance = Math.max(variation([theirs]), variation(series as number[][]))
-    const level = Math.max(Math.abs(mean(theirs)), Math.abs(mean(others)))
+    const level = Math.max(Math.abs(meanOf(theirs)), Math.abs(meanOf(others)))
     return gap > ODD_RETURN_DEVIATIONS * chance && gap > ODD_RETURN_SHARE * level
-      ? [{ peer, theirs: mean(theirs), others: mean(others) }]
+      ? [{ peer, theirs: meanOf(theirs), others: meanOf(others) }]
       : []
   })
 }
@@ -67,11 +69,7 @@ function meanwhile(readings: readonly ReturnReading[], sinceMs: number, untilMs:
 
 /** Standard deviation of one window's mean, from the differences between successive ones. */
 function variation(series: readonly (readonly number[])[]): number {
-  return Math.sqrt(mean(series.flatMap((values) => values.slice(1).map((value, i) => (value - values[i]!) ** 2))) / 2)
-}
-
-function mean(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0) / values.length
+  return Math.sqrt(meanOf(series.flatMap((values) => values.slice(1).map((value, i) => (value - values[i]!) ** 2))) / 2)
 }
 
 function lowest(values: readonly number[]): number {

@@ -1,17 +1,13 @@
 /** Packs typed arrays into saved state: their bytes concatenated, in native byte order (little-endian on all supported platforms). */
+
+import { joined } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
 
 export type StateArray = Float64Array | Float32Array | Int32Array | Uint32Array | Uint8Array
 
 /** A copy of all arrays as bytes. */
 export function packArrays(arrays: readonly StateArray[]): Uint8Array {
-  const bytes = new Uint8Array(arrays.reduce((sum, array) => sum + array.byteLength, 0))
-  let at = 0
-  for (const array of arrays) {
-    bytes.set(new Uint8Array(array.buffer, array.byteOffset, array.byteLength), at)
-    at += array.byteLength
-  }
-  return bytes
+  return joined(arrays.map((array) => new Uint8Array(array.buffer, array.byteOffset, array.byteLength)))
 }
 
 /** Fills `arrays` from the result of `packArrays`. Throws `state`, before changing anything, if the length differs. */

@@ -1,11 +1,10 @@
 /** Preprocesses one observation at a time for a trained policy's network, exactly as the wrappers did in training. */
 
-import { product } from '../engines/layout/slices.ts'
 import { OUTCOME_SIZE } from '../envs/trials/feedback.ts'
 import { presentRows } from '../envs/wrappers/columns.ts'
 import { interleave } from '../envs/wrappers/grid.ts'
 import type { ObservationStage, PolicyFacts } from '../ports/policy.ts'
-import { requireLength } from '../util/shapes.ts'
+import { product, requireLength } from '../util/shapes.ts'
 
 /** For each Sequence, the rows that a flat observation has no room for: [rows, columns], without flags. */
 export type Beyond = readonly number[][]

@@ -3,7 +3,6 @@
  * rescales actions, as the wrappers did in training.
  */
 
-import { product } from '../engines/layout/slices.ts'
 import { OUTCOME_SIZE, writeAction } from '../envs/trials/feedback.ts'
 import { greedyCategorical, sampleCategorical, sampleGaussian } from '../learn/maths/distributions.ts'
 import { forbid } from '../learn/maths/masks.ts'
@@ -12,7 +11,7 @@ import type { ActionStage, PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { tanh } from '../util/maths.ts'
 import { type SeededRandom, seededRandom } from '../util/random.ts'
-import { requireLength } from '../util/shapes.ts'
+import { product, requireLength } from '../util/shapes.ts'
 import type { ActionMask, ActOptions, Policy } from './forms/types.ts'
 import { batched, gaussianIn, probabilitiesIn, qValuesIn, type Seen, valueIn } from './inside.ts'
 import { type Beyond, choicesIn, observedWidth, type Stage, stagesOf } from './observing.ts'

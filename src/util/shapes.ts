@@ -1,4 +1,4 @@
-/** Checks that an array has the length its documentation states, before it is read or written. */
+/** The sizes of arrays, and a check that an array has the length its documentation states. */
 import { GrapevineError } from './errors.ts'
 
 /** Throws GrapevineError `shape` unless `array` holds exactly `length` elements. */
@@ -10,4 +10,8 @@ export function requireLength(name: string, array: { readonly length: number }, 
       needed: length,
     })
   }
+}
+
+export function product(shape: readonly number[]): number {
+  return shape.reduce((total, length) => total * length, 1)
 }

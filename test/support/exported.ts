@@ -3,7 +3,6 @@
 import { createEngine } from '../../src/engines/create.ts'
 import type { EngineNetwork } from '../../src/engines/engine.ts'
 import { layout } from '../../src/engines/layout/layout.ts'
-import { product } from '../../src/engines/layout/slices.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
 import { withRowsOf } from '../../src/learn/networks/tables.ts'
@@ -13,6 +12,7 @@ import type { Policy } from '../../src/policies/forms/types.ts'
 import type { FlatPolicy } from '../../src/policies/trained-policy.ts'
 import type { NetworkSpec, PartSpec } from '../../src/ports/model.ts'
 import type { ObservationStage, PolicyFacts, SequenceFacts, StoredSpace } from '../../src/ports/policy.ts'
+import { product } from '../../src/util/shapes.ts'
 import { someParameters, someValues } from './networks.ts'
 
 const dense = (units: number, activation: 'tanh' | 'relu' | 'silu' | 'linear') => ({ kind: 'dense', units, activation }) as const

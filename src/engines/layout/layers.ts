@@ -3,7 +3,8 @@
  * layer throws GrapevineError `bad_network`.
  */
 import type { Activation, LayerSpec, Slice } from '../../ports/model.ts'
-import { bad, bearable, positive, product, type SliceList } from './slices.ts'
+import { product } from '../../util/shapes.ts'
+import { bad, bearable, positive, type SliceList } from './slices.ts'
 
 /** y = activation(x kernel + bias); kernel [inputs, units]. */
 export interface DenseLayer {

@@ -17,10 +17,11 @@
  */
 
 import type { NetworkSpec, OwnModelSpec, Slice } from '../../ports/model.ts'
+import { product } from '../../util/shapes.ts'
 import type { NetworkOutput } from '../engine.ts'
 import { dense, type Layer, type MemoryCell, memoryCell, resolve } from './layers.ts'
 import { MAX_NETWORK_PARTS } from './limits.ts'
-import { bad, bearable, finite, named, positive, product, SliceList } from './slices.ts'
+import { bad, bearable, finite, named, positive, SliceList } from './slices.ts'
 import { type RowHead, rowHeadsOf, type Table, tableOf } from './tables.ts'
 
 /** Added to the variance by layer normalisation (PyTorch's default). */

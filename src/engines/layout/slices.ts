@@ -6,6 +6,7 @@ import type { Slice } from '../../ports/model.ts'
 import type { ProgramSpec } from '../../ports/program.ts'
 import { byteSize } from '../../util/byte-size.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { product } from '../../util/shapes.ts'
 import { MAX_LAYER_FLOATS, MAX_PARAMETER_BYTES } from './limits.ts'
 
 /** The slices added so far. Refuses a duplicate name, and a total above MAX_PARAMETER_BYTES. */
@@ -39,10 +40,6 @@ export function programSlices({ parameters }: ProgramSpec): readonly Slice[] {
   const slices = new SliceList()
   for (const { name, shape } of parameters) slices.add(name, shape)
   return slices.all
-}
-
-export function product(shape: readonly number[]): number {
-  return shape.reduce((total, length) => total * length, 1)
 }
 
 export function positive(value: number, what: string): void {

@@ -9,6 +9,7 @@
  * parameter that has a zero gradient.
  */
 import type { Slice } from '../../ports/model.ts'
+import { sumOf } from '../../util/numbers.ts'
 
 /** The number of floats in a cache line. */
 const LINE = 16
@@ -47,7 +48,7 @@ export class Packing {
     const widths = slices.map((slice) => slice.shape.at(-1)!)
     const rows = slices[0]!.length / widths[0]!
     const panelRows = (rows / run) * paddedRun
-    const columns = roundUp(sum(widths), 8)
+    const columns = roundUp(sumOf(widths), 8)
     const offset = this.#take(panelRows * columns)
     let column = 0
     slices.forEach((slice, index) => {
@@ -59,7 +60,7 @@ export class Packing {
 
   /** Adds `slices` one after another without packing, and returns the offset of the first. */
   flat(slices: readonly Slice[]): number {
-    const offset = this.#take(roundUp(sum(slices.map((slice) => slice.length)), 8))
+    const offset = this.#take(roundUp(sumOf(slices.map((slice) => slice.length)), 8))
     let column = 0
     for (const slice of slices) {
       this.blocks.push({ slice, rows: 1, columns: slice.length, run: 1, paddedRun: 1, offset, panel: 8, column })
@@ -74,5 +75,3 @@ export class Packing {
     return offset
   }
 }
-
-const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0)

@@ -3,8 +3,10 @@
  * four little-endian 32-bit words (magic, kind, sequence, payload length), then the payload. This module does no I/O, and rejects malformed
  * frames instead of guessing.
  */
+
+import { product } from '../../util/shapes.ts'
 import type { GoalRewards } from '../types.ts'
-import { type Form, isTeam, numbersOf } from './tasks/description.ts'
+import { type Form, isTeam } from './tasks/description.ts'
 
 const MAGIC = 0x31425647
 export const HEADER_BYTES = 16
@@ -162,7 +164,7 @@ export interface RowsLayout {
 
 export function rowsLayout(count: number, form: Form): RowsLayout {
   const { observation, action, mask } = form
-  const width = observation.parts.reduce((sum, { shape }) => sum + numbersOf(shape), 0)
+  const width = observation.parts.reduce((sum, { shape }) => sum + product(shape), 0)
   const rowBytes = width * (observation.type === 'u8' ? 1 : 4)
   const choices = mask === null ? 0 : choicesOf(action)
   const terminatedAt = 8 * count

@@ -1,6 +1,7 @@
 /** Pure functions that say which arrays of a demonstration file hold the observations and actions, and how each maps to our flat rows. */
 import { sizeOf } from '../../envs/spaces.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
+import { product } from '../../util/shapes.ts'
 
 export interface Column {
   /** The suffix of the array's name: empty, or "/KEY" for each level of a Dict or Tuple. */
@@ -31,12 +32,10 @@ interface Stored {
 /** An integer Box with more values per element than this is treated as continuous. Must match the Python bridge's actions.py. */
 const CHOICES_MAX = 1_024
 
-export const elementsOf = (shape: readonly number[]) => shape.reduce((product, size) => product * size, 1)
-
 /** Whether a file's rows of shape `found` hold the column. A row may also be flat, or have further axes of length 1. */
 export function fitsColumn(column: Column, found: readonly number[]): boolean {
   const { shape } = asFound(column, found)
-  return [shape, [elementsOf(shape)]].some((axes) => squeezed(axes) === squeezed(found))
+  return [shape, [product(shape)]].some((axes) => squeezed(axes) === squeezed(found))
 }
 
 /** Stable-Baselines3 stores images with their channels first, also where the environment has them last. A Sequence gets the file's rows. */
@@ -57,8 +56,8 @@ export function observationColumns(space: BoxSpace, stored: unknown): Column[] {
   if (stored === undefined)
     return [sequences.length === 1 && space.parts!.length === 1 ? nextSequence('') : { path: '', shape: space.axes ?? space.shape }]
   const all = leavesOf(stored as Stored).map(([path, leaf]) => (leaf.kind === 'Sequence' ? nextSequence(path) : columnOf(path, leaf)))
-  const width = all.reduce((sum, { shape, choices }) => sum + (choices?.counts.reduce((a, b) => a + b, 0) ?? elementsOf(shape)), 0)
-  const seen = all.filter(({ path, shape }) => elementsOf(shape) > 0 && (path !== '/action_mask' || width === sizeOf(space)))
+  const width = all.reduce((sum, { shape, choices }) => sum + (choices?.counts.reduce((a, b) => a + b, 0) ?? product(shape)), 0)
+  const seen = all.filter(({ path, shape }) => product(shape) > 0 && (path !== '/action_mask' || width === sizeOf(space)))
   return seen.map((column, i) => {
     const part = space.parts?.[i]
     const channelsFirst = part?.kind === 'picture' && column.shape.length === 3 && String(part.shape) !== String(column.shape)
@@ -72,7 +71,7 @@ export function actionColumns(space: Space, stored: unknown): Column[] {
   const all = leavesOf(stored as Stored).map(([path, leaf]): Column => {
     const column = columnOf(path, leaf)
     if (column.choices !== undefined || leaf.dtype?.startsWith('float')) return column
-    const starts = leaf.low?.map(Number) ?? new Array<number>(elementsOf(column.shape)).fill(0)
+    const starts = leaf.low?.map(Number) ?? new Array<number>(product(column.shape)).fill(0)
     const counts = starts.map((low, i) => Number(leaf.high?.[i] ?? 1) - low + 1)
     return counts.every((count) => count <= CHOICES_MAX) ? { ...column, choices: { counts, starts } } : column
   })

@@ -10,7 +10,8 @@ import type { Demonstration, NamedArrays, NumericArray } from '../../ports/demon
 import type { StoredSpaces } from '../../ports/policy.ts'
 import { assignment } from '../../util/advice.ts'
 import { byteSize } from '../../util/byte-size.ts'
-import { actionColumns, asFound, type Column, elementsOf, fitsColumn, observationColumns } from './columns.ts'
+import { product } from '../../util/shapes.ts'
+import { actionColumns, asFound, type Column, fitsColumn, observationColumns } from './columns.ts'
 import { MAX_EPISODES, MAX_INPUT_BYTES } from './limits.ts'
 import { FileArrays } from './named-arrays.ts'
 import { badStep, type Span, type SpanOptions, spansOf } from './spans.ts'
@@ -115,14 +116,14 @@ class Table {
   writer(name: string, columns: readonly Column[], of: 'state' | 'step'): Writer {
     const sources = columns.map((wanted) => {
       const column = asFound(wanted, this.#arrays.get(name + wanted.path).shape.slice(1))
-      return { column, room: elementsOf(wanted.shape), locate: this.#locator(name + column.path, column, of) }
+      return { column, room: product(wanted.shape), locate: this.#locator(name + column.path, column, of) }
     })
     return (span, step, row) => {
       let to = 0
       for (const { column, room, locate } of sources) {
         const [data, index] = locate(span, step)
         const { path, shape, choices } = column
-        const size = elementsOf(shape)
+        const size = product(shape)
         if (size > room && data[index * size + room + shape[1]! - 1] !== 0)
           throw badStep(
             span,

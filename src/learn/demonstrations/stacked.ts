@@ -3,7 +3,8 @@
  * buffers. The result has one row per step, with the recordings concatenated.
  */
 import type { NumericArray } from '../../ports/demonstrations.ts'
-import { type Column, elementsOf, fitsColumn } from './columns.ts'
+import { product } from '../../util/shapes.ts'
+import { type Column, fitsColumn } from './columns.ts'
 import { type FileArrays, isSameRow } from './named-arrays.ts'
 import { requireEpisodes } from './spans.ts'
 
@@ -42,7 +43,7 @@ export function unstack(arrays: FileArrays, seen: Column, acted: Column, maxEpis
   const steps = lengths.reduce((sum, length) => sum + length, 0)
 
   const flattened = ({ shape: [, width = 1, ...shape], data }: NumericArray, ahead: number): NumericArray => {
-    const size = elementsOf(shape)
+    const size = product(shape)
     const flat = new (data instanceof Uint8Array ? Uint8Array : Float32Array)(steps * size)
     let to = 0
     for (const [recording, length] of lengths.entries())
@@ -132,7 +133,7 @@ function filledSteps(stack: Stack, actions: NumericArray, most: number, rowOf: (
 }
 
 function sizeOfRow({ shape }: NumericArray): number {
-  return elementsOf(shape.slice(2))
+  return product(shape.slice(2))
 }
 
 function isBlank(data: ArrayLike<number>, row: number, size: number): boolean {

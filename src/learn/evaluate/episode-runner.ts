@@ -15,6 +15,7 @@
 import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
 import { actingPart } from '../../engines/layout/layout.ts'
 import { type EpisodeEnd, type FinalInfo, RunningEpisodes } from '../../envs/agents/running-episodes.ts'
+import { allocateBuffers } from '../../envs/buffers.ts'
 import { readInfo } from '../../envs/infos/read.ts'
 import { hashed } from '../../envs/module/repeats.ts'
 import { choicesOf, sampleAction } from '../../envs/spaces.ts'
@@ -61,8 +62,7 @@ export class EpisodeRunner {
    */
   constructor(environment: PlayedVector, network: NetworkSpec, engine: Engine, ended: EpisodeEnd) {
     if (environment.movers !== undefined && environment.match === undefined) throw new Error('a game is played through playedVector')
-    const { count, observationSpace } = environment
-    const size = count * observationSpace.low.length
+    const { count } = environment
     for (const moments of environment.moments) moments.frozen = true
     this.environment = environment
     this.network = engine.build(actingPart(network), count)
@@ -71,13 +71,7 @@ export class EpisodeRunner {
     this.policy = actingPolicy(this.network, environment)
     this.actions = this.policy.allocate(count)
     this.running = new RunningEpisodes(count, ended)
-    this.#out = {
-      observations: new Float32Array(size),
-      rewards: new Float32Array(count),
-      terminated: new Uint8Array(count),
-      truncated: new Uint8Array(count),
-      finalObservations: new Float32Array(size),
-    }
+    this.#out = allocateBuffers(environment)
   }
 
   /**

@@ -2,6 +2,8 @@
  * The losses of soft actor-critic over a batch of n samples, with their derivatives. A wrong length throws GrapevineError `shape`. Nothing
  * is allocated. [Haarnoja et al. 2018, arXiv 1812.05905, eq. 5 to 9 and 18]
  */
+
+import { meanOf } from '../../util/numbers.ts'
 import { requireLength } from '../../util/shapes.ts'
 
 /**
@@ -75,7 +77,5 @@ export function actorLoss(
  * the target.
  */
 export function temperatureGradient(logProbs: Float32Array, targetEntropy: number): number {
-  let sum = 0
-  for (let i = 0; i < logProbs.length; i++) sum += logProbs[i]!
-  return -(sum / logProbs.length + targetEntropy)
+  return -(meanOf(logProbs) + targetEntropy)
 }

@@ -6,12 +6,11 @@
 
 import { GATES, gruStep } from '../../engines/gru.ts'
 import { layout } from '../../engines/layout/layout.ts'
-import { product } from '../../engines/layout/slices.ts'
 import type { Table } from '../../engines/layout/tables.ts'
 import type { Slice } from '../../ports/model.ts'
 import type { GraphActivation, GraphLayer, PolicyFacts } from '../../ports/policy.ts'
 import { exp, log, tanh } from '../../util/maths.ts'
-import { requireLength } from '../../util/shapes.ts'
+import { product, requireLength } from '../../util/shapes.ts'
 import { graphOf, POOLED_ROWS, type ResolvedLayer, ROW_OUTPUTS, resolveGraph, type Shape, span } from './graph.ts'
 import { TableRows, type Weights } from './row-steps.ts'
 

@@ -9,12 +9,12 @@
 
 import type { Layer, MemoryCell } from '../../engines/layout/layers.ts'
 import { type Head, LAYER_NORM_EPSILON, layout, type Part } from '../../engines/layout/layout.ts'
-import { product } from '../../engines/layout/slices.ts'
 import type { RowHead, Table } from '../../engines/layout/tables.ts'
 import type { NetworkSpec, Slice } from '../../ports/model.ts'
 import type { GraphActivation, GraphLayer, NetworkGraph, PolicyFacts } from '../../ports/policy.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { product } from '../../util/shapes.ts'
 import { MAX_GRAPH_FLOATS } from '../limits.ts'
 
 export type Shape = readonly number[]

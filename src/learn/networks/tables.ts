@@ -3,9 +3,9 @@
  * match costs only time.
  */
 import { MAX_ROW_OUTPUTS } from '../../engines/layout/limits.ts'
-import { product } from '../../engines/layout/slices.ts'
 import type { BoxSpace, ObservationPart, Space } from '../../envs/types.ts'
 import type { HeadSpec, NetworkSpec, PartSpec, RowRange } from '../../ports/model.ts'
+import { product } from '../../util/shapes.ts'
 
 /** The units of the layers that the rows of a table share. */
 export const ROW_UNITS = 32

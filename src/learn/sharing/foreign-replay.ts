@@ -6,11 +6,12 @@
  */
 import type { SharedExperience, SharedTransitions, TransitionFormat } from '../../ports/experience.ts'
 import type { Random } from '../../ports/random.ts'
+import { setLatest } from '../../util/latest.ts'
 import { FOREIGN_TRANSITIONS, MAX_FOREIGN_AUTHORS, MAX_FOREIGN_BYTES, OFFERED_TRANSITIONS } from '../limits.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import { PrioritisedReplay, type ReplayBatch } from '../replay/replay.ts'
 import { replayBytes } from '../replay/size.ts'
-import { arePlausible, foreignRows, forgetOldest, type Sharing } from './sharing.ts'
+import { arePlausible, foreignRows, type Sharing } from './sharing.ts'
 import { copiedFrom, rowsOfBatch, shapeOf, storeIn } from './transitions.ts'
 
 export interface ForeignReplayOptions {
@@ -101,7 +102,9 @@ export class ForeignReplay implements Sharing {
   take(author: string, experience: SharedExperience): boolean {
     if (experience.kind !== 'transitions') return false
     if (!arePlausible(experience.rewards, this.#options.own.largestReward)) return false
-    storeIn(this.#memoryOf(author), experience)
+    const memory = this.#authors.get(author) ?? this.#newMemory()
+    setLatest(this.#authors, author, memory, MAX_FOREIGN_AUTHORS)
+    storeIn(memory, experience)
     return true
   }
 
@@ -112,21 +115,12 @@ export class ForeignReplay implements Sharing {
     statistics['replay/foreign_share'] = (this.#drawn.length * this.#rowsOfOne) / this.#options.batch.slots.length
   }
 
-  #memoryOf(author: string): PrioritisedReplay {
-    const known = this.#authors.get(author)
-    if (known !== undefined) {
-      this.#authors.delete(author)
-      this.#authors.set(author, known)
-      return known
-    }
+  #newMemory(): PrioritisedReplay {
     const { format, alpha } = this.#options
     const shape = shapeOf(format)
     const bytesOfOne = replayBytes({ capacity: 2, ...shape })
     const most = Math.floor(MAX_FOREIGN_BYTES / MAX_FOREIGN_AUTHORS / bytesOfOne)
     const capacity = 2 * Math.max(this.#rowsOfOne, Math.min(FOREIGN_TRANSITIONS, most))
-    const memory = new PrioritisedReplay({ capacity, ...shape, alpha })
-    this.#authors.set(author, memory)
-    forgetOldest(this.#authors)
-    return memory
+    return new PrioritisedReplay({ capacity, ...shape, alpha })
   }
 }

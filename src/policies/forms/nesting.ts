@@ -1,7 +1,7 @@
 /** Tells from the nesting of a value whether it is flat, an observation in the environment's own form, or neither. No number is checked. */
-import { product } from '../../engines/layout/slices.ts'
 import { isList } from '../../envs/module/values.ts'
 import type { StoredSpace } from '../../ports/policy.ts'
+import { product } from '../../util/shapes.ts'
 import { shapeOf } from './restored-spaces.ts'
 
 /** Whether `value` is an array, or is like one, of `width` elements that are not nested. */

@@ -7,10 +7,10 @@
  * - absent: a flat observation, which gets a flat action, as programs written for version 0.4 and earlier expect. If `own` would have given
  *   another result, the policy warns once. Any other observation gets an action in the environment's form.
  */
-import { product } from '../../engines/layout/slices.ts'
 import { isList } from '../../envs/module/values.ts'
 import type { DeclaredSpaces, PolicyFacts, PolicyFile, StoredSpaces } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { product } from '../../util/shapes.ts'
 import { batched } from '../inside.ts'
 import { choicesIn } from '../observing.ts'
 import { type FlatOptions, type FlatPolicy, policyOf, warnOnce, whyFlat } from '../trained-policy.ts'

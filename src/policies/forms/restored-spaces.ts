@@ -2,9 +2,9 @@
  * Turns the spaces in a policy file back into declared spaces, which flatten observations and build actions as training did. For a Python
  * environment, the rules are those of grapevine_bridge/observations.py, actions.py and mask_sources.py.
  */
-import { product } from '../../engines/layout/slices.ts'
 import type { DeclaredSpace } from '../../envs/module/declared.ts'
 import type { StoredSpace } from '../../ports/policy.ts'
+import { product } from '../../util/shapes.ts'
 
 type StoredBox = Extract<StoredSpace, { kind: 'Box' }>
 

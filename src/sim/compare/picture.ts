@@ -2,6 +2,8 @@
  * Draws learning curves as a self-contained SVG: medians with bands, labelled axes, a legend, and the command that produced them. It
  * follows the viewer's light or dark theme, and has its own background so that it is legible on any page.
  */
+
+import { escaped } from '../../observe/reports/self-contained.ts'
 import type { Curve, Panel } from './curves.ts'
 
 type Labels = Readonly<Record<'x' | 'y' | 'band', string>>
@@ -198,8 +200,4 @@ function wrapped(text: string, columns: number): readonly string[] {
     else lines[lines.length - 1] = `${last} ${word}`
   }
   return lines.map((line, i) => (i < lines.length - 1 ? `${line} \\` : line))
-}
-
-function escaped(text: string): string {
-  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;')
 }

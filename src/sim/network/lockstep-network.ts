@@ -16,7 +16,8 @@ import type {
 } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import { joined } from '../../util/bytes.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import type { GrapevineError } from '../../util/errors.ts'
+import { failure, type Topic } from './memory-peer.ts'
 
 export interface LockstepHubOptions {
   /** The probability, in [0, 1), that an exchange or a published message is lost. */
@@ -26,11 +27,6 @@ export interface LockstepHubOptions {
   readonly delaySteps: { readonly range: readonly [number, number]; readonly random: Random } | null
   /** Whether a topic is simulated. Other topics have no subscribers. */
   readonly carries: (topic: string) => boolean
-}
-
-interface Topic {
-  readonly maxBytes: number
-  readonly validator: Validator
 }
 
 export class LockstepHub {
@@ -219,8 +215,4 @@ class LockstepNetwork implements Network {
 
 function brokenOff(peer: PeerId): GrapevineError<NetworkErrorCode> {
   return failure('reset', `Peer ${peer} broke off a request.`)
-}
-
-function failure(code: NetworkErrorCode, message: string): GrapevineError<NetworkErrorCode> {
-  return new GrapevineError(code, 'network', message)
 }

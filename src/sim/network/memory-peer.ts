@@ -53,7 +53,7 @@ interface Message {
   readonly bytes: Uint8Array
 }
 
-interface Topic {
+export interface Topic {
   readonly maxBytes: number
   readonly validator: Validator
 }
@@ -388,6 +388,6 @@ function judge(validator: Validator, message: Message): ReturnType<Validator> {
   }
 }
 
-function failure(code: NetworkErrorCode, message: string, fault: Fault = 'network'): GrapevineError<NetworkErrorCode> {
+export function failure(code: NetworkErrorCode, message: string, fault: Fault = 'network'): GrapevineError<NetworkErrorCode> {
   return new GrapevineError(code, fault, message)
 }

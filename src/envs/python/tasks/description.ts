@@ -10,6 +10,7 @@ import type { StepCost } from '../../../ports/machine.ts'
 import type { Role, StoredSpaces } from '../../../ports/policy.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { parsedJson } from '../../../util/json.ts'
+import { product } from '../../../util/shapes.ts'
 import type { UsedFiles } from '../../files/used.ts'
 import { USE, useOf, withIndex, withRole } from '../../indexed.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../../limits.ts'
@@ -215,15 +216,11 @@ export function actionSpaceOf({ action }: Form): Space {
     : { kind: 'composite', choices: action.choices, ...bounds }
 }
 
-export function numbersOf(shape: readonly number[]): number {
-  return shape.reduce((product, length) => product * length, 1)
-}
-
 function joined(parts: readonly (Bounds & { readonly shape: readonly number[] })[], side: 'low' | 'high'): Float32Array {
-  const all = new Float32Array(parts.reduce((sum, { shape }) => sum + numbersOf(shape), 0))
+  const all = new Float32Array(parts.reduce((sum, { shape }) => sum + product(shape), 0))
   let at = 0
   for (const { shape, [side]: bound } of parts) {
-    const end = at + numbersOf(shape)
+    const end = at + product(shape)
     const each = [bound].flat().map(Number)
     if (each.length === 1) all.fill(each[0]!, at, end)
     else for (let from = at; from < end; from += each.length) all.set(each, from)
@@ -251,7 +248,7 @@ function readDescription(id: string, value: unknown): Description {
     Array.isArray(parts) &&
     parts.length > 0 &&
     parts.every(isBox) &&
-    parts.reduce((sum, { shape }) => sum + numbersOf(shape), 0) <= OBSERVATION_NUMBERS_MAX &&
+    parts.reduce((sum, { shape }) => sum + product(shape), 0) <= OBSERVATION_NUMBERS_MAX &&
     ['u8', 'f32'].includes(description.observation.type) &&
     (action?.kind === 'discrete' ? isCount(action.n, 2 ** 31 - 1) : isNumbers(action)) &&
     isCount(description.agents, AGENTS_MAX) &&
@@ -273,7 +270,7 @@ function isNumbers(action: Description['action'] | undefined): boolean {
 function isBox(value: unknown): boolean {
   const { shape, low, high, isSequence, axes } = (value ?? {}) as Partial<ObservationPart & Bounds>
   if (!Array.isArray(shape) || shape.length === 0 || !shape.every((length) => isCount(length, OBSERVATION_NUMBERS_MAX))) return false
-  const size = numbersOf(shape)
+  const size = product(shape)
   const isBound = (bound: Bound | undefined) =>
     bound !== undefined &&
     (typeof bound === 'object' ? bound.length === (isSequence ? axes?.[1] : size) : true) &&

@@ -14,6 +14,7 @@ import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
 import type { TransitionFormat } from '../../../ports/experience.ts'
 import type { Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
+import { meanOf } from '../../../util/numbers.ts'
 import { type SeededRandom, seededRandom } from '../../../util/random.ts'
 import { requireNoMoments, requireShared } from '../../collect/actors.ts'
 import { Collector, experienceShape } from '../../collect/collector.ts'
@@ -206,10 +207,10 @@ export class ApeX implements Algorithm {
     const slots = this.sharing?.ownSlots ?? this.#replayed.slots
     const statistics: Record<string, number> = {
       'train/loss': last.loss,
-      'losses/q_values': mean(this.#q),
-      'train/td_error': meanSize(this.#tdErrors),
+      'losses/q_values': meanOf(this.#q),
+      'train/td_error': meanOf(this.#tdErrors.map(Math.abs)),
       ...this.update.statistics(),
-      'rollout/exploration_rate': mean(this.#epsilons),
+      'rollout/exploration_rate': meanOf(this.#epsilons),
       'replay/size': this.#replay.size,
       'replay/sample_age': this.#intake.updates === 0 ? 0 : this.#replay.meanAge(slots),
     }
@@ -313,16 +314,4 @@ function foreignReplay(
     ...(actionMasks === undefined ? {} : { masked: true }),
   }
   return replaySharing({ ...parts, format, alpha, share })
-}
-
-function mean(values: Float32Array | Float64Array): number {
-  let sum = 0
-  for (let i = 0; i < values.length; i++) sum += values[i]!
-  return sum / values.length
-}
-
-function meanSize(values: Float32Array): number {
-  let sum = 0
-  for (let i = 0; i < values.length; i++) sum += Math.abs(values[i]!)
-  return sum / values.length
 }

@@ -10,6 +10,7 @@ import { planTask, type Task } from '../../../learn/task-plan.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import type { StepCost } from '../../../ports/machine.ts'
 import type { NetworkSpec } from '../../../ports/model.ts'
+import { product } from '../../../util/shapes.ts'
 import { TIMED_UPDATES } from '../limits.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
 import { stepMsOf } from './preflight.ts'
@@ -51,7 +52,7 @@ export async function timeTask(
   const { batchSize = rows, updatesPerStep = 1 / batchSize } = own
   const updatesMs = rows * updatesPerStep * (await timeUpdate(network, batchSize))
   const rolloutMs = (settings.modules[0]?.isRemote ? own.rolloutLength : rows) * stepMs
-  const stepBytes = (own.byteObservations ? 1 : Float32Array.BYTES_PER_ELEMENT) * sizeOf(network.input) + STEP_BYTES
+  const stepBytes = (own.byteObservations ? 1 : Float32Array.BYTES_PER_ELEMENT) * product(network.input) + STEP_BYTES
   return {
     stepMs,
     collecting: rolloutMs / (rolloutMs + updatesMs),
@@ -93,10 +94,10 @@ async function timeUpdate(spec: NetworkSpec, batch: number): Promise<number> {
   const network = (await createEngine('wasm', { deterministic: false })).build(spec, most)
   const { critics } = network
   const criticRows = critics?.normalisesBatches ? most : batch
-  const criticInputs = new Float32Array(criticRows * sizeOf(spec.input))
+  const criticInputs = new Float32Array(criticRows * product(spec.input))
   const [parameters, gradient] = [network.allocate(), network.allocate()]
   const optimiser = network.createOptimiser({ kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-5 })
-  const observations = criticInputs.subarray(0, batch * sizeOf(spec.input))
+  const observations = criticInputs.subarray(0, batch * product(spec.input))
   let least = Number.POSITIVE_INFINITY
   for (let i = 0; i < TIMED_UPDATES; i++) {
     const startedAtMs = performance.now()
@@ -110,8 +111,4 @@ async function timeUpdate(spec: NetworkSpec, batch: number): Promise<number> {
   }
   network.dispose()
   return least
-}
-
-function sizeOf(shape: readonly number[]): number {
-  return shape.reduce((product, side) => product * side, 1)
 }
