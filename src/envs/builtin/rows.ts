@@ -55,7 +55,8 @@ const NO_INFO = Object.freeze({})
 
 /** The vector form: same-step autoreset, and truncation after `maxEpisodeSteps` (null: never). */
 export function vectorOf(rows: Rows, maxEpisodeSteps: number | null): VectorEnvironment {
-  return rows.memory === null ? new RowsVector(rows, maxEpisodeSteps) : new SavedRowsVector(rows, maxEpisodeSteps, rows.memory)
+  const vector = new RowsVector(rows, maxEpisodeSteps)
+  return Object.assign(vector, saving(rows, vector.elapsed))
 }
 
 class RowsVector implements VectorEnvironment {
@@ -67,7 +68,7 @@ class RowsVector implements VectorEnvironment {
   readonly #rows: Rows
   readonly #width: number
   readonly #limit: number
-  protected readonly elapsed: Int32Array
+  readonly elapsed: Int32Array
 
   constructor(rows: Rows, maxEpisodeSteps: number | null) {
     this.#rows = rows
@@ -141,26 +142,10 @@ class RowsVector implements VectorEnvironment {
   }
 }
 
-class SavedRowsVector extends RowsVector {
-  readonly #memory: readonly StateArray[]
-
-  constructor(rows: Rows, maxEpisodeSteps: number | null, memory: readonly StateArray[]) {
-    super(rows, maxEpisodeSteps)
-    this.#memory = [...memory, this.elapsed]
-  }
-
-  saveState(): Uint8Array {
-    return packArrays(this.#memory)
-  }
-
-  restoreState(bytes: Uint8Array): void {
-    unpackArrays(bytes, this.#memory)
-  }
-}
-
 /** The single-environment form of a `Rows` with one row. It has no time limit. */
 export function singleOf(rows: Rows): Environment {
-  return rows.memory === null ? new RowsSingle(rows) : new SavedRowsSingle(rows, rows.memory)
+  const single = new RowsSingle(rows)
+  return Object.assign(single, saving(rows, single.phase))
 }
 
 const FRESH = 0
@@ -177,7 +162,7 @@ class RowsSingle implements Environment {
   readonly #reward = new Float32Array(1)
   readonly #terminated = new Uint8Array(1)
   /** FRESH, RUNNING or OVER. */
-  protected readonly phase = Uint8Array.of(FRESH)
+  readonly phase = Uint8Array.of(FRESH)
 
   constructor(rows: Rows) {
     this.#rows = rows
@@ -222,23 +207,6 @@ class RowsSingle implements Environment {
   }
 }
 
-class SavedRowsSingle extends RowsSingle {
-  readonly #memory: readonly StateArray[]
-
-  constructor(rows: Rows, memory: readonly StateArray[]) {
-    super(rows)
-    this.#memory = [...memory, this.phase]
-  }
-
-  saveState(): Uint8Array {
-    return packArrays(this.#memory)
-  }
-
-  restoreState(bytes: Uint8Array): void {
-    unpackArrays(bytes, this.#memory)
-  }
-}
-
 /** Checks only the type of the action. `checkActions` validates its values. */
 function requireAction(space: Space, action: unknown): void {
   if (space.kind === 'discrete' ? typeof action === 'number' : action instanceof Float32Array) return
@@ -256,4 +224,10 @@ export function episodeOver(never: boolean): GrapevineError {
       ? 'An environment was stepped before its first reset; call reset first.'
       : 'An environment was stepped after its episode ended; call reset first.',
   )
+}
+
+/** Saves the rows' state followed by `own`. Empty if the rows cannot be saved. */
+function saving({ memory }: Rows, own: StateArray): Pick<Environment, 'saveState' | 'restoreState'> {
+  if (memory === null) return {}
+  return { saveState: () => packArrays([...memory, own]), restoreState: (bytes) => unpackArrays(bytes, [...memory, own]) }
 }
