@@ -41,6 +41,7 @@ import { Sizer } from './sizes/sizer.ts'
 import {
   arenaField,
   normaliserFields,
+  numberField,
   optimiserFields,
   type Room,
   RUN_TIME_FIELD,
@@ -467,13 +468,7 @@ export class LearnerCore {
       },
     )
     if (this.#horizon.horizonSeconds !== undefined && (!fields.restoring || fields.has(RUN_TIME_FIELD)))
-      fields.numbers(
-        RUN_TIME_FIELD,
-        () => [this.#runMs],
-        ([runMs]) => {
-          this.#runMs = runMs!
-        },
-      )
+      this.#runMs = numberField(fields, RUN_TIME_FIELD, this.#runMs)
     episodes.state(fields.under('episodes'))
     // Restore the normalisers before the environments, which may reset and add their first observations to the statistics.
     normaliserFields(fields, this.#normalisers)

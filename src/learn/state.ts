@@ -208,13 +208,13 @@ export function isOfSnapshot(name: string): boolean {
  * The snapshot of a saved learner: its weights, update and step counts and normalisers, and its optimiser moments if `moments` is given.
  */
 export function savedSnapshot(state: LearnerState, { moments: kinds }: Pick<LearnerDescription, 'moments'>): Snapshot {
-  const { parameters, target, counters = [] } = state
+  const { parameters, target } = state
   const normalisers = savedNormalisers(state)
   const replica = {
     parameters: parameters as Float32Array,
     target: target === undefined ? null : (target as Float32Array),
     version: savedCounters(state).version,
-    steps: (counters[4] ?? 0) + savedCounters(state).steps,
+    steps: savedScheduleSteps(state),
     normalisers: normalisers.map((moments) => moments.all()),
     ownNormalisers: normalisers.map((moments) => moments.own()),
   }
@@ -246,13 +246,7 @@ export function replicaState({ parameters, target, normalisers }: Replica): Lear
 
 /** The total normaliser statistics of a saved replica: its own samples plus those of other peers. */
 export function normalisersOf(state: LearnerState): Normaliser[] {
-  const normalisers: Normaliser[] = []
-  for (let i = 0; state[`normaliser/${i}/0`] !== undefined; i++) {
-    const moments = new RunningMoments(state[`normaliser/${i}/1`]!.length)
-    for (const [part, array] of moments.memory.entries()) array.set(state[`normaliser/${i}/${part}`]!)
-    normalisers.push(moments.all())
-  }
-  return normalisers
+  return savedNormalisers(state).map((moments) => moments.all())
 }
 
 /** Saves or restores a parameter-shaped vector, in canonical order. */
@@ -268,13 +262,14 @@ export function arenaField(fields: StateFields, name: string, network: EngineNet
 /** Saves or restores the optimiser's moments, as the fields "0", "1" and so on, and its step count. */
 export function optimiserFields(fields: StateFields, network: EngineNetwork, optimiser: OptimiserState): void {
   for (const [i, moment] of optimiser.moments.entries()) arenaField(fields, String(i), network, moment)
-  fields.numbers(
-    'count',
-    () => [optimiser.count],
-    ([count]) => {
-      optimiser.count = count!
-    },
-  )
+  optimiser.count = numberField(fields, 'count', optimiser.count)
+}
+
+/** Saves `value` and returns it, or returns the saved value while restoring. */
+export function numberField(fields: StateFields, name: string, value: number): number {
+  const held = Float64Array.of(value)
+  fields.array(name, held)
+  return held[0]!
 }
 
 export function normaliserFields(fields: StateFields, normalisers: readonly RunningMoments[]): void {

@@ -8,7 +8,7 @@
  * [Hollenstein et al. 2024, "Colored Noise in PPO", arXiv 2312.11091]
  */
 import type { VectorEnvironment } from '../../envs/types.ts'
-import type { StateFields } from '../state.ts'
+import { numberField, type StateFields } from '../state.ts'
 
 interface Settings {
   readonly noiseCorrelation: number
@@ -55,12 +55,6 @@ export class CorrelatedNoise {
   state(fields: StateFields, continues: boolean): void {
     if (continues) fields.array('slowNoise', this.#slow)
     else if (fields.restoring) this.#slow.fill(0)
-    fields.numbers(
-      'noiseShare',
-      () => [this.#share],
-      ([share]) => {
-        this.#share = share!
-      },
-    )
+    this.#share = numberField(fields, 'noiseShare', this.#share)
   }
 }

@@ -11,7 +11,7 @@ import type { EpisodeInfo, TrainingInfo } from '../../ports/info.ts'
 import type { LearnerState } from '../../ports/replica.ts'
 import { requireLength } from '../../util/shapes.ts'
 import { ABSURD_RETURN_RATIO, ABSURD_THRESHOLD_RATIO, EPISODE_WINDOW, MAX_ABSURD_RETURNS } from '../limits.ts'
-import { restoreFields, type StateFields, saveFields } from '../state.ts'
+import { numberField, restoreFields, type StateFields, saveFields } from '../state.ts'
 import { type EpisodeSigns, Signs } from './signs.ts'
 
 /** A shard reports this many times its even share of the window. More would rarely enter it, and would cost the leader time. */
@@ -231,13 +231,7 @@ export class Episodes {
 
   /** Saves or restores the lowest return, which `shareOfLowest` needs in addition to `state`. */
   lowestState(fields: StateFields): void {
-    fields.numbers(
-      'lowest',
-      () => [this.#lowest],
-      ([lowest]) => {
-        this.#lowest = lowest!
-      },
-    )
+    this.#lowest = numberField(fields, 'lowest', this.#lowest)
   }
 
   /** Saves or restores the returns and lengths of the episodes in progress. */

@@ -1,5 +1,5 @@
 /** Statistics of the policy lag: the number of updates between the policy that collected a rollout and the one that learns from it. */
-import type { StateFields } from '../state.ts'
+import { numberField, type StateFields } from '../state.ts'
 
 /** The number of recent rollouts over which the mean and maximum policy lag, in updates, are taken. */
 const WINDOW = 100
@@ -27,13 +27,7 @@ export class LagWindow {
 
   state(fields: StateFields): void {
     fields.array('lags', this.#lags)
-    fields.numbers(
-      'lagCount',
-      () => [this.#count],
-      ([count]) => {
-        this.#count = count!
-      },
-    )
+    this.#count = numberField(fields, 'lagCount', this.#count)
   }
 
   get #size(): number {

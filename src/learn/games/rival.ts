@@ -5,7 +5,7 @@ import type { OtherPlayer, Turn } from '../collect/collector.ts'
 import type { ExperienceStep } from '../collect/experience.ts'
 import type { Actions, PolicyHead } from '../networks/heads/head.ts'
 import { createPolicyHead, forbidChoices } from '../networks/policy-head.ts'
-import type { StateFields } from '../state.ts'
+import { numberField, type StateFields } from '../state.ts'
 import { RIVAL_EVERY_ROWS } from './limits.ts'
 
 export class Rival implements OtherPlayer {
@@ -28,13 +28,7 @@ export class Rival implements OtherPlayer {
   state(fields: StateFields, parameterCount: number): void {
     if (fields.restoring) this.parameters = fields.has('rival') ? new Float32Array(parameterCount) : null
     if (this.parameters !== null) fields.array('rival', this.parameters)
-    fields.numbers(
-      'seat',
-      () => [this.seat],
-      ([seat]) => {
-        this.seat = seat!
-      },
-    )
+    this.seat = numberField(fields, 'seat', this.seat)
   }
 
   /** The share of `rows` environments in which the rival plays. */

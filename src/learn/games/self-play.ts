@@ -12,7 +12,7 @@ import { Exploitability } from '../evaluate/exploitability.ts'
 import { requireOpponent } from '../evaluate/opponents.ts'
 import { evaluatorInLearner, type LearnerParts } from '../inner-evaluation.ts'
 import { EPISODE_WINDOW, EVALUATION_EPISODES, MAX_ENVIRONMENT_SEED } from '../limits.ts'
-import type { StateFields } from '../state.ts'
+import { numberField, type StateFields } from '../state.ts'
 import { MOST_SCORED_MOVES, RATED_SHARE, RATING_GAMES, SCORED_SHARE } from './limits.ts'
 import { Pool } from './pool.ts'
 import { Rival } from './rival.ts'
@@ -76,13 +76,7 @@ export class SelfPlay {
   }
 
   state(fields: StateFields): void {
-    fields.numbers(
-      'due',
-      () => [this.#dueSteps],
-      ([steps]) => {
-        this.#dueSteps = steps!
-      },
-    )
+    this.#dueSteps = numberField(fields, 'due', this.#dueSteps)
     this.#pool.state(fields.under('pool'))
     this.#seatRival()
   }

@@ -5,7 +5,7 @@
  */
 import { MAX_GOAL_INFO_BYTES } from '../../envs/goals/infos.ts'
 import { allocateShared } from '../../util/memory.ts'
-import type { StateFields } from '../state.ts'
+import { numberField, type StateFields } from '../state.ts'
 
 /** The largest size of the ring: a million steps with about ten numbers each. */
 const MAX_RING_BYTES = 256 * 1_048_576
@@ -53,13 +53,7 @@ export class StepInfos {
     const { bytes, starts, lengths } = this.#allocated()
     fields.array('starts', starts)
     fields.array('lengths', lengths)
-    fields.numbers(
-      'written',
-      () => [this.#written],
-      ([written]) => {
-        this.#written = written!
-      },
-    )
+    this.#written = numberField(fields, 'written', this.#written)
     fields.array('bytes', bytes.subarray(0, this.#written))
   }
 

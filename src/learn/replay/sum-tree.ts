@@ -7,7 +7,7 @@
 import type { Random } from '../../ports/random.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { allocateShared } from '../../util/memory.ts'
-import type { StateFields } from '../state.ts'
+import { numberField, type StateFields } from '../state.ts'
 import { leavesFor, sumTreeBytes } from './size.ts'
 
 export class SumTree {
@@ -116,13 +116,7 @@ export class SumTree {
   state(fields: StateFields): void {
     const nodes = this.#nodes
     fields.array('priorities', nodes.subarray(this.capacity))
-    fields.numbers(
-      'largest',
-      () => [this.#largest],
-      ([largest]) => {
-        this.#largest = largest!
-      },
-    )
+    this.#largest = numberField(fields, 'largest', this.#largest)
     if (!fields.restoring) return
     for (let node = this.capacity - 1; node >= 1; node--) nodes[node] = nodes[2 * node]! + nodes[2 * node + 1]!
   }

@@ -18,7 +18,7 @@ import { requireNoMoments, requireShared } from '../../collect/actors.ts'
 import { Episodes } from '../../collect/episodes.ts'
 import { LagWindow } from '../../collect/policy-lag.ts'
 import { createPolicyHead, requireOutput } from '../../networks/policy-head.ts'
-import { arenaField, randomField, type StateFields } from '../../state.ts'
+import { arenaField, numberField, randomField, type StateFields } from '../../state.ts'
 import { ActorCriticWorker, actorCriticRows } from '../actor-critic-worker.ts'
 import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
 import { withDefaults } from '../rules.ts'
@@ -145,13 +145,7 @@ class InlineWorkers implements A3CWorkers {
     if (fields.restoring && !fields.has('order')) return
     randomField(fields, 'order', this.#order)
     this.#lags.state(fields)
-    fields.numbers(
-      'updates',
-      () => [this.#updates],
-      ([updates]) => {
-        this.#updates = updates!
-      },
-    )
+    this.#updates = numberField(fields, 'updates', this.#updates)
     let goesOn = true
     for (const [i, turn] of this.#turns.entries()) goesOn = this.#turnState(fields.under(String(i)), turn) && goesOn
     if (goesOn) this.#episodes.runningState(fields)
