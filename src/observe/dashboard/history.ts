@@ -1,4 +1,6 @@
 /** The history that a newly opened dashboard needs: the curves of the whole run in constant memory, and the latest events. */
+
+import { setLatest } from '../../util/latest.ts'
 import { isSnapshotMix, type PeerEvent, type PeerStatus } from '../events.ts'
 import { MAX_EVENTS_KEPT, MAX_NOTABLE_EVENTS_KEPT, MAX_POINTS, MAX_RETURN_CURVES, MAX_RETURN_POINTS } from '../limits.ts'
 
@@ -91,10 +93,7 @@ export class Returns {
       const curve = this.#curves.get(one.id) ?? new Curves<ReturnPoint>(MAX_RETURN_POINTS)
       if (curve.points.at(-1)?.[1] === one.steps) continue
       curve.add([Math.round(10 * seconds) / 10, one.steps, one.returnMean])
-      // Reinsert, so that the map stays ordered by last update and the stalest curve is evicted first.
-      this.#curves.delete(one.id)
-      this.#curves.set(one.id, curve)
-      if (this.#curves.size > MAX_RETURN_CURVES) this.#curves.delete(this.#curves.keys().next().value!)
+      setLatest(this.#curves, one.id, curve, MAX_RETURN_CURVES)
     }
   }
 

@@ -11,6 +11,7 @@ import type { Random } from '../../ports/random.ts'
 import { isLoopback, isRelayed, readAddress, withPeer } from '../../util/addresses/address.ts'
 import { networkOf } from '../../util/addresses/address-range.ts'
 import { Gcra, KeyedGcra } from '../../util/gcra.ts'
+import { setLatest } from '../../util/latest.ts'
 import * as limits from '../limits.ts'
 import type { Components } from '../node.ts'
 import { Operation } from '../operation.ts'
@@ -132,9 +133,7 @@ export class Traversal {
   #seenAs(address: Multiaddr): void {
     const text = address.toString()
     if (networkOf(text)?.isPublic !== true) return
-    this.#observed.delete(text)
-    this.#observed.set(text, address)
-    for (const oldest of this.#observed.keys()) if (this.#observed.size > limits.MAX_OBSERVED) this.#observed.delete(oldest)
+    setLatest(this.#observed, text, address, limits.MAX_OBSERVED)
   }
 
   async #askBack(peer: PeerId): Promise<void> {
@@ -147,9 +146,7 @@ export class Traversal {
     const options: RequestOptions = { maxResponseBytes: 1, timeoutMs }
     try {
       const [answer] = await request(context, peer, DIAL_BACK_PROTOCOL, body, options)
-      this.#answers.delete(peer)
-      this.#answers.set(peer, answer === REACHED)
-      for (const [oldest] of this.#answers) if (this.#answers.size > limits.MAX_CONNECTIONS) this.#answers.delete(oldest)
+      setLatest(this.#answers, peer, answer === REACHED, limits.MAX_CONNECTIONS)
     } catch {
       // The request failed, which says nothing about reachability. Other peers will be asked later.
       return

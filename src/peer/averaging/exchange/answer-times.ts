@@ -3,6 +3,7 @@
  * exchange with a slow partner may run in parallel with another, so that a distant peer does not cost its partners any rounds.
  */
 import type { PeerId } from '../../../ports/network.ts'
+import { setLatest } from '../../../util/latest.ts'
 import { MAX_ANSWER_TIMES, SLOW_LEAST_MS, SLOW_LEAST_PARTNERS, SLOW_TIMES } from './limits.ts'
 
 export class AnswerTimes {
@@ -10,9 +11,7 @@ export class AnswerTimes {
   readonly #byPartner = new Map<PeerId, number>()
 
   took(partner: PeerId, ms: number): void {
-    this.#byPartner.delete(partner)
-    this.#byPartner.set(partner, ms)
-    if (this.#byPartner.size > MAX_ANSWER_TIMES) this.#byPartner.delete(this.#byPartner.keys().next().value!)
+    setLatest(this.#byPartner, partner, ms, MAX_ANSWER_TIMES)
   }
 
   isSlow(partner: PeerId): boolean {

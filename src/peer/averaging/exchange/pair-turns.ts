@@ -4,6 +4,7 @@
  * queued, because its turn would come too late.
  */
 import type { PeerId } from '../../../ports/network.ts'
+import { setLatest } from '../../../util/latest.ts'
 import { MAX_PAIRS_ANSWERED, MAX_ROUNDS_WAITED } from './limits.ts'
 
 export class PairTurns {
@@ -27,9 +28,7 @@ export class PairTurns {
 
   /** Records a completed exchange that `partner` proposed. `paired` is true if the partner rule pairs the two of us in that round. */
   answered(partner: PeerId, epoch: number, paired: boolean): void {
-    this.#answered.delete(partner)
-    this.#answered.set(partner, epoch)
-    if (this.#answered.size > MAX_PAIRS_ANSWERED) for (const oldest of [...this.#answered.keys()].slice(0, 1)) this.#answered.delete(oldest)
+    setLatest(this.#answered, partner, epoch, MAX_PAIRS_ANSWERED)
     if (paired && epoch === this.#over + 1) this.#next(epoch)
   }
 
