@@ -26,7 +26,7 @@ import { type Peer, ProgramPeer } from './library/peer.ts'
 import { Placement } from './library/placement.ts'
 import { requireSimulation, resolveSimulation } from './sim/options.ts'
 import { runSimulation, type SimulationHooks, type SimulationResult, type SimulationSummary } from './sim/simulate.ts'
-import { GrapevineError } from './util/errors.ts'
+import { GrapevineError, usageError } from './util/errors.ts'
 import { seededRandom } from './util/random.ts'
 
 export type { PeerDaemon } from './daemon/contract.ts'
@@ -103,15 +103,11 @@ export type SimulationChoices = Named<SimulationFlags>
  */
 export function createPeer(choices: PeerChoices = {}): Peer {
   if (typeof choices !== 'object' || choices === null) {
-    throw new GrapevineError('usage', 'local', `createPeer takes an object of settings, such as { env: 'CartPole-v1' }, not ${choices}.`)
+    throw usageError(`createPeer takes an object of settings, such as { env: 'CartPole-v1' }, not ${choices}.`)
   }
   const { join } = choices
   if (join !== undefined && !(Array.isArray(join) && join.length > 0 && join.every((address) => typeof address === 'string'))) {
-    throw new GrapevineError(
-      'usage',
-      'local',
-      'join takes a list of addresses, or of invitations, as text; leave it out to create a new run.',
-    )
+    throw usageError('join takes a list of addresses, or of invitations, as text; leave it out to create a new run.')
   }
   return new ProgramPeer(new Placement(choices))
 }

@@ -6,7 +6,7 @@
 import { readFile } from 'node:fs/promises'
 import { Command, CommanderError, Help } from 'commander'
 import { harmless } from '../observe/format.ts'
-import { GrapevineError, messageOf } from '../util/errors.ts'
+import { GrapevineError, messageOf, usageError } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'
 import { ownFile } from '../util/own-files.ts'
 import { type Context, examples } from './command.ts'
@@ -64,7 +64,7 @@ export async function run(words: readonly string[], io: Io): Promise<number> {
   } catch (error) {
     if (error instanceof CommanderError) {
       if (error.exitCode === 0) return DONE
-      return report(new GrapevineError('usage', 'local', usageMessage(error, program, argv)), argv, io)
+      return report(usageError(usageMessage(error, program, argv)), argv, io)
     }
     return report(error, argv, io)
   }

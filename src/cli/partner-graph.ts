@@ -5,7 +5,7 @@ import { readGraph, sizeOfGraph } from '../average/partners/graph-text.ts'
 import { systemLog } from '../platform/node/log.ts'
 import { readTextFile } from '../platform/node/text-file.ts'
 import { flag } from '../util/advice.ts'
-import { GrapevineError, messageOf } from '../util/errors.ts'
+import { type GrapevineError, messageOf, usageError } from '../util/errors.ts'
 import type { Io } from './io.ts'
 
 /** Receives a message on how a graph file was read. `isWarning` is true if part of the file is ignored. */
@@ -44,5 +44,5 @@ export async function withPartnerGraph<T>(settings: T, note: GraphNote): Promise
 }
 
 function refused(file: string, why: string): GrapevineError {
-  return new GrapevineError('usage', 'local', `The graph ${file} (${flag('partner')}) cannot be used: ${why}.`)
+  return usageError(`The graph ${file} (${flag('partner')}) cannot be used: ${why}.`)
 }

@@ -9,7 +9,7 @@ import { learnerSettings, type Run } from '../peer/run/run.ts'
 import type { PeerId } from '../ports/network.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { flag } from '../util/advice.ts'
-import { GrapevineError } from '../util/errors.ts'
+import { usageError } from '../util/errors.ts'
 import { evaluatorSettings } from './eval-env/evaluator-settings.ts'
 import type { LoadedEnvironment } from './eval-env/load.ts'
 import { mayBeRealSystem, REAL_SYSTEM } from './real-system.ts'
@@ -40,7 +40,7 @@ export async function evaluationOf(
   if (mayBeReal && everySteps === null) {
     if (!endsAtPlateau) return `${REAL_SYSTEM}; ${flag('eval-every')} allows a further instance`
     const message = `${flag('until', 'plateau')} plays random and constant actions in a further instance, and ${REAL_SYSTEM}; add ${flag('eval-every')} to allow that.`
-    throw new GrapevineError('usage', 'local', message)
+    throw usageError(message)
   }
   const playsBaselines = (!mayBeReal || endsAtPlateau) && manifest.search === undefined
   return { everySteps, settings: { ...learner, ...(machine && !mayBeReal && { machine }) }, allowance, playsBaselines }

@@ -7,7 +7,7 @@ import { stat } from 'node:fs/promises'
 import { readTextFile } from '../platform/node/text-file.ts'
 import { type Host, isLocal, readEntry } from '../settings/machines/hosts.ts'
 import { flag } from '../util/advice.ts'
-import { GrapevineError, messageOf } from '../util/errors.ts'
+import { messageOf, usageError } from '../util/errors.ts'
 
 /**
  * Matches one entry, up to the next comma. A comma inside a field's value does not count if it is in quotes, or if it lies in a path before
@@ -31,7 +31,7 @@ async function isFile(text: string): Promise<boolean> {
 }
 
 async function readHostsFile(path: string): Promise<Host[]> {
-  const refusal = (message: string) => new GrapevineError('usage', 'local', message, { path })
+  const refusal = (message: string) => usageError(message, { path })
   const text = await readTextFile(path).catch((error: unknown) => {
     throw refusal(`Cannot read the hosts in ${path} (${flag('hosts')}): ${messageOf(error)}.`)
   })

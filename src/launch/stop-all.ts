@@ -10,7 +10,7 @@ import { lockHolder } from '../platform/node/lock.ts'
 import type { HostStatus } from '../ports/hosts.ts'
 import { readHosts } from '../settings/machines/hosts.ts'
 import { flag } from '../util/advice.ts'
-import { GrapevineError } from '../util/errors.ts'
+import { GrapevineError, usageError } from '../util/errors.ts'
 import { listed } from '../util/listed.ts'
 import type { AskedHost } from './asking/asked-host.ts'
 import { RunHosts } from './asking/run-hosts.ts'
@@ -83,11 +83,11 @@ function hostsNamed(list: string, hosts: readonly AskedHost[], folder: string): 
   const find = (name: string) =>
     hosts.find(({ known }) => known.host.name === name || (known.peers.length === 1 && known.peers[0]!.name === name))
   const read = find(list) === undefined ? readHosts(list) : { value: [{ name: list }] }
-  if ('fault' in read) throw new GrapevineError('usage', 'local', `--host ${read.fault}.`)
+  if ('fault' in read) throw usageError(`--host ${read.fault}.`)
   const unknown = read.value.find(({ name }) => find(name) === undefined)
   if (unknown === undefined) return [...new Set(read.value.map(({ name }) => find(name)!))]
   const names = hosts.length === 0 ? 'it has no hosts' : `its hosts are ${listed(hosts.map(({ known }) => known.host.name))}`
-  throw new GrapevineError('usage', 'local', `The run in ${folder} has no host ${unknown.name}; ${names}.`)
+  throw usageError(`The run in ${folder} has no host ${unknown.name}; ${names}.`)
 }
 
 async function defaultFolder(): Promise<string> {

@@ -23,7 +23,7 @@ import type { PeerSettings } from '../settings/settings.ts'
 import { loadCheckpoint } from '../store/checkpoints.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { flag, namedCaller } from '../util/advice.ts'
-import { GrapevineError } from '../util/errors.ts'
+import { GrapevineError, usageError } from '../util/errors.ts'
 import { decodeManifest, requireOwn } from '../wire/manifest.ts'
 import type { Layout } from './host/host.ts'
 import { INDEX_STRIDE } from './limits.ts'
@@ -65,7 +65,7 @@ export async function taskOf(asked: PeerSettings, folder: string): Promise<Task>
   const { inPython, joinFlag } = sourceOf(id)
   if (module === undefined && (isOwn || joinFlag === '--env')) {
     const message = `${flag('hosts')} copies the environment's files, and no file is named for ${id}; name its module with ${flag('env')}.`
-    throw new GrapevineError('usage', 'local', message)
+    throw usageError(message)
   }
   const trained = shipped({ id, options, module }, settings, excluded)
   const { listing, options: passed } = trained
@@ -80,7 +80,7 @@ export async function taskOf(asked: PeerSettings, folder: string): Promise<Task>
   const apart = [...places.keys()].find((place) => isAbsolute(relative(root, place)))
   if (apart !== undefined && hasRemote(settings.hosts)) {
     const message = `${flag('hosts')} copies files with their places relative to ${cwd}, and ${apart} is on another drive; start from a folder on its drive, and keep all files of the environment there.`
-    throw new GrapevineError('usage', 'local', message)
+    throw usageError(message)
   }
   const nameOf = (path: string) => slashed(relative(root, path))
   const local = localOf({ ...settings, environmentOptions: {}, evalEnvOptions: {} }, false)
@@ -124,7 +124,7 @@ async function shippedEvalEnv(settings: PeerSettings, trained: Environment, excl
   const evalEnv = evalEnvBeside(trained, await loadEvalEnv(settings), settings)
   if (evalEnv.module === undefined && !sourceOf(evalEnv.id).bundled) {
     const message = `${flag('hosts')} copies the evaluation environment's files, and no file is named for ${evalEnv.id}; name its module with ${flag('eval-env')}.`
-    throw new GrapevineError('usage', 'local', message)
+    throw usageError(message)
   }
   return shipped(evalEnv, { include: [], exclude: [] }, excluded)
 }

@@ -1,5 +1,5 @@
 /** Registers custom algorithms. A definition is validated once, here, so that mistakes are reported before a run is created. */
-import { GrapevineError } from '../util/errors.ts'
+import { usageError } from '../util/errors.ts'
 import type { AlgorithmDefinition } from './algorithms/definition.ts'
 import { addAlgorithm, algorithmsWith } from './algorithms/registry.ts'
 import { isValid } from './hyperparameters.ts'
@@ -16,14 +16,15 @@ export function registerAlgorithm<Values>(definition: Omit<AlgorithmDefinition<V
   const { id, aliases = [] } = definition ?? {}
   for (const name of [id].concat(aliases)) {
     if (typeof name !== 'string' || !/^[a-z][a-z0-9-]{0,31}$/.test(name)) {
-      throw usage(`"${name}" is not a valid id for an algorithm; choose a name in lower case.`)
+      throw usageError(`"${name}" is not a valid id for an algorithm; choose a name in lower case.`)
     }
     if (algorithmsWith((known) => known.id === name || known.aliases?.includes(name)).length > 0) {
-      throw usage(`There is already an algorithm "${name}"; choose another id.`)
+      throw usageError(`There is already an algorithm "${name}"; choose another id.`)
     }
   }
   const lacking = lackingOf(definition as AlgorithmDefinition)
-  if (lacking.length > 0) throw usage(`The definition of the algorithm "${id}" needs ${lacking.join('; ')}. See docs/new-algorithm.md.`)
+  if (lacking.length > 0)
+    throw usageError(`The definition of the algorithm "${id}" needs ${lacking.join('; ')}. See docs/new-algorithm.md.`)
   addAlgorithm({ ...definition, loadActor: undefined } as unknown as AlgorithmDefinition)
 }
 
@@ -44,8 +45,4 @@ function lackingOf(definition: AlgorithmDefinition): readonly string[] {
       .filter((name) => !isUsable(presets?.[name]))
       .map((name) => `a preset "${name}" with hyperparameters, network, horizonSteps and period`),
   ]
-}
-
-function usage(message: string): GrapevineError {
-  return new GrapevineError('usage', 'local', message)
 }

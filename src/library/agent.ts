@@ -4,7 +4,7 @@
 import { type Ending, TellingAgent } from '../platform/node/agents/agent.ts'
 import type { Episodes } from '../platform/node/agents/episodes.ts'
 import type { AgentTask } from '../platform/node/agents/task.ts'
-import { GrapevineError } from '../util/errors.ts'
+import { usageError } from '../util/errors.ts'
 
 export interface Agent<Action> {
   /**
@@ -30,8 +30,7 @@ export function settingsOfAgent(
   flags: Readonly<Record<string, unknown>>,
   joins: boolean,
 ): Readonly<Record<string, unknown>> {
-  if (flags.env !== undefined)
-    throw new GrapevineError('usage', 'local', 'env makes no sense with agent(): the program itself is the environment; leave it out.')
+  if (flags.env !== undefined) throw usageError('env makes no sense with agent(): the program itself is the environment; leave it out.')
   return joins || flags.resume !== undefined ? flags : { ...flags, env: id }
 }
 

@@ -9,7 +9,7 @@ import { registeredEntry } from '../envs/registry.ts'
 import { namedSource } from '../envs/source.ts'
 import type { Source } from '../platform/node/modules/remote/owner.ts'
 import { earlyAssignments } from '../settings/assignments.ts'
-import { GrapevineError } from '../util/errors.ts'
+import { usageError } from '../util/errors.ts'
 import { sha256Hex } from '../util/sha256.ts'
 
 /**
@@ -48,7 +48,7 @@ export function isId(env: unknown): env is string {
 /** Options that a setting can hold stay visible in the run. A class or function gets the others directly. Throws `usage`. */
 export function named(env: unknown, kwargs: Kwargs = {}, keyword = 'envKwargs'): Named {
   if (typeof kwargs !== 'object' || kwargs === null || Array.isArray(kwargs))
-    throw refused(`${keyword} must be an object with the environment's options, such as { size: 10 }.`)
+    throw usageError(`${keyword} must be an object with the environment's options, such as { size: 10 }.`)
   const given = Object.entries(kwargs).filter(([, value]) => value !== undefined)
   if (livesHere(env)) {
     const { name, exported, version } = sourceOf(env)
@@ -59,13 +59,13 @@ export function named(env: unknown, kwargs: Kwargs = {}, keyword = 'envKwargs'):
   }
   const text = env instanceof URL || String(env).startsWith('file:') ? fileURLToPath(env as URL | string) : String(env)
   const flag = isId(text) ? text : resolve(text)
-  if (!isId(text) && !existsSync(flag)) throw refused(`There is no file ${flag}; give the environment's file, its class, or an id.`)
+  if (!isId(text) && !existsSync(flag)) throw usageError(`There is no file ${flag}; give the environment's file, its class, or an id.`)
   const name = basename(flag, isId(text) ? '' : /\.\w+$/.exec(flag)?.[0]).replace(/[^\w.-]/g, '-')
   // Python reads each value as a literal, so that a text stays one even where it looks like a number.
   if (namedSource(flag)?.inPython) return { name, flag, options: given.map(([key, value]) => `${key}=${JSON.stringify(value)}`) }
   const [stuck] = given.find((option) => !travels(option)) ?? []
   if (stuck === undefined) return { name, flag, options: given.map(written) }
-  throw refused(
+  throw usageError(
     `${keyword}.${stuck} cannot reach ${basename(flag)}, whose options are numbers, true, false, null, and text that looks like none of those; let the file load the value itself, or give the environment's class.`,
   )
 }
@@ -87,8 +87,8 @@ function sourceOf(env: unknown): Pick<Source, 'name' | 'exported'> & { readonly 
   const { make = env, step, id } = Object(env) as Exported
   if (typeof make !== 'function') {
     const creating = `() => new ${(Object(env) as object).constructor?.name.replace(/^Object$/, 'MyEnv')}()`
-    if (typeof step === 'function') throw refused(`Training needs several instances; give the class, or a function such as ${creating}.`)
-    throw refused(`An environment is a class, a function that creates one, an id such as "CartPole-v1", or a file, not ${String(env)}.`)
+    if (typeof step === 'function') throw usageError(`Training needs several instances; give the class, or a function such as ${creating}.`)
+    throw usageError(`An environment is a class, a function that creates one, an id such as "CartPole-v1", or a file, not ${String(env)}.`)
   }
   const name = (typeof env === 'function' ? env.name : '').replace(/[^\w]/g, '').slice(0, 80) || 'custom'
   // With the ending, a class that is named like a built-in environment does not get its preset.
@@ -101,8 +101,4 @@ function sourceOf(env: unknown): Pick<Source, 'name' | 'exported'> & { readonly 
 /** A function, or a class and those that it extends. */
 function ancestry(value: unknown): object[] {
   return typeof value === 'function' && value !== Function.prototype ? [value, ...ancestry(Object.getPrototypeOf(value))] : []
-}
-
-function refused(message: string): GrapevineError {
-  return new GrapevineError('usage', 'local', message)
 }

@@ -13,7 +13,7 @@ import { askDaemon, type ControlCommand } from '../platform/node/control.ts'
 import { systemLog } from '../platform/node/log.ts'
 import { usersPolicy } from '../policies/forms/own-policy.ts'
 import type { ActionOf, FormsChoice, PolicyOf } from '../policy.ts'
-import { GrapevineError } from '../util/errors.ts'
+import { GrapevineError, usageError } from '../util/errors.ts'
 import { type Agent, ProgramAgent } from './agent.ts'
 import type { Placement } from './placement.ts'
 import { type EvaluatedPolicy, type EvaluationChoice, type ExportChoice, withWarningsEmitted } from './results.ts'
@@ -153,7 +153,7 @@ export class ProgramPeer implements Peer {
   agent<const Observed extends DeclaredSpace, const Acted extends DeclaredSpace>(
     spaces: AgentSpaces<Observed, Acted>,
   ): Agent<ActionOf<Acted>> {
-    const refused = (message: string) => new GrapevineError('usage', 'local', message)
+    const refused = (message: string) => usageError(message)
     if (this.#task === null) {
       if (this.#begun) throw refused('This peer has begun with an environment; call agent() before start().')
       const task = declareAgent(spaces)
@@ -256,5 +256,5 @@ export class ProgramPeer implements Peer {
 function named(first: string | Listener, second: unknown): { readonly name: string; readonly listener: Listener } {
   const [name, listener] = typeof first === 'string' ? [first, second] : ['', first]
   if (typeof listener === 'function') return { name, listener: listener as Listener }
-  throw new GrapevineError('usage', 'local', `A listener is a function, as in peer.on('mix', (event) => ...), not ${listener}.`)
+  throw usageError(`A listener is a function, as in peer.on('mix', (event) => ...), not ${listener}.`)
 }

@@ -17,7 +17,7 @@ import type { PolicyFile } from '../ports/policy.ts'
 import { type Assigned, ENVIRONMENT_PREFIX, earlyOptions, environmentOptions } from '../settings/assignments.ts'
 import { readAssignments } from '../settings/readers.ts'
 import { wholeNumber } from '../settings/values.ts'
-import { GrapevineError } from '../util/errors.ts'
+import { usageError } from '../util/errors.ts'
 import type { EnvironmentLike } from './environments.ts'
 import { type ReplicaChoice, savedPolicy } from './saved.ts'
 
@@ -121,7 +121,7 @@ async function evaluated(
 ): Promise<EvaluatedPolicy> {
   for (const [name, value] of Object.entries({ episodes, nEnvs: nEnvs ?? 1 })) {
     const count = wholeNumber(value, 1, Number.MAX_SAFE_INTEGER)
-    if ('fault' in count) throw new GrapevineError('usage', 'local', `${name} ${count.fault}.`)
+    if ('fault' in count) throw usageError(`${name} ${count.fault}.`)
   }
   const environment = { id: env, options: optionsOf(set ?? {}) }
   const { played: policy, differences } = playedHere(await saved(), environment, true)
@@ -149,8 +149,8 @@ export function withWarningsEmitted(evaluation: EvaluatedPolicy): EvaluatedPolic
 /** Parses `set` into environment options. Throws `usage` for any other kind of setting. */
 function optionsOf(set: NonNullable<EvaluationChoice['set']>): NonNullable<EnvironmentChoice['options']> {
   const read = readAssignments(set)
-  if ('fault' in read) throw new GrapevineError('usage', 'local', `set ${read.fault}.`)
+  if ('fault' in read) throw usageError(`set ${read.fault}.`)
   const other = Object.keys(read.value).find((name) => !name.startsWith(ENVIRONMENT_PREFIX))
   if (other === undefined) return environmentOptions(read.value, false)
-  throw new GrapevineError('usage', 'local', `An evaluation can only set options of the environment; write env.${other} for ${other}.`)
+  throw usageError(`An evaluation can only set options of the environment; write env.${other} for ${other}.`)
 }

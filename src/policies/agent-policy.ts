@@ -6,7 +6,7 @@
 import { ownAction, paddedMask, paddedObservation } from '../envs/agents/roles.ts'
 import { allowedFlags, maskLayout } from '../envs/module/masks.ts'
 import type { DeclaredSpaces, Role } from '../ports/policy.ts'
-import { GrapevineError } from '../util/errors.ts'
+import { usageError } from '../util/errors.ts'
 import { flatSizes, inOwnForms } from './forms/own-policy.ts'
 import type { ActOptions, Policy } from './forms/types.ts'
 import { batched, requireChoices, requireContinuous } from './inside.ts'
@@ -29,7 +29,7 @@ export function forAgent(policy: Policy, agent: string | number): Policy<unknown
   const index = groups.findIndex(hasAgent)
   if (index < 0) {
     const message = `This policy has no agent "${agent}"; its agents are ${groups.flatMap(({ agents }) => agents).join(', ')}.`
-    throw new GrapevineError('usage', 'local', message, { agent })
+    throw usageError(message, { agent })
   }
   const own = declaredSpaces?.find(hasAgent) ?? spaces?.[index]
   if (roles === undefined) return inOwnForms(policy, own, flatSizes(policy.facts))

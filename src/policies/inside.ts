@@ -1,7 +1,7 @@
 /** Action distributions and values from the outputs of a policy's network; python/grapevine/_inside.py does the same. */
 import type { ForwardPass } from '../learn/networks/forward.ts'
 import type { ActionStage, PolicyFacts, ValueOffset } from '../ports/policy.ts'
-import { GrapevineError } from '../util/errors.ts'
+import { usageError } from '../util/errors.ts'
 import { exp, pow, tanh } from '../util/maths.ts'
 import { requireLength } from '../util/shapes.ts'
 import type { ActionMask, Batched, LookOptions, MeanAndStd } from './forms/types.ts'
@@ -39,7 +39,7 @@ export function batched<Observation, Result>(
 
 /** Throws `usage` where there are no discrete actions. */
 export function requireChoices(choices: readonly number[]): void {
-  if (choices.length === 0) throw new GrapevineError('usage', 'local', 'Continuous actions have no probabilities; call meanAndStd.')
+  if (choices.length === 0) throw usageError('Continuous actions have no probabilities; call meanAndStd.')
 }
 
 /** The probability of each discrete action, in the order of a flat action mask. */
@@ -61,7 +61,7 @@ export function probabilitiesIn({ facts, mask, output }: Seen): Float32Array {
 
 /** Throws `usage` where there are no continuous actions. */
 export function requireContinuous(size: number): void {
-  if (size === 0) throw new GrapevineError('usage', 'local', 'Discrete actions have no mean and standard deviation; call probabilities.')
+  if (size === 0) throw usageError('Discrete actions have no mean and standard deviation; call probabilities.')
 }
 
 export function gaussianIn({ facts: { action }, output }: Seen): MeanAndStd {
@@ -94,7 +94,7 @@ export function qValuesIn(seen: Seen): Float32Array {
   const q = learnedQ(seen)
   if (q !== null) return Float32Array.from(q, (value) => inRewardUnits(seen, value))
   const message = `A policy of ${seen.facts.algorithm} has no Q value for each action, as DQN (apex) has; call value for its expected return.`
-  throw new GrapevineError('usage', 'local', message)
+  throw usageError(message)
 }
 
 /** The Q values in the network's units, with minus infinity for forbidden actions. Null if the policy is not a DQN. */
@@ -110,7 +110,7 @@ function softValue({ input, beyond, critics, output }: Seen): number {
   if (critics === undefined) {
     const message =
       'This policy was saved without its critics, so it has no value. Take it from a checkpoint of the peer that trained it; a run of version 0.3 or earlier must first train a little further.'
-    throw new GrapevineError('usage', 'local', message)
+    throw usageError(message)
   }
   critics.run(Float32Array.from([...input, ...output('mean')!.map(tanh)]), beyond)
   return Math.min(critics.output('q1')![0]!, critics.output('q2')![0]!)
@@ -119,11 +119,7 @@ function softValue({ input, beyond, critics, output }: Seen): number {
 /** The one place where the output of a critic becomes a return in the environment's units. */
 function inRewardUnits({ facts: { rewardScale, valueOffset, wrappers }, observation }: Seen, learned: number): number {
   if (rewardScale === undefined && wrappers.some(({ id }) => id === 'normaliseRewards'))
-    throw new GrapevineError(
-      'usage',
-      'local',
-      "This policy's file is of an earlier version, without the scale of its values; export it again.",
-    )
+    throw usageError("This policy's file is of an earlier version, without the scale of its values; export it again.")
   // A forbidden action must keep its infinite Q value. The reward scale is 0 until returns have varied in training, and multiplying by it
   // would turn that value into NaN.
   if (!Number.isFinite(learned)) return learned

@@ -22,7 +22,7 @@ import { flagsOf } from '../settings/given.ts'
 import { asksForSearch } from '../settings/search/read.ts'
 import { type PeerSettings, resolveSettings } from '../settings/settings.ts'
 import { field, oneOf, type Read, readNumber, shown, wholeNumber } from '../settings/values.ts'
-import { GrapevineError } from '../util/errors.ts'
+import { GrapevineError, usageError } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'
 import { ATTACK_KINDS } from './hostile/kinds.ts'
 import {
@@ -144,13 +144,12 @@ export function resolveSimulation(flags: SimulateFlags, newRun: readonly Fault[]
     faults,
     randomSeed: DEFAULT_SEED,
   })
-  if (hasEvalEnv(asked))
-    throw new GrapevineError('usage', 'local', 'A simulation has no separate evaluation environment; leave --set evalEnv.OPTION out.')
+  if (hasEvalEnv(asked)) throw usageError('A simulation has no separate evaluation environment; leave --set evalEnv.OPTION out.')
   const learning = given.learning !== 'off'
   if (ofStart['share-experience'] === 'adaptive') {
     const message =
       '--share-experience adaptive measures how long steps take on a machine, and simulated ones take none; choose all, or leave it out.'
-    throw new GrapevineError('usage', 'local', message)
+    throw usageError(message)
   }
   const searched = 'newRun' in asked.run && asked.run.newRun.search !== undefined ? asked.run.newRun : null
   const isFree = given.mode === 'free' || TIMED.some((name) => name in own) || searched !== null
@@ -163,12 +162,12 @@ export function resolveSimulation(flags: SimulateFlags, newRun: readonly Fault[]
   const together = 'newRun' in peer.run && chooseCooperation(peer.run.newRun.cooperation, { times }).way === 'rollouts'
   if (given.mode === 'lockstep' && together) {
     const message = '--share-experience all needs time, in which transitions travel, and in lock step none passes; add --mode free.'
-    throw new GrapevineError('usage', 'local', message)
+    throw usageError(message)
   }
   const graph = 'newRun' in peer.run && peer.run.newRun.partner !== null ? graphNamed(peer.run.newRun.partner) : null
   if (graph !== null && graph.peers !== (given.nodes ?? DEFAULT_NODES)) {
     const message = `The graph (--partner) is one of ${graph.peers} peers, 0 to ${graph.peers - 1}, and ${given.nodes ?? DEFAULT_NODES} are simulated; make the two the same.`
-    throw new GrapevineError('usage', 'local', message)
+    throw usageError(message)
   }
   return {
     nodes: given.nodes ?? DEFAULT_NODES,
@@ -304,5 +303,5 @@ function steps({ name, text }: { readonly name: string; readonly text: string },
 /** Checks that a library caller passed an object of settings. */
 export function requireSimulation(value: unknown): asserts value is SimulateFlags {
   if (value !== null && typeof value === 'object' && !Array.isArray(value)) return
-  throw new GrapevineError('usage', 'local', `A simulation takes an object of settings, such as { nodes: 8 }, not ${shown(value)}.`)
+  throw usageError(`A simulation takes an object of settings, such as { nodes: 8 }, not ${shown(value)}.`)
 }

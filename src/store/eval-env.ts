@@ -2,7 +2,7 @@
 import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'
 import { flag } from '../util/advice.ts'
-import { GrapevineError } from '../util/errors.ts'
+import { usageError } from '../util/errors.ts'
 import { parsedJson } from '../util/json.ts'
 
 const schema = z.object({
@@ -27,7 +27,7 @@ export async function loadEvalEnvRecord(storage: Storage, run: string): Promise<
     return { ...rest, options: others }
   } catch {
     const message = `The run's evaluation environment is unknown, because ${fileOf(run)} in its data folder is damaged; resume the run with ${flag('eval-env')}.`
-    throw new GrapevineError('usage', 'local', message)
+    throw usageError(message)
   }
 }
 

@@ -19,6 +19,11 @@ export class GrapevineError<Code extends string = string> extends Error {
   }
 }
 
+/** The error for a wrong flag, setting or argument. */
+export function usageError(message: string, data?: GrapevineError['data']): GrapevineError<'usage'> {
+  return new GrapevineError('usage', 'local', message, data)
+}
+
 /** The message of a thrown error, or any other thrown value as text. */
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown)

@@ -1,7 +1,7 @@
 /** `grapevine completion SHELL`: a script that completes commands and flags in bash, zsh or fish, made from the commands themselves. */
 import { type Command, Option } from 'commander'
 import { FLAGS } from '../../settings/flag-table.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
@@ -59,7 +59,7 @@ export const addCompletion: AddCommand = (program, { io }, finish) => {
     if (script === undefined) {
       const [close] = nearest(shell, Object.keys(SHELLS), 1)
       const hint = close === undefined ? `choose one of ${Object.keys(SHELLS).join(', ')}` : `did you mean ${close}?`
-      throw new GrapevineError('usage', 'local', `There is no completion for ${shell}; ${hint}${close === undefined ? '.' : ''}`)
+      throw usageError(`There is no completion for ${shell}; ${hint}${close === undefined ? '.' : ''}`)
     }
     io.out.write(`${script(program, await knownValues(program))}\n`)
     finish(DONE)

@@ -6,7 +6,7 @@ import type { EnvironmentSpec } from '../../envs/types.ts'
 import { plural } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
 import type { Preflight } from '../../platform/node/threads/preflight-protocol.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import { flagWords } from '../../util/shell/command.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { BAD_USAGE, DONE } from '../exit.ts'
@@ -80,11 +80,7 @@ async function checkTask(
   const { underOurNames } = await import('../../settings/hyperparameters.ts')
   const { environments } = underOurNames(DEFAULT_ALGORITHM, [earlyAssignments([sets])])
   if (environments !== undefined && !(Number.isInteger(environments) && Number(environments) >= 1))
-    throw new GrapevineError(
-      'usage',
-      'local',
-      `environments (--set) must be an integer of at least 1, not ${JSON.stringify(environments)}.`,
-    )
+    throw usageError(`environments (--set) must be an integer of at least 1, not ${JSON.stringify(environments)}.`)
   const preflight = tryModule(env, true, CHECK_STAGE_MS, earlyOptions([sets]), environments as number | undefined).catch(beforeTraining)
   const { id, problems, players, seen, advice = [], isRemote } = await preflight
   const files =

@@ -2,7 +2,7 @@
 
 import { Option } from 'commander'
 import { harmless, mean } from '../../observe/format.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { GrapevineError, usageError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 import { sshOptions } from '../io.ts'
@@ -38,7 +38,7 @@ interface Flags {
 function episodesOf(given: string | undefined, of: string): number | undefined {
   if (given === undefined) return undefined
   if (of === 'swarm' || of === 'mean') return wholeFlag('--episodes', given, 1, MAX_EVAL_EPISODES)
-  throw new GrapevineError('usage', 'local', '--episodes needs --of swarm or --of mean: other exports play only what a comparison needs.')
+  throw usageError('--episodes needs --of swarm or --of mean: other exports play only what a comparison needs.')
 }
 
 export const addExport: AddCommand = (program, { io }, finish) => {
@@ -58,8 +58,8 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     const { EXPORT_FORMATS, exportPolicy, formatOf } = await import('../../policies/files/export-policy.ts')
     const format = given ?? formatOf(out ?? '')
     const chosen = EXPORT_FORMATS.find((name) => name === format)
-    if (chosen === undefined) throw new GrapevineError('usage', 'local', `--format must be ${EXPORT_FORMATS.join(', ')}, not "${format}".`)
-    if (out === undefined) throw new GrapevineError('usage', 'local', 'export needs --out: the file to write (for tfjs, the folder).')
+    if (chosen === undefined) throw usageError(`--format must be ${EXPORT_FORMATS.join(', ')}, not "${format}".`)
+    if (out === undefined) throw usageError('export needs --out: the file to write (for tfjs, the folder).')
     const [at] = await namedRuns('export', path, run, io.err)
     const usual = await usualReplica(at)
     const of = asked ?? usual

@@ -4,7 +4,7 @@ import { type PeerRow, peersText } from '../../observe/terminal/peers-text.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { findDaemon } from '../../platform/node/data-folder.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 
@@ -44,8 +44,8 @@ export const addPeers: AddCommand = (program, { io }, finish) => {
 }
 
 function checkFlags({ ban, unban, for: time, why }: Flags): void {
-  if (ban !== undefined && unban !== undefined) throw usage('--ban and --unban contradict each other; give one of them.')
-  if (ban === undefined && (time !== undefined || why !== undefined)) throw usage('--for and --why belong to --ban PEER.')
+  if (ban !== undefined && unban !== undefined) throw usageError('--ban and --unban contradict each other; give one of them.')
+  if (ban === undefined && (time !== undefined || why !== undefined)) throw usageError('--for and --why belong to --ban PEER.')
 }
 
 async function change(
@@ -65,10 +65,6 @@ async function change(
 function readTime(text: string): number {
   const [, amount, unit] = /^(\d{1,6})([smhd])$/.exec(text) ?? []
   const seconds = Number(amount) * (UNIT_SECONDS[unit ?? ''] ?? Number.NaN)
-  if (!(seconds > 0)) throw usage(`--for must be a time such as 30m, 1h or 7d, not "${text}".`)
+  if (!(seconds > 0)) throw usageError(`--for must be a time such as 30m, 1h or 7d, not "${text}".`)
   return seconds
-}
-
-function usage(message: string): GrapevineError {
-  return new GrapevineError('usage', 'local', message)
 }

@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { harmless, plural } from '../../observe/format.ts'
 import type { RunReport } from '../../observe/reports/run-report.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 import { type Output, sshOptions } from '../io.ts'
@@ -104,7 +104,7 @@ async function ofSeveral(runs: readonly RunAt[], version: string, lacking: reado
   const lines = bySetting(named).length
   if (lines > MAX_REPORTED_RUNS) {
     const message = `A report can draw ${MAX_REPORTED_RUNS} runs so that they can be told apart, and ${lines} were named; name fewer. Seeds of one setting count as one.`
-    throw new GrapevineError('usage', 'local', message)
+    throw usageError(message)
   }
   const missing = named.flatMap(({ label, missing: sentences }) => sentences.map((sentence) => `${label}: ${sentence}`))
   return {
@@ -123,7 +123,7 @@ function factsOf({ replica: { run, steps }, record, missing }: RunReport) {
 async function requireReplaceable(out: string, mark: string): Promise<void> {
   const before = await beginningOf(out)
   if (before === null || before === '' || before.includes(`content="${mark}"`)) return
-  throw new GrapevineError('usage', 'local', `${resolve(out)} is there already and is no report; name another file with --out.`)
+  throw usageError(`${resolve(out)} is there already and is no report; name another file with --out.`)
 }
 
 /** The first MARK_BYTES bytes of a file, or null if it does not exist. */

@@ -4,7 +4,7 @@
  */
 import { appendFileSync, readFileSync, statSync } from 'node:fs'
 import { tooLarge } from '../../platform/node/bounded-file.ts'
-import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { messageOf, usageError } from '../../util/errors.ts'
 import { MAX_RESULTS_BYTES } from '../limits.ts'
 
 export class Kept<Result extends object> {
@@ -30,7 +30,7 @@ export class Kept<Result extends object> {
       // Check now that the file is writable, not after hours of work.
       appendFileSync(file, '')
     } catch (error) {
-      throw new GrapevineError('usage', 'local', `Results cannot be kept in ${file}: ${messageOf(error)}; name another file.`)
+      throw usageError(`Results cannot be kept in ${file}: ${messageOf(error)}; name another file.`)
     }
   }
 

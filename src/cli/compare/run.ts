@@ -21,7 +21,7 @@ import { type Given, gridOf } from '../../sim/compare/grid.ts'
 import { commonTitle, goalOf, heldAt } from '../../sim/compare/groups.ts'
 import { drawPicture } from '../../sim/compare/picture.ts'
 import { comparisonCsv, comparisonTable } from '../../sim/compare/table.ts'
-import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { GrapevineError, messageOf, usageError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { Context } from '../command.ts'
 import { DONE, FAILURE } from '../exit.ts'
@@ -37,7 +37,7 @@ const REACHED = ', which every run of the fewest peers reached'
 /** `command` is the command line as the user typed it. */
 export async function compare(given: Given, command: string, { io }: Pick<Context, 'io'>): Promise<number> {
   const jobs = wholeNumber(given.jobs ?? availableParallelism(), 1, MAX_JOBS)
-  if ('fault' in jobs) throw usage(`--jobs ${jobs.fault}.`)
+  if ('fault' in jobs) throw usageError(`--jobs ${jobs.fault}.`)
   const env = String(given.env ?? DEFAULT_ENVIRONMENT)
   const own = await ownEnvironment(env, earlyOptions([given.set]))
   const grid = gridOf(await withFiles(given, graphNote(io, { json: given.json === true })), {
@@ -113,7 +113,7 @@ function check(grid: readonly Cell[], environment: string) {
     return verdicts.get(way) === null
   })
   const faults = [...new Set([...verdicts.values()].flatMap((fault) => fault?.message ?? []))]
-  if (faults.length > 0 && !cells.some(({ nodes }) => nodes > 1)) throw usage(faults.join('\n'))
+  if (faults.length > 0 && !cells.some(({ nodes }) => nodes > 1)) throw usageError(faults.join('\n'))
   return { cells, leftOut: faults.map((fault) => `left out: ${fault}`), threshold: threshold as number | null }
 }
 
@@ -142,7 +142,7 @@ async function withFiles(given: Given, note: GraphNote): Promise<Given> {
   const partner = rules === undefined ? undefined : await Promise.all(rules.map((rule) => readPartnerGraph(rule, note)))
   if (typeof given.scenario !== 'string') return { ...given, partner: partner?.join() }
   const scenario = await readTextFile(given.scenario).catch((error: unknown) => {
-    throw usage(`Cannot read the scenario ${given.scenario}: ${messageOf(error)}.`)
+    throw usageError(`Cannot read the scenario ${given.scenario}: ${messageOf(error)}.`)
   })
   return { ...given, partner: partner?.join(), scenario }
 }
@@ -150,10 +150,6 @@ async function withFiles(given: Given, note: GraphNote): Promise<Given> {
 /** Checks now that the file is writable, not after hours of work. */
 async function requireWritable(path: string, flag: string): Promise<void> {
   await appendFile(path, '').catch((error: unknown) => {
-    throw usage(`Cannot write ${path} (${flag}): ${messageOf(error)}.`)
+    throw usageError(`Cannot write ${path} (${flag}): ${messageOf(error)}.`)
   })
-}
-
-function usage(message: string): GrapevineError {
-  return new GrapevineError('usage', 'local', message)
 }

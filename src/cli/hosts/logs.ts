@@ -9,7 +9,7 @@ import { PeerLog } from '../../launch/asking/logs.ts'
 import type { Link } from '../../launch/ssh.ts'
 import { harmless } from '../../observe/format.ts'
 import { type HostPeer, hasEnded } from '../../ports/hosts.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import { listed } from '../../util/listed.ts'
 import { DONE, FAILURE } from '../exit.ts'
 import type { Io } from '../io.ts'
@@ -28,18 +28,14 @@ export async function showLogs(at: RunAt, request: LogsRequest, io: Io, signal: 
   const { wanted, json } = request
   const run = await hostsOf(at, io, signal)
   const none = `${at.path} holds no run that was started with --hosts, and other peers print to their own terminal; name a launcher's folder with --data-dir.`
-  if (run === null) throw new GrapevineError('usage', 'local', none)
+  if (run === null) throw usageError(none)
   const isMeant = (host: AskedHost) => wanted === undefined || host.known.host.name === wanted || peersOf(host, wanted).length > 0
   // Ask the hosts, because the folder may not have stored the peers' names yet.
   if (!run.hosts.some(isMeant)) tellProblems(await run.ask(), io)
   const hosts = run.hosts.filter(isMeant)
   if (hosts.length === 0) {
     const names = run.hosts.flatMap(({ known: { host, peers } }) => (peers.length === 0 ? host.name : peers.map(({ name }) => name)))
-    throw new GrapevineError(
-      'usage',
-      'local',
-      `This run has no peer "${wanted}"; it has ${listed(names)}. A folder is named with --data-dir.`,
-    )
+    throw usageError(`This run has no peer "${wanted}"; it has ${listed(names)}. A folder is named with --data-dir.`)
   }
   const isOne = wanted !== undefined && hosts.flatMap((host) => peersOf(host, wanted)).length <= 1
   const show = (peer: string, line: string) =>

@@ -1,7 +1,7 @@
 /** Writes a self-contained page to a file. Errors name the flag that gave the path. */
 import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { type GrapevineError, messageOf, usageError } from '../../util/errors.ts'
 
 /** Throws `usage` where the file cannot be written. */
 export async function writePage(path: string, flag: '--out' | '--report', page: string | Uint8Array): Promise<void> {
@@ -14,5 +14,5 @@ export async function writePage(path: string, flag: '--out' | '--report', page: 
 
 export function cannotWrite(path: string, flag: '--out' | '--report', error: unknown): GrapevineError {
   const reason = messageOf(error)
-  return new GrapevineError('usage', 'local', `Cannot write the report to ${resolve(path)} (${flag}): ${reason}.`)
+  return usageError(`Cannot write the report to ${resolve(path)} (${flag}): ${reason}.`)
 }

@@ -11,7 +11,7 @@ import type { EnvironmentChoice } from '../../policies/files/played-environment.
 import { isSearchFolder, REPLICAS, type SavedPolicy } from '../../policies/files/saved-policy.ts'
 import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, environmentOptions } from '../../settings/assignments.ts'
 import { byCaller, flag, flagsText } from '../../util/advice.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { GrapevineError, usageError } from '../../util/errors.ts'
 import type { Output } from '../io.ts'
 import type { RunAt } from '../runs/choice.ts'
 import { withProgress } from './progress.ts'
@@ -46,7 +46,7 @@ export async function namedRuns(
   const { chosenRuns } = await import('../runs/choice.ts')
   const [first, ...others] = await chosenRuns([paths ?? []].flat(), [runs ?? []].flat(), err)
   if (first !== undefined) return [first, ...others]
-  throw new GrapevineError('usage', 'local', `${command} needs <path>: ${PATH_MEANS}; or --run with a run that grapevine runs lists.`)
+  throw usageError(`${command} needs <path>: ${PATH_MEANS}; or --run with a run that grapevine runs lists.`)
 }
 
 /**
@@ -83,7 +83,7 @@ export async function environmentChoice(
 /** The checkpoint that `--of` chooses in a data folder, or null for a file. Throws `usage` if `of` is unknown, and the errors of loading. */
 export async function chosenReplica(of: string, request: RunRequest, err: Output): Promise<Chosen | null> {
   const which = REPLICAS.find((name) => name === of)
-  if (which === undefined) throw new GrapevineError('usage', 'local', `--of must be ${REPLICAS.join(', ')}, swarm, not "${of}".`)
+  if (which === undefined) throw usageError(`--of must be ${REPLICAS.join(', ')}, swarm, not "${of}".`)
   const { chosenIfFolder } = await import('../../daemon/results/run-policy.ts')
   return withProgress(err, (progress) => chosenIfFolder(which, { ...request, progress }))
 }
@@ -148,9 +148,5 @@ function naming(unnamed: GrapevineError, path: string | undefined): string {
 export function wholeFlag(typed: string, text: string, min: number, max: number): number {
   const value = Number(text)
   if (/^\d+$/.test(text) && value >= min && value <= max) return value
-  throw new GrapevineError(
-    'usage',
-    'local',
-    `${flag(typed.slice('--'.length))} must be a whole number from ${min} to ${max}, not "${text}".`,
-  )
+  throw usageError(`${flag(typed.slice('--'.length))} must be a whole number from ${min} to ${max}, not "${text}".`)
 }

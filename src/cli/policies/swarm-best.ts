@@ -11,7 +11,7 @@ import { table } from '../../observe/terminal/status-text.ts'
 import type { Fetched } from '../../peer/policies/kept.ts'
 import type { PolicyPlay } from '../../policies/evaluate-policy.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 import type { Output } from '../io.ts'
 import { withProgress } from './progress.ts'
@@ -50,11 +50,7 @@ export async function bestOfSwarm(
 ): Promise<ReportedBest> {
   const { path, run, choice = {} } = request
   if ((await stat(path).catch(() => null))?.isDirectory() === false)
-    throw new GrapevineError(
-      'usage',
-      'local',
-      `--of swarm needs the data folder of a peer, and ${path} is a file; leave --of out to use it.`,
-    )
+    throw usageError(`--of swarm needs the data folder of a peer, and ${path} is a file; leave --of out to use it.`)
   const hosts = isFresh ? undefined : (await updatedRun(request)).fetched
   const current = hosts?.current ?? new Map<string, boolean>()
   const { fetched: sent, failure } = isFresh ? { fetched: {}, failure: null } : await fetchSwarmPolicies(path, run, [...current.keys()])

@@ -2,7 +2,7 @@
 import { plural } from '../../observe/format.ts'
 import { withTilde } from '../../platform/node/data-folder.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { GrapevineError, usageError } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import type { Output } from '../io.ts'
 import { MAX_CANDIDATE_RUNS } from '../limits.ts'
@@ -67,5 +67,5 @@ function candidates(runs: readonly ListedRun[], paths: readonly string[]): strin
 }
 
 function usage(...lines: readonly string[]): GrapevineError {
-  return new GrapevineError('usage', 'local', lines.join('\n'))
+  return usageError(lines.join('\n'))
 }

@@ -3,7 +3,7 @@
  * npm.ps1. npm leaves such flags in environment variables. Without this, `npm start -- --resume` in PowerShell would create a new run.
  */
 import type { Command, Option } from 'commander'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import { isThroughNpm, type Variables } from '../../util/shell/user-shell.ts'
 
 /** The scripts of package.json that start this program. */
@@ -33,7 +33,7 @@ export function takeNpmFlags(argv: readonly string[], program: Command, env: Rec
   const parted = taken.filter(({ option, value }) => option.required && value === NO_VALUE).map(({ option }) => option.long)
   if (parted.length > 0) {
     const message = `npm took ${parted.join(', ')} for itself, because no -- reached it. Write -- before the flags, and in PowerShell npm.cmd for npm, as in npm.cmd run grapevine -- ${name} ${parted[0]} VALUE.`
-    throw new GrapevineError('usage', 'local', message)
+    throw usageError(message)
   }
   return [name!, ...taken.map(({ option, value }) => (value === NO_VALUE ? option.long! : `${option.long}=${value}`)), ...rest]
 }

@@ -15,7 +15,7 @@ import { declaredAgent } from '../../platform/node/agents/task.ts'
 import type { Caller, ControlHandlers } from '../../platform/node/control.ts'
 import type { OwnModule } from '../../ports/learner-settings.ts'
 import { flag } from '../../util/advice.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 
 export function agentCommands(modules: readonly OwnModule[]): ControlHandlers {
   const task = modules.map(({ file }) => declaredAgent(file)).find((found) => found !== undefined)
@@ -23,7 +23,7 @@ export function agentCommands(modules: readonly OwnModule[]): ControlHandlers {
   const agentOf = (caller: Caller): TellingAgent => {
     if (task === undefined) {
       const message = `Agents need a run of their own environment: start it with ${flag('env', './agent.json')}, a file that declares their observation and action spaces.`
-      throw new GrapevineError('usage', 'local', message)
+      throw usageError(message)
     }
     const known = agents.get(caller)
     if (known !== undefined) return known
@@ -39,7 +39,7 @@ export function agentCommands(modules: readonly OwnModule[]): ControlHandlers {
       return listed(agent.act(observation, { reward, mask }))
     },
     end({ observation, reward, info, truncated = false }, caller) {
-      if (typeof truncated !== 'boolean') throw new GrapevineError('usage', 'local', '"truncated" is true or false.')
+      if (typeof truncated !== 'boolean') throw usageError('"truncated" is true or false.')
       agentOf(caller).end({ observation, reward, info, truncated })
     },
   }

@@ -4,7 +4,7 @@ import type { PeerRow } from '../../observe/terminal/peers-text.ts'
 import type { Peer } from '../../peer/peer.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
 import { peerIdBytes } from '../../util/addresses/peer-id.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import { MAX_BAN_SECONDS, MAX_BAN_WHY, MIN_PEER_SUFFIX } from '../limits.ts'
 import type { Bans } from './bans.ts'
 
@@ -58,10 +58,10 @@ export function listPeers({ peer, network, bans }: AccessControl): readonly Peer
 export async function banPeer(door: AccessControl, request: Readonly<Record<string, unknown>>): Promise<{ readonly peer: PeerId }> {
   const { why, seconds } = request
   const id = meant(door, request.peer)
-  if (id === door.network.id) throw usage('A peer cannot ban itself; give the id of another one.')
-  if (typeof why !== 'string' || why.length > MAX_BAN_WHY) throw usage(`--why is a text of at most ${MAX_BAN_WHY} characters.`)
+  if (id === door.network.id) throw usageError('A peer cannot ban itself; give the id of another one.')
+  if (typeof why !== 'string' || why.length > MAX_BAN_WHY) throw usageError(`--why is a text of at most ${MAX_BAN_WHY} characters.`)
   if (seconds !== null && !(typeof seconds === 'number' && Number.isSafeInteger(seconds) && seconds > 0 && seconds <= MAX_BAN_SECONDS)) {
-    throw usage(`--for is a time of at most ${MAX_BAN_SECONDS / 86_400} days; leave it out for a ban without an end.`)
+    throw usageError(`--for is a time of at most ${MAX_BAN_SECONDS / 86_400} days; leave it out for a ban without an end.`)
   }
   await door.bans.ban(id, why, seconds)
   door.peer.shutOut(id)
@@ -71,24 +71,20 @@ export async function banPeer(door: AccessControl, request: Readonly<Record<stri
 
 export async function unbanPeer(door: AccessControl, request: Readonly<Record<string, unknown>>): Promise<{ readonly peer: PeerId }> {
   const id = meant(door, request.peer)
-  if (!(await door.bans.lift(id))) throw usage(`Peer ${id} is not banned.`)
+  if (!(await door.bans.lift(id))) throw usageError(`Peer ${id} is not banned.`)
   return { peer: id }
 }
 
 /** The peer whose id is `text` or ends in it. */
 function meant(door: AccessControl, text: unknown): PeerId {
-  if (typeof text !== 'string') throw usage('No peer was named.')
+  if (typeof text !== 'string') throw usageError('No peer was named.')
   if (peerIdBytes(text) !== null) return text
   const ending = text.replace(/^\.+/, '')
   const matches = ending.length < MIN_PEER_SUFFIX ? [] : listPeers(door).filter(({ id }) => id.endsWith(ending))
   const [only, ...others] = matches
   if (only === undefined || others.length > 0) {
     const what = only === undefined ? 'No peer is' : `${matches.length} peers are`
-    throw usage(`${what} known by an id that ends in "${text}"; give the whole id, as grapevine peers prints it.`)
+    throw usageError(`${what} known by an id that ends in "${text}"; give the whole id, as grapevine peers prints it.`)
   }
   return only.id
-}
-
-function usage(message: string): GrapevineError {
-  return new GrapevineError('usage', 'local', message)
 }

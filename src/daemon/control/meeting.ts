@@ -3,13 +3,13 @@ import { requireSameRun } from '../../peer/joining/adopt.ts'
 import type { PeerPorts, Run } from '../../peer/run/run.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { withDeadline } from '../../util/deadline.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { GrapevineError, usageError } from '../../util/errors.ts'
 import { MEET_MS } from '../limits.ts'
 
 /** `address` is unvalidated. Fails with a dial error, or with `other_run` after disconnecting from a peer of another run. */
 export function meet(run: Run, ports: PeerPorts, address: unknown): Promise<{ readonly peer: PeerId }> {
   const { network, clock } = ports
-  if (typeof address !== 'string') throw new GrapevineError('usage', 'local', 'No address was given.')
+  if (typeof address !== 'string') throw usageError('No address was given.')
   const late = new GrapevineError('timeout', 'network', `${address} does not answer; is that peer running, and can this machine reach it?`)
   return withDeadline(clock, MEET_MS, new AbortController().signal, late, async (inTime) => {
     const peer = await network.dial(address, inTime)

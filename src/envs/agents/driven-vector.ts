@@ -5,7 +5,7 @@
 
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { assignedName } from '../../util/advice.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { GrapevineError, usageError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { choicesOf, sampleAction } from '../spaces.ts'
 import type { ActionMasks, BoxSpace, Space, VectorBuffers, VectorEnvironment } from '../types.ts'
@@ -27,7 +27,7 @@ export class DrivenVector implements VectorEnvironment {
   constructor(rows: number, observationSpace: BoxSpace, actionSpace: Space, masked: boolean, line: Line | null) {
     if (rows !== 1 && line !== null) {
       const message = `Agents are one environment for their learner, however many there are; leave ${assignedName('environments')} out.`
-      throw new GrapevineError('usage', 'local', message)
+      throw usageError(message)
     }
     this.count = rows
     this.observationSpace = observationSpace

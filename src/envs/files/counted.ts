@@ -7,7 +7,7 @@ import { readdirSync, realpathSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import { flag } from '../../util/advice.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import { INCLUDED_FILES_MAX } from './limits.ts'
 
 const SKIPPED_FOLDERS = ['__pycache__', 'node_modules', 'site-packages', 'dist-packages', '.git', '.cache']
@@ -55,7 +55,7 @@ export class SkippedFolders {
       }
       if (files.length <= INCLUDED_FILES_MAX) continue
       const message = `${path} holds more than ${INCLUDED_FILES_MAX} files, too many to compare between peers; name a smaller folder with ${flag('include')}.`
-      throw new GrapevineError('usage', 'local', message, { path })
+      throw usageError(message, { path })
     }
     return files
   }

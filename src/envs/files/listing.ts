@@ -9,7 +9,7 @@ import { existsSync, realpathSync } from 'node:fs'
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path'
 import type { ListedFiles } from '../../ports/files.ts'
 import { flag } from '../../util/advice.ts'
-import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { GrapevineError, messageOf, usageError } from '../../util/errors.ts'
 import type { EnvironmentSpec } from '../types.ts'
 import { SkippedFolders } from './counted.ts'
 import { earlierDigests, fileDigest } from './digest.ts'
@@ -59,11 +59,7 @@ export function listFiles(
   const included = includedPaths.map(nameOf)
   const excluded = exclude.flatMap((typed) => excludedNames(typed, folder, nameOf, paths))
   if (named !== null && excluded.includes(named))
-    throw new GrapevineError(
-      'usage',
-      'local',
-      `${flag('exclude')} names ${named}, the environment's own file, which always counts; leave it out.`,
-    )
+    throw usageError(`${flag('exclude')} names ${named}, the environment's own file, which always counts; leave it out.`)
 
   // The most specific path decides: a file can be included from an excluded folder, and the other way round.
   const counts = (name: string) => name === named || depthIn([...excluded, ...excludedByRun], name) < Math.max(0, depthIn(included, name))
@@ -118,11 +114,7 @@ function found(used: UsedFiles | null, nameOf: (path: string) => string, skipped
 function includedPath(typed: string, folder: string): string {
   const path = [resolve(typed), resolve(folder, typed)].find((one) => existsSync(one))
   if (path !== undefined) return path
-  throw new GrapevineError(
-    'usage',
-    'local',
-    `${flag('include')} names ${typed}, but there is nothing at ${resolve(typed)}; name a file or folder.`,
-  )
+  throw usageError(`${flag('include')} names ${typed}, but there is nothing at ${resolve(typed)}; name a file or folder.`)
 }
 
 /**

@@ -12,7 +12,7 @@ import { isLocal } from '../../settings/machines/hosts.ts'
 import { localOf } from '../../settings/printed.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { caller, flag } from '../../util/advice.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { type GrapevineError, usageError } from '../../util/errors.ts'
 import { readRequirements } from '../setup/requirements.ts'
 import { versionsIn } from '../setup/versions.ts'
 import { inheritedFlags, type Task } from '../task.ts'
@@ -70,5 +70,5 @@ function filesOf({ sources, data }: ProgramScript, { include, exclude }: PeerSet
 }
 
 function refusal(message: string): GrapevineError {
-  return new GrapevineError('usage', 'local', `${message}.`)
+  return usageError(`${message}.`)
 }

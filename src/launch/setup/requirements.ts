@@ -9,7 +9,7 @@ import { dirname, isAbsolute, relative, resolve } from 'node:path'
 import { SkippedFolders } from '../../envs/files/counted.ts'
 import { readTextFile } from '../../platform/node/text-file.ts'
 import { caller, flag, inTypeScript } from '../../util/advice.ts'
-import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { messageOf, usageError } from '../../util/errors.ts'
 import { ownFile } from '../../util/own-files.ts'
 import { CHUNK_BYTES, OLDEST_NODE } from '../limits.ts'
 import { commonFolder, shortDigest, slashed, sourceFiles, treeId } from '../tree.ts'
@@ -99,7 +99,7 @@ function packagePath(line: string): string {
 async function linesOf(path: string): Promise<string[]> {
   const text = await readTextFile(path, { mayBeEmpty: true }).catch((error: unknown) => {
     const message = `Cannot read ${path} (${flag('requirements')}): ${messageOf(error)}; name a file as \`pip install -r\` takes it.`
-    throw new GrapevineError('usage', 'local', message, { path })
+    throw usageError(message, { path })
   })
   const lines = text
     .replace(/(^|\s)#.*/gm, '$1')

@@ -1,7 +1,7 @@
 /** What the library's thread cannot do, because only the program's thread has the code. */
 import { isCustomAlgorithm } from '../../learn/algorithms/registry.ts'
 import { isCustomStrategy } from '../../settings/strategy-names.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import { livesHere, named } from '../environments.ts'
 
 type Choices = Readonly<Record<string, unknown>>
@@ -16,10 +16,10 @@ export function requireUsableInThread({ hosts, env, evalEnv, ...others }: Choice
   const custom = customPartOf(others)
   if (custom !== undefined) {
     const message = `${custom} is registered only in this program's thread; to use it, give createPeer the id of a built-in environment, or of a synchronous one of registerEnv.`
-    throw new GrapevineError('usage', 'local', message)
+    throw usageError(message)
   }
   const lent = [env, evalEnv].find((one) => one !== undefined && livesHere(one))
   if (hosts === undefined || lent === undefined) return
   const message = `hosts needs a file, because ${named(lent).name} exists only in this program; export it as the default of a module, and give that module's path, such as './env.ts'.`
-  throw new GrapevineError('usage', 'local', message)
+  throw usageError(message)
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { TrainRequest } from '../../cli/train/request.ts'
 import { snakeCase } from '../../util/advice.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import type { PeerFlags } from '../choices.ts'
 import type { EnvironmentLike, Kwargs } from '../environments.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
@@ -87,24 +87,25 @@ export type TrainOptions = OwnOptions & Omit<PeerFlags, NotInTrain> & Hyperparam
 /** The part of the request that needs no environment. Throws `usage`. */
 export function requestOf(options: TrainOptions): Omit<TrainRequest, 'env' | 'set' | 'dataDir' | 'config'> {
   if (typeof options !== 'object' || options === null)
-    throw refused(`train() takes its options as an object, such as { steps: 100_000 }, not ${String(options)}.`)
+    throw usageError(`train() takes its options as an object, such as { steps: 100_000 }, not ${String(options)}.`)
   const { steps, totalSteps, minutes, config, dataDir, callback, keep = 'last', join: joined, signal, ...others } = options
   const { envKwargs: _, evalEnv: __, evalEnvKwargs: ___, processes, restartEnvs, verbose, ...settings } = others
-  if (callback !== undefined && typeof callback !== 'function') throw refused(`callback must be a function, not ${shown(callback)}.`)
-  if (signal !== undefined && !(signal instanceof AbortSignal)) throw refused('signal must be an AbortSignal, such as controller.signal.')
-  if (keep !== 'last' && keep !== 'best') throw refused(`keep must be "last" or "best", not ${shown(keep)}.`)
-  if (dataDir !== undefined && !isPath(dataDir)) throw refused(`dataDir must be the path of a folder, not ${shown(dataDir)}.`)
+  if (callback !== undefined && typeof callback !== 'function') throw usageError(`callback must be a function, not ${shown(callback)}.`)
+  if (signal !== undefined && !(signal instanceof AbortSignal))
+    throw usageError('signal must be an AbortSignal, such as controller.signal.')
+  if (keep !== 'last' && keep !== 'best') throw usageError(`keep must be "last" or "best", not ${shown(keep)}.`)
+  if (dataDir !== undefined && !isPath(dataDir)) throw usageError(`dataDir must be the path of a folder, not ${shown(dataDir)}.`)
   if (config !== undefined && !isPath(config) && (typeof config !== 'object' || config === null))
-    throw refused(`config must be the path of a settings file, or an object, not ${shown(config)}.`)
+    throw usageError(`config must be the path of a settings file, or an object, not ${shown(config)}.`)
   for (const [name, value] of Object.entries({ restartEnvs, verbose }))
-    if (value !== undefined && typeof value !== 'boolean') throw refused(`${name} must be true or false, not ${shown(value)}.`)
+    if (value !== undefined && typeof value !== 'boolean') throw usageError(`${name} must be true or false, not ${shown(value)}.`)
   for (const [name, value] of Object.entries({ steps, totalSteps, processes }))
     if (value !== undefined && !(Number.isSafeInteger(value) && value > 0))
-      throw refused(`${name} must be a whole number above 0${name === 'processes' ? '' : ', such as 100_000'}, not ${shown(value)}.`)
+      throw usageError(`${name} must be a whole number above 0${name === 'processes' ? '' : ', such as 100_000'}, not ${shown(value)}.`)
   if (minutes !== undefined && !(Number.isFinite(minutes) && minutes > 0))
-    throw refused(`minutes must be a number above 0, such as 30, not ${shown(minutes)}.`)
+    throw usageError(`minutes must be a number above 0, such as 30, not ${shown(minutes)}.`)
   if (steps !== undefined && totalSteps !== undefined)
-    throw refused('train() takes either steps (of each peer) or totalSteps (of all peers together); leave one out.')
+    throw usageError('train() takes either steps (of each peer) or totalSteps (of all peers together); leave one out.')
   const ends = [steps, totalSteps, minutes, settings.until, callback, joined, signal, settings.nTimesteps]
   return {
     ...{ steps: steps ?? null, totalSteps: totalSteps ?? null, minutes: minutes ?? null, threshold: null },
@@ -149,7 +150,7 @@ function plainValue(name: string, value: unknown): unknown {
       const schedule = /^(learningRate|clipRange)$/.test(name)
         ? `; for a linear schedule give ${name} and final${name[0]!.toUpperCase()}${name.slice(1)}`
         : ''
-      throw refused(`${name} must be a finite number, a text, true, false, null or a list of them, not ${shown(one)}${schedule}.`)
+      throw usageError(`${name} must be a finite number, a text, true, false, null or a list of them, not ${shown(one)}${schedule}.`)
     }
     const isRenamed = name.endsWith('Kwargs') && typeof one === 'object' && one !== null && !Array.isArray(one) && key === ''
     return isRenamed ? Object.fromEntries(Object.entries(one).map(([member, inner]) => [snakeCase(member), inner])) : one
@@ -159,8 +160,4 @@ function plainValue(name: string, value: unknown): unknown {
 
 function shown(value: unknown): string {
   return typeof value === 'function' ? 'a function' : typeof value === 'string' ? JSON.stringify(value) : String(value)
-}
-
-function refused(message: string): GrapevineError {
-  return new GrapevineError('usage', 'local', message)
 }

@@ -5,7 +5,7 @@ import { ownPolicy } from '../../policies/forms/own-policy.ts'
 import type { Policy, PolicyOf } from '../../policies/forms/types.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import type { RunSummary } from '../../ports/summary.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
 import { type EnvironmentLike, type Kwargs, named } from '../environments.ts'
 import { type EvaluatedPolicy, type EvaluationChoice, withWarningsEmitted } from '../results.ts'
@@ -64,11 +64,13 @@ export function trainedPolicy({ policy: trained, summary: { last: _, lines, ...f
 
 async function evaluate(policy: PolicyFile, training: Training, options: EvaluateOptions): Promise<EvaluatedPolicy> {
   if (typeof options !== 'object' || options === null)
-    throw refused('evaluate() takes its options as an object, such as { episodes: 100 }.')
+    throw usageError('evaluate() takes its options as an object, such as { episodes: 100 }.')
   const unknown = Object.keys(options).find((name) => !EVALUATE_OPTIONS.includes(name as never))
   if (unknown !== undefined) {
     const [close] = nearest(unknown, EVALUATE_OPTIONS, 1)
-    throw refused(`evaluate() has no option "${unknown}"; ${close ? `did you mean ${close}?` : `it takes ${EVALUATE_OPTIONS.join(', ')}.`}`)
+    throw usageError(
+      `evaluate() has no option "${unknown}"; ${close ? `did you mean ${close}?` : `it takes ${EVALUATE_OPTIONS.join(', ')}.`}`,
+    )
   }
   const { env, envKwargs, opponent, deterministic = true, ...others } = options
   const played = env === undefined ? named(training.env, { ...training.envKwargs, ...envKwargs }) : named(env, envKwargs)
@@ -90,11 +92,7 @@ async function save(policy: PolicyFile, given: string | URL): Promise<void> {
   const path = typeof given === 'string' || given instanceof URL ? pathOf(given) : ''
   if (!/\.(safetensors|onnx)$/i.test(path)) {
     const stem = basename(path, extname(path)) || 'policy'
-    throw refused(`A policy is saved as .safetensors or .onnx, not as "${basename(path)}"; write "${stem}.safetensors".`)
+    throw usageError(`A policy is saved as .safetensors or .onnx, not as "${basename(path)}"; write "${stem}.safetensors".`)
   }
   await exportPolicy(policy, formatOf(path), path, { engine: null, played: null })
-}
-
-function refused(message: string): GrapevineError {
-  return new GrapevineError('usage', 'local', message)
 }

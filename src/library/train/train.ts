@@ -5,7 +5,7 @@ import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import type { AnyEnvironment } from '../../envs/module/declared.ts'
 import { namedSource } from '../../envs/source.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import { type EnvironmentLike, livesHere, type Named, named, travels } from '../environments.ts'
 import { requireUsableInThread } from '../thread/usable.ts'
 import { Call } from './call.ts'
@@ -35,7 +35,7 @@ export async function train(env: EnvironmentLike, options: TrainOptions = {}): P
   requireUsableInThread({ ...asked.keywords, env, evalEnv: options.evalEnv })
   if (processes !== undefined && !('flag' in trained && namedSource(trained.flag)?.inPython)) {
     const message = `processes is for an environment in Python, which ${trained.name} is not; cores limits the threads.`
-    throw new GrapevineError('usage', 'local', message)
+    throw usageError(message)
   }
   signal?.throwIfAborted()
   const folder = dataDir === undefined ? newFolder(trained.name) : resolve(pathOf(dataDir))

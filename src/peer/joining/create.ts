@@ -31,7 +31,7 @@ import { choiceText } from '../../settings/choice-text.ts'
 import type { NewRun } from '../../settings/new-run.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { assignedName, flag } from '../../util/advice.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { GrapevineError, usageError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { canGrow, withProtocol } from '../../wire/abilities.ts'
 import { experienceBytes } from '../../wire/experience.ts'
@@ -141,11 +141,7 @@ function checkExperienceFits(learner: Learner): void {
     format.kind === 'transitions'
       ? ['transition', `leave ${flag('share-experience')} out`]
       : ['rollout', `make ${assignedName('rolloutLength or environments')} smaller, or leave ${flag('share-experience')} out`]
-  throw new GrapevineError(
-    'usage',
-    'local',
-    `One ${what} of this run takes ${bytes} bytes, and peers share ${MAX_EXPERIENCE_BYTES} at a time; ${advice}.`,
-  )
+  throw usageError(`One ${what} of this run takes ${bytes} bytes, and peers share ${MAX_EXPERIENCE_BYTES} at a time; ${advice}.`)
 }
 
 /**

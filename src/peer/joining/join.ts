@@ -20,7 +20,7 @@ import { follow } from '../../util/abort.ts'
 import { isRelayed } from '../../util/addresses/address.ts'
 import { flag } from '../../util/advice.ts'
 import { withDeadline } from '../../util/deadline.ts'
-import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { GrapevineError, messageOf, usageError } from '../../util/errors.ts'
 import { decodeManifest, type Manifest, type ProgramManifest, runId } from '../../wire/manifest.ts'
 import { relayedPeers } from '../membership/relayed.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
@@ -300,9 +300,7 @@ function checkFits(manifest: Manifest, settings: PeerSettings, { workers }: Peer
 
 export function checkGoal({ until, threshold }: PeerSettings, environment: EnvironmentSpec | null): void {
   if (until.kind !== 'solved' || threshold !== null || (environment !== null && environment.threshold !== null)) return
-  throw new GrapevineError(
-    'usage',
-    'local',
+  throw usageError(
     `${flag('until', 'solved')} needs ${flag('threshold')}: no mean return counts as solved for ${environment?.id ?? 'a program'} by itself.`,
   )
 }

@@ -12,7 +12,7 @@ import type { Learner } from '../../ports/learner.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { ProgramSpec } from '../../ports/program.ts'
 import type { Workers } from '../../ports/workers.ts'
-import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { GrapevineError, messageOf, usageError } from '../../util/errors.ts'
 import { systemClock } from './clock.ts'
 import { startLearnerThread } from './learner/learner-thread.ts'
 import { startPlanned } from './learner/planned.ts'
@@ -81,7 +81,7 @@ export function threadWorkers({
 async function inlineLearner(settings: LearnerSettings): Promise<Learner> {
   if (sourceOf(settings.environment.id).kind === 'program') {
     const message = `The custom algorithm ${settings.algorithm.id} learns in this program's thread, and agents need a learner in a thread of its own; use a built-in algorithm, or registerEnv in place of agents.`
-    throw new GrapevineError('usage', 'local', message)
+    throw usageError(message)
   }
   const [{ InlineLearner }, { createLearner }] = await Promise.all([import('../inline/learner.ts'), import('../../learn/learner.ts')])
   await registerOwn({ ...settings, modules: [] })

@@ -9,7 +9,7 @@
  */
 import { isList } from '../../envs/module/values.ts'
 import type { DeclaredSpaces, PolicyFacts, PolicyFile, StoredSpaces } from '../../ports/policy.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import { product } from '../../util/shapes.ts'
 import { batched } from '../inside.ts'
 import { choicesIn } from '../observing.ts'
@@ -32,7 +32,7 @@ export function ownPolicy<Env = unknown>(file: PolicyFile): PolicyOf<Env> {
 /** Throws `usage` for an unknown choice, and `bad_policy` if its spaces are needed and unusable. */
 export function usersPolicy<Env = unknown>(file: PolicyFile, { forms = file.facts.forms }: FormsChoice = {}): PolicyOf<Env> {
   if (forms !== undefined && forms !== 'own' && forms !== 'flat')
-    throw new GrapevineError('usage', 'local', `forms is 'own' or 'flat', not ${JSON.stringify(forms)}.`)
+    throw usageError(`forms is 'own' or 'flat', not ${JSON.stringify(forms)}.`)
   const facts = forms === undefined ? file.facts : { ...file.facts, forms }
   const flat = policyOf({ ...file, facts })
   const all = facts.declaredSpaces ?? facts.spaces

@@ -10,7 +10,7 @@ import { Evaluator } from '../../learn/evaluate/evaluate.ts'
 import { playedVector } from '../../learn/evaluate/match.ts'
 import { planTask } from '../../learn/task-plan.ts'
 import { asksForSearch } from '../../settings/search/read.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { GrapevineError, usageError } from '../../util/errors.ts'
 import type { SimulatedNode } from '../node.ts'
 import { resolveSimulation, type SimulateSettings } from '../options.ts'
 import { SEARCH_STEPS_PER_SECOND } from '../search-pace.ts'
@@ -112,7 +112,7 @@ export function planCell(cell: Cell, environment: string): CellPlan {
   const { threshold, environmentOptions } = settings.peer
   const held = cell.threshold ?? threshold ?? thresholdOf(environment, environmentOptions)
   if (held !== null || cell.whole) return { environment, settings, threshold: held ?? Number.POSITIVE_INFINITY }
-  throw new GrapevineError('usage', 'local', `${environment} has no default threshold; give one with --threshold.`)
+  throw usageError(`${environment} has no default threshold; give one with --threshold.`)
 }
 
 /**

@@ -11,7 +11,7 @@ import { hyperparametersIn } from '../../settings/new-run.ts'
 import { readUntil, yesOrNo } from '../../settings/readers.ts'
 import { asksForSearch, readSearch } from '../../settings/search/read.ts'
 import { asNumber, type Read, wholeNumber } from '../../settings/values.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import { MAX_NODES } from '../limits.ts'
 import type { Cell } from './cell.ts'
 import { DEFAULT_STEPS, EVALUATIONS_OF_A_RUN, MAX_CELLS, MAX_EPISODES, MAX_SEEDS } from './limits.ts'
@@ -38,9 +38,9 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
   const every = read('eval-every', wholeNumber(given['eval-every'] ?? Math.ceil(steps / EVALUATIONS_OF_A_RUN), 1, steps))
   const episodes = given.episodes === undefined ? {} : { episodes: read('episodes', wholeNumber(given.episodes, 1, MAX_EPISODES)) }
   const threshold = given.threshold === undefined ? null : asNumber(given.threshold)
-  if (Number.isNaN(threshold)) throw usage(`--threshold must be a number, not "${given.threshold}".`)
+  if (Number.isNaN(threshold)) throw usageError(`--threshold must be a number, not "${given.threshold}".`)
   if (threshold !== null && rate !== null)
-    throw usage('--threshold is a return, and --until success compares success rates; leave one out.')
+    throw usageError('--threshold is a return, and --until success compares success rates; leave one out.')
   const sets = assignments('set', given.set).map(([name, value]) => [`set.${name}`, [value]] as const)
   const varied = assignments('vary', given.vary).map(([name, values]) => [`set.${name}`, list(values)] as const)
   const searches = searchesOf(given.search)
@@ -74,7 +74,7 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
         for (const swarm of combinations([...listed(given, OF_SWARMS), ...conditions(given)])) {
           for (const nodes of new Set(peers)) if (nodes > 1) cells.push(cell(nodes, swarm))
         }
-        if (cells.length > MAX_CELLS) throw usage(`These are more than ${MAX_CELLS} runs; leave some values out.`)
+        if (cells.length > MAX_CELLS) throw usageError(`These are more than ${MAX_CELLS} runs; leave some values out.`)
       }
     }
   }
@@ -121,7 +121,7 @@ function assignments(flag: 'set' | 'vary', value: unknown): readonly (readonly [
   return (Array.isArray(value) ? value : []).map((text: string) => {
     const [, name, assigned] = /^([^=]+)=(.*)$/s.exec(text) ?? []
     if (name !== undefined && assigned !== undefined) return [name, assigned]
-    throw usage(`--${flag} must be ${flag === 'set' ? 'KEY=VALUE' : 'KEY=VALUE,VALUE'}, not "${text}".`)
+    throw usageError(`--${flag} must be ${flag === 'set' ? 'KEY=VALUE' : 'KEY=VALUE,VALUE'}, not "${text}".`)
   })
 }
 
@@ -137,10 +137,10 @@ function endOf(value: unknown): {
 } {
   const until = read('until', readUntil(value ?? `steps=${DEFAULT_STEPS}`))
   if ('minutes' in until) {
-    throw usage('--until counts steps of each peer here, so that runs can be compared: steps=50k, or solved,steps=50k.')
+    throw usageError('--until counts steps of each peer here, so that runs can be compared: steps=50k, or solved,steps=50k.')
   }
   const { kind, steps, total }: { readonly kind: string; readonly steps?: number; readonly total?: number } = until
-  if (steps !== undefined && total !== undefined) throw usage('--until takes either steps=N or total=N here; leave one out.')
+  if (steps !== undefined && total !== undefined) throw usageError('--until takes either steps=N or total=N here; leave one out.')
   return {
     steps: steps ?? total ?? DEFAULT_STEPS,
     isTotal: total !== undefined,
@@ -151,9 +151,5 @@ function endOf(value: unknown): {
 
 function read<T>(flag: string, value: Read<T>): T {
   if ('value' in value) return value.value
-  throw usage(`--${flag} ${value.fault}.`)
-}
-
-function usage(message: string): GrapevineError {
-  return new GrapevineError('usage', 'local', message)
+  throw usageError(`--${flag} ${value.fault}.`)
 }

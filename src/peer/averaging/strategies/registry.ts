@@ -8,7 +8,7 @@ import type { MomentKind } from '../../../ports/replica.ts'
 import { addStrategyName, strategyNames } from '../../../settings/strategy-names.ts'
 import { peerIdBytes } from '../../../util/addresses/peer-id.ts'
 import { flag } from '../../../util/advice.ts'
-import { GrapevineError } from '../../../util/errors.ts'
+import { GrapevineError, usageError } from '../../../util/errors.ts'
 import { encodedFrameBytes } from '../../../wire/frame.ts'
 import type { RunManifest } from '../../../wire/manifest.ts'
 import { MAX_GOSSIP_FRAME_BYTES } from '../limits.ts'
@@ -39,12 +39,12 @@ export function strategyNamed(name: string): Strategy {
  */
 export function registerStrategy(name: string, strategy: Omit<Strategy, 'name'>): void {
   if (typeof name !== 'string' || !/^[a-z][a-z0-9-]{0,31}$/.test(name)) {
-    throw usage(`"${name}" is no name for a strategy; choose a name in lower case.`)
+    throw usageError(`"${name}" is no name for a strategy; choose a name in lower case.`)
   }
-  if (strategies.has(name) || name === 'auto') throw usage(`There is a strategy "${name}" already; choose another name.`)
-  if (typeof strategy?.start !== 'function') throw usage(`The strategy "${name}" needs a function start that begins its rounds.`)
+  if (strategies.has(name) || name === 'auto') throw usageError(`There is a strategy "${name}" already; choose another name.`)
+  if (typeof strategy?.start !== 'function') throw usageError(`The strategy "${name}" needs a function start that begins its rounds.`)
   if (strategy.rules !== 'a peer' && !(Array.isArray(strategy.rules) && strategy.rules.length > 0)) {
-    throw usage(`The strategy "${name}" needs rules: the partner rules that it goes by, such as ['all'], or 'a peer'.`)
+    throw usageError(`The strategy "${name}" needs rules: the partner rules that it goes by, such as ['all'], or 'a peer'.`)
   }
   strategies.set(name, { ...strategy, name })
   addStrategyName(name)
@@ -85,37 +85,33 @@ export function resolveAveraging(
   const name = chosen.strategy !== 'auto' ? chosen.strategy : broadcasts ? 'broadcast' : 'pairwise'
   const strategy = strategyNamed(name)
   if (name === 'push-sum' && codec.shareOf(model.parameterCount) < 1) {
-    throw usage(
+    throw usageError(
       `${flag('strategy', 'push-sum')} sends whole replicas, and ${flag('codec', chosen.codec)} sends a part; choose f32, f16 or int8.`,
     )
   }
   if (['pairwise', 'push-sum', 'server'].includes(name) && (chosen.robust === 'median' || chosen.robust === 'trimmed')) {
-    throw usage(
+    throw usageError(
       `${flag('robust', chosen.robust)} compares several neighbours at a time and ${name} has one; choose clip, or ${flag('strategy', 'broadcast')}.`,
     )
   }
   if (model.moments.length > 0 && (chosen.robust === 'median' || chosen.robust === 'trimmed')) {
-    throw usage(
+    throw usageError(
       `${flag('moments', 'averaged')} gives moments the weight of their parameters, which ${flag('robust', chosen.robust)} has not; choose clip or none.`,
     )
   }
   if (name === 'broadcast' && bytes > MAX_GOSSIP_FRAME_BYTES) {
-    throw usage(
+    throw usageError(
       `${flag('strategy', 'broadcast')} carries snapshots of at most ${MAX_GOSSIP_FRAME_BYTES} bytes and one of this model has ${bytes}; choose pairwise${chosen.codec === 'f32' ? `, or ${flag('codec', 'f16')}` : ''}.`,
     )
   }
   if (strategy.rules !== 'a peer' && chosen.server !== null)
-    throw usage(`${flag('server')} goes with ${flag('strategy', 'server')} only; leave it out.`)
+    throw usageError(`${flag('server')} goes with ${flag('strategy', 'server')} only; leave it out.`)
   const usual = many && strategy.rules.includes('groups') ? 'groups' : strategy.rules[0]!
   const partner = strategy.rules === 'a peer' ? (chosen.server ?? self) : (chosen.partner ?? usual)
   if (strategy.rules === 'a peer' && chosen.partner !== null)
-    throw usage(`${flag('strategy', 'server')} has one partner for all; name it with ${flag('server')}.`)
+    throw usageError(`${flag('strategy', 'server')} has one partner for all; name it with ${flag('server')}.`)
   const fault = partner === self ? null : partnerFault(strategy, partner)
   const stretch = name === 'broadcast' && chosen.expect !== undefined ? { stretch: BROADCAST_PEERS } : {}
   if (fault === null) return { strategy: name, partner, ...stretch }
-  throw usage(`${flag('partner', partner)} does not go with ${flag('strategy', name)}; choose one of ${fault}.`)
-}
-
-function usage(message: string): GrapevineError {
-  return new GrapevineError('usage', 'local', message)
+  throw usageError(`${flag('partner', partner)} does not go with ${flag('strategy', name)}; choose one of ${fault}.`)
 }
