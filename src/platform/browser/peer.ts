@@ -31,11 +31,11 @@ import { MemoryStorage } from '../inline/storage.ts'
 import { inlineWorkers } from '../inline/workers.ts'
 import { STALL_TICK_MS } from '../node/limits.ts'
 import { patientClock } from '../node/patient-clock.ts'
+import { systemRandom } from '../node/random.ts'
 import { tabClock } from './clock.ts'
 import { comeBack } from './comeback.ts'
 import { tabLines } from './lines.ts'
 import type { Beginning, FromPeer, LineMade, LineWords, ToPeer } from './messages.ts'
-import { tabRandom } from './random.ts'
 import { tabPace, tabSettings } from './settings.ts'
 import { openStorage } from './storage.ts'
 import { fetchKernels } from './substitutes/kernels.ts'
@@ -77,14 +77,14 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     return new MemoryStorage()
   })
   const network = createSwarm({
-    identitySeed: await loadIdentity(storage, tabRandom),
+    identitySeed: await loadIdentity(storage, systemRandom),
     listen: [],
     announce: [],
     mdns: false,
     swarmKey: invited.swarmKey,
     lines,
     clock,
-    random: tabRandom,
+    random: systemRandom,
     log: console as Log,
   })
   const { signal } = new AbortController()
@@ -106,7 +106,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   const ports: PeerPorts = {
     network,
     clock,
-    random: tabRandom,
+    random: systemRandom,
     log: console as Log,
     storage,
     workers: inlineWorkers(clock, pace, makeCore),

@@ -1,5 +1,3 @@
-/** The operating system's randomness behind the Random port, fetched in blocks because one call per word is slow. */
-import { randomFillSync } from 'node:crypto'
 import type { Random } from '../../ports/random.ts'
 
 /** The number of 32-bit words per fetch: 1 KiB. */
@@ -10,7 +8,7 @@ let used = BLOCK_WORDS
 
 function uint32(): number {
   if (used === BLOCK_WORDS) {
-    randomFillSync(block)
+    crypto.getRandomValues(block)
     used = 0
   }
   const word = block[used]!
