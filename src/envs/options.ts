@@ -24,8 +24,7 @@ export function readNumbers<Name extends string>(
   const read = readOptions(id, options, initial)
   for (const [name, { min, max, whole = false }] of entries) {
     if (read[name] >= min && read[name] <= max && (!whole || Number.isInteger(read[name]))) continue
-    const message = `Option "${name}" of ${id} must be ${whole ? 'a whole number ' : ''}from ${min} to ${max}, but it is ${read[name]}.`
-    throw new GrapevineError('option', 'local', message, { id, option: name })
+    throw wrongOption(id, name, `must be ${whole ? 'a whole number ' : ''}from ${min} to ${max}, but it is ${read[name]}`)
   }
   return read
 }
@@ -53,15 +52,11 @@ export function readOptions<Options extends Readonly<Record<string, number | boo
       throw new GrapevineError('option', 'local', `${id} has no option "${name}"; ${known}.`, { id, option: name })
     }
     if (typeof value !== typeof fallback || (typeof value === 'number' && !Number.isFinite(value)))
-      throw new GrapevineError(
-        'option',
-        'local',
-        `Option "${name}" of ${id} must be a ${typeof fallback}, but it is ${JSON.stringify(value)}.`,
-        {
-          id,
-          option: name,
-        },
-      )
+      throw wrongOption(id, name, `must be a ${typeof fallback}, but it is ${JSON.stringify(value)}`)
   }
   return { ...defaults, ...options }
+}
+
+export function wrongOption(id: string, name: string, what: string): GrapevineError {
+  return new GrapevineError('option', 'local', `Option "${name}" of ${id} ${what}.`, { id, option: name })
 }

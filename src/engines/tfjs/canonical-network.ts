@@ -51,22 +51,9 @@ export abstract class CanonicalNetwork implements EngineNetwork {
     this.backend = backend
     this.layout = layout(spec)
     const { slices, parameterCount, outputs, inputSize } = this.layout
-    if (spec.critics !== undefined) {
-      throw new GrapevineError(
-        'bad_network',
-        'local',
-        `Critics of actions, as sac has them, run on the engine wasm only; use ${flag('engine', 'wasm')}.`,
-      )
-    }
-    if (spec.memory !== undefined) {
-      throw new GrapevineError(
-        'bad_network',
-        'local',
-        `A recurrent layer (GRU) runs on the engine wasm only; use ${flag('engine', 'wasm')}.`,
-      )
-    }
-    if (this.layout.parts.some(({ table }) => table !== null))
-      throw new GrapevineError('bad_network', 'local', `The layers of a table run on the engine wasm only; use ${flag('engine', 'wasm')}.`)
+    if (spec.critics !== undefined) throw needsWasm('Critics of actions, as sac has them, run')
+    if (spec.memory !== undefined) throw needsWasm('A recurrent layer (GRU) runs')
+    if (this.layout.parts.some(({ table }) => table !== null)) throw needsWasm('The layers of a table run')
     if (!Number.isSafeInteger(maxBatch) || maxBatch < 1) {
       throw shapeError(`The largest batch is ${maxBatch}, and it must be a whole number of at least 1.`)
     }
@@ -237,4 +224,8 @@ export function unpairedError(batch: number, last: number | null): GrapevineErro
 
 function shapeError(message: string): GrapevineError<'shape'> {
   return new GrapevineError('shape', 'local', message)
+}
+
+function needsWasm(whatRuns: string): GrapevineError {
+  return new GrapevineError('bad_network', 'local', `${whatRuns} on the engine wasm only; use ${flag('engine', 'wasm')}.`)
 }

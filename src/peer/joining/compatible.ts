@@ -33,7 +33,7 @@ import { CODEC_FORMS, readCodecName } from '../../wire/codec-names.ts'
 import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import { partnerFault, strategyNamed } from '../averaging/strategies/registry.ts'
 import { memoryFault } from './memory-need.ts'
-import { checkProgram } from './program-run.ts'
+import { cannotJoin, checkProgram } from './program-run.ts'
 import { environmentFault } from './same-environment.ts'
 
 /** How many hex digits of a digest are shown, enough for a user to tell two files apart. */
@@ -194,8 +194,4 @@ function ofEnvironment(check: () => string | null): string | null {
   } catch (error) {
     throw cannotJoin('environment', error instanceof Error ? error.message.replace(/\.$/, '') : String(error))
   }
-}
-
-function cannotJoin(field: string, reason: string): GrapevineError {
-  return new GrapevineError('cannot_join', 'local', `Cannot take part in this run: ${reason}.`, { field })
 }

@@ -90,6 +90,6 @@ function quoted(task: string): string {
   return JSON.stringify(task)
 }
 
-function cannotJoin(field: string, reason: string): GrapevineError {
+export function cannotJoin(field: string, reason: string): GrapevineError {
   return new GrapevineError('cannot_join', 'local', `Cannot take part in this run: ${reason}.`, { field })
 }

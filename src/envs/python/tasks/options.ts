@@ -6,8 +6,8 @@
  */
 
 import type { InstanceUse } from '../../../ports/files.ts'
-import { GrapevineError } from '../../../util/errors.ts'
 import { useOf } from '../../indexed.ts'
+import { wrongOption } from '../../options.ts'
 import { rangesOf } from '../../singles/varying.ts'
 import { hasTrials, withoutTrials } from '../../trials/option.ts'
 import { defaultPython } from '../command.ts'
@@ -60,11 +60,11 @@ export type Argument = string | number | boolean | null | readonly Argument[] | 
 export function readBridgeOptions(id: string, options: Readonly<Record<string, unknown>>): BridgeOptions {
   const { python = defaultPython(), processes = 1, startTimeoutMs = START_TIMEOUT_MS, stepTimeoutMs = STEP_TIMEOUT_MS, ...rest } = options
   const { [SEPARATE_RANDOM]: separateRandom, [FIRST_ENVIRONMENT]: firstEnvironment, ...given } = withoutTrials(rest)
-  if (!isCommand(python)) throw wrong(id, 'python', 'must be the command that starts Python 3')
+  if (!isCommand(python)) throw wrongOption(id, 'python', 'must be the command that starts Python 3')
   for (const name of Object.keys(rangesOf(given)))
-    throw wrong(id, name, 'cannot be a range: an environment in Python is made once; let its reset() draw the number')
+    throw wrongOption(id, name, 'cannot be a range: an environment in Python is made once; let its reset() draw the number')
   for (const [name, value] of Object.entries(given))
-    if (!isArgument(value)) throw wrong(id, name, 'must be text, a finite number, true, false or null, or a list or map of them')
+    if (!isArgument(value)) throw wrongOption(id, name, 'must be text, a finite number, true, false or null, or a list or map of them')
   return {
     python,
     processes: whole(id, 'processes', processes, PROCESSES_MAX),
@@ -91,9 +91,5 @@ function isArgument(value: unknown): value is Argument {
 
 function whole(id: string, name: string, value: unknown, most: number): number {
   if (typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= most) return value
-  throw wrong(id, name, `must be an integer from 1 to ${most}`)
-}
-
-function wrong(id: string, name: string, what: string): GrapevineError {
-  return new GrapevineError('option', 'local', `Option "${name}" of ${id} ${what}.`, { id, option: name })
+  throw wrongOption(id, name, `must be an integer from 1 to ${most}`)
 }
