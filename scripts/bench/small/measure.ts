@@ -98,7 +98,7 @@ function ruled(inner: Environment, rule: Rule): Environment {
   const each = (i: number): number => (typeof next === 'number' ? next : next[i]!)
   const action = (): number | Float32Array => {
     if (space.kind === 'composite') return Float32Array.from(space.choices, (_, i) => each(i))
-    return space.kind === 'discrete' ? each(0) : space.low.map((low, i) => clip(each(i), low, -low))
+    return space.kind === 'discrete' ? each(0) : space.low.map((low, i) => clip(each(i), low, space.high[i]))
   }
   return changed(inner, { reset: (how) => seen(inner.reset(how)), step: () => seen(inner.step(action())) })
 }

@@ -1,4 +1,5 @@
 /** The small tasks by kind. About a third of each kind is unseen. */
+import { COLLAPSING } from './collapsing.ts'
 import { CONTROL } from './control.ts'
 import { CYCLIC } from './cyclic.ts'
 import { COSTLY, DELAYED } from './delayed.ts'
@@ -11,7 +12,7 @@ import type { SmallTask } from './task.ts'
 
 export const SMALL = { ...IMMEDIATE, ...NOISY, ...DELAYED, ...COSTLY, ...CYCLIC, ...FALLING, ...SPARSE, ...CONTROL }
 
-export const TASKS: Readonly<Record<string, SmallTask>> = { ...SMALL, ...PROBES, ...HIDDEN }
+export const TASKS: Readonly<Record<string, SmallTask>> = { ...SMALL, ...PROBES, ...HIDDEN, ...COLLAPSING }
 
 export function studyTasks(tasks = TASKS): Record<string, { readonly task: string; readonly steps: number }> {
   return Object.fromEntries(Object.entries(tasks).map(([task, { thousands }]) => [task, { task, steps: 1_000 * thousands }]))
