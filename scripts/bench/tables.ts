@@ -7,11 +7,12 @@ import type { Run, Study } from './runner/study.ts'
 import { measureIn } from './small/measure.ts'
 import { scoreTable } from './small/tables.ts'
 import { studyTasks } from './small/tasks.ts'
+import { MISREAD } from './tables/misread.ts'
 import { SEQUENCES } from './tables/sequences.ts'
 import { DESIGNED } from './tables/tasks.ts'
 import { UNSEEN_TABLES } from './tables/unseen.ts'
 
-const TASKS = { ...DESIGNED, ...UNSEEN_TABLES, ...SEQUENCES }
+const TASKS = { ...DESIGNED, ...UNSEEN_TABLES, ...SEQUENCES, ...MISREAD }
 
 export const study: Study<Run<'flags' | 'steps'> & { readonly task: string }> = {
   setup: { flags: {} },

@@ -74,6 +74,6 @@ function planned(run: ProposedRun, settings: PeerSettings) {
   const now = chooseCooperation(cooperation, settings.averageGradients === false ? { gradients: 'group_off' } : {})
   const text = cooperationText(cooperation, { algorithm, steps: 0 }, now)
   const way = cooperation.way === 'gradients' ? GROUP_IN_JSON : cooperation.way
-  const choice = 'newRun' in run && !plan.program ? choiceText(run.newRun, plan.network) : undefined
+  const choice = 'newRun' in run && !plan.program ? choiceText(run.newRun, plan) : undefined
   return { choice, manifest: { ...plan, nonce: undefined }, cooperation: { way, reason: cooperation.reason, text } }
 }

@@ -52,6 +52,8 @@ export interface ObservationPart {
    * Sequence is a table without that wrapper, and has statistics for each column.
    */
   readonly table?: 'byColumn' | 'byElement'
+  /** Set for the flat copy of a table that the wrapper `copyPart` has added. */
+  readonly isCopy?: true
 }
 
 /**

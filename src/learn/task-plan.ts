@@ -139,10 +139,10 @@ export function planTask(task: Task): TaskPlan {
     const tuned = task.isEntry || hasPreset(algorithm, subject, task.preset)
     const normalisation = normalisationOf(algorithm, hyperparameters)
     const misscaled = isFar(task.survey?.outside) || (chosen.normalisesValues === true && hasNarrowBounds(inner.observationSpace))
-    const tables = tableWrappers(task, inner, tuned)
-    const tabled = tables.length === 0 ? inner : wrapVector(inner, tables)
+    const { tables, views } = tableWrappers(task, inner, tuned)
+    const tabled = tables.length + views.length === 0 ? inner : wrapVector(inner, [...tables, ...views])
     const isShaped = chosen.adapts || task.observationLayout === 'grid'
-    const spaced = (isShaped && shapedWrappers(task, tabled, misscaled)) || taskWrappers(normalisation, tabled, misscaled)
+    const spaced = [...views, ...((isShaped && shapedWrappers(task, tabled, misscaled)) || taskWrappers(normalisation, tabled, misscaled))]
     const screened = hyperparameters.hindsight === true && task.preset !== CLASSIC_PRESET ? [SCREEN_OUTLIERS, ...spaced] : spaced
     const isBuiltIn = !task.hasOwnModel && task.network?.own === undefined
     const suiting = chosen.normalisesValues ? withValueNormaliser(spaced, chosen.adapts === true && isBuiltIn) : screened
@@ -272,7 +272,10 @@ function shapedWrappers(task: Task, inner: VectorEnvironment, misscaled: boolean
   const scaled = wrapVector(inner, grids.scaled)
   const usual = taskWrappers(normalisationOf(algorithm, task.hyperparameters), scaled, misscaled)
   const needed = usual.filter(({ id }) => id !== 'frameStack' || needsFrames(scaled.observationSpace, seen))
-  const wrappers = [...grids.scaled, ...needed, ...grids.normalised]
+  // A given standard deviation, and a policy that is cloned, refer to the whole range.
+  const reach = task.logStdInit === undefined && !task.isCloned && survey?.reach
+  const reaching = needed.map((wrapper) => (reach && wrapper.id === 'rescaleAction' ? { ...wrapper, options: { reach } } : wrapper))
+  const wrappers = [...grids.scaled, ...reaching, ...grids.normalised]
   if (network === undefined) return wrappers
   const { shape } = wrapVector(inner, withFrames(wrappers, task.frameStack)).observationSpace
   return isConvolutional(network) && String(shape) === String(network.input) ? wrappers : null

@@ -89,7 +89,9 @@ export class Explainer {
   constructor(played: Played, engine: Engine, episodes: number, opponent?: OpponentChoice) {
     const { id, options } = played.environment
     const inner = makeVectorEnv(id, Math.min(episodes, MAX_EVALUATION_ROWS), options)
-    const tables = played.wrappers.flatMap((wrapper) => (wrapper.id === 'table' ? Number(wrapper.options.part ?? 0) : []))
+    const tables = played.wrappers.flatMap((wrapper) =>
+      wrapper.id === 'table' && !wrapper.options.turned ? Number(wrapper.options.part ?? 0) : [],
+    )
     this.#parts = partsOf(inner.observationSpace, findEnvironment(id, options).observationNames, tables)
     this.#evaluator = new Evaluator(
       playedVector(played, inner, opponent, (seen) => this.#over(seen)),

@@ -8,14 +8,16 @@ import { declaredSpacesOf } from '../envs/module/stored-spaces.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
 import { hasTrials, TRIAL_EPISODES, withoutTrials } from '../envs/trials/option.ts'
 import type { BoxSpace, Space } from '../envs/types.ts'
-import { actionBounds } from '../envs/wrappers/actions.ts'
+import { boundsWithin } from '../envs/wrappers/actions.ts'
 import { wrapFor } from '../envs/wrappers/channels-first.ts'
 import { resolveColumns, sampleSize } from '../envs/wrappers/columns.ts'
+import { copiedRun } from '../envs/wrappers/copy-part.ts'
 import { gridOf, type Planes } from '../envs/wrappers/grid.ts'
 import { type Moments, noMoments } from '../envs/wrappers/moments.ts'
 import { MOST_MEAN_RETURN } from '../envs/wrappers/normalise.ts'
 import { brightnesses } from '../envs/wrappers/pictures.ts'
 import { normalisedSpans, type Span, spansOf } from '../envs/wrappers/spans.ts'
+import { tableOf } from '../envs/wrappers/table.ts'
 import { stackedRuns } from '../envs/wrappers/time.ts'
 import { valueFacts } from '../envs/wrappers/values/units.ts'
 import { readValueOptions } from '../envs/wrappers/values/wrapper.ts'
@@ -55,12 +57,14 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     const inner = spaces[i]!
     if (wrapper.id === 'normaliseObservations') observe.push(...normalisations(wrapper, inner.observationSpace, kept[i]![0]))
     if (wrapper.id === 'scalePictures') observe.push({ kind: 'scale', pictures: brightnesses(inner.observationSpace) })
-    const planes = wrapper.id === 'grid' ? gridOf(inner.observationSpace, wrapper.options).planes : null
+    if (wrapper.id === 'copyPart') observe.push({ kind: 'append', ...copiedRun(inner.observationSpace, wrapper.options) })
+    const shapeOf = wrapper.id === 'grid' ? gridOf : wrapper.id === 'table' ? tableOf : null
+    const planes = shapeOf?.(inner.observationSpace, wrapper.options).planes ?? null
     if (planes !== null) observe.push({ kind: 'transpose', ...planes })
     if (wrapper.id === 'frameStack') observe.push(stacking(wrapper, inner.observationSpace))
     if (wrapper.id === 'normaliseRewards') units = { rewardScale: deviation(wrapper, kept[i]![0]) }
     if (wrapper.id === 'normaliseValues') units = valueFacts(kept[i]!, readValueOptions(wrapper.options))
-    if (wrapper.id === 'clipAction') act.unshift(clipping(inner.actionSpace))
+    if (wrapper.id === 'clipAction' || 'reach' in wrapper.options) act.unshift(clipping(inner.actionSpace))
     if (wrapper.id === 'rescaleAction') act.unshift(rescaling(wrapper, inner.actionSpace))
   }
   const { actionSpace } = whole
@@ -167,9 +171,9 @@ function clipping(space: Space): ActionStage {
 }
 
 function rescaling({ options }: WrapperUse, space: Space): ActionStage {
-  const { low: from = -1, high: to = 1 } = options as { low?: number; high?: number }
+  const { low: from = -1, high: to = 1, reach } = options as { low?: number; high?: number; reach?: number }
   // Unbounded action dimensions are not rescaled.
-  const bounds = actionBounds(space).map((pair) => pair ?? [from, to])
+  const bounds = boundsWithin(space, reach).map((pair) => pair ?? [from, to])
   return { kind: 'rescale', from: [from, to], low: bounds.map(([low]) => low), high: bounds.map(([, high]) => high) }
 }
 

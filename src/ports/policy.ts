@@ -59,6 +59,8 @@ export type ObservationStage =
       readonly kind: 'scale'
       readonly pictures: readonly { readonly from: number; readonly size: number; readonly low: number; readonly high: number }[]
     }
+  /** Appends a copy of the `size` values from `from` on. */
+  | { readonly kind: 'append'; readonly from: number; readonly size: number }
   /** Transposes a grid of `size` values from channels-first to channels-last. */
   | { readonly kind: 'transpose'; readonly from: number; readonly size: number; readonly channels: number }
   /**

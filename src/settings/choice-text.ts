@@ -2,11 +2,12 @@
 
 import { DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { isConvolutional } from '../learn/networks/pictures.ts'
-import { hasTables } from '../learn/networks/tables.ts'
+import { hasTables, isFlatCopy } from '../learn/networks/tables.ts'
 import { DEFAULT_PRESET, hasPreset } from '../learn/presets.ts'
 import { presetSubject } from '../learn/trial-plan.ts'
 import type { Horizon } from '../ports/learner-settings.ts'
 import type { HeadSpec, LayerSpec, NetworkSpec, PartSpec } from '../ports/model.ts'
+import type { Architecture } from '../ports/tensors.ts'
 import { flag } from '../util/advice.ts'
 import type { NewRun } from './new-run.ts'
 import { isEntry } from './sb3/entry.ts'
@@ -19,7 +20,12 @@ export interface ChoiceText {
   readonly schedule?: string
 }
 
-export function choiceText(newRun: NewRun, network: NetworkSpec): ChoiceText {
+export function choiceText(newRun: NewRun, { network, wrappers }: Architecture): ChoiceText {
+  const reach = wrappers.find(({ id }) => id === 'rescaleAction')?.options.reach
+  const narrowed =
+    reach === undefined
+      ? ''
+      : `; exploration begins within ${reach} of the action nearest to 0, since wider random actions scored far worse`
   const isTimed = newRun.asked.given.until?.minutes !== undefined || newRun.horizonSeconds !== undefined
   const hasRows = newRun.survey?.contents?.some((part) => part !== null) === true
   const isDense = network.own === undefined && !isConvolutional(network) && !hasTables(network)
@@ -27,7 +33,7 @@ export function choiceText(newRun: NewRun, network: NetworkSpec): ChoiceText {
   const isFlattened = newRun.lacksTables && hasRows && isDense && !isWindow
   return {
     algorithm: `${newRun.algorithm}, ${reasonText(newRun)}`,
-    settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}`,
+    settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}${narrowed}`,
     ...(isTimed && { schedule: scheduleText(newRun) }),
   }
 }
@@ -78,14 +84,17 @@ function presetText(newRun: NewRun): string {
 
 function networkText({ own, parts = [], torso, heads, memory }: NetworkSpec): string {
   if (own !== undefined) return `custom model ${own.id}`
-  const layers: LayerSpec[] = [...parts.flatMap((part) => part.layers), ...torso, ...(heads[0]?.layers ?? [])]
+  const layers: LayerSpec[] = [...parts.flatMap((part) => (isFlatCopy(part) ? [] : part.layers)), ...torso, ...(heads[0]?.layers ?? [])]
   const sizes = {
     CNN: layers.flatMap((layer) => (layer.kind === 'conv' ? layer.filters : [])),
     MLP: layers.flatMap((layer) => (layer.kind === 'dense' ? layer.units : [])),
     GRU: memory === undefined ? [] : [memory],
   }
   const named = Object.entries(sizes).flatMap(([kind, each]) => (each.length === 0 ? [] : `${kind} ${each.join('-')}`))
-  return [...parts.flatMap((part) => tableText(part, heads)), ...named].join(', ') || 'linear policy'
+  return (
+    [...parts.flatMap((part) => tableText(part, heads)), ...(parts.some(isFlatCopy) ? ['also read flat'] : []), ...named].join(', ') ||
+    'linear policy'
+  )
 }
 
 function tableText({ name, shape: [rows, width = 0], table }: PartSpec, heads: readonly HeadSpec[]): readonly string[] {

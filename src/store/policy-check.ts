@@ -73,6 +73,7 @@ function isObservationStage(stage: unknown): stage is object {
     return runs === undefined
       ? isSize(frames) && isSize(depth)
       : isListOf(runs, (run) => isObject(run) && [run.cells, run.depth, run.frames].every(isSize))
+  if (kind === 'append') return isRun(stage)
   if (kind === 'transpose') return isRun(stage) && isSize(stage.channels) && Number(stage.size) % stage.channels === 0
   if (kind === 'scale')
     return isListOf(pictures, (each) => isRun(each) && isObject(each) && isNumber(each.low) && isNumber(each.high) && each.low < each.high)

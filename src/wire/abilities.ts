@@ -61,6 +61,9 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'correlated-noise': ({ algorithm: { hyperparameters = {} } = {} }) =>
     ['noiseCorrelation', 'noiseSteps', 'noiseFadeSteps'].some((name) => name in hyperparameters),
   'timed-exploration': ({ algorithm }) => algorithm?.hyperparameters?.prolongsExploration !== undefined,
+  'log-barrier': ({ algorithm }) => algorithm?.hyperparameters?.logBarrier !== undefined,
+  'action-reach': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'rescaleAction' && 'reach' in options),
+  'table-views': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'copyPart' || (id === 'table' && 'turned' in options)),
   'log-std-rate': ({ algorithm }) => algorithm?.hyperparameters?.logStdRate !== undefined,
   'reported-ends': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseValues' && 'keepsEnds' in options),
   'novelty-bonus': ({ algorithm }) => algorithm?.hyperparameters?.noveltyBonus !== undefined,

@@ -71,7 +71,8 @@ registerEnv(environment.id, () => {
 })
 
 test('a saved policy normalises as the wrapper did, and gives its statistics back', () => {
-  const wrappers = [table, { id: 'normaliseObservations', options: {} }]
+  const copies = [1, 0].map((flat) => ({ id: 'copyPart', options: { part: 2, flat } }))
+  const wrappers = [table, ...copies, { id: 'table', options: { part: 4, turned: 1 } }, { id: 'normaliseObservations', options: {} }]
   const vector = wrapVector(makeVectorEnv(environment.id, 1, environment.options), wrappers)
   const out = allocateBuffers(vector)
   vector.reset(0, out.observations)

@@ -63,6 +63,30 @@ test('a Box of rows is a table, unless it is a board, a map or a time window', (
     assert.equal(layoutOf(plan(custom(space, discrete(actions), look))), expected, `${space.shape} with ${actions} actions`)
 })
 
+test('a Box is read by rows, by columns and flat, unless the actions show which is right', () => {
+  for (const [shape, actions, expected] of [
+    [[12, 3], 3, '12,3 36'],
+    [[12, 8], 8, '12,8 96 8,12'],
+    [[24, 3], 24, '24,3'],
+    [[3, 24], 24, '24,3'],
+    [[3, 201], 200, '201,3'],
+    [[9, 1], 2, undefined],
+  ] as const) {
+    const { parts } = plan(custom(box([...shape]), discrete(actions), () => cells(shape[0] * shape[1]))).network
+    assert.equal(parts?.map((part) => part.shape).join(' '), expected)
+  }
+})
+
+test('a run from a policy with fewer rows reads its table in the same ways', () => {
+  const withRows = (rows: number, more = {}) =>
+    plan(
+      custom(box([rows, 3]), discrete(rows), () => cells(3 * rows)),
+      more,
+    )
+  assert.deepEqual(withRows(20, { source: withRows(5) }).wrappers, withRows(5).wrappers)
+  assert.equal(withRows(9, { source: withRows(5, { observationLayout: 'table' }) }).network.parts!.length, 1)
+})
+
 test('the setting decides, and is refused where it cannot hold', () => {
   const [rows, vector] = [custom(box([9, 4]), discrete(2), () => cells(36)), custom(box([4]), discrete(2), () => cells(4))]
   const board = custom(box([8, 8], 0, 1), discrete(2), flags(64))

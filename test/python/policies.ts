@@ -164,6 +164,11 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'a model of somebody': OWN,
   'a choice of a row': { network: BOX_TABLES['a choice of a row with two extra actions']!, action: discrete(6) },
+  'a turned copy of a table': {
+    network: plain(14, head('logits', 3)),
+    observe: [{ kind: 'append', from: 2, size: 6 }, { kind: 'transpose', from: 8, size: 6, channels: 2 }, normalise(14)],
+    ...{ observationShape: [8], action: discrete(3) },
+  },
   'the best row': { network: BOX_TABLES['dueling heads on a table beside a vector']!, observe: [normalise(14)], action: discrete(10) },
 }
 

@@ -98,7 +98,7 @@ test("released peers are told that PPO's adaptive defaults need a newer version"
 
 test('a peer of 2ef14ae averages with boosted gossip', async (context) => {
   const flags = ['--no-http', '--set', 'maxStepsPerSecond=500']
-  const creator = TestDaemon.spawn(context, ['start', '--preset', 'modern', '--cooperation', 'gossip', ...flags])
+  const creator = TestDaemon.spawn(context, ['start', '--preset', 'modern', '--set', 'logBarrier=0', '--cooperation', 'gossip', ...flags])
   const { addresses } = await creator.event('listening', DEADLINE_MS)
   const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags], { launcher: installed('2ef14ae').launcher })
   for (const daemon of [creator, joiner]) await daemon.status(DEADLINE_MS, ({ peers }) => peers.some(({ mixes }) => mixes > 5))
@@ -112,6 +112,7 @@ test('a peer of 0.4.0 and one with shards train together with the adaptive PPO o
   const asBefore = [
     'leastLambda=null',
     'prolongsExploration=true',
+    'logBarrier=0',
     'wrappers=screenOutliers,normaliseObservations,normaliseRewards',
   ].flatMap((each) => ['--set', each])
   for (const [first, second] of [

@@ -3,7 +3,7 @@ import type { Flags } from '../runner/study.ts'
 import type { Patch } from './patched.ts'
 
 interface Ablation {
-  /** The tasks on which the heuristic is meant to help, and some on which it could harm. None is unseen. */
+  /** The tasks on which the heuristic is meant to help, and some on which it could harm. */
   readonly tasks: readonly string[]
   readonly set?: Flags
   readonly patch?: Patch
@@ -32,11 +32,11 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-adaptive-lambda': { tasks: ['Dispatch', 'Trading', 'Machine'], set: { adaptiveLambda: 'false' } },
   'no-correlated-noise': { tasks: ['MountainCar', 'Unicycle', 'Pendulum'], set: { noiseCorrelation: '0' } },
   'no-narrow-start': { tasks: ['Unicycle', 'Arm', 'Lamps'], set: { logStdInit: '0' } },
-  'no-entropy-floor': { tasks: ['Trading', 'Machine'], set: { explorationSteps: '0' } },
+  'no-log-barrier': { tasks: ['Bins', 'Fleet', 'Machine'], set: { explorationSteps: '0' } },
+  'no-reach': { tasks: ['Papers', 'Chain', 'WideDials'], patch: ['envs/module/reach.ts', 'TRUSTED_WIDTH = 8', 'TRUSTED_WIDTH = Infinity'] },
   'no-entropy': { tasks: ['Trading', 'Cliff'], patch: [RECIPE, "actionSpace.kind === 'box' && { entropy", 'true && { entropy'] },
   'no-novelty': { tasks: ['Key', 'FarKey'], set: { noveltyBonus: '0' } },
   'no-variance-floor': { tasks: RARE, patch: [`${PPO}/advantages.ts`, 'rarity * rarity * unit * unit', '0'] },
-  'no-long-memory': { tasks: RARE, patch: [`${PPO}/pop-art.ts`, 'rareRewards: 300', 'rareRewards: 3'] },
   'no-sized-rollout': { tasks: ['Dials', 'Pendulum'], set: { rolloutLength: '256', batchSize: '1024' } },
   'no-grids': { tasks: ['Board'], patch: ['learn/defaults/shapes.ts', 'LEAST_SIDE = 4', 'LEAST_SIDE = Infinity'] },
   'no-image-rates': { tasks: ['Board', 'Wave'], patch: [RECIPE, '...byObservation(situation),', ''] },
@@ -45,7 +45,7 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-weight-cap': { tasks: ['Lagged'], patch: [`${PPO}/samples.ts`, 'MAX_WEIGHT = 100', 'MAX_WEIGHT = Infinity'] },
   'with-guessed-ends': { tasks: ['Hours', 'Truncated'], patch: ['learn/task-plan.ts', 'keepsEnds: true', 'keepsEnds: false'] },
   'with-endless-gamma': { tasks: ['Dispatch', 'Farm', 'Overhaul'], set: { endlessGamma: '0.9999' } },
-  'with-longer-floor': { tasks: ['FarKey'], set: { prolongsExploration: 'true' } },
+  'with-long-memory': { tasks: RARE, patch: [`${PPO}/advantages.ts`, ' && this.#settings.logBarrier === 0', ''] },
   'with-continuous-floor': { tasks: ['Pendulum', 'Arm'], set: { explorationSteps: '20000' } },
   'with-fast-log-std': { tasks: ['Unicycle', 'Pendulum'], set: { logStdRate: '2' } },
   'with-more-minibatches': { tasks: ['LowRate', 'LowRatePendulum'], patch: [RECIPE, 'MINIBATCHES = 2', 'MINIBATCHES = 16'] },

@@ -14,6 +14,7 @@ import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 import { openVectors, spansOf } from '../wrappers/spans.ts'
 import { BoundsWatch, type Outside } from './bounds.ts'
 import { type Contents, ContentsWatch, WATCHED_OBSERVATIONS } from './contents.ts'
+import { REACH_STEPS, usefulReach } from './reach.ts'
 import { forMs, sampleVector } from './sample.ts'
 import { surveyedMaxRows } from './survey-rows.ts'
 import { areTwins, halvesAgree } from './twins.ts'
@@ -35,6 +36,8 @@ export interface Survey {
   readonly contents?: readonly (Contents | null)[]
   /** The default `maxRows`, with which the other findings were made. Set if the observation has a Sequence and the options gave none. */
   readonly maxRows?: number
+  /** Set if the bounds of continuous actions are far wider than is useful (reach.ts). */
+  readonly reach?: number
   /** Milliseconds of one step. */
   readonly stepMs: number
   /** The default number of instances, if they wait side by side for so long that more than the usual number pay. */
@@ -54,6 +57,9 @@ export interface Surveying {
 
 const SEED = 7
 
+/** The most milliseconds for the steps that look for the useful range of wide actions. A slower environment keeps its whole range. */
+const REACH_MS = 8_000
+
 /** How often a module's shared state must show again. An environment that tosses one coin is then blamed once in 500 starts. */
 const CONFIRMATIONS = 3
 
@@ -70,7 +76,13 @@ export function surveyEnvironment(id: string, options: Options, { instances, dep
     return { ...surveyEnvironment(id, { ...options, [MAX_ROWS_OPTION]: maxRows }, { instances, depth, nowMs }), maxRows }
   }
   const alone = play(first, { nowMs, depth }, null)
-  const found = { outside: alone.outside, contents: alone.contents, stepMs: alone.stepMs, identical: false }
+  const found = {
+    outside: alone.outside,
+    contents: alone.contents,
+    stepMs: alone.stepMs,
+    identical: false,
+    ...(alone.reach && { reach: alone.reach }),
+  }
   const repeats = (count: number, more: Options = {}, begun?: Begun) => {
     const { digests } = play(makeVectorEnv(id, count, { ...options, ...more }, QUIET), { nowMs, depth }, alone, begun)
     return digests.every((digest, step) => digest === alone.digests[step])
@@ -113,6 +125,7 @@ interface Played {
   /** One digest for the result of the reset, and one for each step. */
   readonly digests: readonly number[]
   readonly contents: readonly (Contents | null)[]
+  readonly reach: number | undefined
   readonly outside: Outside | null
   readonly stepMs: number
 }
@@ -149,7 +162,9 @@ function play(vector: VectorEnvironment, { nowMs, depth }: Omit<Surveying, 'inst
     const continues = () => [before !== null, isWatching(), inTime(), inLongerTime() && actions.length < SURVEY_STEPS_MIN].includes(true)
     const random = seededRandom(SEED, 'survey', vector.count)
     const { stepMs } = sampleVector(vector, { seed: SEED, random, steps, nowMs, continues, choose, hear })
-    return { actions, rows, digests, contents: watch.contents, outside: bounds.outside, stepMs: stepMs / vector.count }
+    const hasTime = before === null && (depth === 'repeat' || REACH_STEPS * stepMs < REACH_MS)
+    const reach = hasTime ? usefulReach(vector, { seed: SEED, nowMs }) : undefined
+    return { actions, rows, reach, digests, contents: watch.contents, outside: bounds.outside, stepMs: stepMs / vector.count }
   } finally {
     vector.close()
   }

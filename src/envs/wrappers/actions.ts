@@ -40,16 +40,27 @@ export function actionBounds(space: Space): readonly (readonly [number, number] 
   })
 }
 
+/** The part of each action's bounds that lies within `reach` of its value nearest to 0. */
+export function boundsWithin(space: Space, reach = Number.POSITIVE_INFINITY): ReturnType<typeof actionBounds> {
+  return actionBounds(space).map((pair) => {
+    if (pair === null) return null
+    const rest = Math.max(pair[0], Math.min(pair[1], 0))
+    return [Math.max(pair[0], rest - reach), Math.min(pair[1], rest + reach)]
+  })
+}
+
 /**
  * The wrapper rescaleAction: maps continuous actions linearly from [`low`, `high`] (default [-1, 1]) to the environment's bounds. Discrete
- * components and unbounded dimensions are unchanged.
+ * components and unbounded dimensions are unchanged. With `reach`, that range maps to `boundsWithin`, and the action space extends beyond
+ * it as far as the environment's bounds, so every action stays possible.
  */
 export function rescaleActions(inner: VectorEnvironment, options: Options): Layer {
-  const bounds = readOptions('rescaleAction', options, { low: -1, high: 1 })
+  const { reach, ...bounds } = readOptions('rescaleAction', options, { low: -1, high: 1, reach: Number.POSITIVE_INFINITY })
+  if (reach <= 0) throw new GrapevineError('option', 'local', 'Option "reach" of rescaleAction must be above 0.')
   const space = inner.actionSpace.kind === 'composite' ? inner.actionSpace : requireBox('rescaleAction', inner)
   if (!(bounds.low < bounds.high))
     throw new GrapevineError('option', 'local', 'Option "low" of rescaleAction must be below its option "high".')
-  const own = actionBounds(space)
+  const own = boundsWithin(space, reach)
   if (own.every((pair) => pair === null))
     throw new GrapevineError('wrapper', 'local', 'The wrapper rescaleAction needs an environment whose actions have finite bounds.')
   const width = sizeOf(space)
@@ -58,14 +69,22 @@ export function rescaleActions(inner: VectorEnvironment, options: Options): Laye
   const scale = (actions: Int32Array | Float32Array) => {
     requireLength(actions, scaled)
     for (let i = 0; i < scaled.length; i++) {
-      const pair = own[(i % width) - choices]
+      const k = (i % width) - choices
+      const pair = own[k]
       if (pair == null) scaled[i] = actions[i]!
       else scaled[i] = pair[0] + ((pair[1] - pair[0]) * (actions[i]! - bounds.low)) / (bounds.high - bounds.low)
+      // The extended bounds are rounded, and may lie just outside the environment's.
+      if (pair && Number.isFinite(reach)) scaled[i] = Math.max(space.low[k]!, Math.min(space.high[k]!, scaled[i]!))
     }
     return scaled
   }
   const [low, high] = [space.low, space.high].map((bound, side) =>
-    bound.map((value, i) => (own[i] === null ? value : side === 0 ? bounds.low : bounds.high)),
+    bound.map((value, i) => {
+      const pair = own[i]
+      if (!pair) return value
+      const beyond = (value - pair[side]!) / (pair[1] - pair[0]) || 0
+      return (side === 0 ? bounds.low : bounds.high) + beyond * (bounds.high - bounds.low)
+    }),
   ) as [Float32Array, Float32Array]
   return {
     environment: overlay(inner, {

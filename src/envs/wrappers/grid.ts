@@ -57,7 +57,11 @@ export function gridOf(inner: BoxSpace, options: Options): { readonly space: Box
 }
 
 export function asGrid(inner: VectorEnvironment, options: Options): Layer {
-  const { space: observationSpace, planes } = gridOf(inner.observationSpace, options)
+  return rearranged(inner, gridOf(inner.observationSpace, options))
+}
+
+/** `inner` with another observation space, and with its `planes` transposed. */
+export function rearranged(inner: VectorEnvironment, { space: observationSpace, planes }: ReturnType<typeof gridOf>): Layer {
   if (planes === null || planes.channels === 1) return { environment: overlay(inner, { observationSpace }) }
   const source = new Float32Array(observationSpace.low.length)
   const transpose = (values: Float32Array, row: number): void => {

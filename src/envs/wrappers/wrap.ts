@@ -9,6 +9,7 @@ import { nearest } from '../../util/nearest.ts'
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
 import { clipActions, rescaleActions, stickActions } from './actions.ts'
 import { clipRewards } from './clip-rewards.ts'
+import { copyPart } from './copy-part.ts'
 import { type EpisodeStatistics, keepEpisodes } from './episode-statistics.ts'
 import { asGrid } from './grid.ts'
 import type { Layer, Scaling, Training, WrapContext } from './layer.ts'
@@ -44,6 +45,7 @@ const wrappers: Readonly<Record<string, Wrap>> = {
   scalePictures,
   grid: asGrid,
   table: asTable,
+  copyPart,
   clipAction: clipActions,
   rescaleAction: rescaleActions,
   stickyActions: stickActions,

@@ -6,6 +6,8 @@ import { Recorder } from './recorder.ts'
 
 /** The share of an action's range, at each end, that counts as being at the bound, because tanh never quite reaches it. */
 const BOUND_MARGIN = 0.01
+/** The margin is that of at most this range, since the useful actions of a wider one may all lie near a bound. */
+const USUAL_RANGE = 2
 /** The rows of a rollout that are sampled, so that the cost does not grow with the rollout's size. */
 const SAMPLED_ROWS = 64
 /** `atBounds` is a moving average over about this many sampled action values. */
@@ -66,7 +68,8 @@ export class Signs {
     for (let at = 0; at < actions.length; at += stride) {
       for (let k = 0; k < low.length; k++) {
         const place = (actions[at + k]! - low[k]!) / (high[k]! - low[k]!)
-        const isAtBound = Number.isFinite(high[k]) && high[k]! > low[k]! && (place < BOUND_MARGIN || place > 1 - BOUND_MARGIN)
+        const margin = BOUND_MARGIN * Math.min(1, USUAL_RANGE / (high[k]! - low[k]!))
+        const isAtBound = Number.isFinite(high[k]) && high[k]! > low[k]! && (place < margin || place > 1 - margin)
         this.atBounds += (Number(isAtBound) - this.atBounds) / BOUND_WINDOW
         const leaning = this.#leanings[k] ?? 0
         this.#leanings[k] = leaning + ((isAtBound ? Math.sign(place - 0.5) : 0) - leaning) / BOUND_WINDOW

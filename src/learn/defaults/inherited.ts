@@ -12,7 +12,7 @@ import { spacesFault } from '../networks/fit.ts'
 import { isConvolutional } from '../networks/pictures.ts'
 import { hasTables, sequencesOf, withRowsOf } from '../networks/tables.ts'
 
-const OF_OBSERVATIONS = ['table', 'grid', 'scalePictures', 'normaliseObservations', 'frameStack']
+const OF_OBSERVATIONS = ['table', 'copyPart', 'grid', 'scalePictures', 'normaliseObservations', 'frameStack']
 const OF_ACTIONS = ['rescaleAction', 'clipAction']
 
 /**

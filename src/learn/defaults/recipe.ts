@@ -51,10 +51,9 @@ const FIRST_STD = { inAll: 2, least: 0.25, most: 0.8 }
  */
 const CORRELATED_START = { correlation: 0.5, share: 0.15, mostSteps: 100_000 }
 
-/**
- * A discrete policy's entropy stays above a falling floor (`explorationSteps`) for this share of the budget, but at most `mostSteps` steps.
- */
+/** A discrete policy's log-barrier falls from LOG_BARRIER to 0 over this share of the budget, but at most `mostSteps` steps. */
 const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
+const LOG_BARRIER = 0.1
 
 /** GAE's lambda falls as far as this while the rollouts show that rewards are immediate. */
 const LEAST_LAMBDA = 0.7
@@ -86,7 +85,7 @@ const NOVELTY_BONUS = 0.15
 /** For each hyperparameter that can be adapted, the setting that turns its adaptation off when the user chooses or searches its value. */
 const ADAPTED_BY = {
   learningRate: { adaptiveKl: null },
-  entropyCoefficient: { explorationSteps: 0 },
+  entropyCoefficient: { explorationSteps: 0, logBarrier: 0 },
   noiseCorrelation: { noiseFadeSteps: null },
   lambda: { adaptiveLambda: false, leastLambda: null },
 }
@@ -123,7 +122,7 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset & { r
 /** `actions` counts the continuous ones. */
 function exploration(actions: number, budget: number): Values {
   const stepsOf = ({ share, mostSteps }: typeof EXPLORATION): number => Math.min(mostSteps, Math.ceil(share * budget))
-  if (actions === 0) return { explorationSteps: stepsOf(EXPLORATION), prolongsExploration: false }
+  if (actions === 0) return { explorationSteps: stepsOf(EXPLORATION), logBarrier: LOG_BARRIER, prolongsExploration: false }
   return { noiseCorrelation: rounded(CORRELATED_START.correlation / actions), noiseFadeSteps: stepsOf(CORRELATED_START), logStdRate: 1 }
 }
 

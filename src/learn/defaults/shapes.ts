@@ -2,6 +2,7 @@
  * Decides which parts of an observation are tables or grids, and whether stacking frames helps. These pure functions never read the
  * environment's name.
  */
+import { MAX_NETWORK_PARTS } from '../../engines/layout/limits.ts'
 import { GRID_SIDE_MAX, PICTURE_SIDE_MIN } from '../../envs/limits.ts'
 import type { Contents } from '../../envs/module/contents.ts'
 import { imageShape } from '../../envs/module/observing.ts'
@@ -42,13 +43,46 @@ export interface Grids {
   readonly normalised: readonly WrapperUse[]
 }
 
-/** The `table` wrappers for the two-dimensional parts that are no boards, maps or time windows, or with the layout `table` for all of them. */
-export function tablesIn(space: BoxSpace, actions: Space, seen: Seen, layout?: ObservationLayout): readonly WrapperUse[] {
-  if (layout !== undefined && layout !== 'table') return []
-  return candidatesIn(space, seen).flatMap((array) => {
-    if (array.isImage || array.hasChannels || (layout === undefined && !isLikeTable(array, actions, seen[array.part]?.isWindow))) return []
-    return [{ id: 'table', options: { part: array.part, ...(seen[array.part]?.hasUnlikeRows && { byElement: 1 }) } }]
-  })
+/** Fewer columns line up with the actions by chance, and dense layers read so few things about as well. */
+const LEAST_TURNED = 4
+/** A table that is read by columns, and is more than this many times as wide as it is high, is not read by rows too. */
+const MOST_WIDTH_FOR_ROWS = 4
+/** So many rows do not line up with the actions by chance, and the noise of a flat copy's weights would drown what they share. */
+const SURE_FROM = 16
+/** The most values of a table that dense layers read too. More would cost much time, and dense layers learn little from so many. */
+const MOST_FLAT = 4_096
+
+export interface Tables {
+  /** The wrappers that mark parts as tables, and change no value. */
+  readonly tables: readonly WrapperUse[]
+  /** The wrappers that add other ways to read those parts. They move values, so they follow the wrappers that read raw observations. */
+  readonly views: readonly WrapperUse[]
+}
+
+/**
+ * With the layout `table`, every two-dimensional part is read by rows alone. Otherwise a part is read in each way that may suit it, so that
+ * a wrong guess is harmless: by rows, by columns, and as a flat vector.
+ */
+export function tablesIn(space: BoxSpace, actions: Space, seen: Seen, layout?: ObservationLayout): Tables {
+  const found = { tables: [] as WrapperUse[], views: [] as WrapperUse[] }
+  let parts = spansOf(space).length
+  const copy = (part: number, flat: number): number => {
+    found.views.push({ id: 'copyPart', options: { part, flat } })
+    return parts++
+  }
+  for (const array of candidatesIn(space, seen).filter(({ isImage, hasChannels }) => !isImage && !hasChannels)) {
+    const { part, height, width } = array
+    const isGuess = layout === undefined && parts + 2 < MAX_NETWORK_PARTS
+    const mayHaveRows = layout === 'table' || isLikeTable(array, actions, seen[part]?.isWindow)
+    const mayHaveColumns = width >= LEAST_TURNED && linesUp(actions, width) && !(height > width && linesUp(actions, height))
+    const byColumns = isGuess && mayHaveColumns && (mayHaveRows || !isSpatial(array))
+    const byRows = mayHaveRows && !(byColumns && width > MOST_WIDTH_FOR_ROWS * height)
+    if (byRows) found.tables.push({ id: 'table', options: { part, ...(seen[part]?.hasUnlikeRows && { byElement: 1 }) } })
+    const isSure = (byRows && height >= SURE_FROM && linesUp(actions, height)) || (byColumns && width >= SURE_FROM)
+    if (isGuess && (byRows || byColumns) && !isSure && height * width <= MOST_FLAT) copy(part, 1)
+    if (byColumns) found.views.push({ id: 'table', options: { part: byRows ? copy(part, 0) : part, turned: 1 } })
+  }
+  return found
 }
 
 /** With the layout `grid`, every part of two or three dimensions that is no image is a grid. */
@@ -109,12 +143,13 @@ function candidatesIn(space: BoxSpace, seen: Seen): readonly Candidate[] {
 
 /**
  * A board has few values with common bounds and is nearly square, even if it is too small for convolutions. Whatever else could be a grid
- * is a table only if the actions line up with its rows. So is a time window, in which each step may need weights of its own.
+ * is a table only if the actions line up with its rows. So is a time window, in which each step may need weights of its own, and a
+ * single column.
  */
 function isLikeTable(array: Candidate, actions: Space, isWindow = false): boolean {
   const { height, width, low, high, hasFewValues } = array
   const isBoard = hasFewValues && !Number.isNaN(high - low) && Math.max(height, width) <= Math.min(height, width) * MOST_ASPECT.narrow
-  return height > 1 && !isBoard && (!(isSpatial(array) || isWindow) || linesUp(actions, height))
+  return height > 1 && !isBoard && (!(isSpatial(array) || isWindow || width === 1) || linesUp(actions, height))
 }
 
 /** Whether both axes look like spatial directions. Time series windows and tables are elongated, or have columns with different units. */

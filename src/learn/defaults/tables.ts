@@ -8,11 +8,13 @@ import { GrapevineError } from '../../util/errors.ts'
 import { isConvolutional } from '../networks/pictures.ts'
 import { hasTables } from '../networks/tables.ts'
 import { CLASSIC_PRESET } from '../presets.ts'
-import { type ObservationLayout, tablesIn } from './shapes.ts'
+import { type ObservationLayout, type Tables, tablesIn } from './shapes.ts'
 
 /** The fields of a task (../task-plan.ts) that these decisions read. */
 interface Choices {
   readonly observationLayout?: ObservationLayout
+  readonly hyperparameters: Readonly<Record<string, unknown>>
+  readonly source?: { readonly wrappers: readonly WrapperUse[] }
   readonly preset?: string
   readonly network?: NetworkSpec
   readonly frameStack?: number
@@ -32,14 +34,29 @@ export function readsTables({ observationLayout = 'table', hasOwnModel, lacksTab
  * The wrappers that mark a Box as a table. Unless the user asks for tables, there are none where something else says how to read the
  * observation: a preset, Stable-Baselines3's `policy`, stacked frames, convolutions, a whole network, or the rules of a game.
  */
-export function tableWrappers(task: Choices, inner: VectorEnvironment, isTuned: boolean): readonly WrapperUse[] {
+export function tableWrappers(task: Choices, inner: VectorEnvironment, isTuned: boolean): Tables {
   const { observationLayout, network, frameStack = 1 } = task
   const isAsked = observationLayout === 'table' || (network !== undefined && hasTables(network))
   const isStacked = frameStack > 1 && !inner.observationSpace.parts?.some(({ kind }) => kind === 'picture')
   const isGiven = isStacked || [task.convolves, task.convolutions, network].some((choice) => choice !== undefined)
   const isFree = !isTuned && task.preset !== CLASSIC_PRESET && !isGiven && inner.movers === undefined
-  if (!readsTables(task) || !(isAsked || isFree)) return []
-  return tablesIn(inner.observationSpace, inner.actionSpace, task.survey?.contents ?? [], observationLayout)
+  if (!readsTables(task) || !(isAsked || isFree)) return { tables: [], views: [] }
+  const found = tablesIn(inner.observationSpace, inner.actionSpace, task.survey?.contents ?? [], observationLayout)
+  // Hindsight replay would not relabel the copy of a goal, and a given network may have no inputs for copies.
+  const isPlain = task.hyperparameters.hindsight === true || network?.input[0] === inner.observationSpace.low.length
+  return isPlain ? { ...found, views: [] } : likeSource(found, task.source?.wrappers ?? [], inner.observationSpace.parts?.length ?? 1)
+}
+
+/** The same parts are read in the same ways as in the policy that the run starts from, so that its layers fit another number of rows. */
+function likeSource(found: Tables, source: readonly WrapperUse[], parts: number): Tables {
+  const views = source.filter(({ id, options }) => id === 'copyPart' || (id === 'table' && options.turned === 1))
+  const theirs = { tables: source.filter((wrapper) => wrapper.id === 'table' && !views.includes(wrapper)), views }
+  const read = (all: Tables) =>
+    Array.from({ length: parts }, (_, part) => [...all.tables, ...all.views].some(({ options }) => options.part === part))
+  // A turned copy is addressed by its place after the parts, which holds only if there are as many parts as there were.
+  const placeOf = (i: number) => parts - 1 + views.slice(0, i).filter(({ id }) => id === 'copyPart').length
+  const areInPlace = views.every(({ options }, i) => views[i - 1]?.options.flat !== 0 || options.part === placeOf(i))
+  return areInPlace && String(read(theirs)) === String(read(found)) ? theirs : found
 }
 
 /** Throws `usage` if the user chose a layout that `network` does not have. */

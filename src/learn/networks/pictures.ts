@@ -2,7 +2,7 @@
 import { GRID_SIDE_MAX } from '../../envs/limits.ts'
 import type { BoxSpace, ObservationPart } from '../../envs/types.ts'
 import type { LayerSpec, NetworkSpec, PartSpec } from '../../ports/model.ts'
-import { isTable, ROW_UNITS } from './tables.ts'
+import { FLAT_LAYER, isTable, ROW_UNITS } from './tables.ts'
 
 /** The most output positions that the convolutions leave for the dense layer: 9 x 9 for Atari's 84 x 84, and 10 x 10 for 96 x 96. */
 const MOST_PLACES = 100
@@ -91,7 +91,7 @@ export function networkInput(
   const summary = parts.length > 1 && torso.length > 0 ? [] : SUMMARY
   const layersOf = (part: ObservationPart) => pictures ?? (part.isGrid ? gridLayers(part.shape, summary) : pictureLayers(part.shape))
   if (parts.length === 0 && pictures !== undefined && hasPicture(space)) return { input: shape, torso: [...pictures, ...torso] }
-  const hasLayers = (part: ObservationPart) => isPicture(part) || isTable(part)
+  const hasLayers = (part: ObservationPart) => isPicture(part) || isTable(part) || part.isCopy === true
   if (!parts.some(hasLayers) || torso[0]?.kind === 'conv') return { input: shape, torso }
   if (parts.length === 1 && isPicture(parts[0]!)) return { input: shape, torso: [...layersOf(parts[0]!), ...torso] }
   const joined: PartSpec[] = []
@@ -104,6 +104,7 @@ export function networkInput(
     if (isPicture(part)) joined.push({ name, shape: part.shape, layers: layersOf(part) })
     else if (isTable(part))
       joined.push({ name, shape: part.axes!, layers: [], table: { units: ROW_UNITS, ...(part.isSequence && { isSequence: true }) } })
+    else if (part.isCopy) joined.push({ name, shape: [size], layers: [FLAT_LAYER] })
     else if (before !== undefined && !hasLayers(parts[i - 1]!)) joined[joined.length - 1] = { ...before, shape: [before.shape[0]! + size] }
     else joined.push({ name, shape: [size], layers: [] })
   }

@@ -2,16 +2,27 @@
  * Finds where actions line up with the rows of a table. Each row then adds outputs of its own to those of the ordinary head, so a wrong
  * match costs only time.
  */
+import type { Layer } from '../../engines/layout/layers.ts'
 import { MAX_ROW_OUTPUTS } from '../../engines/layout/limits.ts'
 import type { BoxSpace, ObservationPart, Space } from '../../envs/types.ts'
-import type { HeadSpec, NetworkSpec, PartSpec, RowRange } from '../../ports/model.ts'
+import type { HeadSpec, LayerSpec, NetworkSpec, PartSpec, RowRange } from '../../ports/model.ts'
 import { product } from '../../util/shapes.ts'
 
 /** The units of the layers that the rows of a table share. */
 export const ROW_UNITS = 32
 
+/** The layer of a table's flat copy. Its weights start at 0, so that it adds no noise where the rows suffice. */
+export const FLAT_LAYER = { kind: 'dense', units: 32, activation: 'linear' } as const
+
+export function isFlatCopy({ layers }: { readonly layers: readonly (LayerSpec | Layer)[] }): boolean {
+  return layers.length === 1 && layers[0]!.kind === 'dense' && layers[0]!.activation === 'linear'
+}
+
 /** The most actions, such as "wait", that may come before or after one action for each row. */
 const MOST_EXTRA = 4
+
+/** A table may also end in up to MOST_EXTRA rows without an action, such as one of totals, but in at most so many for each action. */
+const SPARE_SHARE = 0.25
 
 /** The most outputs of one row. A larger multiple of the rows is more likely chance than an action for each. */
 const MOST_FOR_A_ROW = 64
@@ -109,7 +120,7 @@ function amongNumbers(actions: Space, rows: number | null): RowRange[] {
 function forEachRow(start: number, components: number, n: number, rows: number): RowRange | null {
   const [range] = choiceOfRow(0, components, rows)
   if (range === undefined || range.size * n > MOST_FOR_A_ROW) return null
-  return { start, count: rows, stride: range.stride * n, size: range.size * n }
+  return { start, count: range.count, stride: range.stride * n, size: range.size * n }
 }
 
 /**
@@ -119,6 +130,7 @@ function forEachRow(start: number, components: number, n: number, rows: number):
 function choiceOfRow(start: number, n: number, rows: number | null): RowRange[] {
   if (rows === null) return [evenly(start, n, 1)]
   if (n % rows === 0) return n / rows <= MOST_FOR_A_ROW ? [evenly(start, rows, n / rows)] : []
+  if (n < rows && rows - n <= Math.min(MOST_EXTRA, n * SPARE_SHARE)) return [evenly(start, n, 1)]
   return n > rows && n - rows <= MOST_EXTRA ? [{ start, count: rows, stride: 1, size: n - rows + 1 }] : []
 }
 

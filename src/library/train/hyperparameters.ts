@@ -196,6 +196,8 @@ export interface Hyperparameters {
   readonly priorityExponent?: number
   /** Steps in which all episodes have the same return, or rewards are rare, do not count towards explorationSteps. */
   readonly prolongsExploration?: boolean
+  /** First weight of the mean log-probability of the allowed discrete actions, which keeps each of them in use. */
+  readonly logBarrier?: number
   readonly qLr?: Value
   readonly rateCap?: Value
   readonly rateFrom?: Value

@@ -127,7 +127,7 @@ export async function createRun(settings: PeerSettings, newRun: NewRun, ports: P
   return {
     ...runOf(manifestBytes, manifest, findEnvironment(newRun.environment, newRun.environmentOptions), learner, false, first),
     cooperation,
-    choice: choiceText(newRun, plan.network),
+    choice: choiceText(newRun, plan),
   }
 }
 

@@ -20,8 +20,11 @@ export function inputNormalisations(facts: PolicyFacts): InputNormalisation[] {
   let width = observedWidth(facts)
   let found: InputNormalisation[] = []
   for (const stage of facts.observe) {
-    if (stage.kind === 'stack' || stage.kind === 'transpose') {
-      const each = (values: readonly number[]) => (stage.kind === 'stack' ? repeated(values, stage) : transposed(values, stage))
+    if (stage.kind === 'stack' || stage.kind === 'transpose' || stage.kind === 'append') {
+      const each = (values: readonly number[]) => {
+        if (stage.kind === 'append') return values.concat(values.slice(stage.from, stage.from + stage.size))
+        return stage.kind === 'stack' ? repeated(values, stage) : transposed(values, stage)
+      }
       found = found.map(({ mean, scale, clip }) => ({ mean: each(mean), scale: each(scale), clip: each(clip) }))
       width = each(new Array<number>(width).fill(0)).length
     } else if (stage.kind !== 'normaliseRows') found.push(stage.kind === 'scale' ? scaling(stage, width) : normalisation(stage, width))
@@ -38,9 +41,21 @@ export function rowNormalisations({ observe }: PolicyFacts, sequence: number): I
 
 /** The Sequences with their offsets in the network's input, where stacked images may precede them. */
 export function inputSequences({ sequences = [], observe }: PolicyFacts): readonly SequenceFacts[] {
+  return afterStacking(sequences, observe)
+}
+
+/** The runs of the network's input whose copies end it. The caller does not supply those copies. */
+export function inputCopies({ observe }: PolicyFacts): readonly StageOf<'append'>[] {
+  return afterStacking(
+    observe.filter((stage) => stage.kind === 'append'),
+    observe,
+  )
+}
+
+function afterStacking<Placed extends { readonly from: number }>(placed: readonly Placed[], observe: PolicyFacts['observe']): Placed[] {
   const stacks = observe.flatMap((stage) => (stage.kind === 'stack' && 'runs' in stage ? [stage.runs] : []))
   const moved = (from: number, runs: readonly StackedRun[]) => stackedPlanes({ from, size: 0, channels: 0 }, runs).from
-  return sequences.map((sequence) => ({ ...sequence, from: stacks.reduce(moved, sequence.from) }))
+  return placed.map((each) => ({ ...each, from: stacks.reduce(moved, each.from) }))
 }
 
 /**

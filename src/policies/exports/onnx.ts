@@ -17,7 +17,14 @@ import { graphOf, POOLED_ROWS, type ResolvedLayer, ROW_OUTPUTS, resolveGraph, ty
 import { sequencesOf } from '../../learn/networks/tables.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import { Message } from '../../util/protobuf.ts'
-import { type InputNormalisation, inputNormalisations, inputPlanes, inputSequences, rowNormalisations } from './normalisation.ts'
+import {
+  type InputNormalisation,
+  inputCopies,
+  inputNormalisations,
+  inputPlanes,
+  inputSequences,
+  rowNormalisations,
+} from './normalisation.ts'
 import { addAction } from './onnx-action.ts'
 import { BOOL, FLOAT, Graph, int, ints } from './onnx-graph.ts'
 import { OnnxTables, padded, paddedSize, withoutSequences } from './onnx-tables.ts'
@@ -81,12 +88,18 @@ function valuesOf(graph: Graph, facts: PolicyFacts, layers: readonly ResolvedLay
   const shape = [withoutSequences(width, sequences), ...network.input.slice(1)]
   let rest = ''
   if (shape[0]! > 0) {
-    graph.input('observation', FLOAT, shape)
+    const copies = inputCopies(facts).map(({ from, size }) => ({ from: withoutSequences(from, sequences), size }))
+    const given = copies.reduce((left, { size }) => left - size, shape[0]!)
+    graph.input('observation', FLOAT, shape.with(0, given))
+    const whole = copies.reduce(
+      (x, { from, size }) => graph.node('Concat', [x, graph.cut(x, from, from + size)], [int('axis', 1)]),
+      'observation',
+    )
     const planes = inputPlanes(facts).map((each) => ({ ...each, from: withoutSequences(each.from, sequences) }))
     const kept = (all: readonly number[]) =>
       all.filter((_, i) => !sequences.some((each) => i >= each.from && i < each.from + paddedSize(each)))
     const all = inputNormalisations(facts).map(({ mean, scale, clip }) => ({ mean: kept(mean), scale: kept(scale), clip: kept(clip) }))
-    rest = normalised(graph, graph.withChannelsLast('observation', shape[0]!, planes), shape, all)
+    rest = normalised(graph, graph.withChannelsLast(whole, shape[0]!, planes), shape, all)
   }
   const rows = sequences.map(({ name, columns }, i) => {
     const suffix = rest === '' && sequences.length === 1 ? '' : `.${name}`

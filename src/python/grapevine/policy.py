@@ -433,6 +433,10 @@ class _Transpose:
         return out
 
 
+def _append(stage: Mapping[str, Any]) -> Any:
+    return lambda x: np.concatenate([x, x[:, stage["from"] : stage["from"] + stage["size"]]], axis=1)
+
+
 class _Stack:
     """The last frames of an episode, oldest first along the last axis; an episode begins with its first observation repeated."""
 
@@ -456,7 +460,7 @@ class _Stack:
         return np.concatenate(stacked, axis=1)
 
 
-_STAGES: Mapping[str, Any] = {"normalise": _Normalise, "normaliseRows": NormaliseRows, "scale": _Scale, "stack": _Stack, "transpose": _Transpose}
+_STAGES: Mapping[str, Any] = {"append": _append, "normalise": _Normalise, "normaliseRows": NormaliseRows, "scale": _Scale, "stack": _Stack, "transpose": _Transpose}
 
 
 def _bad(problem: str) -> BadPolicy:

@@ -76,6 +76,20 @@ for (const [name, spec] of Object.entries({ ...NETWORKS, ...BOX_TABLES })) {
   })
 }
 
+test('an ONNX model makes the copies of a table itself', async () => {
+  const spec: NetworkSpec = { input: [9], torso: [], heads: [head('logits', 2)], vectors: [] }
+  const parameters = someParameters(spec, 5)
+  const observe: ObservationStage[] = [
+    { kind: 'append', from: 1, size: 4 },
+    { kind: 'transpose', from: 5, size: 4, channels: 2 },
+  ]
+  const model = encodeOnnx({ facts: { ...facts(spec, observe), observationShape: [5] }, parameters })
+  const { logits } = await runOnnx(model, { ...spec, input: [5] }, Float32Array.of(9, 1, 2, 3, 4))
+  const forward = new ForwardPass(facts(spec), parameters)
+  forward.run(Float32Array.of(9, 1, 2, 3, 4, 1, 3, 2, 4))
+  assertClose(logits!.data as Float32Array, forward.output('logits')!, 1e-5, 1e-5)
+})
+
 test('normalising is part of the ONNX graph, for stacked frames as well', async () => {
   const spec: NetworkSpec = { input: [4], torso: [], heads: [head('logits', 2)], vectors: [] }
   const parameters = someParameters(spec, 5)

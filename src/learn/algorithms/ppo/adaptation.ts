@@ -17,8 +17,8 @@ const RATE_CHANGE = { least: 0.6, most: 1.15 }
 const VARIANCE_DECAY = 0.9
 
 /**
- * During the first `explorationSteps` steps, an entropy bonus is added while the policy's entropy is below a falling floor. For a discrete
- * policy, that floor starts at this share of the initial entropy.
+ * In a run without `logBarrier`, an entropy bonus is added for `explorationSteps` steps while the policy's entropy is below a falling
+ * floor. For a discrete policy, that floor starts at this share of the initial entropy.
  */
 const DISCRETE_FLOOR = 0.7
 /** The entropy coefficient added per nat below the floor. Advantages are standardised, so it does not depend on the rewards' scale. */
@@ -39,6 +39,7 @@ type Settings = Pick<
   Hyperparameters,
   | 'adaptiveKl'
   | 'explorationSteps'
+  | 'logBarrier'
   | 'endlessGamma'
   | 'endlessLambda'
   | 'gamma'
@@ -111,7 +112,7 @@ export class Adaptation {
   /** Adapts after an iteration. `stepsBefore` is the number of environment steps that had been learned from when that iteration began. */
   observe(observed: Observed, stepsBefore: number): void {
     const { kl, rateShare, entropy, steps, terminated, isUnrewarded } = observed
-    const { adaptiveKl, explorationSteps } = this.#settings
+    const { adaptiveKl, explorationSteps, logBarrier } = this.#settings
     this.#hasTerminated ||= terminated
     if (!Number.isFinite(kl) || !Number.isFinite(entropy)) return
     if (adaptiveKl !== null && this.warmth(stepsBefore) > 0)
@@ -122,7 +123,8 @@ export class Adaptation {
     this.#firstEntropy ??= entropy
     if (isUnrewarded) this.#unrewardedSteps += steps
     const explored = Math.max(0, stepsBefore + steps - this.#unrewardedSteps)
-    this.entropyBonus = explored < explorationSteps ? Math.max(0, this.#bonus(observed, explored / explorationSteps)) : 0
+    this.entropyBonus =
+      logBarrier === 0 && explored < explorationSteps ? Math.max(0, this.#bonus(observed, explored / explorationSteps)) : 0
   }
 
   /** All adapted state as a flat list, for checkpoints and for other group members. */

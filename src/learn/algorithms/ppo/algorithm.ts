@@ -143,6 +143,7 @@ export class PPO implements Algorithm {
     const iteration = this.update.begin(steps, rateFactor)
     this.#coefficients.clipRange = linearSchedule(clipRange, finalClipRange, this.#horizonSteps, this.update.scheduleSteps)
     this.#coefficients.entropyCoefficient = entropyCoefficient + adaptation.entropyBonus
+    this.#coefficients.logBarrier = linearSchedule(this.#settings.logBarrier, 0, this.#settings.explorationSteps, steps)
     if (this.#noise && noiseFadeSteps)
       this.#noise.nextShare = linearSchedule(noiseCorrelation, 0, noiseFadeSteps, this.update.scheduleSteps)
 

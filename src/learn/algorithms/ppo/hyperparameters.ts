@@ -105,7 +105,15 @@ export const HYPERPARAMETERS = {
     min: 0,
     max: 1e12,
     added: true,
-    about: 'steps over which a floor under the entropy falls away',
+    about: 'steps over which logBarrier, or without it a floor under the entropy, falls away',
+  },
+  logBarrier: {
+    kind: 'number',
+    initial: 0,
+    min: 0,
+    max: 100,
+    added: true,
+    about: 'first weight of the mean log-probability of the allowed discrete actions, which keeps each of them in use',
   },
   prolongsExploration: {
     kind: 'boolean',

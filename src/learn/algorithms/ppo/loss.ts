@@ -17,6 +17,8 @@ export interface PpoCoefficients {
   readonly valueClipRange: number | null
   readonly valueCoefficient: number
   entropyCoefficient: number
+  /** The weight of the log-barrier, which enters the gradient but not the reported loss. */
+  logBarrier?: number
 }
 
 /** The results of `PpoLoss.evaluate`, as means over the minibatch. The same object is reused for every call. */
@@ -69,7 +71,7 @@ export class PpoLoss {
   }
 
   #evaluate(outputs: Outputs, policy: PolicyHead, batch: Scored, coefficients: PpoCoefficients): PpoTerms {
-    const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = coefficients
+    const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient, logBarrier = 0 } = coefficients
     const { actions, logProbs: oldLogProbs, values: oldValues, advantages, returns } = batch
     const rows = oldLogProbs.length
     const whole = rows === this.#logProbs.length
@@ -86,7 +88,7 @@ export class PpoLoss {
         ? valueLoss(values, returns, valueCoefficient, dValues)
         : clippedValueLoss(values, oldValues, returns, valueClipRange, valueCoefficient, dValues)
     terms.loss = terms.surrogate.loss + valueCoefficient * terms.valueLoss - entropyCoefficient * terms.entropy
-    policy.backward(actions, dLogProbs, -entropyCoefficient / rows)
+    policy.backward(actions, dLogProbs, -entropyCoefficient / rows, logBarrier / rows)
     return terms
   }
 }

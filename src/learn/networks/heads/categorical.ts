@@ -1,5 +1,6 @@
 /** A categorical distribution over discrete actions, from the output `logits`. */
 import type { Random } from '../../../ports/random.ts'
+import { addBarrierGradient } from '../../maths/barrier.ts'
 import { greedyCategorical, sampleCategorical } from '../../maths/distributions.ts'
 import { categoricalGradient, categoricalLogProbs } from '../../maths/log-probs.ts'
 import { type Actions, type Outputs, type PolicyHead, prefix } from './head.ts'
@@ -46,12 +47,13 @@ export class CategoricalHead implements PolicyHead {
     return sum / n
   }
 
-  backward(actions: Actions, dLogProbs: Float32Array, dEntropy: number): void {
+  backward(actions: Actions, dLogProbs: Float32Array, dEntropy: number, dBarrier = 0): void {
     const n = dLogProbs.length
     const dLogits = this.#outputs.outputGradient('logits')
     const logPolicy = prefix(this.#logPolicy, n * this.#classes)
     const entropies = prefix(this.#entropies, n)
     categoricalGradient(logPolicy, this.#classes, actions as Int32Array, entropies, dLogProbs, dEntropy, dLogits)
+    if (dBarrier !== 0) addBarrierGradient(this.#outputs.output('logits'), logPolicy, this.#classes, dBarrier, dLogits)
   }
 
   on(outputs: Outputs, maxRows: number): PolicyHead {

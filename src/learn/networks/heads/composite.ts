@@ -65,9 +65,9 @@ export class CompositeHead implements PolicyHead {
     return entropy
   }
 
-  backward(actions: Actions, dLogProbs: Float32Array, dEntropy: number): void {
+  backward(actions: Actions, dLogProbs: Float32Array, dEntropy: number, dBarrier = 0): void {
     for (const part of this.#parts) {
-      part.head.backward(part.read(actions), dLogProbs, dEntropy)
+      part.head.backward(part.read(actions), dLogProbs, dEntropy, dBarrier)
       part.logits?.writeGradient()
     }
   }

@@ -25,8 +25,11 @@ export interface PolicyHead {
   executable(actions: Actions): Actions
   /** Writes the log-probabilities of `actions` under the last forward pass into `logProbs` [n]; returns the mean entropy in nats. */
   evaluate(actions: Actions, logProbs: Float32Array): number
-  /** Writes the output gradients for the last `evaluate`: from dL/d(log-probability) [n] and dL/d(entropy) of each sample. */
-  backward(actions: Actions, dLogProbs: Float32Array, dEntropy: number): void
+  /**
+   * Writes the output gradients for the last `evaluate`: from dL/d(log-probability) [n] and dL/d(entropy) of each sample. `dBarrier` is
+   * dL/d(log-barrier) of each discrete component.
+   */
+  backward(actions: Actions, dLogProbs: Float32Array, dEntropy: number, dBarrier?: number): void
   /** A head of the same kind that works on other outputs, with at most `maxRows` rows. */
   on(outputs: Outputs, maxRows: number): PolicyHead
   /** Adds this head's statistics, such as `train/std`. */
