@@ -41,7 +41,7 @@ async function bench(name: string): Promise<void> {
   if (overall !== undefined) console.log(`\n${overall.text}`)
   const command = ['npm run bench --', name, ...args].join(' ')
   if (plan.svg !== undefined)
-    writeFileSync(plan.svg, overall?.picture ? drawPicture({ ...overall.picture, command }) : plot(name, command, rows))
+    writeFileSync(plan.svg, overall?.picture ? drawPicture({ ...overall.picture, command }) : (overall?.svg ?? plot(name, command, rows)))
 }
 
 function helpOf({ setup, tasks = {}, defaultTasks, sides = {}, defaultSides, peers = [], seeds }: Study): string[] {

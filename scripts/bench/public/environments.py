@@ -62,7 +62,7 @@ SUITE: dict[str, tuple[str | Callable[[], Env], float | Callable[[Any], Any]]] =
     "BinPacking": ("or_gymnasium:BinPacking-v0", lambda o: max([0] + [level for level in range(1, 10 - int(o[-1])) if o[level]])),
     "Knapsack": ("or_gymnasium:Knapsack-v1", lambda o: best_allowed(o, o["state"][1, :200] / o["state"][0, :200])),
     "Sepsis": ("icu_sepsis:Sepsis/ICU-Sepsis-v2", 0.88),
-    "Stocks": ("gym_anytrading:stocks-v0", lambda o: int(o[-1, 1] > 0)),
+    "Stocks": ("gym_anytrading:stocks-v0", lambda o: int(o[-1, 1] < 10)),
     "Sailboat": ("gym_sailing:Sailboat-v0", 390),
     "Flappy": (flappy, flap_near_lower_pipe),
     "BlindCartPole": ("popgym:popgym-PositionOnlyCartPoleEasy-v0", 1),

@@ -1,7 +1,7 @@
 """
 One run of the public suite on one core, judged with greedy actions in a plain Gymnasium loop. Its last line is JSON. Linux only.
 
-    python run.py NAME grapevine|sb3|random|reference STEPS SEED [KEYWORDS OF grapevine.train, AS JSON]
+    python run.py NAME grapevine|sb3|random|reference STEPS SEED
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ def play(env: Env, act: Callable[[Any], Any]) -> dict[str, float]:
     return {"greedy": float(f"{np.mean(returns):.5g}"), "error": float(f"{np.std(returns) / len(returns) ** 0.5:.2g}")}
 
 
-def measure(env: Env, name: str, side: str, steps: int, seed: int, keywords: dict[str, Any]) -> dict[str, Any]:
+def measure(env: Env, name: str, side: str, steps: int, seed: int) -> dict[str, Any]:
     if side == "reference":
         reference = SUITE[name][1]
         return play(env, reference) if callable(reference) else {"greedy": reference}
@@ -63,11 +63,11 @@ def measure(env: Env, name: str, side: str, steps: int, seed: int, keywords: dic
     import grapevine
 
     with tempfile.TemporaryDirectory() as folder:
-        policy = grapevine.train(functools.partial(make, name), steps, seed=seed, cores=1, data_dir=folder, **keywords)
+        policy = grapevine.train(functools.partial(make, name), steps, seed=seed, cores=1, data_dir=folder, eval_every=0, verbose=False)
     return {"cpuSeconds": cpu_seconds(), **play(env, lambda seen: policy.predict(seen, deterministic=True)[0])}
 
 
-def main(name: str, side: str, steps: str, seed: str, keywords: str = "{}") -> dict[str, Any]:
+def main(name: str, side: str, steps: str, seed: str) -> dict[str, Any]:
     # A worker that outlives its parent becomes a child of this process, so that its CPU time counts.
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     warnings.simplefilter("ignore")
@@ -75,7 +75,7 @@ def main(name: str, side: str, steps: str, seed: str, keywords: str = "{}") -> d
         env = make_judged(name)
     except (ImportError, gym.error.Error) as error:
         return {"missing": str(error)}
-    return measure(env, name, side, int(steps), int(seed), json.loads(keywords))
+    return measure(env, name, side, int(steps), int(seed))
 
 
 if __name__ == "__main__":

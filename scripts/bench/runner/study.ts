@@ -61,6 +61,6 @@ export interface Study<R extends Run = Run & Partial<Setup>> {
   measure(run: R): Promise<Result>
   /** Figures that depend on all sides of a task, such as the steps to a return that the baseline sets. */
   derive?(rows: readonly Row[]): readonly Row[]
-  /** What all tasks show together: printed last, and its picture plotted in place of their curves. */
-  overall?(rows: readonly Row[]): { readonly text: string; readonly picture?: Omit<Picture, 'command'> }
+  /** What all tasks show together: printed last, and its `picture` or `svg` plotted in place of their curves. */
+  overall?(rows: readonly Row[]): { readonly text: string; readonly picture?: Omit<Picture, 'command'>; readonly svg?: string }
 }

@@ -1,0 +1,58 @@
+/**
+ * The defaults beside Stable-Baselines3 on 16 environments that other people wrote. `quarter` is Grapevine with a quarter of the steps.
+ * Runs in public/stored.jsonl are not repeated; delete the rival's there to time it on your machine. It needs public/requirements.txt.
+ */
+import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { scratchFolder } from '../../test/support/scratch.ts'
+import { overall } from './public/report.ts'
+import { useBuiltPackage } from './python/package.ts'
+import type { Result, Run, Study } from './runner/study.ts'
+
+const SEEN = ['InvSerial', 'OrInventory', 'Newsvendor', 'BinPacking', 'Knapsack', 'Sepsis', 'Stocks', 'Sailboat', 'Flappy', 'BlindCartPole']
+/** Grapevine first ran on these after its recipe was fixed. */
+const UNSEEN = ['JobShop', 'VMPacking', 'LaneKeeping', 'Forex', 'LavaGap', 'Swimmer']
+
+interface PublicRun extends Run<'steps' | 'python'> {
+  readonly task: string
+  readonly player: 'grapevine' | 'sb3' | 'random' | 'reference'
+  /** The share of the steps that the player trains for. One that does not train has the same result with every seed. */
+  readonly share: number
+}
+
+async function measure({ task, player, share, steps, seed, python }: PublicRun): Promise<Result> {
+  const words = [task, player, Math.round(share * steps), share === 0 ? 1 : seed].map(String)
+  const lines = readFileSync(join(import.meta.dirname, 'public/stored.jsonl'), 'utf8')
+    .trimEnd()
+    .split('\n')
+  const stored = lines.map((line) => JSON.parse(line)).find(({ run }) => run === words.join(' '))
+  if (stored !== undefined) return { figures: stored.figures }
+  await useBuiltPackage()
+  const env = { ...process.env, OMP_NUM_THREADS: '1', MKL_NUM_THREADS: '1', OPENBLAS_NUM_THREADS: '1' }
+  const { stdout } = await promisify(execFile)(python, [join(import.meta.dirname, 'public/run.py'), ...words], {
+    cwd: scratchFolder(),
+    env,
+  })
+  const { missing, ...figures } = JSON.parse(stdout.trimEnd().split('\n').at(-1)!)
+  if (missing !== undefined) console.error(`${task} is left out, because it cannot be made: ${missing}`)
+  return { figures }
+}
+
+export const study: Study<PublicRun> = {
+  setup: { steps: 100_000, python: 'python3', player: 'grapevine', share: 1 },
+  tasks: Object.fromEntries([...SEEN, ...UNSEEN].map((task) => [task, { task }])),
+  sides: {
+    sb3: { player: 'sb3' },
+    grapevine: {},
+    quarter: { share: 0.25 },
+    random: { player: 'random', share: 0 },
+    reference: { player: 'reference', share: 0 },
+  },
+  seeds: { first: 1, count: 3 },
+  figure: { name: 'greedy', better: 'higher' },
+  isLight: true,
+  measure,
+  overall,
+}

@@ -1,0 +1,87 @@
+/** The table and the picture of the public suite. */
+import { mean, meanWithError, median } from '../runner/statistics.ts'
+import type { Row } from '../runner/study.ts'
+
+/** A difference is beyond noise from this many standard errors, and from this share of the way from a score of 0 to 1. */
+const CLEAR = { errors: 2, score: 0.01 }
+/** Random actions score 0, unless they lose this many times what the reference gains. A return of 0 then scores 0. */
+const RUINOUS = 10
+
+function sideOf(rows: readonly Row[], name: string) {
+  const figures = rows.find(({ side }) => side === name)?.results.map((result) => result.figures) ?? []
+  const returns = figures.flatMap(({ greedy }) => greedy ?? [])
+  const ofEpisodes = mean(figures.map(({ error = 0 }) => error)) / Math.sqrt(returns.length)
+  const error = Math.max(meanWithError(returns).error || 0, ofEpisodes)
+  return { returns, mean: mean(returns), error, seconds: mean(figures.flatMap(({ cpuSeconds }) => cpuSeconds ?? [])) }
+}
+
+function compared([task, rows]: [string, readonly Row[]]) {
+  const [rival, ours, random, reference] = [
+    sideOf(rows, 'sb3'),
+    sideOf(rows, 'grapevine'),
+    sideOf(rows, 'random').mean,
+    sideOf(rows, 'reference').mean,
+  ]
+  const zero = random < -RUINOUS * Math.abs(reference) ? 0 : random
+  const noise = Math.max(CLEAR.errors * Math.hypot(ours.error, rival.error), CLEAR.score * (reference - zero) || 0)
+  const verdict = ours.mean > rival.mean + noise ? 'ahead' : ours.mean < rival.mean - noise ? '**behind**' : 'level'
+  const share = ([sideOf(rows, 'quarter'), ours].find((side) => side.mean >= rival.mean)?.seconds ?? Infinity) / rival.seconds
+  return { task, rival, ours, random, reference, verdict, share, score: (value: number) => (value - zero) / (reference - zero) }
+}
+
+type Compared = ReturnType<typeof compared>
+
+const shown = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
+const shareText = (share: number): string => (Number.isFinite(share) ? share.toFixed(2) : 'not reached')
+
+export function overall(rows: readonly Row[]): { readonly text: string; readonly svg: string } {
+  const all = [...Map.groupBy(rows, ({ task }) => task)].map(compared).filter(({ ours, rival }) => !Number.isNaN(ours.mean + rival.mean))
+  const head = ['environment', 'random', 'reference', 'Stable-Baselines3', 'Grapevine', '', 'CPU s of both', 'time to its return']
+  const cells = all.map(({ task, random, reference, rival, ours, verdict, share }) => [
+    ...[task, shown(random), shown(reference), rival.returns.map(shown).join('; '), ours.returns.map(shown).join('; ')],
+    ...[verdict, `${rival.seconds.toFixed(0)}, ${ours.seconds.toFixed(0)}`, shareText(share)],
+  ])
+  const table = [head, head.map(() => '---'), ...cells].map((row) => `| ${row.join(' | ')} |`).join('\n')
+  return { text: `${table}\n\nMedian time to the rival's return: ${shareText(median(all.map(({ share }) => share)))}.`, svg: picture(all) }
+}
+
+/** Positions in pixels. Scores beyond `least` and `most` are drawn at the edge. */
+const AT = { top: 84, row: 26, zero: 210, score: 230, least: -0.25, most: 1.5, bars: 600, longest: 230 }
+const COLOURS = { rival: '#b4540a', ours: '#6b3fc4' }
+
+function picture(all: readonly Compared[]): string {
+  const height = AT.top + AT.row * all.length
+  const longest = Math.max(...all.flatMap(({ ours, rival }) => [ours.seconds, rival.seconds]))
+  const text = (x: number, y: number, words: string, more = '') => `<text x="${x}" y="${y}" ${more}>${words}</text>`
+  const rows = all.flatMap((row, i) => {
+    const y = AT.top + AT.row * i
+    const marks = (['rival', 'ours'] as const).flatMap((side, k) => {
+      const [{ returns, seconds }, fill, middle] = [row[side], `fill="${COLOURS[side]}"`, y - 5 + 10 * k]
+      const width = Math.round((AT.longest * seconds) / longest)
+      const xOf = (value: number) => Math.round(AT.zero + AT.score * Math.max(AT.least, Math.min(AT.most, row.score(value))))
+      return [
+        ...returns.map((value) => `<circle cx="${xOf(value)}" cy="${middle}" r="4" opacity="0.7" ${fill}/>`),
+        `<rect x="${AT.bars}" y="${middle - 4}" width="${width}" height="8" ${fill}/>`,
+        text(AT.bars + width + 4, middle + 4, seconds.toFixed(0), 'font-size="10"'),
+      ]
+    })
+    return [`<path d="M24 ${y + AT.row / 2}H856" stroke="#eee"/>`, text(24, y + 4, row.task), ...marks]
+  })
+  return [
+    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 880 ${height}" font-family="sans-serif" font-size="13">`,
+    '<rect width="100%" height="100%" fill="#fff"/>',
+    text(
+      24,
+      28,
+      `<tspan fill="${COLOURS.ours}">Grapevine</tspan> and <tspan fill="${COLOURS.rival}">Stable-Baselines3</tspan> after equal steps, with a dot for each seed`,
+      'font-size="16"',
+    ),
+    ...['score 0', 'score 1: the reference'].flatMap((words, score) => [
+      text(AT.zero + AT.score * score, 60, words, 'text-anchor="middle"'),
+      `<path d="M${AT.zero + AT.score * score} 68V${height - AT.row / 2}" stroke="#bbb"/>`,
+    ]),
+    text(AT.bars, 60, 'CPU seconds of the whole program'),
+    ...rows,
+    '</svg>\n',
+  ].join('\n')
+}
