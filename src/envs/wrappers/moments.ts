@@ -64,11 +64,6 @@ export class RunningMoments {
     this.memory = [this.#count, this.#ownMean, this.#ownM2, this.#othersMean, this.#othersM2]
   }
 
-  /** The number of samples from other peers. */
-  get othersCount(): number {
-    return this.#count[1]!
-  }
-
   /** A copy of this peer's own moments, which are sent to other peers. */
   own(): Moments {
     return { count: this.#count[0]!, mean: this.#ownMean.slice(), m2: this.#ownM2.slice() }
@@ -104,12 +99,10 @@ export class RunningMoments {
    */
   setOthers(parts: readonly Moments[]): void {
     for (const part of parts) this.#check(part)
-    this.#count[1] = 0
-    this.#othersMean.fill(0)
-    this.#othersM2.fill(0)
-    for (const { count, mean, m2 } of parts) {
-      if (count > 0) this.#count[1] = merge(this.#othersMean, this.#othersM2, this.#count[1]!, mean, m2, count)
-    }
+    const { count, mean, m2 } = pooled(parts, this.size)
+    this.#count[1] = count
+    this.#othersMean.set(mean)
+    this.#othersM2.set(m2)
   }
 
   /** Merges all moments into the own part and caps its count at `samples`, so that later samples weigh more. */

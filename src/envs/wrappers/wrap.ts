@@ -12,7 +12,7 @@ import { clipRewards } from './clip-rewards.ts'
 import { copyPart } from './copy-part.ts'
 import { type EpisodeStatistics, keepEpisodes } from './episode-statistics.ts'
 import { asGrid } from './grid.ts'
-import type { Layer, Scaling, Training, WrapContext } from './layer.ts'
+import { type Layer, overlay, type Scaling, type Training, type WrapContext } from './layer.ts'
 import { type Moments, noMoments, type RunningMoments } from './moments.ts'
 import { normaliseObservations, normaliseRewards } from './normalise.ts'
 import { screenOutliers } from './outliers.ts'
@@ -120,8 +120,7 @@ export function wrapVector(
     statistics = layer.statistics ?? statistics
   }
   return {
-    ...bound(wrapped),
-    observationSpace: forNetworks(wrapped.observationSpace),
+    ...overlay(wrapped, { observationSpace: forNetworks(wrapped.observationSpace) }),
     moments,
     rawRewards,
     scaling,
@@ -136,30 +135,6 @@ export function wrapVector(
 function forNetworks(space: BoxSpace): BoxSpace {
   const { shape, low } = space
   return shape.length === 1 || shape.length === 3 ? space : { ...space, shape: [low.length] }
-}
-
-/** Copies an environment into a plain object with bound methods, because spreading a class instance would lose its methods. */
-function bound(environment: VectorEnvironment): VectorEnvironment {
-  const { actionMasks, team, movers, begin, taken, finalInfo, ignore, restart, saveState, restoreState, render } = environment
-  return {
-    count: environment.count,
-    observationSpace: environment.observationSpace,
-    actionSpace: environment.actionSpace,
-    reset: (seed, observations) => environment.reset(seed, observations),
-    step: (actions, out) => environment.step(actions, out),
-    close: () => environment.close(),
-    ...(actionMasks === undefined ? {} : { actionMasks }),
-    ...(team === undefined ? {} : { team }),
-    ...(movers === undefined ? {} : { movers }),
-    ...(begin === undefined ? {} : { begin: begin.bind(environment) }),
-    ...(taken === undefined ? {} : { taken: taken.bind(environment) }),
-    ...(finalInfo === undefined ? {} : { finalInfo: finalInfo.bind(environment) }),
-    ...(ignore === undefined ? {} : { ignore: ignore.bind(environment) }),
-    ...(restart === undefined ? {} : { restart: restart.bind(environment) }),
-    ...(saveState === undefined ? {} : { saveState: saveState.bind(environment) }),
-    ...(restoreState === undefined ? {} : { restoreState: restoreState.bind(environment) }),
-    ...(render === undefined ? {} : { render: render.bind(environment) }),
-  }
 }
 
 function findWrapper(id: string): Wrap {

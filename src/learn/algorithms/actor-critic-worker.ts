@@ -13,7 +13,6 @@ import { explainedVariance } from '../maths/returns.ts'
 import { weighByImportance } from '../maths/vtrace.ts'
 import type { PolicyHead } from '../networks/heads/head.ts'
 import { createPolicyHead, forbidChoices, requireOutput } from '../networks/policy-head.ts'
-import type { StateFields } from '../state.ts'
 import type { Hyperparameters } from './a2c/hyperparameters.ts'
 import { ActorCriticLoss } from './actor-critic-loss.ts'
 import { powerSums, type Reducing, standardiseBy, summed } from './reducing.ts'
@@ -114,15 +113,6 @@ export class ActorCriticWorker {
   get explainedVariance(): number {
     const { values, absent } = this.rollout
     return explainedVariance(ofPresent(values, absent), ofPresent(this.#returns, absent))
-  }
-
-  /** Saves or restores the rollout's state. Returns false if the environments' episodes cannot be continued. */
-  state(fields: StateFields): boolean {
-    return this.rollout.state(fields)
-  }
-
-  dispose(): void {
-    this.rollout.dispose()
   }
 }
 

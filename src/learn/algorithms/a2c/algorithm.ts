@@ -102,11 +102,11 @@ export class A2C implements Algorithm {
   }
 
   state(fields: StateFields): void {
-    if (this.#worker.state(fields)) this.episodes.runningState(fields)
+    if (this.#worker.rollout.state(fields)) this.episodes.runningState(fields)
   }
 
   dispose(): void {
-    this.#worker.dispose()
+    this.#worker.rollout.dispose()
     this.actor?.dispose()
     this.network.dispose()
   }

@@ -101,7 +101,6 @@ class InlineWorkers implements A3CWorkers {
   readonly #turns: readonly Turn[]
   readonly #order: SeededRandom
   readonly #shared: A3C
-  readonly #episodes: Episodes
   readonly #lags = new LagWindow()
   #last: ActorCriticWorker
   #updates = 0
@@ -109,7 +108,6 @@ class InlineWorkers implements A3CWorkers {
   constructor(own: Hyperparameters, settings: LearnerSettings, environments: readonly WrappedVector[], shared: A3C) {
     const { network, episodes } = shared
     this.#shared = shared
-    this.#episodes = episodes
     this.#order = seededRandom(settings.actorSeed, 'turns')
     this.#turns = environments.map((environment, i) => {
       const first = i * environment.count
@@ -148,7 +146,7 @@ class InlineWorkers implements A3CWorkers {
     this.#updates = numberField(fields, 'updates', this.#updates)
     let goesOn = true
     for (const [i, turn] of this.#turns.entries()) goesOn = this.#turnState(fields.under(String(i)), turn) && goesOn
-    if (goesOn) this.#episodes.runningState(fields)
+    if (goesOn) this.#shared.episodes.runningState(fields)
   }
 
   #turnState(fields: StateFields, turn: Turn): boolean {
@@ -161,11 +159,11 @@ class InlineWorkers implements A3CWorkers {
       },
     )
     arenaField(fields, 'gradient', this.#shared.network, turn.worker.gradient)
-    return turn.worker.state(fields)
+    return turn.worker.rollout.state(fields)
   }
 
   stop(): void {
-    for (const { worker } of this.#turns) worker.dispose()
+    for (const { worker } of this.#turns) worker.rollout.dispose()
   }
 
   /** Applies the gradient from the worker's last turn, then computes a new one on a copy of the current parameters. */

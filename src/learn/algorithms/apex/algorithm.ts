@@ -78,7 +78,7 @@ export class ApeX implements Algorithm {
   readonly #dQ: Float32Array
   readonly #targets: Float32Array
   readonly #tdErrors: Float32Array
-  readonly #last = { loss: 0 }
+  #loss = 0
 
   constructor({ settings, engine, threads, makeEnvironments, makeUpdateStep, warn, overlap }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
@@ -203,10 +203,9 @@ export class ApeX implements Algorithm {
   }
 
   statistics(): Record<string, number> {
-    const last = this.#last
     const slots = this.sharing?.ownSlots ?? this.#replayed.slots
     const statistics: Record<string, number> = {
-      'train/loss': last.loss,
+      'train/loss': this.#loss,
       'losses/q_values': meanOf(this.#q),
       'train/td_error': meanOf(this.#tdErrors.map(Math.abs)),
       ...this.update.statistics(),
@@ -240,7 +239,6 @@ export class ApeX implements Algorithm {
     const { network, parameters } = this
     const { batchSize: rows, importanceExponent, huberThreshold, targetPeriod } = this.#settings
     const { observations, actions, rewards, discounts, nextObservations, nextMasks = null, weights } = this.#batch
-    const last = this.#last
 
     if (this.sharing === null) this.#replay.sample(this.#draws, importanceExponent, this.#replayed)
     else this.sharing.sample(this.#draws, importanceExponent)
@@ -257,8 +255,8 @@ export class ApeX implements Algorithm {
 
     network.forward(parameters, observations, rows)
     duelingValues(network.output('value'), network.output('advantage'), this.#q)
-    last.loss = qLearningLoss(this.#q, actions, this.#targets, weights, huberThreshold, this.#tdErrors, this.#dQ)
-    if (this.update.accepts(last.loss)) {
+    this.#loss = qLearningLoss(this.#q, actions, this.#targets, weights, huberThreshold, this.#tdErrors, this.#dQ)
+    if (this.update.accepts(this.#loss)) {
       this.#demonstrated?.imitateChoices(this.#q, this.#tdErrors, this.#dQ, this.update.scheduleSteps)
       duelingGradient(this.#dQ, network.outputGradient('value'), network.outputGradient('advantage'))
       network.backward(parameters, observations, rows, this.#gradient)
