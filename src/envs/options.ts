@@ -60,3 +60,11 @@ export function readOptions<Options extends Readonly<Record<string, number | boo
 export function wrongOption(id: string, name: string, what: string): GrapevineError {
   return new GrapevineError('option', 'local', `Option "${name}" of ${id} ${what}.`, { id, option: name })
 }
+
+export function requirePositive(id: string, options: Readonly<Record<string, number>>): void {
+  for (const [name, value] of Object.entries(options)) if (!(value > 0)) throw wrongOption(id, name, `must be above 0, but it is ${value}`)
+}
+
+export function requireCount(id: string, name: string, value: number): void {
+  if (!Number.isInteger(value) || value < 1) throw wrongOption(id, name, `must be an integer of at least 1, but it is ${value}`)
+}

@@ -17,6 +17,7 @@ import { maxRowsIn, requireSequence } from './max-rows.ts'
 import type { AnyEnvironment } from './module/declared.ts'
 import { allInstances, anotherOr, factoryOf, ownInstance, ownVector } from './module/instance.ts'
 import { ONE_AGENT } from './module/turns.ts'
+import { wrongOption } from './options.ts'
 import { pettingZooMeant } from './pettingzoo-names.ts'
 import { gymEnvironment } from './python/gym.ts'
 import { vectorOfSingles } from './singles/from-singles.ts'
@@ -296,12 +297,7 @@ function splitLimit(spec: EnvironmentSpec, options: Options): { limit: number | 
   }
   const { maxEpisodeSteps: limit = spec.maxEpisodeSteps, ...rest } = options
   if (limit !== null && !(typeof limit === 'number' && Number.isInteger(limit) && limit >= 1))
-    throw new GrapevineError(
-      'option',
-      'local',
-      `Option "maxEpisodeSteps" of ${spec.id} must be an integer of at least 1, or null for none.`,
-      { id: spec.id },
-    )
+    throw wrongOption(spec.id, 'maxEpisodeSteps', 'must be an integer of at least 1, or null for none')
   if (sourceOf(spec.id).kind === 'builtin') requireSequence(spec.id, maxRowsIn(options), {})
   // The option `trialEpisodes` is removed, except for Python, which itself repeats the same variant in all episodes of a trial.
   return { limit, rest: sourceOf(spec.id).inPython ? rest : withoutTrials(rest) }

@@ -77,7 +77,7 @@ export function checkActions(space: Space, actions: Int32Array | Float32Array, c
   }
 }
 
-function wrongShape(type: string, length: number, actions: Int32Array | Float32Array): GrapevineError {
+export function wrongShape(type: string, length: number, actions: Int32Array | Float32Array): GrapevineError {
   return new GrapevineError(
     'shape',
     'local',

@@ -1,8 +1,8 @@
 /** Action wrappers: clipping and rescaling to the bounds of a box, and sticky actions. */
 import { GrapevineError } from '../../util/errors.ts'
 import { Pcg64Rows } from '../builtin/pcg64.ts'
-import { readOptions, refuseOptions } from '../options.ts'
-import { boxSpace, sizeOf } from '../spaces.ts'
+import { readOptions, refuseOptions, wrongOption } from '../options.ts'
+import { boxSpace, sizeOf, wrongShape } from '../spaces.ts'
 import type { BoxSpace, Space, VectorEnvironment } from '../types.ts'
 import { forEnded, type Layer, overlay } from './layer.ts'
 
@@ -56,10 +56,9 @@ export function boundsWithin(space: Space, reach = Number.POSITIVE_INFINITY): Re
  */
 export function rescaleActions(inner: VectorEnvironment, options: Options): Layer {
   const { reach, ...bounds } = readOptions('rescaleAction', options, { low: -1, high: 1, reach: Number.POSITIVE_INFINITY })
-  if (reach <= 0) throw new GrapevineError('option', 'local', 'Option "reach" of rescaleAction must be above 0.')
+  if (reach <= 0) throw wrongOption('rescaleAction', 'reach', 'must be above 0')
   const space = inner.actionSpace.kind === 'composite' ? inner.actionSpace : requireBox('rescaleAction', inner)
-  if (!(bounds.low < bounds.high))
-    throw new GrapevineError('option', 'local', 'Option "low" of rescaleAction must be below its option "high".')
+  if (!(bounds.low < bounds.high)) throw wrongOption('rescaleAction', 'low', 'must be below its option "high"')
   const own = boundsWithin(space, reach)
   if (own.every((pair) => pair === null))
     throw new GrapevineError('wrapper', 'local', 'The wrapper rescaleAction needs an environment whose actions have finite bounds.')
@@ -104,8 +103,7 @@ const STREAM_OFFSET = 4_503_599_627_370_496
  */
 export function stickActions(inner: VectorEnvironment, options: Options): Layer {
   const { probability } = readOptions('stickyActions', options, { probability: 0.25 })
-  if (probability < 0 || probability > 1)
-    throw new GrapevineError('option', 'local', `Option "probability" of stickyActions must lie in 0 to 1, but it is ${probability}.`)
+  if (probability < 0 || probability > 1) throw wrongOption('stickyActions', 'probability', `must lie in 0 to 1, but it is ${probability}`)
   const { count, actionSpace } = inner
   const width = sizeOf(actionSpace)
   const executed = actionSpace.kind === 'discrete' ? new Int32Array(count) : new Float32Array(count * width)
@@ -162,9 +160,5 @@ function requireBox(id: string, { actionSpace }: VectorEnvironment): BoxSpace {
 
 function requireLength(actions: Int32Array | Float32Array, like: Int32Array | Float32Array): void {
   if (actions.length !== like.length || actions.constructor !== like.constructor)
-    throw new GrapevineError(
-      'shape',
-      'local',
-      `A step wants its actions as ${like.constructor.name} of length ${like.length}, but got ${actions.constructor.name} of length ${actions.length}.`,
-    )
+    throw wrongShape(like.constructor.name, like.length, actions)
 }

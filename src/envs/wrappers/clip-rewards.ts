@@ -1,16 +1,10 @@
-/**
- * Clips rewards to +-`limit` (default 1), so that games whose scores differ by thousands are learned with the same settings. [Mnih et al.
- * 2015]
- */
-import { GrapevineError } from '../../util/errors.ts'
-import { readOptions } from '../options.ts'
+import { readOptions, requirePositive } from '../options.ts'
 import type { VectorEnvironment } from '../types.ts'
 import { type Layer, overlay } from './layer.ts'
 
 export function clipRewards(inner: VectorEnvironment, options: Readonly<Record<string, unknown>>): Layer {
   const { limit } = readOptions('clipRewards', options, { limit: 1 })
-  if (!(limit > 0))
-    throw new GrapevineError('option', 'local', `Option "limit" of clipRewards must be above 0, but it is ${limit}.`, { option: 'limit' })
+  requirePositive('clipRewards', { limit })
   const rawRewards = new Float32Array(inner.count)
   const environment = overlay(inner, {
     step(actions, out) {

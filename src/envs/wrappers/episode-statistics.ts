@@ -1,10 +1,5 @@
-/**
- * The wrapper episodeStatistics: records the returns and lengths of the last episodes. It sees the rewards at its own position among the
- * wrappers, so they are raw if it is innermost.
- */
-import { GrapevineError } from '../../util/errors.ts'
 import { RunningEpisodes } from '../agents/running-episodes.ts'
-import { readOptions } from '../options.ts'
+import { readOptions, requireCount } from '../options.ts'
 import type { VectorEnvironment } from '../types.ts'
 import { type Layer, overlay } from './layer.ts'
 
@@ -23,12 +18,7 @@ export function keepEpisodes(
   options: Readonly<Record<string, unknown>>,
 ): Layer & { readonly statistics: EpisodeStatistics } {
   const { window } = readOptions('episodeStatistics', options, { window: 100 })
-  if (!Number.isInteger(window) || window < 1)
-    throw new GrapevineError(
-      'option',
-      'local',
-      `Option "window" of episodeStatistics must be an integer of at least 1, but it is ${window}.`,
-    )
+  requireCount('episodeStatistics', 'window', window)
   const { count } = inner
   const returns = new Float64Array(window)
   const lengths = new Float64Array(window)

@@ -1,10 +1,4 @@
-/**
- * Normalisation with running statistics, like Gymnasium's NormalizeObservation and NormalizeReward (Andrychowicz et al. 2021 found that
- * both matter for continuous control). The statistics are saved and shared with the network's parameters, because a policy is useless
- * without those it was trained with.
- */
-import { GrapevineError } from '../../util/errors.ts'
-import { readOptions } from '../options.ts'
+import { readOptions, requirePositive, wrongOption } from '../options.ts'
 import { sizeOf } from '../spaces.ts'
 import type { VectorEnvironment } from '../types.ts'
 import { presentRows, resolveColumns, sampleSize, strideOf, writeSums } from './columns.ts'
@@ -117,8 +111,7 @@ export function normaliseRewards(inner: VectorEnvironment, options: Options, { s
     deferred: false,
   })
   requirePositive('normaliseRewards', { clip, epsilon })
-  if (gamma < 0 || gamma > 1)
-    throw new GrapevineError('option', 'local', `Option "gamma" of normaliseRewards must lie in 0 to 1, but it is ${gamma}.`)
+  if (gamma < 0 || gamma > 1) throw wrongOption('normaliseRewards', 'gamma', `must lie in 0 to 1, but it is ${gamma}`)
   const { count } = inner
   const moments = shared[0] ?? new RunningMoments(1)
   const returns = new Float64Array(count)
@@ -179,12 +172,5 @@ function standardise(
     const value = (values[at + k]! - mean[first + k]!) * scale[first + k]!
     values[at + k] = value
     if (Math.abs(value) > clip) values[at + k] = value > 0 ? clip : -clip
-  }
-}
-
-function requirePositive(id: string, options: Readonly<Record<string, number>>): void {
-  for (const [name, value] of Object.entries(options)) {
-    if (!(value > 0))
-      throw new GrapevineError('option', 'local', `Option "${name}" of ${id} must be above 0, but it is ${value}.`, { id, option: name })
   }
 }

@@ -3,7 +3,7 @@ import { assignedName, assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { wasIdle } from '../agents/team-rows.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../limits.ts'
-import { readOptions } from '../options.ts'
+import { readOptions, requireCount } from '../options.ts'
 import { sizeOf } from '../spaces.ts'
 import type { BoxSpace, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { forEnded, type Layer, overlay } from './layer.ts'
@@ -195,12 +195,4 @@ function stackedSpace({ shape, low, high, parts }: BoxSpace, runs: readonly Stac
   }
   const stacked = parts!.map((part, i) => ({ ...part, shape: deeper(part.shape, runs[i]!) }))
   return { kind: 'box', shape: [bounds.low.length], ...bounds, parts: stacked }
-}
-
-function requireCount(id: string, option: string, value: number): void {
-  if (!Number.isInteger(value) || value < 1)
-    throw new GrapevineError('option', 'local', `Option "${option}" of ${id} must be an integer of at least 1, but it is ${value}.`, {
-      id,
-      option,
-    })
 }

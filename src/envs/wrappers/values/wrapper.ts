@@ -1,10 +1,5 @@
-/**
- * The wrapper normaliseValues. It keeps the statistics with which a learner normalises its value targets (units.ts), so that the
- * scale and offset of rewards do not matter. Rewards pass unchanged. Outside training, the wrapper only holds its statistics.
- */
-import { GrapevineError } from '../../../util/errors.ts'
 import { wasIdle } from '../../agents/team-rows.ts'
-import { readOptions } from '../../options.ts'
+import { readOptions, wrongOption } from '../../options.ts'
 import type { VectorBuffers, VectorEnvironment } from '../../types.ts'
 import { type Layer, overlay, type WrapContext } from '../layer.ts'
 import { type EpisodeEnds, ReportedEnds } from './ends.ts'
@@ -15,7 +10,7 @@ import { RETURN, STEP, VALUE_OPTIONS, type ValueOptions } from './units.ts'
 export function readValueOptions(options: Readonly<Record<string, unknown>>): ValueOptions {
   const read = readOptions('normaliseValues', options, { ...VALUE_OPTIONS })
   if (read.gamma >= 0 && read.gamma <= 1) return read
-  throw new GrapevineError('option', 'local', `Option "gamma" of normaliseValues must lie in 0 to 1, but it is ${read.gamma}.`)
+  throw wrongOption('normaliseValues', 'gamma', `must lie in 0 to 1, but it is ${read.gamma}`)
 }
 
 export function normaliseValues(inner: VectorEnvironment, options: Readonly<Record<string, unknown>>, context: WrapContext): Layer {
