@@ -1,10 +1,6 @@
-/**
- * Compatibility with runs that version 0.1.0 created on channels-first images. Their networks read [channels, height, width], but
- * environments now give every image channels-last, so the image is transposed back for such a network.
- */
-import { sizeOf } from '../spaces.ts'
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
-import { changingObservations, overlay, type Training } from './layer.ts'
+import { interleaved, rearranged } from './grid.ts'
+import type { Training } from './layer.ts'
 import { type WrappedVector, type WrapperUse, wrapVector } from './wrap.ts'
 
 /** Like `wrapVector`, but first transposes the image if the network, whose input has the shape `input`, expects it channels-first. */
@@ -35,22 +31,10 @@ function readsChannelsFirst(input: readonly number[], { shape, parts }: BoxSpace
 }
 
 function channelsFirst(inner: VectorEnvironment): VectorEnvironment {
-  const { observationSpace } = inner
-  const [height = 1, width = 1, channels = 1] = observationSpace.shape
-  const size = sizeOf(observationSpace)
-  const turn = (values: Float32Array, row: number): void => {
-    const target = values.subarray(row * size, (row + 1) * size)
-    const source = target.slice()
-    for (let c = 0; c < channels; c++) for (let i = 0; i < height * width; i++) target[c * height * width + i] = source[i * channels + c]!
-  }
-  const turned = (bounds: Float32Array): Float32Array => {
-    const copy = bounds.slice()
-    turn(copy, 0)
-    return copy
-  }
-  const { low, high } = observationSpace
-  return overlay(inner, {
-    observationSpace: { kind: 'box', shape: [channels, height, width], low: turned(low), high: turned(high) },
-    ...changingObservations(inner, turn),
-  })
+  const { shape, low, high } = inner.observationSpace
+  const [height = 1, width = 1, channels = 1] = shape
+  // Taking each pixel for a plane reverses the usual transposition.
+  const planes = { from: 0, size: low.length, channels: height * width }
+  const space: BoxSpace = { kind: 'box', shape: [channels, height, width], low: interleaved(planes, low), high: interleaved(planes, high) }
+  return rearranged(inner, { space, planes }).environment
 }

@@ -20,6 +20,13 @@ export function interleave({ from, size, channels }: Planes, source: ArrayLike<n
   for (let c = 0; c < channels; c++) for (let i = 0; i < cells; i++) target[from + i * channels + c] = source[from + c * cells + i]!
 }
 
+/** A copy of `values` in which `planes` have their channels last. */
+export function interleaved(planes: Planes | null, values: Float32Array): Float32Array {
+  const copy = values.slice()
+  if (planes !== null) interleave(planes, values, copy)
+  return copy
+}
+
 /**
  * The observation space after the wrapper `grid`. In `options`, `part` counts from 0 and `channelsFirst` is 0 or 1. A `scale` above 0 sets
  * the part's bounds to 0 and `scale`, which the wrapper scalePictures then maps to 0 and 1; with 0, the part keeps its bounds. The returned
@@ -44,8 +51,7 @@ export function gridOf(inner: BoxSpace, options: Options): { readonly space: Box
   if (scale < 0 || ![0, 1].includes(channelsFirst)) throw refuse('a scale of at least 0, and 0 or 1 for channelsFirst')
   const planes = channelsFirst === 1 ? { from, size, channels } : null
   const bounds = (own: Float32Array, scaled: number) => {
-    const moved = own.slice()
-    if (planes !== null) interleave(planes, own, moved)
+    const moved = interleaved(planes, own)
     return scale > 0 ? moved.fill(scaled, from, from + size) : moved
   }
   const grid = { name: inner.parts?.[part]?.name ?? 'observation', kind: 'picture', shape, isGrid: true } as const

@@ -2,7 +2,7 @@
 import { GrapevineError } from '../../util/errors.ts'
 import { readOptions } from '../options.ts'
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
-import { interleave, type Planes, rearranged } from './grid.ts'
+import { interleaved, type Planes, rearranged } from './grid.ts'
 import type { Layer } from './layer.ts'
 import { axesOf, spansOf } from './spans.ts'
 
@@ -26,11 +26,6 @@ export function tableOf(
   if (isSequence) return { space, planes: null }
   const { from, size } = spans[part]
   const planes = turned ? { from, size, channels: axes[0]! } : null
-  const moved = (bounds: Float32Array): Float32Array => {
-    const copy = bounds.slice()
-    if (planes !== null) interleave(planes, bounds, copy)
-    return copy
-  }
   const table = {
     name,
     kind: 'vector',
@@ -39,7 +34,8 @@ export function tableOf(
     table: byElement ? 'byElement' : 'byColumn',
   } as const
   const parts = space.parts?.with(part, table) ?? [table]
-  return { planes, space: { ...space, shape: [space.low.length], low: moved(space.low), high: moved(space.high), parts } }
+  const [low, high] = [interleaved(planes, space.low), interleaved(planes, space.high)]
+  return { planes, space: { ...space, shape: [space.low.length], low, high, parts } }
 }
 
 export function asTable(inner: VectorEnvironment, options: Readonly<Record<string, unknown>>): Layer {

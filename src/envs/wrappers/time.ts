@@ -176,18 +176,21 @@ export function stackedRuns(space: BoxSpace, frames: number): readonly StackedRu
   })
 }
 
+/** Lays out per-value constants like a stacked observation: each run of `depth` values is repeated `frames` times. */
+export function stackedConstants(values: ArrayLike<number>, runs: readonly StackedRun[]): number[] {
+  const all: number[] = []
+  let from = 0
+  for (const { cells, depth, frames } of runs) {
+    for (let cell = 0; cell < cells; cell++, from += depth) {
+      for (let frame = 0; frame < frames; frame++) for (let i = 0; i < depth; i++) all.push(values[from + i]!)
+    }
+  }
+  return all
+}
+
 function stackedSpace({ shape, low, high, parts }: BoxSpace, runs: readonly StackedRun[]): BoxSpace {
   const deeper = (of: readonly number[], { depth, frames }: StackedRun) => [...of.slice(0, -1), depth * frames]
-  const spread = (bound: Float32Array): Float32Array => {
-    const all = new Float32Array(runs.reduce((sum, run) => sum + run.cells * run.depth * run.frames, 0))
-    let [from, to] = [0, 0]
-    for (const { cells, depth, frames } of runs) {
-      for (let cell = 0; cell < cells; cell++, from += depth) {
-        for (let frame = 0; frame < frames; frame++) for (let i = 0; i < depth; i++) all[to++] = bound[from + i]!
-      }
-    }
-    return all
-  }
+  const spread = (bound: Float32Array) => new Float32Array(stackedConstants(bound, runs))
   const bounds = { low: spread(low), high: spread(high) }
   if (runs.length === 1) {
     const stacked = deeper(shape, runs[0]!)

@@ -1,6 +1,6 @@
 /** The normalisation of a policy's input, laid out like the network's input, for export formats that hold only a graph. */
 import { interleave, type Planes } from '../../envs/wrappers/grid.ts'
-import type { StackedRun } from '../../envs/wrappers/time.ts'
+import { type StackedRun, stackedConstants } from '../../envs/wrappers/time.ts'
 import type { ObservationStage, PolicyFacts, SequenceFacts } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { observedWidth } from '../observing.ts'
@@ -122,15 +122,7 @@ function transposed(values: readonly number[], stage: StageOf<'transpose'>): num
   return moved
 }
 
-/** Lays out per-value constants like a stacked observation: each run of `depth` values is repeated `frames` times. */
 function repeated(values: readonly number[], stage: StageOf<'stack'>): number[] {
   const runs = 'runs' in stage ? stage.runs : [{ cells: values.length / stage.depth, depth: stage.depth, frames: stage.frames }]
-  const all: number[] = []
-  let from = 0
-  for (const { cells, depth, frames } of runs) {
-    for (let cell = 0; cell < cells; cell++, from += depth) {
-      for (let frame = 0; frame < frames; frame++) for (let i = 0; i < depth; i++) all.push(values[from + i]!)
-    }
-  }
-  return all
+  return stackedConstants(values, runs)
 }
