@@ -81,20 +81,13 @@ export function explainPolicy(policy: PolicyFile, engine: Engine, options: Polic
 }
 
 export function replicaOf({ facts: { observe, wrappers }, parameters }: PolicyFile): ActingReplica {
-  const normalisers = statisticsIn(observe).map(({ mean, variance }) => momentsOf(mean, variance))
-  return { parameters, normalisers: placed(normalisers, wrappers) }
+  const saved = statisticsIn(observe).map(({ mean, variance }) => momentsOf(mean, variance))
+  // The other wrappers get empty statistics. Those of rewards affect neither the policy's input nor its raw returns.
+  const normalisers = wrappers.flatMap(({ id }) => (id === 'normaliseObservations' ? saved.shift()! : emptyNormalisers(id)))
+  return { parameters, normalisers }
 }
 
 /** Running moments with the given mean and variance. A count of 1 is enough, because evaluation reads only those two. */
-function momentsOf(mean: readonly number[], variance: readonly number[]) {
+function momentsOf(mean: readonly number[], variance: readonly number[]): Normaliser {
   return { count: 1, mean: Float64Array.from(mean), m2: Float64Array.from(variance) }
-}
-
-/**
- * Orders the observation normalisers like `wrappers`, and inserts empty statistics for the other normalising wrappers. Reward statistics
- * affect neither the policy's input nor its raw returns.
- */
-function placed(normalisers: Normaliser[], wrappers: PolicyFile['facts']['wrappers']): Normaliser[] {
-  const left = [...normalisers]
-  return wrappers.flatMap(({ id }) => (id === 'normaliseObservations' ? left.shift()! : emptyNormalisers(id)))
 }

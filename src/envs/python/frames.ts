@@ -5,8 +5,9 @@
  */
 
 import { product } from '../../util/shapes.ts'
+import { choicesOf } from '../spaces.ts'
 import type { GoalRewards } from '../types.ts'
-import { type Form, isTeam } from './tasks/description.ts'
+import { actionSpaceOf, type Form, isTeam } from './tasks/description.ts'
 
 const MAGIC = 0x31425647
 export const HEADER_BYTES = 16
@@ -163,10 +164,10 @@ export interface RowsLayout {
 }
 
 export function rowsLayout(count: number, form: Form): RowsLayout {
-  const { observation, action, mask } = form
+  const { observation, mask } = form
   const width = observation.parts.reduce((sum, { shape }) => sum + product(shape), 0)
   const rowBytes = width * (observation.type === 'u8' ? 1 : 4)
-  const choices = mask === null ? 0 : choicesOf(action)
+  const choices = mask === null ? 0 : choicesOf(actionSpaceOf(form))
   const terminatedAt = 8 * count
   const presentAt = terminatedAt + 2 * count
   const moversAt = presentAt + (isTeam(form) ? 2 * count : 0)
@@ -188,11 +189,6 @@ export function rowsLayout(count: number, form: Form): RowsLayout {
     finalsAt,
     maxBytes: finalsAt + count * rowBytes,
   }
-}
-
-function choicesOf(action: Form['action']): number {
-  if (action.kind === 'discrete') return action.n
-  return action.kind === 'box' ? 0 : action.choices.reduce((sum, n) => sum + n, 0)
 }
 
 /** Whether a `rows` payload can have this length. */

@@ -1,19 +1,14 @@
 /** Combines the saved states of several environments into one. */
+
+import { joined } from '../../util/bytes.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { packArrays } from '../memory.ts'
 
 const LENGTH_BYTES = 4
 
 /** Concatenates the parts, each prefixed with its length as a uint32. */
 export function packStates(parts: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(parts.reduce((sum, part) => sum + LENGTH_BYTES + part.length, 0))
-  const view = new DataView(bytes.buffer)
-  let at = 0
-  for (const part of parts) {
-    view.setUint32(at, part.length, true)
-    bytes.set(part, at + LENGTH_BYTES)
-    at += LENGTH_BYTES + part.length
-  }
-  return bytes
+  return joined(parts.flatMap((part) => [packArrays([Uint32Array.of(part.length)]), part]))
 }
 
 /** Throws `state` where `bytes` do not hold `count` parts. */

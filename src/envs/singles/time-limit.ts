@@ -1,7 +1,8 @@
 /** Truncates the episodes of one environment after a number of steps, as Gymnasium's TimeLimit: the flag may coincide with `terminated`. */
 
+import { joined } from '../../util/bytes.ts'
 import { episodeOver } from '../builtin/rows.ts'
-import { checkStateLength } from '../memory.ts'
+import { checkStateLength, packArrays } from '../memory.ts'
 import type { Picture } from '../picture.ts'
 import type { Ahead, Environment, ResetOptions, StepResult } from '../types.ts'
 import { Wrapper } from './wrapper.ts'
@@ -52,10 +53,7 @@ class TimeLimited extends Wrapper implements Environment {
   }
 
   save(inner: Uint8Array): Uint8Array {
-    const bytes = new Uint8Array(COUNTER_BYTES + inner.length)
-    new DataView(bytes.buffer).setUint32(0, this.#elapsed, true)
-    bytes.set(inner, COUNTER_BYTES)
-    return bytes
+    return joined([packArrays([Uint32Array.of(this.#elapsed)]), inner])
   }
 
   /** Restores the step counter from `bytes`, and returns the remaining bytes, which are the inner environment's state. */

@@ -2,6 +2,8 @@
  * The building blocks of vector environment wrappers. A wrapper states what it changes, and `overlay` passes the rest through, including
  * saved state. Only `lanes`, `hasAnswer` and `goalInfo` are not passed on.
  */
+
+import { joined } from '../../util/bytes.ts'
 import { checkStateLength, packArrays, type StateArray, unpackArrays } from '../memory.ts'
 import type { VectorBuffers, VectorEnvironment, Warn } from '../types.ts'
 import type { RunningMoments } from './moments.ts'
@@ -98,13 +100,7 @@ export function overlay(inner: VectorEnvironment, changes: Changes, memory: read
     ...(inner.saveState === undefined || inner.restoreState === undefined
       ? {}
       : {
-          saveState() {
-            const rest = inner.saveState!()
-            const bytes = new Uint8Array(ownBytes + rest.length)
-            bytes.set(packArrays(memory))
-            bytes.set(rest, ownBytes)
-            return bytes
-          },
+          saveState: () => joined([packArrays(memory), inner.saveState!()]),
           restoreState(bytes: Uint8Array) {
             if (bytes.length < ownBytes) checkStateLength(bytes, ownBytes)
             inner.restoreState!(bytes.subarray(ownBytes))

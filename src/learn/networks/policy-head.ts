@@ -4,6 +4,7 @@
  */
 
 import type { EngineNetwork } from '../../engines/engine.ts'
+import { choicesOf } from '../../envs/spaces.ts'
 import type { Space } from '../../envs/types.ts'
 import type { HeadSpec, VectorSpec } from '../../ports/model.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -31,12 +32,6 @@ export function policyOutputs(
 
 /** Gain of the policy's last layer: actions start almost uniform. ["The 37 implementation details of PPO", 2] */
 export const POLICY_GAIN = 0.01
-
-/** The total number of options over all discrete components, which is also the length of an action mask. */
-function choicesOf(actionSpace: Space): number {
-  if (actionSpace.kind === 'discrete') return actionSpace.n
-  return actionSpace.kind === 'composite' ? actionSpace.choices.reduce((sum, n) => sum + n, 0) : 0
-}
 
 /**
  * `maxRows` is the largest batch that will be evaluated. Throws GrapevineError `network_mismatch` when the outputs do not fit the actions.

@@ -10,6 +10,7 @@
  */
 import type { Room } from '../../../learn/state.ts'
 import type { LearnerState, StateArray } from '../../../ports/replica.ts'
+import { sharedWords } from '../modules/threaded/protocol.ts'
 
 const BEGUN = 0
 const DONE = 1
@@ -32,7 +33,7 @@ export interface SharedState {
 }
 
 export class SharedStateWriter {
-  readonly #words = words(WORDS)
+  readonly #words = sharedWords(WORDS)
   readonly #places = [new Map<string, Field>(), new Map<string, Field>()] as const
   readonly #tell: (state: SharedState) => void
   /** Whether memory was allocated that the reader has not been told about. */
@@ -56,7 +57,7 @@ export class SharedStateWriter {
         this.#changed = true
         // A field that has grown once is likely to grow again, so allocate twice its length.
         const array = sharedArray(like, field === undefined ? length : 2 * length)
-        field = { name, array, length: words(1) }
+        field = { name, array, length: sharedWords(1) }
         place.set(name, field)
       }
       field.length[0] = length
@@ -90,10 +91,6 @@ export function readSharedState(told: () => SharedState | null, wanted: (name: s
 export function viewSharedState({ words, places }: SharedState): LearnerState {
   const present = places[(Atomics.load(words, DONE) & 1) as 0 | 1].filter(({ length }) => length[0] !== ABSENT)
   return Object.fromEntries(present.map(({ name, array, length }) => [name, array.subarray(0, length[0])]))
-}
-
-function words(count: number): Int32Array {
-  return new Int32Array(new SharedArrayBuffer(count * Int32Array.BYTES_PER_ELEMENT))
 }
 
 function sharedArray(like: StateArray, length: number): StateArray {

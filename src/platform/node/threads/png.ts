@@ -1,5 +1,5 @@
 /** Encodes rendered pixels as PNG for the dashboard. A PNG is a tenth of the size, and every browser can draw it. */
-import { deflateSync } from 'node:zlib'
+import { crc32, deflateSync } from 'node:zlib'
 import type { Picture } from '../../../envs/picture.ts'
 
 const SIGNATURE = Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a)
@@ -34,19 +34,6 @@ export function encodePng(width: number, height: number, rgb: Uint8Array): Uint8
   for (let y = 0; y < height; y++) lines.set(rgb.subarray(y * stride, (y + 1) * stride), y * (stride + 1) + 1)
   const data = deflateSync(lines, { level: COMPRESSION_LEVEL })
   return Buffer.concat([SIGNATURE, chunk('IHDR', header), chunk('IDAT', data), chunk('IEND', new Uint8Array(0))])
-}
-
-/** The lookup table of CRC-32 (reversed polynomial), the checksum of PNG chunks. */
-const STEPS = Int32Array.from({ length: 256 }, (_, byte) => {
-  let rest = byte
-  for (let bit = 0; bit < 8; bit++) rest = (rest & 1) === 1 ? 0xedb88320 ^ (rest >>> 1) : rest >>> 1
-  return rest
-})
-
-function crc32(bytes: Uint8Array): number {
-  let rest = -1
-  for (const byte of bytes) rest = STEPS[(rest ^ byte) & 0xff]! ^ (rest >>> 8)
-  return (rest ^ -1) >>> 0
 }
 
 function chunk(name: string, data: Uint8Array): Uint8Array {
