@@ -53,12 +53,6 @@ import { plainError } from '../threads/thread-errors.ts'
 
 const { port, mailbox } = workerData as LearnerThreadData
 
-/** A pending call of `reach`, which is answered once the update count reaches `updates`. */
-interface Waiter {
-  readonly updates: number
-  readonly id: number
-}
-
 /** Calls that change the learner's state. */
 const CHANGING: readonly ThreadCallName[] = ['mix', 'mergeNormalisers', 'adopt', 'restoreState']
 
@@ -89,9 +83,8 @@ class LearnerThread {
   /** The answers to this boundary's calls. They are posted together, after the state has been published once. */
   readonly #answered: { readonly id: number; readonly name: ThreadCallName; readonly value: unknown }[] = []
   #leaveAtMs = 0
-  #waiters: readonly Waiter[] = []
-  /** The smallest update count that a pending `reach` waits for. */
-  #nextReach = Number.POSITIVE_INFINITY
+  /** The update count that each pending `reach` waits for, by the id of the call. */
+  readonly #waiters = new Map<number, number>()
 
   /** `agents` is null unless a user's program runs the environment loop itself and sends its steps to this learner. */
   constructor(core: LearnerCore, tempo: ThreadTempo, watch: RolloutWatch, agents: LearningSide | null, link: SharedLink | undefined) {
@@ -171,7 +164,7 @@ class LearnerThread {
     if (Atomics.load(mailbox, MESSAGES) !== this.#handled) this.#drain()
     if (this.#stopping) return
     const nowMs = performance.now()
-    if (core.updates >= this.#nextReach) this.#settleWaiters(core.updates)
+    this.#settleWaiters(core.updates)
     if (nowMs >= this.#leaveAtMs) this.#leave()
     this.#watch.begun(nowMs)
     const solvedNow = core.solved !== null && !this.#solvedReported
@@ -212,7 +205,7 @@ class LearnerThread {
 
   #answer(id: number, { name, args }: ThreadCall): void {
     if (name === 'reach') {
-      this.#waiters = [...this.#waiters, { updates: args[0], id }]
+      this.#waiters.set(id, args[0])
       return
     }
     if (name === 'inGroup') {
@@ -281,18 +274,13 @@ class LearnerThread {
 
   /** Answers every pending `reach` whose target is at most `updates`. */
   #settleWaiters(updates: number): void {
-    if (this.#waiters.some((waiter) => waiter.updates <= updates)) this.#leave()
-    const left: Waiter[] = []
-    for (const waiter of this.#waiters) {
-      if (waiter.updates > updates) {
-        left.push(waiter)
-        continue
-      }
+    for (const [id, target] of this.#waiters) {
+      if (target > updates) continue
+      this.#waiters.delete(id)
+      this.#leave()
       const progress = this.#progress()
-      post({ kind: 'answer', id: waiter.id, value: progress, progress })
+      post({ kind: 'answer', id, value: progress, progress })
     }
-    this.#waiters = left
-    this.#nextReach = left.reduce((least, waiter) => Math.min(least, waiter.updates), Number.POSITIVE_INFINITY)
   }
 
   /** Reports progress. `within` is the number of steps collected so far for the current update, or null between updates. */

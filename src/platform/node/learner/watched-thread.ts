@@ -13,6 +13,7 @@ import { asError } from '../../../util/errors.ts'
 import { startWorker } from '../entries/start-worker.ts'
 import { LEARNER_WATCH_MS } from '../limits.ts'
 import type { ShardData } from '../shards/protocol.ts'
+import { watch } from '../threads/called-thread.ts'
 import { shareKernelRanking } from '../threads/kernel-ranking.ts'
 import { crashed, restoredError } from '../threads/thread-errors.ts'
 import {
@@ -189,18 +190,13 @@ export class WatchedThread {
   }
 
   #watchSteps(hangMs: number): NodeJS.Timeout {
-    const everyMs = Math.min(LEARNER_WATCH_MS, hangMs / 4)
-    let seen = 0
-    let stillMs = 0
-    const look = () => {
-      const now = Atomics.load(this.#thread.mailbox, STEPPING)
-      const moving = now !== seen || (now & 1) === 0
-      seen = now
-      stillMs = moving ? 0 : stillMs + everyMs
-      if (stillMs < hangMs) return
+    const progress = () => {
+      const count = this.read(STEPPING)
+      return (count & 1) === 1 ? count : null
+    }
+    return watch({ progress, limitMs: hangMs, pollMs: Math.min(LEARNER_WATCH_MS, hangMs / 4) }, () => {
       clearInterval(this.#watch)
       if (!this.#over) this.#owner.hung()
-    }
-    return setInterval(look, everyMs).unref()
+    }).unref()
   }
 }

@@ -106,7 +106,7 @@ export class CalledThread<Api extends Calls> {
   }
 }
 
-function watch({ progress, limitMs, pollMs }: Deadline, stalled: () => void): NodeJS.Timeout {
+export function watch({ progress, limitMs, pollMs }: Deadline, stalled: () => void): NodeJS.Timeout {
   let seen: ReturnType<Deadline['progress']> = null
   let stillMs = 0
   return setInterval(() => {
