@@ -5,9 +5,8 @@
 import { assignedName, assignment, spelled } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { LEAST_MAX_ROWS, OBSERVATION_NUMBERS_MAX, SPARE_ROWS_TIMES } from './limits.ts'
+import type { Options } from './options.ts'
 import type { BoxSpace, Space } from './types.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 /** The name that users give. */
 export const MAX_ROWS = 'maxRows'

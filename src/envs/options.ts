@@ -2,6 +2,8 @@
 import { GrapevineError } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'
 
+export type Options = Readonly<Record<string, unknown>>
+
 /** A number that an environment takes as an option. */
 export interface NumberOption {
   readonly initial: number
@@ -16,7 +18,7 @@ export interface NumberOption {
 /** The `initial` values, overridden by `options`. Throws `option` for an unknown name, a wrong type, or a number out of bounds. */
 export function readNumbers<Name extends string>(
   id: string,
-  options: Readonly<Record<string, unknown>>,
+  options: Options,
   known: Readonly<Record<Name, NumberOption>>,
 ): Readonly<Record<Name, number>> {
   const entries = Object.entries(known) as [Name, NumberOption][]
@@ -30,7 +32,7 @@ export function readNumbers<Name extends string>(
 }
 
 /** For environments without options: throws `option` if any is given. */
-export function refuseOptions(id: string, options: Readonly<Record<string, unknown>>): void {
+export function refuseOptions(id: string, options: Options): void {
   readOptions(id, options, {})
 }
 
@@ -38,11 +40,11 @@ export function refuseOptions(id: string, options: Readonly<Record<string, unkno
  * Returns `defaults`, overridden by `options`. Throws `option` for a name that `defaults` lacks, for a value whose type differs from the
  * default's, and for a non-finite number.
  */
-export function readOptions<Options extends Readonly<Record<string, number | boolean | string>>>(
+export function readOptions<Defaults extends Readonly<Record<string, number | boolean | string>>>(
   id: string,
-  options: Readonly<Record<string, unknown>>,
-  defaults: Options,
-): Options {
+  options: Options,
+  defaults: Defaults,
+): Defaults {
   const names = Object.keys(defaults)
   for (const [name, value] of Object.entries(options)) {
     const fallback = defaults[name]

@@ -17,7 +17,7 @@ import { maxRowsIn, requireSequence } from './max-rows.ts'
 import type { AnyEnvironment } from './module/declared.ts'
 import { allInstances, anotherOr, factoryOf, ownInstance, ownVector } from './module/instance.ts'
 import { ONE_AGENT } from './module/turns.ts'
-import { wrongOption } from './options.ts'
+import { type Options, wrongOption } from './options.ts'
 import { pettingZooMeant } from './pettingzoo-names.ts'
 import { gymEnvironment } from './python/gym.ts'
 import { vectorOfSingles } from './singles/from-singles.ts'
@@ -31,8 +31,6 @@ import { hasTrials, TRIAL_EPISODES, withoutTrials } from './trials/option.ts'
 import { inTrials } from './trials/trials.ts'
 import { type Keeping, keepingOf, keepingVariant } from './trials/variant.ts'
 import type { Environment, EnvironmentSpec, FaultTeller, VectorEnvironment } from './types.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 /** Makes one environment, without time limit. */
 export type EnvironmentFactory = (options: Options) => Environment

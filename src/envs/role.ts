@@ -1,9 +1,8 @@
 /** What instances are created for. That fills `{role}` in their options, and decides how Python guards their files (grapevine_bridge/records). */
 import type { InstanceUse } from '../ports/files.ts'
 import { hasRole, USE } from './indexed.ts'
+import type { Options } from './options.ts'
 import { sourceOf } from './source.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 /** The subfolder of a data folder for copies of files that an evaluation empties while training writes them. */
 export const COPIES_FOLDER = 'file-copies'

@@ -4,6 +4,7 @@
  */
 
 import { sampleVector } from '../envs/module/sample.ts'
+import type { Options } from '../envs/options.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
 import { hasTrials, TRIAL_EPISODES, TRIAL_EPISODES_MAX, withoutTrials } from '../envs/trials/option.ts'
 import type { VectorBuffers } from '../envs/types.ts'
@@ -11,8 +12,6 @@ import { seededRandom } from '../util/random.ts'
 import type { Preset } from './algorithms/definition.ts'
 import { MAX_ROLLOUT_BYTES } from './limits.ts'
 import { TRIALS } from './presets.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 /** Units of the recurrent layer. */
 export const TRIAL_MEMORY_UNITS = 64

@@ -4,13 +4,12 @@ import type { DeclaredSpaces, PolicyFacts, StoredSpace } from '../../ports/polic
 import { sha256Hex } from '../../util/sha256.ts'
 import { imageShape } from '../module/observing.ts'
 import { declaredSpacesOf } from '../module/stored-spaces.ts'
+import type { Options } from '../options.ts'
 import { findEnvironment, lookedOnce, makeVectorEnv } from '../registry.ts'
 import { sourceOf } from '../source.ts'
 import { withoutTrials } from '../trials/option.ts'
 import type { Space } from '../types.ts'
 import { PART_ORDER } from './order.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 /** Bounds beyond this count as infinite, because Gymnasium's versions write either infinity or the largest float. */
 const UNBOUNDED = 1e38

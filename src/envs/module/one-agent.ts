@@ -7,12 +7,11 @@
 import type { StatedEnvironment } from '../../ports/files.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { inOrderOf } from '../fit/spaces.ts'
+import type { Options } from '../options.ts'
 import { takesTurns } from '../registry.ts'
 import { sourceOf } from '../source.ts'
 import type { EnvironmentSpec } from '../types.ts'
 import { ONE_AGENT } from './turns.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 /**
  * The options for recreating the environment of a run or policy. Adds the option `ONE_AGENT`, which turns self-play off, if the environment

@@ -7,6 +7,7 @@ import { digestOf } from '../../util/digest.ts'
 import { seededRandom } from '../../util/random.ts'
 import { PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS, SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN, TWIN_EPISODE_MAX_MS } from '../limits.ts'
 import { hasSequence, MAX_ROWS_OPTION, maxRowsIn } from '../max-rows.ts'
+import type { Options } from '../options.ts'
 import { SEPARATE_RANDOM } from '../python/tasks/options.ts'
 import { findEnvironment, makeVectorEnv } from '../registry.ts'
 import { sourceOf } from '../source.ts'
@@ -19,7 +20,6 @@ import { forMs, sampleVector } from './sample.ts'
 import { surveyedMaxRows } from './survey-rows.ts'
 import { areTwins, halvesAgree } from './twins.ts'
 
-type Options = Readonly<Record<string, unknown>>
 type Actions = Int32Array | Float32Array
 
 export interface Survey {

@@ -5,6 +5,7 @@
 
 import { assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import type { Options } from '../options.ts'
 import { isPettingZooId } from '../pettingzoo-names.ts'
 import { gymnasiumId, sourceOf } from '../source.ts'
 import { TRIAL_EPISODES } from '../trials/option.ts'
@@ -19,8 +20,6 @@ import { type Description, describePadded, isDescribed, measuredCost } from './t
 import { GYMNASIUM_VERSION, taskOf } from './tasks/names.ts'
 import { type BridgeOptions, DRAWING, readBridgeOptions } from './tasks/options.ts'
 import { pythonSources } from './tasks/sources.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 /**
  * The registry entry for a `gym:` id. `options` are those that the environment will be created with. Python is started only when a property

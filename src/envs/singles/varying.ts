@@ -6,6 +6,7 @@ import type { Random } from '../../ports/random.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { withoutResets } from '../module/members.ts'
+import type { Options } from '../options.ts'
 import type { Picture } from '../picture.ts'
 import { sizeOf } from '../spaces.ts'
 import type { Ahead, Environment, ResetOptions, Space, StepResult } from '../types.ts'
@@ -18,8 +19,6 @@ export interface Range {
   /** Only whole numbers. */
   readonly whole?: boolean
 }
-
-type Options = Readonly<Record<string, unknown>>
 
 const NUMBER = '-?\\d+(?:\\.\\d+)?(?:[eE][+-]?\\d+)?'
 const RANGE = new RegExp(`^(${NUMBER})\\.\\.(${NUMBER})$`)

@@ -2,8 +2,7 @@
  * The option `trialEpisodes`, which every environment takes: the number of episodes that form a trial. For meta-RL, those episodes are
  * played on one variant of the environment (such as one maze), and the policy sees them as one episode (trials.ts).
  */
-
-type Options = Readonly<Record<string, unknown>>
+import type { Options } from '../options.ts'
 
 export const TRIAL_EPISODES = 'trialEpisodes'
 

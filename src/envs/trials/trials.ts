@@ -14,13 +14,12 @@ import { allocateBuffers } from '../buffers.ts'
 import { readInfo } from '../infos/read.ts'
 import { PICTURE_SIDE_MIN } from '../limits.ts'
 import { joined } from '../module/values.ts'
+import type { Options } from '../options.ts'
 import { choicesOf, sizeOf } from '../spaces.ts'
 import type { BoxSpace, ObservationPart, Space, VectorEnvironment } from '../types.ts'
 import { overlay } from '../wrappers/layer.ts'
 import { OUTCOME_SIZE, writeAction } from './feedback.ts'
 import { hasTrials, TRIAL_EPISODES, TRIAL_EPISODES_MAX } from './option.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 /** Wraps `inner` in trials if its `options` ask for them. If `inner` cannot have trials, closes it and throws `option`. */
 export function inTrials(inner: VectorEnvironment, id: string, options: Options): VectorEnvironment {

@@ -1,12 +1,10 @@
 /** Action wrappers: clipping and rescaling to the bounds of a box, and sticky actions. */
 import { GrapevineError } from '../../util/errors.ts'
 import { Pcg64Rows } from '../builtin/pcg64.ts'
-import { readOptions, refuseOptions, wrongOption } from '../options.ts'
+import { type Options, readOptions, refuseOptions, wrongOption } from '../options.ts'
 import { boxSpace, sizeOf, wrongShape } from '../spaces.ts'
 import type { BoxSpace, Space, VectorEnvironment } from '../types.ts'
 import { forEnded, type Layer, overlay } from './layer.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 /** The wrapper clipAction: accepts any action, and clips it to the environment's bounds. */
 export function clipActions(inner: VectorEnvironment, options: Options): Layer {

@@ -1,11 +1,9 @@
 /** The wrapper `copyPart`: appends a copy of one part to the observation, so that a network can read that part in a second way. */
 import { GrapevineError } from '../../util/errors.ts'
-import { readOptions } from '../options.ts'
+import { type Options, readOptions } from '../options.ts'
 import type { BoxSpace, ObservationPart, VectorEnvironment } from '../types.ts'
 import { forEnded, type Layer, overlay } from './layer.ts'
 import { axesOf, spansOf } from './spans.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 /** `part` counts from 0. With `flat` 1 the copy is a vector, and otherwise it keeps the part's axes. */
 const OPTIONS = { part: 0, flat: 0 }

@@ -1,11 +1,9 @@
 /** The wrapper `grid`: one part of an observation becomes [height, width, channels], which convolutions read. */
 import { GrapevineError } from '../../util/errors.ts'
-import { readOptions } from '../options.ts'
+import { type Options, readOptions } from '../options.ts'
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
 import { changingObservations, type Layer, overlay } from './layer.ts'
 import { spansOf } from './spans.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 /** A channels-first image within a flat row: `size` values starting at index `from`. */
 export interface Planes {

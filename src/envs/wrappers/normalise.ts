@@ -1,4 +1,4 @@
-import { readOptions, requirePositive, wrongOption } from '../options.ts'
+import { type Options, readOptions, requirePositive, wrongOption } from '../options.ts'
 import { sizeOf } from '../spaces.ts'
 import type { VectorEnvironment } from '../types.ts'
 import { presentRows, resolveColumns, sampleSize, strideOf, writeSums } from './columns.ts'
@@ -11,8 +11,6 @@ import { normalisedSpans } from './spans.ts'
  * otherwise be scaled up without bound. [SimbaV2, arXiv 2502.15280]
  */
 export const MOST_MEAN_RETURN = 5
-
-type Options = Readonly<Record<string, unknown>>
 
 /**
  * Subtracts the running mean from observations, divides by the running standard deviation, and clips to +-`clip` (default 10). `epsilon`

@@ -3,13 +3,11 @@ import { assignedName, assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { wasIdle } from '../agents/team-rows.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../limits.ts'
-import { readOptions, requireCount } from '../options.ts'
+import { type Options, readOptions, requireCount } from '../options.ts'
 import { sizeOf } from '../spaces.ts'
 import type { BoxSpace, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { forEnded, type Layer, overlay } from './layer.ts'
 import { spansOf } from './spans.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 /**
  * Truncates episodes after `steps` steps (a required option). The environment must be able to restart single rows, as all from the registry

@@ -10,6 +10,7 @@ import { inOrderOf, probeSpaces, trainedEnvironment } from '../../envs/fit/space
 import { MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import { hasVersion } from '../../envs/module/version.ts'
+import type { Options } from '../../envs/options.ts'
 import { comparableOptions, optionsForNamed, optionsHere, readArguments, requireNamed } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import { usedFor } from '../../envs/role.ts'
@@ -21,8 +22,6 @@ import type { StatedEnvironment } from '../../ports/files.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { PlayedPolicy } from '../evaluate-policy.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 /** The environment and options that the user asked for. */
 export interface EnvironmentChoice {

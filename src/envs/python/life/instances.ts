@@ -9,11 +9,10 @@ import { writeSync } from 'node:fs'
 import { isMainThread } from 'node:worker_threads'
 import { messageOf } from '../../../util/errors.ts'
 import { hasIndex, withIndex, withRole } from '../../indexed.ts'
+import type { Options } from '../../options.ts'
 import { CLOSING_NOTICE_MS } from './limits.ts'
 import { awaitThreads, claimIndex, countOpen, isLeaving, moved, releaseIndex } from './threads.ts'
 import { HAS_WARDENS, newMark, Warden } from './warden.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 type Call = 'make' | 'reset' | 'step'
 

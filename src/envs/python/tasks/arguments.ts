@@ -14,6 +14,7 @@ import { PART_ORDER } from '../../fit/order.ts'
 import { indexedOptions, isIndex, sameButOffsets } from '../../indexed.ts'
 import { MAX_ROWS_OPTION } from '../../max-rows.ts'
 import { ONE_AGENT } from '../../module/turns.ts'
+import type { Options } from '../../options.ts'
 import { rangesOf } from '../../singles/varying.ts'
 import { sourceOf } from '../../source.ts'
 import { TRIAL_EPISODES } from '../../trials/option.ts'
@@ -21,8 +22,6 @@ import { FILE_ARGUMENT_BYTES_MAX } from '../limits.ts'
 import { readLiteral } from './literals.ts'
 import { GYMNASIUM_VERSION, isOwnTask, taskOf, wordsOfVersion } from './names.ts'
 import type { Argument } from './options.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 /** The options of `--set env.NAME` that are specific to each machine. */
 export const LOCAL_OPTIONS: readonly string[] = ['python', 'processes', 'startTimeoutMs', 'stepTimeoutMs']

@@ -4,6 +4,7 @@
  */
 import { workerData } from 'node:worker_threads'
 import { surveyEnvironment } from '../../../envs/module/survey.ts'
+import type { Options } from '../../../envs/options.ts'
 import { closeInstances, watchCalls } from '../../../envs/python/life/instances.ts'
 import { awaitThreads } from '../../../envs/python/life/threads.ts'
 import { newRunOptions } from '../../../envs/python/tasks/atari.ts'
@@ -13,8 +14,6 @@ import { awaitingIfNeeded, loadOwnModule } from '../modules/own-module.ts'
 import { examine, tryOut } from '../modules/trying.ts'
 import { CALLS, enter, REMOTE, type Stage, type SurveyJob } from '../threads/preflight-protocol.ts'
 import { serveCalls } from '../threads/serve-calls.ts'
-
-type Options = Readonly<Record<string, unknown>>
 
 const stage: Int32Array = workerData
 const enterStage = (name: Stage) => enter(stage, name)
