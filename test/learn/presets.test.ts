@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { findEnvironment, listEnvironments } from '../../src/envs/registry.ts'
-import type { Preset } from '../../src/learn/algorithms/definition.ts'
-import { ALGORITHMS } from '../../src/learn/algorithms/registry.ts'
+import { ALGORITHMS, algorithmNamed } from '../../src/learn/algorithms/registry.ts'
 import { hyperparameterFaults } from '../../src/learn/hyperparameters.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { DEFAULT_PRESET, preset, presetNames, presetNetwork } from '../../src/learn/presets.ts'
@@ -31,9 +30,8 @@ function settings(algorithm: string, environment: string, name: string, actorSee
 const ENVIRONMENTS = [...listEnvironments().map(({ id }) => id)]
 
 for (const algorithm of ALGORITHMS) {
-  test(`every preset of ${algorithm} has valid hyper-parameters, also for tasks that need Python`, async () => {
-    const { default: file } = await import(`../../src/learn/algorithms/${algorithm}/presets.json`, { with: { type: 'json' } })
-    for (const [entry, { hyperparameters, wrappers = [] }] of Object.entries(file as Record<string, Preset>)) {
+  test(`every preset of ${algorithm} has valid hyper-parameters, also for tasks that need Python`, () => {
+    for (const [entry, { hyperparameters, wrappers = [] }] of Object.entries(algorithmNamed(algorithm).presets)) {
       assert.deepEqual(hyperparameterFaults(algorithm, hyperparameters), [], entry)
       const discounted = wrappers.find(({ id }) => id === 'normaliseRewards')
       if (discounted !== undefined) assert.equal(discounted.options.gamma, hyperparameters.gamma, entry)

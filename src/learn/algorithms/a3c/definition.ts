@@ -1,7 +1,7 @@
 import { rmspropSpec } from '../../../engines/optimisers.ts'
 import { actorCriticNetwork } from '../../networks/networks.ts'
 import { CONVERSIONS } from '../a2c/hyperparameters.ts'
-import type { AlgorithmDefinition, Presets } from '../definition.ts'
+import { type AlgorithmDefinition, presetsOf } from '../definition.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import presets from './presets.json' with { type: 'json' }
 
@@ -11,7 +11,7 @@ export const a3c: AlgorithmDefinition<Hyperparameters> = {
   hyperparameters: HYPERPARAMETERS,
   // A3C always uses RMSprop, so the conversions that select an optimiser are left out.
   conversions: CONVERSIONS.filter(({ convert }) => convert === undefined),
-  presets: presets as unknown as Presets,
+  presets: presetsOf(presets),
   network: actorCriticNetwork,
   optimiser: rmspropSpec,
   actions: 'any',

@@ -1,7 +1,7 @@
 import { optimiserSpec } from '../../../engines/optimisers.ts'
 import { ladder, scheduledEpsilon } from '../../maths/epsilon.ts'
 import { duelingNetwork } from '../../networks/networks.ts'
-import type { AlgorithmDefinition, Presets } from '../definition.ts'
+import { type AlgorithmDefinition, presetsOf } from '../definition.ts'
 import { CONVERSIONS, HYPERPARAMETERS, type Hyperparameters, SB3, SEARCH } from './hyperparameters.ts'
 import presets from './presets.json' with { type: 'json' }
 
@@ -13,7 +13,7 @@ export const apex: AlgorithmDefinition<Hyperparameters> = {
   conversions: CONVERSIONS,
   sb3: SB3,
   search: SEARCH,
-  presets: presets as unknown as Presets,
+  presets: presetsOf(presets),
   network: duelingNetwork,
   optimiser: optimiserSpec,
   actions: 'discrete',

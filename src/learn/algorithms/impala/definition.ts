@@ -1,7 +1,7 @@
 import { optimiserSpec } from '../../../engines/optimisers.ts'
 import { actorCriticNetwork } from '../../networks/networks.ts'
 import { CONVERSIONS } from '../a2c/hyperparameters.ts'
-import type { AlgorithmDefinition, Presets } from '../definition.ts'
+import { type AlgorithmDefinition, presetsOf } from '../definition.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import presets from './presets.json' with { type: 'json' }
 
@@ -10,7 +10,7 @@ export const impala: AlgorithmDefinition<Hyperparameters> = {
   about: 'IMPALA: an actor-critic whose actors may lag behind the learner, corrected by V-trace.',
   hyperparameters: HYPERPARAMETERS,
   conversions: CONVERSIONS,
-  presets: presets as unknown as Presets,
+  presets: presetsOf(presets),
   network: actorCriticNetwork,
   optimiser: optimiserSpec,
   actions: 'any',

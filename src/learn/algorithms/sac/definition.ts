@@ -1,6 +1,6 @@
 import { adamSpec } from '../../../engines/optimisers.ts'
 import { softActorCriticNetwork } from '../../networks/networks.ts'
-import type { AlgorithmDefinition, Presets } from '../definition.ts'
+import { type AlgorithmDefinition, presetsOf } from '../definition.ts'
 import { CONVERSIONS, HYPERPARAMETERS, type Hyperparameters, SB3, SEARCH } from './hyperparameters.ts'
 import presets from './presets.json' with { type: 'json' }
 
@@ -11,7 +11,7 @@ export const sac: AlgorithmDefinition<Hyperparameters> = {
   conversions: CONVERSIONS,
   sb3: SB3,
   search: SEARCH,
-  presets: presets as unknown as Presets,
+  presets: presetsOf(presets),
   classicIsGeneral: true,
   network: softActorCriticNetwork,
   optimiser: adamSpec,
