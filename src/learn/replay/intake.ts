@@ -8,28 +8,14 @@
 import type { Arena } from '../../engines/engine.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { SeededRandom } from '../../util/random.ts'
-import type { Episodes } from '../collect/episodes.ts'
 import type { ExperienceSource } from '../collect/experience.ts'
 import type { Overlap } from '../collect/lagging-actor.ts'
 import { MAX_UPDATES_DUE } from '../limits.ts'
 import { randomField, type StateFields } from '../state.ts'
-import type { PrioritisedReplay } from './replay.ts'
-import { ReplayFeed } from './replay-feed.ts'
-import type { RewardUnits } from './units.ts'
+import { ReplayFeed, type ReplayFeedOptions } from './replay-feed.ts'
 
-export interface IntakeOptions {
+export interface IntakeOptions extends ReplayFeedOptions {
   readonly source: ExperienceSource
-  readonly replay: PrioritisedReplay
-  readonly episodes: Episodes
-  /** The total environments of all actors. */
-  readonly rows: number
-  readonly nStep: number
-  readonly gamma: number
-  /**
-   * Converts the actors' TD errors, which give the initial priorities, to the network's normalised units. Absent if the actors compute
-   * none.
-   */
-  readonly units?: RewardUnits
   /** Environment steps before the first update. */
   readonly learningStarts: number
   readonly updatesPerStep: number

@@ -183,9 +183,8 @@ export class ApeX implements Algorithm {
   iterate(steps: number, rateFactor: number): Iteration {
     const iteration = this.update.begin(steps, rateFactor)
     this.#followSchedule(this.update.scheduleSteps)
-    const others = this.sharing?.heard() ?? 0
-    this.#intake.pay(others)
-    iteration.othersSteps = others
+    iteration.othersSteps = this.sharing?.heard() ?? 0
+    this.#intake.pay(iteration.othersSteps)
     const isDue = this.#intake.collect(this.parameters)
     if (this.#intake.hadBadReward()) this.update.skip('reward')
     if (isDue) this.#descend()

@@ -86,13 +86,11 @@ export class SAC implements Algorithm {
     this.#units = new RewardUnits(environment, gamma, 1)
     this.#goals = goalSource(settings, environment, { rows: count, nStep: 1, gamma })
     this.#replay = new PrioritisedReplay({
-      ...{
-        capacity: requireCapacity('sac', own.replayCapacity, count, 1),
-        observationSize,
-        bytes: own.byteObservations,
-        hindsight: this.#goals,
-        actionWidth: width,
-      },
+      capacity: requireCapacity('sac', own.replayCapacity, count, 1),
+      observationSize,
+      bytes: own.byteObservations,
+      hindsight: this.#goals,
+      actionWidth: width,
       // Uniform replay: all priorities are equal.
       alpha: 0,
     })
@@ -144,9 +142,8 @@ export class SAC implements Algorithm {
   /** Takes rollouts until an update is due, and makes that update. Before `learningStarts`, takes just one rollout. */
   iterate(steps: number, rateFactor: number): Iteration {
     const iteration = this.update.begin(steps, rateFactor)
-    const others = this.sharing?.heard() ?? 0
-    this.#intake.pay(others)
-    iteration.othersSteps = others
+    iteration.othersSteps = this.sharing?.heard() ?? 0
+    this.#intake.pay(iteration.othersSteps)
     const isDue = this.#intake.collect(this.parameters)
     if (this.#intake.hadBadReward()) this.update.skip('reward')
     const { criticWarmupSteps, learningStarts } = this.#settings
