@@ -153,15 +153,14 @@ export class ProgramPeer implements Peer {
   agent<const Observed extends DeclaredSpace, const Acted extends DeclaredSpace>(
     spaces: AgentSpaces<Observed, Acted>,
   ): Agent<ActionOf<Acted>> {
-    const refused = (message: string) => usageError(message)
     if (this.#task === null) {
-      if (this.#begun) throw refused('This peer has begun with an environment; call agent() before start().')
+      if (this.#begun) throw usageError('This peer has begun with an environment; call agent() before start().')
       const task = declareAgent(spaces)
       this.#made = this.#placement.daemon(task)
       this.#task = task
       this.#begin(this.#made)
     } else if (!isTaskOf(this.#task, spaces))
-      throw refused('All agents of a peer see and do the same; give agent() the spaces, the name and the masks of the first one.')
+      throw usageError('All agents of a peer see and do the same; give agent() the spaces, the name and the masks of the first one.')
     return new ProgramAgent(this.#task) as Agent<unknown> as Agent<ActionOf<Acted>>
   }
 

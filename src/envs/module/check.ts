@@ -6,7 +6,8 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { CHECK_PROBLEMS_MAX, CHECK_STEPS } from '../limits.ts'
 import { choicesOf, randomActions, whyOutside } from '../spaces.ts'
-import type { Environment, ResetResult, StepResult } from '../types.ts'
+import { isOver } from '../trials/variant.ts'
+import type { Environment, ResetResult } from '../types.ts'
 import { isFar, outsideText, worstOutside } from './bounds.ts'
 
 const SEED = 7
@@ -147,9 +148,9 @@ function playFromSaved(environment: Environment, steps: number): Saved | undefin
   const random = seededRandom(SEED, 'save')
   const { info } = environment.reset({ seed: SEED })
   let result = environment.step(randomActions(environment, info.actionMask, random))
-  if (over(result)) return undefined
+  if (isOver(result)) return undefined
   const saved = { state: environment.saveState().slice(), steps: [] as Saved['steps'][number][] }
-  while (saved.steps.length < steps && !over(result)) {
+  while (saved.steps.length < steps && !isOver(result)) {
     const action = randomActions(environment, result.info.actionMask, random)
     result = environment.step(action)
     saved.steps.push({ action, observation: result.observation.slice(), reward: result.reward })
@@ -171,10 +172,6 @@ function checkPicture(environment: Environment, problems: Problems): void {
   if (picture === undefined) return
   if (!(picture.left < picture.right && picture.bottom < picture.top && Array.isArray(picture.shapes)))
     problems.add('render() must return a frame: { left, right, bottom, top, background, shapes } with left < right and bottom < top.')
-}
-
-function over({ terminated, truncated }: StepResult): boolean {
-  return terminated || truncated
 }
 
 function same(a: ArrayLike<number>, b: ArrayLike<number>): boolean {

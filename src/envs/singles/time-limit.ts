@@ -28,12 +28,11 @@ export function limitTime(environment: Environment, maxEpisodeSteps: number): En
 
 class TimeLimited extends Wrapper implements Environment {
   readonly #limit: number
-  #elapsed: number
+  #elapsed = 0
 
   constructor(inner: Environment, limit: number) {
     super(inner)
     this.#limit = limit
-    this.#elapsed = 0
   }
 
   get ahead(): Ahead | undefined {

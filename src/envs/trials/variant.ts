@@ -139,6 +139,6 @@ export function withSeededChance<T>(seed: number, work: () => T): T {
 }
 // biome-ignore-end lint/plugin: see above.
 
-function isOver({ terminated, truncated }: StepResult): boolean {
+export function isOver({ terminated, truncated }: StepResult): boolean {
   return terminated || truncated
 }

@@ -3,7 +3,7 @@ import { basename, dirname } from 'node:path'
 import { type Attributes, encoded, METHOD, readAttributes } from '../../platform/node/modules/attributes.ts'
 import { notedAttributes } from '../../platform/node/notes.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
-import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { messageOf, usageError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
 
 /** The size of all values as JSON, in characters. Every worker and host reads them again after each change. */
@@ -52,14 +52,14 @@ export class Curriculum {
   }
 
   set(name: string, value: unknown): void {
-    if (!this.#isOpen) throw refused('No callback is running; call setAttr and envMethod inside the callback of train().')
+    if (!this.#isOpen) throw usageError('No callback is running; call setAttr and envMethod inside the callback of train().')
     this.#requireKnown(name)
     const { [name]: [calls, before] = [0], ...others } = this.#values
     const plain = plainOf(name, value)
     // Setters run in the order of the last calls.
     const values: Attributes = { ...others, [name]: [calls + 1, plain] }
     if (JSON.stringify(values).length > MOST_CHARACTERS)
-      throw refused(`With "${name}", the values of setAttr are larger than 1 MiB; set an index into the environment's own data.`)
+      throw usageError(`With "${name}", the values of setAttr are larger than 1 MiB; set an index into the environment's own data.`)
     if (name.endsWith(METHOD) || JSON.stringify(before) !== JSON.stringify(plain))
       this.changedAt = Object.values(values).reduce((sum, [count]) => sum + count, 0)
     this.#values = values
@@ -67,7 +67,7 @@ export class Curriculum {
 
   #requireKnown(name: string): void {
     const names = notedAttributes(this.#notes)
-    if (names === undefined) throw refused('setAttr and envMethod need a custom environment that is created by make or its class.')
+    if (names === undefined) throw usageError('setAttr and envMethod need a custom environment that is created by make or its class.')
     if (names === null || names.includes(name)) return
     const isMethod = name.endsWith(METHOD)
     const [close] = nearest(
@@ -76,7 +76,7 @@ export class Curriculum {
       1,
     )
     const advice = close === undefined ? 'create it in the constructor.' : `did you mean ${close}?`
-    throw refused(`The environment has no ${isMethod ? `method ${name}` : `property "${name}" that can be set`}; ${advice}`)
+    throw usageError(`The environment has no ${isMethod ? `method ${name}` : `property "${name}" that can be set`}; ${advice}`)
   }
 }
 
@@ -85,12 +85,8 @@ function plainOf(name: string, value: unknown): unknown {
     return encoded(value)
   } catch (error) {
     const kinds = 'finite numbers, text, true, false, null, and arrays and plain objects of them'
-    throw refused(
+    throw usageError(
       `setAttr takes ${kinds}, and the value of "${name}" has ${messageOf(error)}; let the environment build that from plain values.`,
     )
   }
-}
-
-function refused(message: string): GrapevineError {
-  return new GrapevineError('usage', 'local', message)
 }

@@ -7,6 +7,7 @@
  *   <- {"ok":true,"result":{...}}   or   {"ok":false,"error":{"code":"...","message":"..."}}
  */
 
+import { once } from 'node:events'
 import { chmod, mkdtemp, readFile, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises'
 import { createConnection, createServer, type Server, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -240,16 +241,10 @@ export function readLines(socket: Socket, maxBytes: number, take: (line: string)
   })
 }
 
-function listen(server: Server, path: string): Promise<void> {
-  return new Promise((done, fail) => {
-    server.once('error', fail)
-    server.listen(path, () => {
-      server.off('error', fail)
-      // A failed accept (no file handles left) must not end the daemon.
-      server.on('error', () => undefined)
-      done()
-    })
-  })
+async function listen(server: Server, path: string): Promise<void> {
+  await once(server.listen(path), 'listening')
+  // A failed accept (no file handles left) must not end the daemon.
+  server.on('error', () => undefined)
 }
 
 /** Chooses the path of a new socket, either `within` the data folder or in a temporary folder. Removes what an earlier daemon left. */

@@ -1,5 +1,6 @@
 /** A categorical distribution over discrete actions, from the output `logits`. */
 import type { Random } from '../../../ports/random.ts'
+import { meanOf } from '../../../util/numbers.ts'
 import { addBarrierGradient } from '../../maths/barrier.ts'
 import { greedyCategorical, sampleCategorical } from '../../maths/distributions.ts'
 import { categoricalGradient, categoricalLogProbs } from '../../maths/log-probs.ts'
@@ -42,9 +43,7 @@ export class CategoricalHead implements PolicyHead {
     const logPolicy = prefix(this.#logPolicy, n * this.#classes)
     const entropies = prefix(this.#entropies, n)
     categoricalLogProbs(logits, this.#classes, actions as Int32Array, logPolicy, logProbs, entropies)
-    let sum = 0
-    for (let i = 0; i < n; i++) sum += entropies[i]!
-    return sum / n
+    return meanOf(entropies)
   }
 
   backward(actions: Actions, dLogProbs: Float32Array, dEntropy: number, dBarrier = 0): void {
