@@ -1,3 +1,7 @@
+/**
+ * Compatibility with runs that version 0.1.0 created on channels-first images. Their networks read [channels, height, width], but
+ * environments now give every image channels-last, so the image is transposed back for such a network.
+ */
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
 import { interleaved, rearranged } from './grid.ts'
 import type { Training } from './layer.ts'

@@ -1,3 +1,7 @@
+/**
+ * Clips rewards to +-`limit` (default 1), so that games whose scores differ by thousands are learned with the same settings. [Mnih et al.
+ * 2015]
+ */
 import { readOptions, requirePositive } from '../options.ts'
 import type { VectorEnvironment } from '../types.ts'
 import { type Layer, overlay } from './layer.ts'

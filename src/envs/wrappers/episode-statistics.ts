@@ -1,3 +1,7 @@
+/**
+ * The wrapper episodeStatistics: records the returns and lengths of the last episodes. It sees the rewards at its own position among the
+ * wrappers, so they are raw if it is innermost.
+ */
 import { RunningEpisodes } from '../agents/running-episodes.ts'
 import { readOptions, requireCount } from '../options.ts'
 import type { VectorEnvironment } from '../types.ts'

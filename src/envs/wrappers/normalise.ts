@@ -1,3 +1,8 @@
+/**
+ * Normalisation with running statistics, like Gymnasium's NormalizeObservation and NormalizeReward (Andrychowicz et al. 2021 found that
+ * both matter for continuous control). The statistics are saved and shared with the network's parameters, because a policy is useless
+ * without those it was trained with.
+ */
 import { type Options, readOptions, requirePositive, wrongOption } from '../options.ts'
 import { sizeOf } from '../spaces.ts'
 import type { VectorEnvironment } from '../types.ts'

@@ -1,3 +1,7 @@
+/**
+ * The wrapper normaliseValues. It keeps the statistics with which a learner normalises its value targets (units.ts), so that the
+ * scale and offset of rewards do not matter. Rewards pass unchanged. Outside training, the wrapper only holds its statistics.
+ */
 import { wasIdle } from '../../agents/team-rows.ts'
 import { readOptions, wrongOption } from '../../options.ts'
 import type { VectorBuffers, VectorEnvironment } from '../../types.ts'
