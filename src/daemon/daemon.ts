@@ -46,13 +46,13 @@ import { invitation } from './control/inviting.ts'
 import type { AccessControl } from './control/keeping-out.ts'
 import { keepPolicies } from './control/policies.ts'
 import { CurriculumWatch } from './curriculum.ts'
-import type { Dashboard } from './dashboard.ts'
+import { type Dashboard, openDashboard } from './dashboard.ts'
 import { Demonstrations } from './demonstrations.ts'
 import { watchFolder } from './emptied-folder.ts'
 import { EvalEnv } from './eval-env/eval-env.ts'
 import { evaluationOf } from './evaluation-choice.ts'
 import { bestInitialWeights, withInitialPolicy } from './initial-policy.ts'
-import { openControl, serveDashboard, writeMetrics } from './interfaces.ts'
+import { openControl, writeMetrics } from './interfaces.ts'
 import { kernelsInUse } from './kernels.ts'
 import { Listeners } from './listeners.ts'
 import { shownSettings } from './observed.ts'
@@ -295,7 +295,7 @@ class Daemon implements PeerDaemon {
     await openControl(running, { swarmKey, secret }, policies, () => this.#dashboard)
     signal.throwIfAborted()
     writeMetrics(running)
-    this.#dashboard = await serveDashboard(running, this.#record.past)
+    this.#dashboard = await openDashboard(running, this.#record.past)
     signal.throwIfAborted()
     const http = this.#dashboard?.url ?? null
     const browsers = this.#openTabs(tabs, running, swarmKey)

@@ -1,32 +1,38 @@
-/** How a running daemon is reached and observed: its control socket, metric files and dashboard. */
+/** How a running daemon is reached and observed: its control socket and metric files. */
 
-import { newToken } from '../observe/dashboard/guard.ts'
-import type { Past } from '../observe/dashboard/history.ts'
 import { MetricFiles } from '../observe/metrics/metric-files.ts'
-import { learnerSettings } from '../peer/run/run.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { serveControl } from '../platform/node/control.ts'
 import { agentCommands } from './control/agents.ts'
-import { controlCommands, type Keys } from './control/control-commands.ts'
+import { invitation } from './control/inviting.ts'
+import { banPeer, listPeers, unbanPeer } from './control/keeping-out.ts'
 import { meet } from './control/meeting.ts'
 import type { PolicyKeeping } from './control/policies.ts'
-import { type Dashboard, openDashboard } from './dashboard.ts'
-import { observedPeer } from './observed.ts'
+import type { Dashboard } from './dashboard.ts'
 import { heldPorts } from './process/free-port.ts'
 import type { Running } from './running.ts'
 
-/** `dashboard` returns null until the dashboard is served. */
+/** The secrets that an invite token may carry. Each is null if this peer does not have it. */
+interface Keys {
+  readonly swarmKey: Uint8Array | null
+  readonly secret: Uint8Array | null
+}
+
+/** Requests arrive unvalidated. `dashboard` returns null until the dashboard is served. */
 export async function openControl(running: Running, keys: Keys, policies: PolicyKeeping, dashboard: () => Dashboard | null): Promise<void> {
   const { peer, ports, keeper, settings, status, end } = running
-  const commands = controlCommands(running, keys, {
-    status,
-    // Delay the stop so that the answer is sent first. The client then waits for the folder's lock to be released.
-    stop: (all) => void systemClock.after(10, () => end('asked to stop', all)),
-    meet: (address) => meet(peer.run, ports, address),
-    checkpoint: () => keeper.checkpoint(),
-  })
   const control = await serveControl(running.dataDir, {
-    ...commands,
+    status,
+    pause: () => peer.pause(),
+    resume: () => peer.resume(),
+    meet: ({ address }) => meet(peer.run, ports, address),
+    invite: ({ withKey }) => invitation(running, withKey === true, keys.swarmKey, keys.secret),
+    peers: () => listPeers(running),
+    ban: (request) => banPeer(running, request),
+    unban: (request) => unbanPeer(running, request),
+    // Delay the stop so that the answer is sent first. The client then waits for the folder's lock to be released.
+    stop: ({ all }) => void systemClock.after(10, () => end('asked to stop', all === true)),
+    checkpoint: () => keeper.checkpoint(),
     policies: policies.command,
     ports: () => heldPorts(settings.listen, ports.network.addresses(), dashboard()?.url),
     ...agentCommands(settings.modules),
@@ -45,18 +51,4 @@ export function writeMetrics({ peer, ports, settings, closers, on, warn }: Runni
   })
   closers.push(() => files.written())
   closers.push(on((event) => files.take(event)))
-}
-
-/** Serves the dashboard. Returns null if the settings turn it off. */
-export async function serveDashboard(running: Running, past: Past | undefined): Promise<Dashboard | null> {
-  const { peer, ports, keeper, settings, status, on, end } = running
-  if (settings.http === null) return null
-  const { manifest, joined } = peer.run
-  const observed = observedPeer(running, ports, settings, {
-    ...{ status, on },
-    stop: () => end('asked to stop', false),
-    checkpoint: () => keeper.checkpoint(),
-    learner: manifest.program ? null : learnerSettings(manifest, settings, ports.network.id, joined),
-  })
-  return openDashboard({ ...observed, past }, settings.http, newToken(), ports.storage, running.closers)
 }

@@ -2,8 +2,7 @@
 import { consensusLevels } from '../average/period.ts'
 import { sourceOf } from '../envs/source.ts'
 import type { Observed } from '../observe/dashboard/source.ts'
-import type { PeerEvent, PeerStatus } from '../observe/events.ts'
-import type { PeerPorts } from '../peer/run/run.ts'
+import { learnerSettings } from '../peer/run/run.ts'
 import { PLAY_REPLICA_MS } from '../platform/node/limits.ts'
 import { playPolicy } from '../platform/node/threads/play-thread.ts'
 import { boardOf } from '../policies/board.ts'
@@ -13,7 +12,8 @@ import { joinFlags } from '../settings/machines/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { invitation } from './control/inviting.ts'
-import { type AccessControl, banPeer } from './control/keeping-out.ts'
+import { banPeer } from './control/keeping-out.ts'
+import type { Running } from './running.ts'
 
 /** Settings whose names match this are never shown. */
 const SECRET = /key|secret|token/i
@@ -21,21 +21,12 @@ const SECRET = /key|secret|token/i
 /** The reason recorded for a ban from the dashboard. */
 const BANNED_HERE = 'banned from the dashboard'
 
-/** The parts of the daemon that the dashboard needs besides the peer. */
-export interface Surroundings {
-  status(): PeerStatus
-  on(listener: (event: PeerEvent) => void): () => void
-  stop(): void
-  checkpoint(): Promise<void>
-  /** The learner's settings, or null if a user's training loop trains the run. */
-  readonly learner: LearnerSettings | null
-}
-
-export function observedPeer(door: AccessControl, ports: PeerPorts, settings: PeerSettings, around: Surroundings): Observed {
-  const { peer } = door
-  const { learner, manifest } = peer.run
+export function observedPeer(running: Running): Observed {
+  const { peer, ports, keeper, settings, status, on, end } = running
+  const { learner, manifest, joined } = peer.run
+  const played = manifest.program ? null : learnerSettings(manifest, settings, ports.network.id, joined)
   return {
-    status: () => around.status(),
+    status,
     statistics: () => peer.statistics(),
     learnerCpuMs: () => learner.progress().cpuMs,
     facts: {
@@ -45,22 +36,22 @@ export function observedPeer(door: AccessControl, ports: PeerPorts, settings: Pe
     invitation: () => {
       const addresses = ports.network.addresses()
       // Never include the run's secret or a private swarm's key, because everyone who sees the page would get them.
-      const word = addresses.length === 0 ? null : invitation(door, false, null)
+      const word = addresses.length === 0 ? null : invitation(running, false, null)
       if (word === null) return null
       // A training loop joins through its own code, so show the Python keyword.
       const line = manifest.program ? `join="${word}"` : ['grapevine join', word, ...joinFlags(settings, manifest.environment.id)].join(' ')
       return { line, word, beyondThisMachine: !addresses.every(isLoopback) }
     },
     links: null,
-    on: (listener) => around.on(listener),
+    on,
     commands: {
       pause: () => peer.pause(),
       resume: () => peer.resume(),
-      stop: () => around.stop(),
-      checkpoint: () => around.checkpoint(),
-      ban: async (id) => void (await banPeer(door, { peer: id, why: BANNED_HERE, seconds: null })),
+      stop: () => end('asked to stop', false),
+      checkpoint: () => keeper.checkpoint(),
+      ban: async (id) => void (await banPeer(running, { peer: id, why: BANNED_HERE, seconds: null })),
     },
-    ...playing(around.learner, () => peer.recentSnapshot(PLAY_REPLICA_MS)),
+    ...playing(played, () => peer.recentSnapshot(PLAY_REPLICA_MS)),
   }
 }
 
