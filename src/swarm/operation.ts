@@ -67,6 +67,22 @@ export class Operation {
   }
 }
 
+/** Runs `work` as one operation. Rejects as soon as `ms` have passed or a parent aborts, even if `work` ignores its signal. */
+export async function inTime<T>(
+  clock: Clock,
+  ms: number,
+  parents: readonly AbortSignal[],
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const operation = new Operation(clock, ...parents)
+  operation.deadline(ms, () => new Error('took too long'))
+  try {
+    return await operation.race(work(operation.signal))
+  } finally {
+    operation.end()
+  }
+}
+
 /** Waits for `ms`; false when `signal` aborted instead. */
 export async function slept(clock: Clock, ms: number, signal: AbortSignal): Promise<boolean> {
   try {

@@ -11,10 +11,22 @@ import type { NetworkErrorCode, PeerChange, PeerId, RemotePeer } from '../../por
 import { readAddress, withPeer } from '../../util/addresses/address.ts'
 import { asError, GrapevineError } from '../../util/errors.ts'
 import { CLOSE_TIMEOUT_MS, IDENTIFY_LATE_MS, IDENTIFY_TIMEOUT_MS, MAX_ADDRESSES_PER_PEER, TWIN_ANSWER_MS } from '../limits.ts'
-import { Operation } from '../operation.ts'
+import { inTime, Operation } from '../operation.ts'
 
 /** A libp2p node whose identify runs only when it is called. */
 type Identifying = Libp2p<{ identify: Identify }>
+
+interface AdmissionOptions {
+  readonly node: Identifying
+  readonly clock: Clock
+  readonly log: Log
+  readonly agent: string
+  readonly self: PeerId
+  readonly stopping: AbortSignal
+  readonly listeners: ReadonlySet<(change: PeerChange) => void>
+  /** Called for every admitted connection. */
+  readonly onAdmitted: (connection: Connection, result: IdentifyResult) => void
+}
 
 /** Returns null if the remote agent version is compatible with ours, and otherwise an error that says why not. */
 export function judgeAgent(theirs: string | undefined, ours: string): GrapevineError<NetworkErrorCode> | null {
@@ -47,40 +59,16 @@ interface Entry {
 }
 
 export class Admission {
-  readonly #node: Identifying
-  readonly #clock: Clock
-  readonly #log: Log
-  readonly #agent: string
-  readonly #self: PeerId
-  readonly #stopping: AbortSignal
+  readonly #options: AdmissionOptions
   /** The admission result of every connection: null if it was admitted, and otherwise the reason for refusing it. */
   readonly #verdicts = new WeakMap<Connection, Promise<GrapevineError<NetworkErrorCode> | null>>()
   readonly #peers = new Map<PeerId, Entry>()
   readonly #tabs = new Set<PeerId>()
-  readonly #listeners: ReadonlySet<(change: PeerChange) => void>
-  readonly #onAdmitted: (connection: Connection, result: IdentifyResult) => void
 
-  constructor(options: {
-    node: Identifying
-    clock: Clock
-    log: Log
-    agent: string
-    self: PeerId
-    stopping: AbortSignal
-    listeners: ReadonlySet<(change: PeerChange) => void>
-    /** Called for every admitted connection. */
-    onAdmitted: (connection: Connection, result: IdentifyResult) => void
-  }) {
-    this.#onAdmitted = options.onAdmitted
-    this.#node = options.node
-    this.#clock = options.clock
-    this.#log = options.log
-    this.#agent = options.agent
-    this.#self = options.self
-    this.#stopping = options.stopping
-    this.#listeners = options.listeners
-    this.#node.addEventListener('connection:open', (event) => void this.verdict(event.detail))
-    this.#node.addEventListener('connection:close', (event) => this.#closed(event.detail))
+  constructor(options: AdmissionOptions) {
+    this.#options = options
+    this.#options.node.addEventListener('connection:open', (event) => void this.verdict(event.detail))
+    this.#options.node.addEventListener('connection:close', (event) => this.#closed(event.detail))
   }
 
   /** Resolves once the connection is judged: null when admitted, else why it was closed. Never rejects. */
@@ -116,8 +104,8 @@ export class Admission {
   }
 
   async #judge(connection: Connection): Promise<GrapevineError<NetworkErrorCode> | null> {
-    const operation = new Operation(this.#clock, this.#stopping)
-    const startMs = this.#clock.now()
+    const operation = new Operation(this.#options.clock, this.#options.stopping)
+    const startMs = this.#options.clock.now()
     operation.deadline(
       IDENTIFY_TIMEOUT_MS,
       () =>
@@ -128,8 +116,8 @@ export class Admission {
         ),
     )
     try {
-      const result = await operation.race(this.#node.services.identify.identify(connection, { signal: operation.signal }))
-      const refusal = judgeAgent(result.agentVersion, this.#agent) ?? (await this.#judgeTwin(connection, result))
+      const result = await operation.race(this.#options.node.services.identify.identify(connection, { signal: operation.signal }))
+      const refusal = judgeAgent(result.agentVersion, this.#options.agent) ?? (await this.#judgeTwin(connection, result))
       if (refusal === null) this.#admit(connection, result)
       else await this.#refuse(connection, refusal)
       return refusal
@@ -139,7 +127,7 @@ export class Admission {
           ? operation.signal.reason
           : connection.status === 'open' && !brokeOff(error)
             ? notGrapevine(error)
-            : brokenOff(this.#self, this.#clock.now() - startMs, error)
+            : brokenOff(this.#options.self, this.#options.clock.now() - startMs, error)
       await this.#refuse(connection, refusal)
       return refusal
     } finally {
@@ -173,15 +161,12 @@ export class Admission {
 
   /** Runs identify again, and returns whether the remote side responds in time. Never rejects. */
   async #answers(connection: Connection): Promise<boolean> {
-    const operation = new Operation(this.#clock, this.#stopping)
-    operation.deadline(TWIN_ANSWER_MS, () => new Error('silent'))
+    const { clock, stopping, node } = this.#options
     try {
-      await operation.race(this.#node.services.identify.identify(connection, { signal: operation.signal }))
+      await inTime(clock, TWIN_ANSWER_MS, [stopping], (signal) => node.services.identify.identify(connection, { signal }))
       return true
     } catch {
       return false
-    } finally {
-      operation.end()
     }
   }
 
@@ -207,17 +192,17 @@ export class Admission {
     else this.#tabs.delete(id)
     if (isNew) this.#announce({ id, state: 'connected' })
     if (isDirect(connection)) this.#leaveRelays(entry)
-    this.#onAdmitted(connection, result)
+    this.#options.onAdmitted(connection, result)
   }
 
   /** Closes the relayed connections to a peer, once there is a direct one. */
   #leaveRelays({ connections }: Entry): void {
-    for (const connection of connections.keys()) if (!isDirect(connection)) void closeConnection(connection, this.#clock)
+    for (const connection of connections.keys()) if (!isDirect(connection)) void closeConnection(connection, this.#options.clock)
   }
 
   async #refuse(connection: Connection, reason: GrapevineError): Promise<void> {
-    this.#log.debug('connection refused', { peer: connection.remotePeer.toString(), code: reason.code })
-    await closeConnection(connection, this.#clock)
+    this.#options.log.debug('connection refused', { peer: connection.remotePeer.toString(), code: reason.code })
+    await closeConnection(connection, this.#options.clock)
   }
 
   #closed(connection: Connection): void {
@@ -236,11 +221,11 @@ export class Admission {
   }
 
   #announce(change: PeerChange): void {
-    for (const listener of [...this.#listeners]) {
+    for (const listener of [...this.#options.listeners]) {
       try {
         listener(change)
       } catch (error) {
-        this.#log.error('a listener for peers failed', { error: String(error) })
+        this.#options.log.error('a listener for peers failed', { error: String(error) })
       }
     }
   }
@@ -296,13 +281,5 @@ function notGrapevine(error: unknown): GrapevineError<NetworkErrorCode> {
 
 /** Closes a connection gracefully, or aborts it after CLOSE_TIMEOUT_MS. Never rejects. */
 export async function closeConnection(connection: Connection, clock: Clock): Promise<void> {
-  const operation = new Operation(clock)
-  operation.deadline(CLOSE_TIMEOUT_MS, () => new Error('closing took too long'))
-  try {
-    await operation.race(connection.close({ signal: operation.signal }))
-  } catch (error) {
-    connection.abort(asError(error))
-  } finally {
-    operation.end()
-  }
+  await inTime(clock, CLOSE_TIMEOUT_MS, [], (signal) => connection.close({ signal })).catch((error) => connection.abort(asError(error)))
 }

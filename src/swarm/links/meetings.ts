@@ -17,7 +17,7 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { KeyedGcra } from '../../util/gcra.ts'
 import type { Dials } from '../libp2p-internals.ts'
 import { MAX_CONNECTIONS } from '../limits.ts'
-import { Operation, slept } from '../operation.ts'
+import { inTime, Operation, slept } from '../operation.ts'
 import { type RequestContext, request } from '../streams/requests.ts'
 import { MAX_LINES, MAX_MEETING_BYTES, MEETING_LOOK_MS, MEETING_MS, MEETING_RATE, MEETING_WAIT_MS } from './limits.ts'
 
@@ -135,11 +135,5 @@ function ask(context: MeetingContext, peer: PeerId, question: string, words = ''
 }
 
 async function connect({ dials, clock, stopping }: MeetingContext, peer: PeerId, line: Line, initiator: boolean): Promise<void> {
-  const operation = new Operation(clock, stopping)
-  operation.deadline(MEETING_MS, () => new Error('took too long'))
-  try {
-    await operation.race(dials.dial(multiaddr(LINE + peer), { signal: operation.signal, line, initiator }))
-  } finally {
-    operation.end()
-  }
+  await inTime(clock, MEETING_MS, [stopping], (signal) => dials.dial(multiaddr(LINE + peer), { signal, line, initiator }))
 }

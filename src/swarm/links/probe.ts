@@ -6,7 +6,7 @@
 import { createConnection } from 'node:net'
 import type { Clock } from '../../ports/clock.ts'
 import { PROBE_TIMEOUT_MS } from '../limits.ts'
-import { Operation } from '../operation.ts'
+import { inTime } from '../operation.ts'
 
 /** The first message from each side of a libp2p connection: a length byte, then the protocol name. [multistream-select 1.0] */
 const GREETING = Buffer.from('\u0013/multistream/1.0.0\n')
@@ -24,8 +24,6 @@ export async function languageAt(
   ...parents: readonly AbortSignal[]
 ): Promise<'libp2p' | 'private' | 'other' | 'silent'> {
   const [, , host = '', , port] = target.split('/')
-  const operation = new Operation(clock, ...parents)
-  operation.deadline(PROBE_TIMEOUT_MS, () => new Error('silent'))
   const socket = createConnection({ host, port: Number(port) })
   const answer = Promise.withResolvers<Buffer>()
   socket.on('connect', () => socket.write(GREETING))
@@ -33,13 +31,12 @@ export async function languageAt(
   socket.on('error', answer.reject)
   socket.on('close', () => answer.reject(new Error('closed')))
   try {
-    const words = await operation.race(answer.promise)
+    const words = await inTime(clock, PROBE_TIMEOUT_MS, parents, () => answer.promise)
     if (words.length === NONCE_BYTES && words.some((byte) => byte > 126)) return 'private'
     return GREETING.subarray(0, words.length).equals(words.subarray(0, GREETING.length)) ? 'libp2p' : 'other'
   } catch {
     return 'silent'
   } finally {
-    operation.end()
     socket.destroy()
   }
 }
