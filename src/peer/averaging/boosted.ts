@@ -17,6 +17,7 @@ import { isCriticOutput } from '../../envs/wrappers/values/units.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Normaliser } from '../../ports/replica.ts'
 import { copyFloats } from '../../util/memory.ts'
+import { turns } from '../../util/turns.ts'
 import { MAX_PENDING_FRAMES } from '../membership/limits.ts'
 import type { TakenSnapshot } from '../run/snapshots.ts'
 import type { Beside } from './beside.ts'
@@ -66,7 +67,7 @@ export class Boosted {
   readonly #agreement: Agreement
   readonly #delta: Float32Array
   #round: Round | null = null
-  #turn: Promise<unknown> = Promise.resolve()
+  readonly #inTurn = turns()
 
   constructor(options: BoostedOptions) {
     this.#options = options
@@ -210,12 +211,6 @@ export class Boosted {
       const used = given.map((each, j) => (senders[j]!.isGuest && middle) || each)
       return pooled(used, lasts.mean.length)
     })
-  }
-
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#turn.then(work)
-    this.#turn = done.catch(() => undefined)
-    return done
   }
 }
 

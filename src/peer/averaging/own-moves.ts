@@ -6,6 +6,7 @@
 import { addPass, distancePass } from '../../average/threaded-passes.ts'
 import type { Compute } from '../../ports/workers.ts'
 import { giveBack, reuseFloats } from '../../util/memory.ts'
+import { turns } from '../../util/turns.ts'
 import type { TakenSnapshot } from '../run/snapshots.ts'
 
 /** The replica after the last round's averaging step, plus any deltas added during the current round. */
@@ -19,7 +20,7 @@ export interface LastMix {
 export class OwnMoves {
   readonly #compute: Compute
   readonly #wanted: boolean
-  #turn: Promise<unknown> = Promise.resolve()
+  readonly #inTurn = turns()
   /** The parameters of the current `LastMix`, or null before `begin`. */
   #reference: Float32Array | null = null
   /** A reference that a caller of `before` may still be reading, so its memory must not be recycled. */
@@ -74,11 +75,5 @@ export class OwnMoves {
 
   #isLate(snapshot: TakenSnapshot): boolean {
     return snapshot.takenAtMs < this.#takenAtMs
-  }
-
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const next = this.#turn.then(work)
-    this.#turn = next.catch(() => undefined)
-    return next
   }
 }

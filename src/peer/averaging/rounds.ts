@@ -6,6 +6,7 @@
 import { nextShift } from '../../average/partners.ts'
 import type { Progress } from '../../ports/learner.ts'
 import { withDeadline } from '../../util/deadline.ts'
+import { turns } from '../../util/turns.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { HOLDING_PERIOD_MS } from '../membership/limits.ts'
 import type { Boosted } from './boosted.ts'
@@ -43,7 +44,7 @@ export class Rounds {
   #arrivedAtMs: number | null = null
   /** The number of rounds that this peer has made. */
   count = 0
-  #turn: Promise<unknown> = Promise.resolve()
+  readonly #inTurn = turns()
   /** Rounds that ended in an error. */
   failed = 0
 
@@ -106,12 +107,6 @@ export class Rounds {
   /** Runs one round, after any that are in progress. Without another peer, nothing is averaged. Rejects if the round fails. */
   once(options: RoundOptions): Promise<void> {
     return this.#inTurn(() => this.#round(options))
-  }
-
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#turn.then(work)
-    this.#turn = done.catch(() => undefined)
-    return done
   }
 
   async #round(options: RoundOptions): Promise<void> {

@@ -13,6 +13,7 @@ import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import { seededRandom } from '../../util/random.ts'
+import { turns } from '../../util/turns.ts'
 import { MAX_GROUP_PEERS, type MemberStatus, type Plan } from '../../wire/group/messages.ts'
 import type { Beside } from '../averaging/beside.ts'
 import { tellMixed } from '../averaging/mixing.ts'
@@ -44,8 +45,8 @@ export abstract class Group implements Way, Beside {
   readonly #expected = new Set<PeerId>()
   /** Whether the group decides when the learner trains. */
   #hasLearner = false
-  /** The last of the iterations and averaging steps, which run one at a time. */
-  #lastTurn: Promise<unknown> = Promise.resolve()
+  /** Runs the iterations and averaging steps one at a time. */
+  readonly #inTurn = turns()
   /** The squared distance by which this peer's own updates have moved its parameters, since `takeOwnMove`. */
   protected ownSquares = 0
   #requestAtMs = Number.NEGATIVE_INFINITY
@@ -125,12 +126,6 @@ export abstract class Group implements Way, Beside {
         if (!isMade) await this.leave()
       }
     })
-  }
-
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#lastTurn.then(work)
-    this.#lastTurn = done.catch(() => undefined)
-    return done
   }
 
   /** Lets the learner train without waiting. */

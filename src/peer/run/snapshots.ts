@@ -6,6 +6,7 @@ import type { Clock } from '../../ports/clock.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { Snapshot } from '../../ports/replica.ts'
 import { copyFloats, giveBack, reuseFloats } from '../../util/memory.ts'
+import { turns } from '../../util/turns.ts'
 
 export interface TakenSnapshot extends Snapshot {
   readonly takenAtMs: number
@@ -14,7 +15,7 @@ export interface TakenSnapshot extends Snapshot {
 export class Snapshots {
   readonly #learner: Learner
   readonly #clock: Clock
-  #turn: Promise<unknown> = Promise.resolve()
+  readonly #inTurn = turns()
   #latest: TakenSnapshot | null = null
   /** The snapshots that `recent` has handed out for reuse. Its callers may keep them, so their memory is never recycled. */
   readonly #shared = new WeakSet<TakenSnapshot>()
@@ -32,7 +33,7 @@ export class Snapshots {
 
   /** A copy of the replica, taken after all earlier averaging steps have been applied. */
   take(): Promise<TakenSnapshot> {
-    const next = this.#turn.then(async () => {
+    return this.#inTurn(async () => {
       const { moments, ...replica } = await this.#learner.snapshot()
       if (this.#isLatestReleased) this.#recycle(this.#latest!)
       this.#isLatestReleased = false
@@ -48,8 +49,6 @@ export class Snapshots {
       this.#latest = taken
       return taken
     })
-    this.#turn = next.catch(() => undefined)
-    return next
   }
 
   /**
@@ -67,9 +66,7 @@ export class Snapshots {
 
   /** Lends the learner's own arrays to `work`, uncopied; no other snapshot is taken until `work` has settled. */
   lend<T>(work: (snapshot: Snapshot) => Promise<T>): Promise<T> {
-    const next = this.#turn.then(async () => work(await this.#learner.snapshot()))
-    this.#turn = next.catch(() => undefined)
-    return next
+    return this.#inTurn(async () => work(await this.#learner.snapshot()))
   }
 
   /** The last copy when it is at most `maxAgeMs` old, else a new one. */
