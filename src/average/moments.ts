@@ -7,8 +7,8 @@
  * Layout: the optimiser's step count (float64, little-endian), then the sent values of each moment in turn.
  */
 import type { MomentKind, Moments } from '../ports/replica.ts'
-import { GrapevineError } from '../util/errors.ts'
 import { allocateFloats } from '../util/memory.ts'
+import { requireLength } from '../util/shapes.ts'
 
 const STEPS_BYTES = 8
 
@@ -44,12 +44,12 @@ export function momentCodec(kinds: readonly MomentKind[], exact: VectorCodec): M
     coordinates: exact.coordinates,
     encode({ steps, values }, into, draw) {
       const count = values.length / kinds.length
-      requireLength(into, bytesFor(count))
+      requireLength('moments', into, bytesFor(count))
       view(into).setFloat64(0, steps, true)
       for (const i of kinds.keys()) exact.encode(vector(values, i, count), part(into, i, exact.bytesFor(count)), draw)
     },
     decode(bytes, count, draw) {
-      requireLength(bytes, bytesFor(count))
+      requireLength('moments', bytes, bytesFor(count))
       const steps = view(bytes).getFloat64(0, true)
       if (!Number.isSafeInteger(steps) || steps < 0) return null
       const values = allocateFloats(kinds.length * count)
@@ -127,9 +127,4 @@ function part(bytes: Uint8Array, i: number, length: number): Uint8Array {
 
 function view({ buffer, byteOffset }: Uint8Array): DataView {
   return new DataView(buffer, byteOffset, STEPS_BYTES)
-}
-
-function requireLength(bytes: Uint8Array, expected: number): void {
-  if (bytes.length === expected) return
-  throw new GrapevineError('shape', 'local', `Moments have ${bytes.length} bytes where ${expected} belong; this is a bug of ours.`)
 }

@@ -175,9 +175,7 @@ export const outerPass: Pass<
 > = {
   name: 'outer',
   run({ settings, before, replica, velocity, delta }) {
-    const next = { delta: allocateFloats(delta.length), velocity: allocateFloats(delta.length) }
-    next.delta.set(delta)
-    next.velocity.set(velocity)
+    const next = { delta: copyFloats(delta), velocity: copyFloats(velocity) }
     outerStep(settings, before, replica, next.velocity, next.delta)
     return next
   },

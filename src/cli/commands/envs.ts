@@ -11,6 +11,7 @@ import { flagWords } from '../../util/shell/command.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { BAD_USAGE, DONE } from '../exit.ts'
 import { CHECK_STAGE_MS } from '../limits.ts'
+import { collected } from '../peer-options.ts'
 import { programOf } from '../program-words.ts'
 
 /** The flags that `--check` shares with `start`. */
@@ -18,17 +19,15 @@ interface Given extends FileChoice {
   readonly set: readonly string[]
 }
 
-const repeated = (value: string, before: readonly string[]) => [...before, value]
-
 export const addEnvs: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('envs')
     .description('List the built-in environments, or check a custom one.')
     .option('--json', 'print one JSON object per line')
     .option('--check <env>', 'check an environment and report its problems; takes the same values as start --env')
-    .option('--set <env.name=value>', 'an environment option for --check; also environments=N', repeated, [])
-    .option('--include <path>', "add this file or folder to the environment's files", repeated, [])
-    .option('--exclude <path>', 'remove this file or folder from that list', repeated, [])
+    .option('--set <env.name=value>', 'an environment option for --check; also environments=N', collected, [])
+    .option('--include <path>', "add this file or folder to the environment's files", collected, [])
+    .option('--exclude <path>', 'remove this file or folder from that list', collected, [])
     .addHelpText('after', examples('grapevine envs', 'grapevine envs --json', 'grapevine envs --check ./my-env.ts'))
   command.action(async ({ json, check, ...given }: Given & { json?: boolean; check?: string }) => {
     if (check !== undefined) {

@@ -1,6 +1,7 @@
 /** `grapevine report PATH...`: writes a self-contained HTML page about one or several runs, which can be mailed. */
-import { open } from 'node:fs/promises'
+import { createReadStream } from 'node:fs'
 import { resolve } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { harmless, plural } from '../../observe/format.ts'
 import type { RunReport } from '../../observe/reports/run-report.ts'
 import { usageError } from '../../util/errors.ts'
@@ -10,6 +11,7 @@ import { type Output, sshOptions } from '../io.ts'
 import { MAX_REPORTED_RUNS } from '../limits.ts'
 import { cannotWrite, writePage } from '../pages/page-file.ts'
 import { pageParts } from '../pages/page-parts.ts'
+import { collected } from '../peer-options.ts'
 import { addEnvironmentOptions, environmentChoice, namedRuns, RUN_MEANS, warningsTo } from '../policies/saved.ts'
 import type { RunAt } from '../runs/choice.ts'
 
@@ -39,7 +41,7 @@ export const addReport: AddCommand = (program, { io, version }, finish) => {
     .command('report')
     .description('Write a self-contained HTML report of one or more runs.')
     .argument('[path...]', 'data folders, checkpoints, or exported policies')
-    .option('--run <id>', `${RUN_MEANS}; repeatable`, (value: string, before: readonly string[] = []) => [...before, value])
+    .option('--run <id>', `${RUN_MEANS}; repeatable`, collected)
   addEnvironmentOptions(command)
     .option('--out <file>', `output file (${DEFAULT_OUT}); an older report is replaced`)
     .option('--json', 'print one JSON object')
@@ -129,13 +131,7 @@ async function requireReplaceable(out: string, mark: string): Promise<void> {
 /** The first MARK_BYTES bytes of a file, or null if it does not exist. */
 async function beginningOf(path: string): Promise<string | null> {
   try {
-    const file = await open(path, 'r')
-    try {
-      const { buffer, bytesRead } = await file.read(Buffer.alloc(MARK_BYTES), 0, MARK_BYTES, 0)
-      return buffer.subarray(0, bytesRead).toString('utf8')
-    } finally {
-      await file.close()
-    }
+    return String(await buffer(createReadStream(path, { start: 0, end: MARK_BYTES - 1 })))
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return null
     throw cannotWrite(path, '--out', error)

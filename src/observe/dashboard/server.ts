@@ -7,7 +7,6 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { createRequire } from 'node:module'
 import { isIPv6 } from 'node:net'
-import { networkInterfaces } from 'node:os'
 import { renderSVG } from 'uqr'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
@@ -61,12 +60,12 @@ export async function serveDashboard(observed: Observed, address: HttpAddress, t
   await listen(server, address)
   const bound = server.address()
   const port = bound !== null && typeof bound === 'object' ? bound.port : address.port
-  const hosts = reachable(address.host).map((host) => authority(host, port))
+  const host = address.host === '0.0.0.0' || address.host === '::' ? '127.0.0.1' : address.host
   const routes = new Routes(observed, files, { open: !isLoopback(address.host), token })
   server.on('request', (request, response) => void routes.answer(request, response))
   let closing: Promise<void> | null = null
   return {
-    url: `http://${hosts[0]}/`,
+    url: `http://${authority(host, port)}/`,
     close: () => {
       closing ??= new Promise((done) => {
         routes.close()
@@ -109,8 +108,8 @@ class Routes {
         origin: headers.origin,
         authorization: headers.authorization,
         contentType: headers['content-type'],
-        fetchSite: one(headers['sec-fetch-site']),
-        fetchMode: one(headers['sec-fetch-mode']),
+        fetchSite: headers['sec-fetch-site'],
+        fetchMode: headers['sec-fetch-mode'],
       },
       this.#door,
     )
@@ -246,10 +245,6 @@ async function bodyOf(request: IncomingMessage): Promise<{ readonly peer: string
   return typeof peer === 'string' ? { peer } : null
 }
 
-function one(header: string | string[] | undefined): string | undefined {
-  return Array.isArray(header) ? header[0] : header
-}
-
 /** The error for a failure to listen on the dashboard's address. */
 export function cannotServe(error: NodeJS.ErrnoException, { host, port }: HttpAddress): GrapevineError {
   const why = error.code === 'EADDRINUSE' ? 'another program listens there' : error.message
@@ -267,14 +262,6 @@ function listen(server: Server, { host, port }: HttpAddress): Promise<void> {
       done()
     })
   })
-}
-
-/** The addresses at which a server bound to `host` can be reached, with the one to show the user first. */
-function reachable(host: string): string[] {
-  if (host !== '0.0.0.0' && host !== '::') return [host]
-  const others = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])
-  const families = host === '::' ? ['IPv4', 'IPv6'] : ['IPv4']
-  return [...new Set(['127.0.0.1', ...others.filter(({ family }) => families.includes(family)).map(({ address }) => address)])]
 }
 
 function isLoopback(host: string): boolean {

@@ -33,11 +33,11 @@ export class Streams {
     return true
   }
 
-  /** Sends a message to all streams, or just to `only`. */
-  send(name: string, data: unknown, only?: ServerResponse): void {
+  /** Sends a message to all streams. */
+  send(name: string, data: unknown): void {
     if (this.#open.size === 0) return
     const message = `event: ${name}\ndata: ${JSON.stringify(data)}\n\n`
-    for (const response of only === undefined ? this.#open : [only]) {
+    for (const response of this.#open) {
       if (response.writableLength > MAX_UNSENT_BYTES) response.destroy()
       else response.write(message)
     }

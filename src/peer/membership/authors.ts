@@ -166,7 +166,7 @@ export class Authors {
   /** Stores `frame` for the next averaging step, replacing any waiting frame from the same peer. */
   hold(author: Author, frame: PendingFrame): void {
     author.pending = frame
-    const waiting = this.#all().filter((other) => other.pending !== null)
+    const waiting = this.values().filter((other) => other.pending !== null)
     if (waiting.length <= MAX_PENDING_FRAMES) return
     const oldest = waiting.reduce((a, b) => (a.pending!.receivedAtMs <= b.pending!.receivedAtMs ? a : b))
     oldest.pending = null
@@ -193,14 +193,14 @@ export class Authors {
 
   /** Whether a frame is waiting from any peer that is not in `others`. */
   hasPending(others: readonly PeerId[] = []): boolean {
-    return this.#all().some((author) => author.pending !== null && !others.includes(author.id))
+    return this.values().some((author) => author.pending !== null && !others.includes(author.id))
   }
 
   /**
    * The normaliser statistics of the `limit` most recently heard peers, leaving out those that have been silent for longer than `maxAgeMs`.
    */
   normalisers(nowMs: number, maxAgeMs: number, limit: number): (readonly Normaliser[])[] {
-    const fresh = this.#all().filter((author) => nowMs - author.heardAtMs <= maxAgeMs)
+    const fresh = this.values().filter((author) => nowMs - author.heardAtMs <= maxAgeMs)
     return fresh.flatMap(({ normalisers }) => (normalisers === null ? [] : [normalisers])).slice(-limit)
   }
 
@@ -220,16 +220,16 @@ export class Authors {
   }
 
   values(): readonly Author[] {
-    return this.#all()
+    return [...this.#byId.values()]
   }
 
   alive(): readonly Author[] {
-    return this.#all().filter((author) => author.state === 'alive')
+    return this.values().filter((author) => author.state === 'alive')
   }
 
   /** The live peers that train and average. Observers are not included. */
   partners(): readonly Author[] {
-    return this.#all().filter(isPartner)
+    return this.values().filter(isPartner)
   }
 
   get aliveCount(): number {
@@ -259,7 +259,7 @@ export class Authors {
 
   /** Addresses announced by peers that have neither left nor been banned. */
   announced(): readonly string[] {
-    return this.#all()
+    return this.values()
       .filter((author) => author.state !== 'left' && author.state !== 'banned' && author.beacon !== null)
       .flatMap((author) => author.beacon!.addresses.slice(0, MAX_ADDRESSES_PER_AUTHOR))
   }
@@ -267,12 +267,8 @@ export class Authors {
   /** The number of rejected messages by code, summed over all remembered peers. */
   refused(): Readonly<Record<string, number>> {
     const counts: Record<string, number> = {}
-    for (const author of this.#all()) for (const [code, count] of author.refusals) counts[code] = (counts[code] ?? 0) + count
+    for (const author of this.values()) for (const [code, count] of author.refusals) counts[code] = (counts[code] ?? 0) + count
     return counts
-  }
-
-  #all(): Author[] {
-    return [...this.#byId.values()]
   }
 }
 

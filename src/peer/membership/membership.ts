@@ -175,9 +175,7 @@ export class Membership {
       if (!this.#beacons.isHeard) this.#beacons.greet()
       this.#relayed.hand(await this.#beacons.next(), greeted)
     }
-    greet().catch((error: unknown) => {
-      if (!signal.aborted) onFailure(error)
-    })
+    greet().catch(onFailure)
   }
 
   #receive(id: PeerId, bytes: Uint8Array, overRelay = false): Verdict {

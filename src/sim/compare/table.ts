@@ -1,5 +1,6 @@
 /** A comparison as a table, in Markdown that also reads well on a terminal, and as CSV with every evaluation. */
 
+import { median } from '../../average/sketch.ts'
 import { csvLine } from '../../util/csv.ts'
 import { type CellResult, measureOf } from './cell.ts'
 import { type Group, groupsOf, quantile, timesFewer } from './groups.ts'
@@ -34,23 +35,11 @@ const columnsOf = (measure: string): readonly Column[] => [
   },
   {
     name: `last ${measure}`,
-    of: ({ results }) =>
-      short(
-        quantile(
-          results.map(({ finalReturn }) => finalReturn),
-          0.5,
-        ),
-      ),
+    of: ({ results }) => short(median(results.map(({ finalReturn }) => finalReturn))),
   },
   {
     name: 'MB sent by each',
-    of: ({ results, nodes }) =>
-      short(
-        quantile(
-          results.map(({ bytes }) => bytes / nodes / 1e6),
-          0.5,
-        ),
-      ),
+    of: ({ results, nodes }) => short(median(results.map(({ bytes }) => bytes / nodes / 1e6))),
   },
 ]
 

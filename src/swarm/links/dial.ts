@@ -11,6 +11,7 @@ import type { NetworkErrorCode, PeerId } from '../../ports/network.ts'
 import { readAddress } from '../../util/addresses/address.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { setLatest } from '../../util/latest.ts'
 import { DIAL_TIMEOUT_MS, MAX_CONNECTIONS } from '../limits.ts'
 import { ForeignIdentityError, UnwelcomeError } from '../node.ts'
 import { Operation } from '../operation.ts'
@@ -52,8 +53,10 @@ export async function dial(dialer: Dialer, text: string, signal: AbortSignal): P
   try {
     const connection =
       address.relay === undefined
-        ? await connect(dialer, target, text, operation).catch((error: unknown) => secondLook(dialer, target, text, signal, error))
-        : await connectThrough(dialer, `${target}/p2p/${peer}`, text, operation)
+        ? await connect(dialer, target, operation, (error) => explain(error, text, dialer.hasKey)).catch((error: unknown) =>
+            secondLook(dialer, target, text, signal, error),
+          )
+        : await connect(dialer, `${target}/p2p/${peer}`, operation, (error) => notThrough(error, text))
     deadline.cancel()
     const found = connection.remotePeer.toString()
     if (peer !== null && found !== peer) {
@@ -69,7 +72,7 @@ export async function dial(dialer: Dialer, text: string, signal: AbortSignal): P
     if (other !== undefined) await closeConnection(connection, dialer.clock)
     const refusal = await operation.race(dialer.admission.verdict(other ?? connection))
     if (refusal !== null) throw refusal
-    if (address.relay === undefined) remember(dialer.found, target, found)
+    if (address.relay === undefined) setLatest(dialer.found, target, found, MAX_CONNECTIONS)
     return found
   } finally {
     operation.end()
@@ -88,15 +91,6 @@ function inPlaceOf(connection: Connection, { node, admission }: Dialer, before: 
   return others.find((other) => other.status === 'open' && (isDirect(other) || !isDirect(connection)))
 }
 
-function remember(known: Map<string, PeerId>, target: string, peer: PeerId): void {
-  known.delete(target)
-  for (const [oldest] of known) {
-    if (known.size < MAX_CONNECTIONS) break
-    known.delete(oldest)
-  }
-  known.set(target, peer)
-}
-
 async function reachRelay(dialer: Dialer, relay: string, text: string, signal: AbortSignal): Promise<void> {
   try {
     await dial(dialer, relay, signal)
@@ -104,16 +98,6 @@ async function reachRelay(dialer: Dialer, relay: string, text: string, signal: A
     if (!(error instanceof GrapevineError)) throw error
     const message = `The relay of ${text} was not reached: ${error.message}`
     throw new GrapevineError(error.code as NetworkErrorCode, error.fault, message, { ...error.data, address: text })
-  }
-}
-
-/** Dials through a relay that is already connected. `target` is the full relayed address. */
-async function connectThrough(dialer: Dialer, target: string, text: string, operation: Operation): Promise<Connection> {
-  try {
-    return await operation.race(dialer.node.dial(multiaddr(target), { signal: operation.signal }))
-  } catch (error) {
-    if (operation.signal.aborted) throw operation.signal.reason
-    throw notThrough(error, text)
   }
 }
 
@@ -133,13 +117,13 @@ function notThrough(error: unknown, text: string): GrapevineError<NetworkErrorCo
   return new GrapevineError('refused', 'network', message, { address: text, cause: cause.slice(0, 300) })
 }
 
-async function connect(dialer: Dialer, target: string, text: string, operation: Operation): Promise<Connection> {
+async function connect(dialer: Dialer, target: string, operation: Operation, explained: (error: unknown) => Error): Promise<Connection> {
   try {
-    // Dialled without the peer id, because libp2p would only say that the handshake failed, and not which peer answered.
+    // A direct target has no peer id, because libp2p would only say that the handshake failed, and not which peer answered.
     return await operation.race(dialer.node.dial(multiaddr(target), { signal: operation.signal }))
   } catch (error) {
     if (operation.signal.aborted) throw operation.signal.reason
-    throw explain(error, text, dialer.hasKey)
+    throw explained(error)
   }
 }
 

@@ -5,6 +5,7 @@
  * then no longer proves that nothing was applied.
  */
 import type { PeerId } from '../../../ports/network.ts'
+import { setLatest } from '../../../util/latest.ts'
 import type { ExchangeId } from '../../../wire/exchange.ts'
 import type { Ledger, LedgerEntry } from './ledger.ts'
 import { MAX_OUTCOMES } from './limits.ts'
@@ -75,11 +76,7 @@ export class Outcomes {
     this.#ledger.add(outcome.entry)
     const last = this.#dropped.get(outcome.initiator)
     if (last !== undefined && !isLater(outcome.id, last)) return
-    this.#dropped.delete(outcome.initiator)
-    this.#dropped.set(outcome.initiator, outcome.id)
-    if (this.#dropped.size <= MAX_OUTCOMES) return
-    const [oldest] = this.#dropped.keys()
-    this.#dropped.delete(oldest!)
+    setLatest(this.#dropped, outcome.initiator, outcome.id, MAX_OUTCOMES)
   }
 }
 
