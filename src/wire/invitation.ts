@@ -13,7 +13,7 @@ import { PEER_ID_BYTES, peerIdBytes, peerIdText } from '../util/addresses/peer-i
 import { joined } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { sha256 } from '../util/sha256.ts'
-import { Reader, Writer } from './binary.ts'
+import { Reader } from './binary.ts'
 import {
   INVITATION_CHECK_BYTES,
   MAX_ADDRESS_CHARACTERS,
@@ -61,31 +61,20 @@ export function withoutTokens(text: string): string {
 export function encodeInvitation({ run, addresses, swarmKey, secret }: Invitation): string {
   const kept = addresses.slice(0, MAX_INVITATION_ADDRESSES).map(parts)
   const peers = [...new Set(kept.flatMap(({ peer }) => (peer === null ? [] : [peer])))]
-  const bodies = kept.map(({ target }) => encodeTarget(target))
-  const length =
-    3 +
-    RUN_BYTES +
-    (swarmKey === null ? 0 : SWARM_KEY_BYTES) +
-    (secret === undefined ? 0 : RUN_SECRET_BYTES) +
-    peers.length * KEY_BYTES +
-    1 +
-    bodies.reduce((sum, b) => sum + 1 + b.length, 0)
-  const writer = new Writer(length)
-  writer.u8(secret === undefined ? PLAIN_VERSION : SECRET_VERSION)
-  writer.u8(swarmKey === null ? 0 : HAS_KEY)
-  writer.set(fromString(run, 'base16'))
-  if (swarmKey !== null) writer.set(swarmKey)
-  if (secret !== undefined) writer.set(secret)
-  writer.u8(peers.length)
-  // All Ed25519 peer ids start with the same bytes, which are left out.
-  for (const peer of peers) writer.set(peerIdBytes(peer)!.subarray(PEER_ID_BYTES - KEY_BYTES))
-  writer.u8(kept.length)
-  for (const [i, { peer }] of kept.entries()) {
-    writer.u8(peer === null ? 0 : 1 + peers.indexOf(peer))
-    writer.set(bodies[i]!)
-  }
-  const check = sha256(writer.bytes).subarray(0, INVITATION_CHECK_BYTES)
-  return PREFIX + asText(joined([writer.bytes, check]), 'base64url')
+  const content = Uint8Array.of(
+    secret === undefined ? PLAIN_VERSION : SECRET_VERSION,
+    swarmKey === null ? 0 : HAS_KEY,
+    ...fromString(run, 'base16'),
+    ...(swarmKey ?? []),
+    ...(secret ?? []),
+    peers.length,
+    // All Ed25519 peer ids start with the same bytes, which are left out.
+    ...peers.flatMap((peer) => [...peerIdBytes(peer)!.subarray(PEER_ID_BYTES - KEY_BYTES)]),
+    kept.length,
+    ...kept.flatMap(({ peer, target }) => [peer === null ? 0 : 1 + peers.indexOf(peer), ...encodeTarget(target)]),
+  )
+  const check = sha256(content).subarray(0, INVITATION_CHECK_BYTES)
+  return PREFIX + asText(joined([content, check]), 'base64url')
 }
 
 /** Throws `bad_invitation` (fault local), with advice for the user. White space is ignored. */

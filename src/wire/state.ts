@@ -13,7 +13,7 @@
  *
  * Layout: one byte for the kind, then the fields, little-endian.
  */
-import { equalBytes } from '../util/bytes.ts'
+import { equalBytes, joined } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { SHA256_BYTES, sha256 } from '../util/sha256.ts'
 import { decodeWhole, type Reader, Writer } from './binary.ts'
@@ -77,22 +77,18 @@ export function bodyDigest(bodyBytes: number, chunks: readonly Uint8Array[]): Ui
 }
 
 export function encodeStateRequest(request: StateRequest): Uint8Array {
-  const writer = new Writer({ manifest: 9, snapshot: 1, range: 13 + SHA256_BYTES, done: 1 + SHA256_BYTES }[request.kind])
+  if (request.kind === 'snapshot') return Uint8Array.of(SNAPSHOT)
+  if (request.kind === 'done') return joined([Uint8Array.of(DONE), request.body])
+  const writer = new Writer(request.kind === 'manifest' ? 9 : 13 + SHA256_BYTES)
   if (request.kind === 'manifest') {
     writer.u8(MANIFEST)
     writer.u32(request.offset)
-    writer.u32(request.length)
-  } else if (request.kind === 'snapshot') {
-    writer.u8(SNAPSHOT)
-  } else if (request.kind === 'range') {
+  } else {
     writer.u8(RANGE)
     writer.set(request.body)
     writer.u53(request.offset)
-    writer.u32(request.length)
-  } else {
-    writer.u8(DONE)
-    writer.set(request.body)
   }
+  writer.u32(request.length)
   return writer.bytes
 }
 
@@ -117,31 +113,15 @@ function readRequest(kind: number, reader: Reader): StateRequest | null {
 }
 
 export function encodeStateResponse(response: StateResponse): Uint8Array {
-  const writer = new Writer(responseBytes(response))
-  if (response.kind === 'manifest') {
-    writer.u8(MANIFEST)
-    writer.u32(response.totalBytes)
-    writer.set(response.bytes)
-  } else if (response.kind === 'offer') {
-    writer.u8(SNAPSHOT)
-    writeOffer(writer, response.offer)
-  } else if (response.kind === 'range') {
-    writer.u8(RANGE)
-    writer.set(response.bytes)
-  } else if (response.kind === 'done') {
-    writer.u8(DONE)
-  } else {
-    writer.u8(ERROR)
-    writer.u8(REFUSALS.indexOf(response.code))
-  }
+  if (response.kind === 'offer') return encodeOffer(response.offer)
+  if (response.kind === 'range') return joined([Uint8Array.of(RANGE), response.bytes])
+  if (response.kind === 'done') return Uint8Array.of(DONE)
+  if (response.kind === 'error') return Uint8Array.of(ERROR, REFUSALS.indexOf(response.code))
+  const writer = new Writer(5 + response.bytes.length)
+  writer.u8(MANIFEST)
+  writer.u32(response.totalBytes)
+  writer.set(response.bytes)
   return writer.bytes
-}
-
-function responseBytes(response: StateResponse): number {
-  if (response.kind === 'manifest') return 5 + response.bytes.length
-  if (response.kind === 'offer') return 1 + OFFER_BYTES + response.offer.chunks.length * SHA256_BYTES
-  if (response.kind === 'range') return 1 + response.bytes.length
-  return response.kind === 'done' ? 1 : 2
 }
 
 /** Throws `bad_message` (fault peer) for a malformed response, including an offer whose chunk digests do not match its body id. */
@@ -167,13 +147,16 @@ function readResponse(kind: number, reader: Reader): StateResponse | null {
 
 const OFFER_BYTES = 6 * 8 + 2 * SHA256_BYTES - 4
 
-function writeOffer(writer: Writer, offer: Offer): void {
+function encodeOffer(offer: Offer): Uint8Array {
+  const writer = new Writer(1 + OFFER_BYTES + offer.chunks.length * SHA256_BYTES)
+  writer.u8(SNAPSHOT)
   writer.set(offer.body)
   writer.u53(offer.bodyBytes)
   writer.set(offer.parameterDigest)
   for (const value of [offer.version, offer.steps, offer.epoch, offer.sequence]) writer.u53(value)
   writer.u32(offer.chunks.length)
   for (const chunk of offer.chunks) writer.set(chunk)
+  return writer.bytes
 }
 
 function readOffer(reader: Reader): Offer {
