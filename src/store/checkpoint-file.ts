@@ -26,27 +26,7 @@ export interface Evaluated {
 }
 
 /** The run and the peer that a saved state belongs to, and its training progress. */
-export interface CheckpointFacts {
-  /** Run id, hex. */
-  readonly run: string
-  readonly peer: string
-  readonly incarnation: number
-  readonly savedAtUnixSeconds: number
-  /** The number of updates that produced the replica, including those made by peers that it was copied from. */
-  readonly version: number
-  /** `steps`, `updates` and `episodes` count this peer's own training. */
-  readonly steps: number
-  readonly updates: number
-  readonly episodes: number
-  /** The mean return of the last 100 training episodes. */
-  readonly returnMean: number | null
-  /** Null if the checkpoint was not evaluated. */
-  readonly evaluation: Evaluated | null
-  /** Set if this peer joined the run. Absent for the run's creator, and in older files. */
-  readonly joined?: true | undefined
-  /** Set in the last policy that a peer serves, if that peer also has an earlier one that may be better. */
-  readonly hasRival?: true | undefined
-}
+export type CheckpointFacts = Readonly<Omit<z.infer<typeof schema>, 'manifest'>>
 
 export interface CheckpointHeader {
   readonly facts: CheckpointFacts
@@ -60,17 +40,24 @@ export interface Checkpoint extends CheckpointHeader {
 
 const count = z.int().check(z.nonnegative())
 const schema = z.object({
+  /** Run id, hex. */
   run: z.string().check(z.regex(/^[0-9a-f]{64}$/)),
   peer: z.string(),
   incarnation: count,
   savedAtUnixSeconds: count,
+  /** The number of updates that produced the replica, including those made by peers that it was copied from. */
   version: count,
+  /** `steps`, `updates` and `episodes` count this peer's own training. */
   steps: count,
   updates: count,
   episodes: count,
+  /** The mean return of the last 100 training episodes. */
   returnMean: z.nullable(z.number()),
+  /** Null if the checkpoint was not evaluated. */
   evaluation: z.nullable(z.object({ mean: z.number(), episodes: count, lastVersion: z.optional(count) })),
+  /** Set if this peer joined the run. Absent for the run's creator, and in older files. */
   joined: z.optional(z.literal(true)),
+  /** Set in the last policy that a peer serves, if that peer also has an earlier one that may be better. */
   hasRival: z.optional(z.literal(true)),
   manifest: z.base64(),
 })

@@ -13,6 +13,7 @@ import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, environmentOptions 
 import { byCaller, flag, flagsText } from '../../util/advice.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
 import type { Output } from '../io.ts'
+import { collected } from '../peer-options.ts'
 import type { RunAt } from '../runs/choice.ts'
 import { withProgress } from './progress.ts'
 
@@ -28,11 +29,7 @@ export function addSavedArguments(command: Command): Command {
 export function addEnvironmentOptions(command: Command): Command {
   return command
     .option('--env <module>', 'its custom environment, or another one with the same spaces')
-    .option(
-      '--set <key=value>',
-      'env.OPTION, which may differ from training; repeatable',
-      (value: string, before: readonly string[] = []) => [...before, value],
-    )
+    .option('--set <key=value>', 'env.OPTION, which may differ from training; repeatable', collected)
     .option('--network <module>', 'the module of its network, if that is a custom model')
 }
 

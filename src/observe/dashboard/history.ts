@@ -5,22 +5,16 @@ import { isSnapshotMix, type PeerEvent, type PeerStatus } from '../events.ts'
 import { MAX_EVENTS_KEPT, MAX_NOTABLE_EVENTS_KEPT, MAX_POINTS, MAX_RETURN_CURVES, MAX_RETURN_POINTS } from '../limits.ts'
 
 /** One instant of the curves; unknown numbers are null. */
-export interface Point {
+export interface Point
+  extends Pick<Stats, 'steps' | 'stepsPerSecond' | 'returnMean' | 'consensusDistance' | 'peers' | 'bytesIn' | 'bytesOut'> {
   /** Seconds since the daemon began. */
   readonly seconds: number
-  readonly steps: number
-  readonly stepsPerSecond: number | null
-  readonly returnMean: number | null
-  readonly consensusDistance: number | null
   /**
    * How old other peers' weights were when this peer averaged with them, in their sender's updates (`stalenessMs`: in milliseconds). Both
    * are means since the previous point.
    */
   readonly staleness: number | null
   readonly stalenessMs: number | null
-  readonly peers: number
-  readonly bytesIn: number
-  readonly bytesOut: number
   /** Named training statistics. */
   readonly statistics: Readonly<Record<string, number>>
 }

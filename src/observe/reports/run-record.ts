@@ -78,9 +78,9 @@ export interface RecordedStatus {
 }
 
 /** Membership events, problems and outcomes have separate lists, so that a flood of one kind does not push out the others. */
-const SWARM = ['joined', 'served', 'peer'] as const
-const TROUBLE = ['warning', 'error', 'refused'] as const
-const OUTCOMES = ['solved', 'summary', 'stopped'] as const
+const SWARM: readonly PeerEvent['event'][] = ['joined', 'served', 'peer']
+const TROUBLE: readonly PeerEvent['event'][] = ['warning', 'error', 'refused']
+const OUTCOMES: readonly PeerEvent['event'][] = ['solved', 'summary', 'stopped']
 
 export class RunRecord {
   readonly curves = new Spaced<RecordedPoint>(MAX_POINTS)
@@ -238,52 +238,20 @@ export class RunRecord {
   }
 
   #read(row: string): void {
-    const value = parsedJson(row)
-    if (value === undefined) {
-      this.damaged++
-      return
-    }
-    const parsed = recordLine.safeParse(value)
+    const parsed = recordLine.safeParse(parsedJson(row))
     if (parsed.success) this.#apply(parsed.data)
     else this.damaged++
   }
 
-  #apply(value: RecordLine): void {
-    switch (value.kind) {
-      case 'run': {
-        const { kind: _, ...run } = value
-        this.run = run
-        break
-      }
-      case 'life': {
-        const { kind: _, ...life } = value
-        keep(this.lives, life, MAX_RECORDED_LIVES)
-        break
-      }
-      case 'point': {
-        const { kind: _, ...point } = value
-        this.curves.add(point as unknown as RecordedPoint)
-        break
-      }
-      case 'return': {
-        const { kind: _, ...point } = value
-        this.returns.add(point)
-        break
-      }
-      case 'standing': {
-        const { kind: _, ...lastStatus } = value
-        this.lastStatus = lastStatus as unknown as RecordedStatus
-        break
-      }
-      case 'peer':
-        this.peers.add(value)
-        break
-      case 'search':
-        this.search.add(value)
-        break
-      case 'event':
-        this.#file(value as unknown as Recorded)
-    }
+  #apply(line: RecordLine): void {
+    if (line.kind === 'run') this.run = withoutKind(line)
+    else if (line.kind === 'life') keep(this.lives, withoutKind(line), MAX_RECORDED_LIVES)
+    else if (line.kind === 'point') this.curves.add(withoutKind(line) as unknown as RecordedPoint)
+    else if (line.kind === 'return') this.returns.add(withoutKind(line))
+    else if (line.kind === 'standing') this.lastStatus = withoutKind(line) as unknown as RecordedStatus
+    else if (line.kind === 'peer') this.peers.add(line)
+    else if (line.kind === 'search') this.search.add(line)
+    else this.#file(line as unknown as Recorded)
   }
 
   #file(recorded: Recorded): void {
@@ -292,9 +260,9 @@ export class RunRecord {
       const evaluation = { ...recorded, event }
       if ((event.deterministic ?? -Infinity) > (this.best?.event.deterministic ?? -Infinity)) this.best = evaluation
       this.evaluations.add(evaluation)
-    } else if (among(SWARM, event.event)) keep(this.swarm, recorded, MAX_RECORDED_EVENTS)
-    else if (among(TROUBLE, event.event)) keepTrouble(this.trouble, recorded)
-    else if (among(OUTCOMES, event.event)) keep(this.outcomes, recorded, MAX_RECORDED_EVENTS)
+    } else if (SWARM.includes(event.event)) keep(this.swarm, recorded, MAX_RECORDED_EVENTS)
+    else if (TROUBLE.includes(event.event)) keepTrouble(this.trouble, recorded)
+    else if (OUTCOMES.includes(event.event)) keep(this.outcomes, recorded, MAX_RECORDED_EVENTS)
     // Earlier versions recorded these two events, which a report does not show.
     else if (event.event !== 'awake' && event.event !== 'cloned') this.damaged++
   }
@@ -312,6 +280,6 @@ function keepTrouble(trouble: Recorded[], recorded: Recorded): void {
   trouble.splice(trouble.indexOf(most[0]!), 1)
 }
 
-function among(names: readonly string[], name: string): boolean {
-  return names.includes(name)
+function withoutKind<Line extends RecordLine>({ kind: _, ...content }: Line): Omit<Line, 'kind'> {
+  return content
 }

@@ -3,7 +3,7 @@
  */
 
 import { renderUnicodeCompact } from 'uqr'
-import type { PeerEvent, PeerStatus, TrustScope } from '../events.ts'
+import type { PeerEvent, PeerStatus } from '../events.ts'
 import { compact, count, distance, duration, harmless, harmlessLines, mean, peerLabel, percent, plural, shortId } from '../format.ts'
 import { MAX_INFOS_IN_LINE, MAX_NAMES_IN_LINE } from '../limits.ts'
 import { copyText, latestScore, spaceText } from '../search/text.ts'
@@ -25,19 +25,15 @@ export function paint(colours: boolean): Paint {
   return { good: wrap(32), bad: wrap(33), dim: wrap(2) }
 }
 
-export interface Greeting {
+export interface Greeting
+  extends Pick<PeerStatus, 'environment' | 'algorithm' | 'engine' | 'choice' | 'graph' | 'search'>,
+    Pick<PeerStatus, 'peerName' | 'addresses' | 'trusts' | 'machine' | 'kernels' | 'observing'> {
   readonly version: string
-  readonly environment: string
-  readonly algorithm: string
-  readonly engine: string
   readonly dataDir: string
-  readonly addresses: readonly string[]
   /** The shell command that starts this program: `grapevine`, or its equivalent on this machine. */
   readonly program: string
   /** The invite token, which replaces the address in the line to paste. Absent or null if there is none. */
   readonly invitation?: string | null
-  readonly peerName?: string
-  readonly trusts?: TrustScope
   /** The flags that a joiner on this machine must add, quoted for a shell. */
   readonly joinFlags: readonly string[]
   /** The dashboard's URL and token, or null without a dashboard. `token` is null if it must not be printed. */
@@ -46,23 +42,13 @@ export interface Greeting {
   readonly tabLink?: string | null
   /** The command that the user gave, which the advice on reaching other machines repeats. */
   readonly command: 'start' | 'join'
-  readonly choice?: PeerStatus['choice']
   /** How the peers share experience, and what another machine would gain. Absent if that is unknown. */
   readonly sharing?: string | undefined
-  /** How the peer uses this machine, and what limits its speed. Absent if that is unknown. */
-  readonly machine?: PeerStatus['machine']
-  readonly kernels?: PeerStatus['kernels']
   /**
    * In meta-learning, the number of episodes on one variant of the environment that form a trial. Absent in other runs, or if the number is
    * unknown.
    */
   readonly trialEpisodes?: unknown
-  /** The size of the graph along which peers average. Absent if they use no graph. */
-  readonly graph?: string
-  /** Absent if the run is not a hyperparameter search. */
-  readonly search?: PeerStatus['search']
-  /** True if the peer only follows the run. Absent means that it trains. */
-  readonly observing?: boolean
   /** This peer's steps so far. Above 0, it is resuming a run. */
   readonly steps: number
 }

@@ -5,6 +5,7 @@ import { BROADCAST_PEERS } from '../../../average/limits.ts'
 import { GRAPH_RULE, graphNamed } from '../../../average/partners/graph.ts'
 import type { PeerId } from '../../../ports/network.ts'
 import type { MomentKind } from '../../../ports/replica.ts'
+import type { AveragingChoice } from '../../../settings/averaging.ts'
 import { addStrategyName, strategyNames } from '../../../settings/strategy-names.ts'
 import { peerIdBytes } from '../../../util/addresses/peer-id.ts'
 import { flag } from '../../../util/advice.ts'
@@ -65,13 +66,7 @@ export type AgreedPartners = Pick<RunManifest['averaging'], 'strategy' | 'partne
  * local).
  */
 export function resolveAveraging(
-  chosen: {
-    readonly strategy: string
-    readonly partner: string | null
-    readonly server: string | null
-    readonly codec: string
-    readonly robust: string
-    readonly expect?: number
+  chosen: Pick<AveragingChoice, 'strategy' | 'partner' | 'server' | 'codec' | 'robust' | 'expect'> & {
     /** With `gossip`, `auto` chooses `broadcast` for every model that gossipsub can carry. */
     readonly cooperation?: { readonly gossip?: true }
   },
