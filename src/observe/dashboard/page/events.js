@@ -1,5 +1,5 @@
 /** The log of events, latest first, with a filter. Written at most twice a second, and only what is shown. */
-import { byId, clock, count, mean, short } from './format.js'
+import { byId, clock, count, element, mean, short } from './format.js'
 import { peerLabel } from './names.js'
 
 /** @typedef {import('../history.ts').TimedEvent} TimedEvent */
@@ -56,27 +56,15 @@ export class Events {
       const timed = this.#events[i]
       if (timed !== undefined && this.#wanted(timed)) shown.push(line(timed))
     }
-    if (shown.length === 0) {
-      const none = document.createElement('li')
-      none.textContent = 'Nothing of this kind yet.'
-      shown.push(none)
-    }
+    if (shown.length === 0) shown.push(element('li', '', 'Nothing of this kind yet.'))
     list.replaceChildren(...shown)
   }
 }
 
 /** @param {TimedEvent} timed */
 function line({ event, seconds }) {
-  const item = document.createElement('li')
-  item.className = event.event
-  const time = document.createElement('time')
-  time.textContent = clock(seconds)
-  const name = document.createElement('span')
-  name.className = 'kind'
-  name.textContent = event.event
-  const what = document.createElement('span')
-  what.textContent = describe(event)
-  item.append(time, name, what)
+  const item = element('li', event.event)
+  item.append(element('time', '', clock(seconds)), element('span', 'kind', event.event), element('span', '', describe(event)))
   return item
 }
 

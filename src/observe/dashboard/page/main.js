@@ -4,7 +4,7 @@ import { showCooperation } from './cooperation.js'
 import { Curves } from './curves.js'
 import { sure } from './dialogs.js'
 import { Events } from './events.js'
-import { byId, compact, count, mean, percent, short, write } from './format.js'
+import { byId, compact, count, element, mean, percent, short, write } from './format.js'
 import { learnPeers, peerLabel } from './names.js'
 import { EVALUATION, SUCCESS_RATE } from './panels.js'
 import { PeerTable, showFailed } from './peers.js'
@@ -204,13 +204,7 @@ function showInvitation(invitation) {
 function showFacts(id, value) {
   const list = byId(id)
   list.replaceChildren()
-  for (const [name, fact] of flat(value, '')) {
-    const term = document.createElement('dt')
-    term.textContent = name
-    const what = document.createElement('dd')
-    what.textContent = fact
-    list.append(term, what)
-  }
+  for (const [name, fact] of flat(value, '')) list.append(element('dt', '', name), element('dd', '', fact))
 }
 
 /** @param {unknown} value @param {string} path @returns {[string, string][]} */

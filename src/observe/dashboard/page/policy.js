@@ -3,7 +3,7 @@
  * because the daemon computes each step for the page; but the first step at once, which shows whether the environment draws.
  */
 import { follow } from './connection.js'
-import { byId, colour, mean, short, write } from './format.js'
+import { byId, colour, element, mean, short, write } from './format.js'
 
 /** @typedef {import('../../../ports/play.ts').PlayFrame} PlayFrame */
 /** @typedef {import('../../../envs/picture.ts').Picture} Picture */
@@ -141,16 +141,11 @@ export class Policy {
     const count = names.length + numbers
     if (this.#rows.length === count) return
     this.#rows = Array.from({ length: count }, (_, i) => {
-      const row = document.createElement('div')
-      row.className = 'action'
-      const name = document.createElement('span')
-      name.textContent = names[i] ?? `${names.length === 0 ? 'action' : 'value'} ${i - names.length}`
-      const track = document.createElement('span')
-      track.className = 'bar'
-      const bar = document.createElement('i')
-      if (i >= names.length) bar.className = 'range'
-      track.append(bar)
-      const value = document.createElement('span')
+      const row = element('div', 'action')
+      const name = element('span', '', names[i] ?? `${names.length === 0 ? 'action' : 'value'} ${i - names.length}`)
+      const track = element('span', 'bar')
+      const bar = track.appendChild(element('i', i >= names.length ? 'range' : ''))
+      const value = element('span')
       row.append(name, track, value)
       return { row, bar, value }
     })
