@@ -12,8 +12,10 @@ import {
   type ExchangeRefusal,
   type ExchangeRequest,
   type ExchangeResponse,
+  exchangeResponseParts,
 } from '../../../wire/exchange.ts'
-import { RANGE_BYTES } from '../../../wire/limits.ts'
+import { MAX_RESPONSE_BYTES, RANGE_BYTES } from '../../../wire/limits.ts'
+import { EXCHANGE_PROTOCOL } from '../../../wire/protocol.ts'
 import type { OwnFrame } from '../own-frames.ts'
 import type { StrategyContext } from '../strategies/strategy.ts'
 import type { AnswerTimes } from './answer-times.ts'
@@ -45,16 +47,8 @@ export class Answers {
     this.#parts = parts
   }
 
-  async answer(peer: PeerId, bytes: Uint8Array): Promise<ExchangeResponse> {
-    const { context, outcomes } = this.#parts
-    let request: ExchangeRequest
-    try {
-      request = decodeExchangeRequest(bytes)
-    } catch (error) {
-      if (error instanceof GrapevineError && error.code === 'unknown_request') return this.#error('unknown_request')
-      context.refuse(peer, 'bad_message')
-      return this.#error('refused')
-    }
+  async answer(peer: PeerId, request: ExchangeRequest): Promise<ExchangeResponse> {
+    const { outcomes } = this.#parts
     switch (request.kind) {
       case 'open':
         return this.#opened(peer, request)
@@ -241,4 +235,22 @@ export class Answers {
   #error(code: ExchangeRefusal): ExchangeResponse {
     return { kind: 'error', code, incarnation: this.#parts.context.incarnation }
   }
+}
+
+/** Serves the exchange protocol. `answer` gets the requests that can be decoded; the others are refused here. */
+export function serveExchanges(
+  context: StrategyContext,
+  answer: (peer: PeerId, request: ExchangeRequest) => Promise<ExchangeResponse>,
+): void {
+  context.network.serve(EXCHANGE_PROTOCOL, MAX_RESPONSE_BYTES, async (peer, bytes) => {
+    let request: ExchangeRequest
+    try {
+      request = decodeExchangeRequest(bytes)
+    } catch (error) {
+      const code = error instanceof GrapevineError && error.code === 'unknown_request' ? 'unknown_request' : 'refused'
+      if (code === 'refused') context.refuse(peer, 'bad_message')
+      return exchangeResponseParts({ kind: 'error', code, incarnation: context.incarnation })
+    }
+    return exchangeResponseParts(await answer(peer, request))
+  })
 }

@@ -12,13 +12,12 @@
  * each other at once, the proposal from the lower peer id wins. An exchange that is not committed in time has no effect.
  */
 import type { PeerId } from '../../../ports/network.ts'
-import { type ExchangeRequest, type ExchangeResponse, exchangeResponseParts } from '../../../wire/exchange.ts'
-import { MAX_RESPONSE_BYTES, RANGE_BYTES } from '../../../wire/limits.ts'
-import { EXCHANGE_PROTOCOL } from '../../../wire/protocol.ts'
+import type { ExchangeRequest, ExchangeResponse } from '../../../wire/exchange.ts'
+import { RANGE_BYTES } from '../../../wire/limits.ts'
 import type { OwnFrame } from '../own-frames.ts'
 import type { StrategyContext } from '../strategies/strategy.ts'
 import { AnswerTimes } from './answer-times.ts'
-import { Answers } from './answers.ts'
+import { Answers, serveExchanges } from './answers.ts'
 import { ask, askPatiently, exchangeTimeoutMs, pairTimeoutMs, reaching } from './asking.ts'
 import { Ledger, type LedgerEntry } from './ledger.ts'
 import { Outcomes } from './outcomes.ts'
@@ -91,9 +90,7 @@ export class Exchanges {
       if (state === 'disconnected') this.#slots.lose(id)
     })
     signal.addEventListener('abort', release, { once: true })
-    network.serve(EXCHANGE_PROTOCOL, MAX_RESPONSE_BYTES, async (peer, bytes) =>
-      exchangeResponseParts(await this.#answers.answer(peer, bytes)),
-    )
+    serveExchanges(this.#context, (peer, request) => this.#answers.answer(peer, request))
   }
 
   counters(): Readonly<Record<string, number>> {
@@ -125,9 +122,7 @@ export class Exchanges {
     const ended = this.#conduct(exchange)
     if (!aside) return ended
     this.#counts.exchangesAside++
-    ended.catch((error: unknown) => {
-      if (!this.#context.signal.aborted) this.#context.onFailure(error)
-    })
+    ended.catch(this.#context.onFailure)
     return 'slow'
   }
 

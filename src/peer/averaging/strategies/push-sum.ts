@@ -11,18 +11,10 @@ import { GRAPH_RULE } from '../../../average/partners/graph.ts'
 import { PAIR_RULES } from '../../../average/partners.ts'
 import { differencePass } from '../../../average/threaded-passes.ts'
 import type { PeerId } from '../../../ports/network.ts'
-import type { Moments, Normaliser } from '../../../ports/replica.ts'
-import { GrapevineError } from '../../../util/errors.ts'
-import {
-  decodeExchangeRequest,
-  type ExchangeId,
-  type ExchangeRequest,
-  type ExchangeResponse,
-  exchangeResponseParts,
-} from '../../../wire/exchange.ts'
-import { MAX_RESPONSE_BYTES, RANGE_BYTES } from '../../../wire/limits.ts'
-import { EXCHANGE_PROTOCOL } from '../../../wire/protocol.ts'
-import type { Author } from '../../membership/authors.ts'
+import type { ExchangeId, ExchangeRequest, ExchangeResponse } from '../../../wire/exchange.ts'
+import { RANGE_BYTES } from '../../../wire/limits.ts'
+import type { Author, PendingFrame } from '../../membership/authors.ts'
+import { serveExchanges } from '../exchange/answers.ts'
 import { askPatiently, exchangeTimeoutMs, isUnconnected, pullFrame, reaching } from '../exchange/asking.ts'
 import { ASK_AGAIN_FIRST_MS, ASK_AGAIN_LAST_MS, GIVE_UP_MS } from '../exchange/limits.ts'
 import { exchangeName } from '../exchange/outcomes.ts'
@@ -37,21 +29,14 @@ export const pushSum: Strategy = {
   rules: [...PAIR_RULES, GRAPH_RULE],
   start(context) {
     const running = new PushSum(context)
-    running.serve()
+    serveExchanges(context, (peer, request) => running.answer(peer, request))
     return running
   },
 }
 
-interface Arrived extends Push {
+interface Arrived extends Push, Omit<PendingFrame, 'parameters'> {
   /** Null for one of our own messages that was refused and taken back. */
   readonly author: Author | null
-  readonly moments: Moments | null
-  /** The round that the message belongs to. */
-  readonly epoch: number
-  readonly normalisers: readonly Normaliser[]
-  readonly version: number
-  readonly bytes: number
-  readonly receivedAtMs: number
 }
 
 class PushSum implements RunningStrategy {
@@ -67,12 +52,6 @@ class PushSum implements RunningStrategy {
 
   constructor(context: StrategyContext) {
     this.#context = context
-  }
-
-  serve(): void {
-    this.#context.network.serve(EXCHANGE_PROTOCOL, MAX_RESPONSE_BYTES, async (peer, bytes) =>
-      exchangeResponseParts(await this.#answer(peer, bytes)),
-    )
   }
 
   counters(): Readonly<Record<string, number>> {
@@ -102,9 +81,7 @@ class PushSum implements RunningStrategy {
     const name = exchangeName(this.#context.network.id, id)
     this.#sent.set(name, { name, weight: half, values: own.mine, partner, bytes: own.bytes })
     this.#counts.pushes++
-    this.#deliver(partner, id, name, half, own).catch((error: unknown) => {
-      if (!this.#context.signal.aborted) this.#context.onFailure(error)
-    })
+    this.#deliver(partner, id, name, half, own).catch(this.#context.onFailure)
     const { parameters } = own.snapshot
     if (own.mine === parameters) return
     const { difference } = await this.#context.compute.pass(
@@ -189,15 +166,7 @@ class PushSum implements RunningStrategy {
     }
   }
 
-  async #answer(peer: PeerId, bytes: Uint8Array): Promise<ExchangeResponse> {
-    let request: ExchangeRequest
-    try {
-      request = decodeExchangeRequest(bytes)
-    } catch (error) {
-      if (error instanceof GrapevineError && error.code === 'unknown_request') return this.#error('unknown_request')
-      this.#context.refuse(peer, 'bad_message')
-      return this.#error('refused')
-    }
+  async answer(peer: PeerId, request: ExchangeRequest): Promise<ExchangeResponse> {
     if (request.kind === 'range') {
       const sent = this.#sent.get(exchangeName(this.#context.network.id, request.id))
       if (sent === undefined || sent.partner !== peer) return this.#error('gone')
