@@ -6,7 +6,6 @@ import { arrayMaths } from '../engines/wasm/kernels/arrays.ts'
 import { LITTLE_ENDIAN } from '../util/bytes.ts'
 import type { FormatName } from '../wire/codec-names.ts'
 import { MAX_HALF, readFloats, readHalves, writeFloats, writeHalves } from '../wire/floats.ts'
-import { int8Bytes, int8Values, readScales, writeScales } from '../wire/int8.ts'
 
 export interface Format {
   bytesFor(count: number, slices: number): number
@@ -66,21 +65,23 @@ const SPARE_BITS = 0x7f
 
 /** 1 byte per value, plus a 4-byte scale per slice. The error is at most about 1/254 of the slice's largest magnitude. */
 const int8: Format = {
-  bytesFor: int8Bytes,
+  // One little-endian float32 scale per slice, then one signed byte per value. A value is its byte times its slice's scale.
+  bytesFor: (count, slices) => 4 * slices + count,
   encode(values, lengths, into) {
     const scales = new Float32Array(lengths.length)
-    const bytes = int8Values(into, lengths.length)
+    const bytes = new Int8Array(into.buffer, into.byteOffset + scales.byteLength, values.length)
     forSlices(lengths, (slice, from, to) => {
       const scale = scaleOf(values.subarray(from, to))
       scales[slice] = scale
       if (scale > 0) arrayMaths().encodeInt8(values.subarray(from, to), 1 / scale, bytes.subarray(from, to))
       else bytes.fill(0, from, to)
     })
-    writeScales(scales, into)
+    writeFloats(scales, into.subarray(0, scales.byteLength))
   },
   decode(bytes, lengths, into) {
-    const scales = readScales(bytes, lengths.length)
-    const values = int8Values(bytes, lengths.length)
+    const scales = new Float32Array(lengths.length)
+    readFloats(bytes.subarray(0, scales.byteLength), scales)
+    const values = new Int8Array(bytes.buffer, bytes.byteOffset + scales.byteLength, into.length)
     forSlices(lengths, (slice, from, to) => {
       arrayMaths().decodeInt8(values.subarray(from, to), scales[slice]!, into.subarray(from, to))
     })

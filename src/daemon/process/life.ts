@@ -15,7 +15,7 @@ export class Life {
   readonly finished: Promise<{ readonly reason: string }>
   readonly closers: Closers
   readonly #clock: Clock
-  readonly #finish: { resolve: (value: { reason: string }) => void; reject: (error: unknown) => void }
+  readonly #finish = Promise.withResolvers<{ readonly reason: string }>()
   #starting: Promise<void> | null = null
   #stopping: Promise<void> | null = null
   /** The reason for stopping, or null before `stop` is called. */
@@ -27,9 +27,7 @@ export class Life {
   constructor(clock: Clock, log: Log) {
     this.#clock = clock
     this.closers = new Closers(clock, log)
-    const finish = Promise.withResolvers<{ reason: string }>()
-    this.finished = finish.promise
-    this.#finish = finish
+    this.finished = this.#finish.promise
     // A caller that only listens to events need not also watch `finished`.
     this.finished.catch(() => undefined)
   }

@@ -8,26 +8,14 @@ import { KEEP_ALIVE_MS } from '../limits.ts'
 import { type Admit, type Hub, MemoryPeer } from './memory-peer.ts'
 import { perfectWires, type Wires } from './wires.ts'
 
-export interface MemoryHub {
-  /**
-   * Adds a peer, which is not started yet. It gets the next slot, or that of a stopped peer with the same `id`. `admit` can delay its
-   * incoming events.
-   */
-  join(id: PeerId, admit?: Admit): Network
-  /** Sets whether two peers reach each other only through a relay. If so, they exchange no gossip, and only requests that allow a relay. */
-  relay(a: PeerId, b: PeerId, through: boolean): void
-  /** Closes, on both sides, the connections that are cut now and are still cut after KEEP_ALIVE_MS. */
-  watchSevered(): void
-}
-
 /** Either a fixed latency in virtual milliseconds, for a network without faults, or custom links. */
 export type MemoryHubOptions = { readonly delayMs: number } | { readonly wires: Wires }
 
 export function memoryNetwork(clock: Clock, options: MemoryHubOptions): MemoryHub {
-  return new WiredHub(clock, 'wires' in options ? options.wires : perfectWires(options.delayMs))
+  return new MemoryHub(clock, 'wires' in options ? options.wires : perfectWires(options.delayMs))
 }
 
-class WiredHub implements MemoryHub, Hub {
+export class MemoryHub implements Hub {
   readonly clock: Clock
   readonly wires: Wires
   readonly #slots = new Map<PeerId, number>()
@@ -39,6 +27,10 @@ class WiredHub implements MemoryHub, Hub {
     this.wires = wires
   }
 
+  /**
+   * Adds a peer, which is not started yet. It gets the next slot, or that of a stopped peer with the same `id`. `admit` can delay its
+   * incoming events.
+   */
   join(id: PeerId, admit: Admit = (act) => act()): Network {
     const slot = this.#slots.get(id) ?? this.#peers.length
     if (this.#peers[slot]?.running) throw new RangeError(`peer ${id} is on this hub already`)
@@ -47,6 +39,7 @@ class WiredHub implements MemoryHub, Hub {
     return this.#peers[slot]
   }
 
+  /** Sets whether two peers reach each other only through a relay. If so, they exchange no gossip, and only requests that allow a relay. */
   relay(a: PeerId, b: PeerId, through: boolean): void {
     for (const pair of [`${a} ${b}`, `${b} ${a}`]) {
       if (through) this.#relayed.add(pair)
@@ -62,6 +55,7 @@ class WiredHub implements MemoryHub, Hub {
     return this.#peers[slot]
   }
 
+  /** Closes, on both sides, the connections that are cut now and are still cut after KEEP_ALIVE_MS. */
   watchSevered(): void {
     const severed = this.#severed()
     this.clock.after(KEEP_ALIVE_MS, () => {
