@@ -20,6 +20,7 @@ for (const more of [{ engine: 'tfjs', set: ['layers=16'] }, { set: ['memory=8'] 
       'adaptive-lambda',
       'adaptive-ppo',
       'falling-lambda',
+      'log-barrier',
       'normalised-values',
       'reported-ends',
       'timed-exploration',

@@ -3,7 +3,7 @@ import type { Flags } from '../runner/study.ts'
 import type { Patch } from './patched.ts'
 
 interface Ablation {
-  /** The tasks on which the heuristic is meant to help, and some on which it could harm. */
+  /** The tasks on which the heuristic is meant to help, and some on which it could harm. None is unseen. */
   readonly tasks: readonly string[]
   readonly set?: Flags
   readonly patch?: Patch

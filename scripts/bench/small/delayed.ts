@@ -80,7 +80,7 @@ export const COSTLY: Readonly<Record<string, SmallTask>> = {
   },
   /** A vehicle costs 20, and breaks after 300 steps on average. Each of the first four vehicles earns 0.25 a step. */
   Fleet: {
-    ...{ ...UNSEEN, episodes: 8, maxEpisodeSteps: 1_000, idle: 0, reference: ([vehicles]) => Number(vehicles! < 4) },
+    ...{ thousands: 100, episodes: 8, maxEpisodeSteps: 1_000, idle: 0, reference: ([vehicles]) => Number(vehicles! < 4) },
     make: episodic(readings(1), discrete(2), (random) => {
       let vehicles = 1
       return {

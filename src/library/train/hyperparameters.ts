@@ -69,7 +69,7 @@ export interface Hyperparameters {
   readonly explorationFraction?: number | null
   /** Epsilon at the start of that schedule; null: 1. Before learningStarts all actions are random. */
   readonly explorationInitialEps?: number | null
-  /** Steps over which a floor under the entropy falls away. */
+  /** Steps over which logBarrier, or without it a floor under the entropy, falls away. */
   readonly explorationSteps?: number
   /** Clip range from horizonSteps on. */
   readonly finalClipRange?: number
@@ -108,6 +108,8 @@ export interface Hyperparameters {
   readonly learningStarts?: number
   /** With adaptiveLambda, lambda falls as far as this while rewards are immediate; null: never below the given one. */
   readonly leastLambda?: number | null
+  /** First weight of the mean log-probability of the allowed discrete actions, which keeps each of them in use. */
+  readonly logBarrier?: number
   readonly logStdInit?: Value
   /** With adaptiveKl, the learning rate of the log standard deviation, as a multiple of the scheduled rate. */
   readonly logStdRate?: number
@@ -196,8 +198,6 @@ export interface Hyperparameters {
   readonly priorityExponent?: number
   /** Steps in which all episodes have the same return, or rewards are rare, do not count towards explorationSteps. */
   readonly prolongsExploration?: boolean
-  /** First weight of the mean log-probability of the allowed discrete actions, which keeps each of them in use. */
-  readonly logBarrier?: number
   readonly qLr?: Value
   readonly rateCap?: Value
   readonly rateFrom?: Value
