@@ -24,7 +24,7 @@ export function nextStep(figures: Figures, taking: string): string {
   if (mean === null) return 'train for longer, or give the episodes a time limit.'
   if ((reason === 'solved' || reason === 'success') && learned !== false) return taking
   const memory = `a new run with a recurrent layer (${assignment('memory', MEMORY_UNITS)})`
-  if (findings.hiddenState) return `try ${memory}${improving ? ', or train for longer' : ''}.`
+  if (findings.hiddenState) return `try ${memory}${improving || !learned ? ', or train for longer' : ''}.`
   if (learned === false) return `${remedy(figures)} Also try more steps${findings.hiddenState === false ? `, or ${memory}` : ''}.`
   if (improving) return 'train for longer.'
   if (learned) return taking
@@ -35,7 +35,7 @@ export function nextStep(figures: Figures, taking: string): string {
 /** For a policy that does not beat the baselines. */
 function remedy({ inEvalEnv, findings: { quits, stuck } = {} }: Figures): string {
   if (quits) return 'check that ending an episode costs more than continuing it, and mask the actions that are invalid.'
-  if (stuck) return "narrow that action's bounds to the useful range, and check that the reward does not favour the bound."
+  if (stuck) return "if that bound is not the best action, narrow the action's range to what is useful, and check the reward."
   if (inEvalEnv)
     return 'if the training return is good, the policy does not generalise, so train on more varied data; otherwise check the reward.'
   return 'check that the reward depends on the actions, and that the observation shows what the policy needs.'

@@ -1,6 +1,7 @@
 /** `grapevine export PATH`: writes a trained policy for other programs. */
 
 import { Option } from 'commander'
+import { PART_ORDER } from '../../envs/fit/order.ts'
 import { harmless, mean } from '../../observe/format.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
@@ -119,6 +120,9 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     const search = swarm?.policy.searchCandidate === undefined ? null : await import('../policies/search-end.ts')
     const found = await search?.settingsBeside(out, swarm!, { env, network, options: choice.options ?? {} })
     const differences = here?.differences ?? []
+    const order = here?.played.facts.environment.options[PART_ORDER]
+    if (Array.isArray(order) && chosen !== 'safetensors')
+      warn(`The model has its parts in the order of training, which is not that of this environment: ${order.join(', ')}.`)
     if (lacking !== null) io.err.write(`grapevine: ${lacking}\n`)
     const { environment, version, returnMean } = facts
     const report = {

@@ -5,7 +5,7 @@ import type { BoxSpace, ObservationPart, VectorEnvironment } from '../types.ts'
 import { forEnded, type Layer, overlay } from './layer.ts'
 import { axesOf, spansOf } from './spans.ts'
 
-/** `part` counts from 0. With `flat` 1 the copy is a vector, and otherwise it keeps the part's axes. */
+/** `part` counts from 0. With `flat` 1 the copy is a vector, and otherwise it keeps the part's axes, for `table` to transpose. */
 const OPTIONS = { part: 0, flat: 0 }
 
 /** Where the copied values are. Throws `option`. */
@@ -29,7 +29,7 @@ export function copyPart(inner: VectorEnvironment, options: Options): Layer {
     return target
   }
   const parts: readonly ObservationPart[] = space.parts ?? [{ name: 'observation', kind: 'vector', shape: [size], axes }]
-  const name = `${parts[part]!.name}.${flat ? 'flat' : 'copy'}`
+  const name = `${parts[part]!.name}.${flat ? 'flat' : 'transposed'}`
   const copy: ObservationPart = { name, kind: 'vector', shape: [size], ...(flat ? { isCopy: true } : { axes }) }
   const bounds = (own: Float32Array) => widen(own, new Float32Array(width + size), 0)
   const [observations, finalObservations] = [new Float32Array(count * width), new Float32Array(count * width)]
