@@ -12,7 +12,7 @@ import { useBuiltPackage } from './python/package.ts'
 import type { Result, Run, Study } from './runner/study.ts'
 
 const SEEN = ['InvSerial', 'OrInventory', 'Newsvendor', 'BinPacking', 'Knapsack', 'Sepsis', 'Stocks', 'Sailboat', 'Flappy', 'BlindCartPole']
-/** Grapevine first ran on these after its recipe was fixed. */
+/** Grapevine first ran on these after its recipe was designed. LavaGap then led to one change (public/README.md). */
 const UNSEEN = ['JobShop', 'VMPacking', 'LaneKeeping', 'Forex', 'LavaGap', 'Swimmer']
 
 interface PublicRun extends Run<'steps' | 'python'> {

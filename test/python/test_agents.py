@@ -32,7 +32,9 @@ class Agents(InHome):
 
     def test_a_game_is_trained_by_its_id_and_played_in_both_seats(self):
         policy = train("classic/tictactoe_v3", 128, n_envs=2, n_steps=32, seed=1)
-        self.assertEqual(policy.facts["environment"], {"id": "gym:classic/tictactoe-v3", "version": "1", "options": {}, "players": 2})
+        stated = dict(policy.facts["environment"])
+        self.assertEqual(stated.pop("spaces")["action"], [["action", "Discrete(9)"]])
+        self.assertEqual(stated, {"id": "gym:classic/tictactoe-v3", "version": "1", "options": {}, "players": 2})
         game = pettingzoo.make("aec", "classic/tictactoe_v3")
         game.reset()
         for _ in game.agent_iter():

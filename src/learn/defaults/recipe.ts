@@ -3,6 +3,7 @@
  * and blind to the environment's name. `npm run bench -- ablation` measures the worth of each rule.
  */
 
+import { choicesOf } from '../../envs/spaces.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
 import type { HyperValue, Sizing } from '../../ports/learner-settings.ts'
 import { log, pow } from '../../util/maths.ts'
@@ -51,9 +52,14 @@ const FIRST_STD = { inAll: 2, least: 0.25, most: 0.8 }
  */
 const CORRELATED_START = { correlation: 0.5, share: 0.15, mostSteps: 100_000 }
 
-/** A discrete policy's log-barrier falls from LOG_BARRIER to 0 over this share of the budget, but at most `mostSteps` steps. */
+/** A discrete policy's log-barrier, or its entropy floor, falls to 0 over this share of the budget, but at most `mostSteps` steps. */
 const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
-const LOG_BARRIER = 0.1
+
+/**
+ * The log-barrier's first weight, for each choice of a discrete action and at `most`. A larger one slows a task that needs precise timing.
+ * Observations that are not normalised get the entropy floor and the novelty bonus instead, since the barrier harms on MiniGrid.
+ */
+const LOG_BARRIER = { each: 0.015, most: 0.1 }
 
 /** GAE's lambda falls as far as this while the rollouts show that rewards are immediate. */
 const LEAST_LAMBDA = 0.7
@@ -101,6 +107,7 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset & { r
     // The KL divergences of independent action dimensions add up, so the target grows with their number.
     adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.6)),
     ...(!situation.isNormalised && actionSpace.kind === 'discrete' && { noveltyBonus: NOVELTY_BONUS }),
+    ...(situation.isNormalised && actions === 0 && { logBarrier: firstBarrier(actionSpace) }),
     ...byObservation(situation),
     // An entropy bonus would increase the standard deviation of continuous actions without bound.
     ...(actionSpace.kind === 'box' && { entropyCoefficient: 0 }),
@@ -122,8 +129,13 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset & { r
 /** `actions` counts the continuous ones. */
 function exploration(actions: number, budget: number): Values {
   const stepsOf = ({ share, mostSteps }: typeof EXPLORATION): number => Math.min(mostSteps, Math.ceil(share * budget))
-  if (actions === 0) return { explorationSteps: stepsOf(EXPLORATION), logBarrier: LOG_BARRIER, prolongsExploration: false }
+  if (actions === 0) return { explorationSteps: stepsOf(EXPLORATION), prolongsExploration: false }
   return { noiseCorrelation: rounded(CORRELATED_START.correlation / actions), noiseFadeSteps: stepsOf(CORRELATED_START), logStdRate: 1 }
+}
+
+function firstBarrier(space: Space): number {
+  const choices = space.kind === 'composite' ? Math.max(...space.choices) : choicesOf(space)
+  return rounded(Math.min(LOG_BARRIER.most, LOG_BARRIER.each * choices))
 }
 
 function firstLogStd(actions: number): number {

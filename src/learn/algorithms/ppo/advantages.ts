@@ -67,8 +67,7 @@ export class Advantages {
     adaptation.weighNovelty(rarity, rateShare)
     trace?.observe(rest)
 
-    // The log-barrier keeps a policy exploring while rewards are rare, so only runs without it need PopArt's long memory.
-    const unit = popArt?.normalise(samples, Math.ceil(share * steps), rarity > 0 && this.#settings.logBarrier === 0) || 1
+    const unit = popArt?.normalise(samples, Math.ceil(share * steps), rarity > 0) || 1
     // In a rollout without a reward, the advantages are only the critic's noise. Standardising would scale that noise up until it drowns
     // the novelty bonus, so the variance gets this lower bound while rewards are rare.
     const least = rarity * rarity * unit * unit
