@@ -145,6 +145,8 @@ export class Evaluations {
     if (this.#running === null && !this.#stopped && this.#failures < MOST_FAILURES && (measures || final !== null)) {
       this.#start(() => this.#judgeLast(measures))
       await within(clock, patienceMs(measures ? budget.slowFinalMs : final!.mostMs), this.settled())
+      // An ordered environment is created again for each player, which the plan did not foresee.
+      if (this.#referee.seeding === 'ordered') await within(clock, budget.slowFinalMs, this.settled())
     }
     if (this.#running !== null)
       this.#failed(new Error('The final evaluation took too long and was given up; grapevine eval has no time limit.'))
