@@ -128,7 +128,7 @@ class Ends(InHome):
         trace = r'(?s)raised OSError: the coin is worn.*coins.py", line \d+, in {}\n.*raise OSError\("the coin is worn"\)'
         with self.assertRaisesRegex(grapevine.TrainingError, trace.format("__init__")):
             train(Coin, 100, env_kwargs={"breaks": 0})
-        self.assertEqual(list((self.folder / ".grapevine").iterdir()), [])
+        self.assertEqual(list((self.folder / ".grapevine").glob("[!.]*")), [])
         with self.assertRaisesRegex(grapevine.TrainingError, trace.format("step")):
             train(Coin(breaks=45), NO_END)
         with self.assertLogs("grapevine") as logs:

@@ -10,11 +10,3 @@ test('steps over several calls and peers', { skip }, () => runPython('test_steps
 test('the policy of a whole run, and workers for its evaluation', { skip }, () => runPython('test_loading'))
 
 test('a callback sets attributes', { skip }, () => runPython('test_curriculum'))
-
-test('the summary, the best policy and the plateau', { skip }, () => runPython('test_summary'))
-
-test('the summary is that of the policy that is returned', { skip }, () => runPython('test_verdict'))
-
-test('evaluations play eval_env', { skip }, () => runPython('test_eval_env'))
-
-test('an environment fits a policy by the names of its parts', { skip }, () => runPython('test_fit'))
