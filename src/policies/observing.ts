@@ -39,9 +39,10 @@ export function stagesOf(observe: readonly ObservationStage[], width: number): r
   return observe.map((stage) => {
     if (stage.kind === 'transpose') return copying(wide, (values, source) => interleave(stage, source, values))
     if (stage.kind === 'append') {
-      requireLength('appended values', { length: Math.min(stage.size, wide - stage.from) }, stage.size)
-      wide += stage.size
-      return copying(wide, (values, source) => values.copyWithin(source.length, stage.from, stage.from + stage.size))
+      const { from, size } = stage
+      requireLength('copy', { length: Math.min(size, wide - from) }, size)
+      wide += size
+      return copying(wide, (values, source) => values.copyWithin(source.length, from, from + size))
     }
     if (stage.kind === 'normaliseRows') return rowNormalisation(stage, wide)
     const made = stage.kind === 'stack' ? stack(stage, wide) : stage.kind === 'scale' ? scaling(stage, wide) : normalisation(stage, wide)

@@ -6,6 +6,7 @@
  * double nearest 2 pi, with an error of |x| * 4e-17. exp, log and pow are within about 1 ulp.
  * The argument reductions and polynomial coefficients are those of fdlibm (Sun Microsystems, 1993, freely usable).
  */
+import { LITTLE_ENDIAN } from './bytes.ts'
 
 const HALF_PI_INVERSE = 0.6366197723675814
 /** First 33 bits of pi/2, so that n * HALF_PI_HIGH is exact for n < 2^20; and the rest. */
@@ -143,7 +144,7 @@ const TWO_54 = 18014398509481984
 
 const double = new Float64Array(1)
 const words = new Uint32Array(double.buffer)
-const HIGH = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1 ? 1 : 0
+const HIGH = LITTLE_ENDIAN ? 1 : 0
 
 /** Binary exponent k of a positive finite `x`, chosen so that sqrt(1/2) < x / 2^k <= sqrt(2). */
 function exponentOf(x: number): number {

@@ -243,6 +243,6 @@ function shown(value: unknown): string {
   return isList(value) ? `[${Array.from(value).join(', ')}]` : typeof value === 'object' && value !== null ? 'an object' : String(value)
 }
 
-function refused(message: string): GrapevineError {
+export function refused(message: string): GrapevineError {
   return new GrapevineError('space', 'local', message)
 }

@@ -11,9 +11,10 @@
  * nothing takes its first value, as in Gymnasium. bridge/python/grapevine_bridge/masks.py does the same, and test/vectors/masks.json checks
  * both.
  */
+
 import { GrapevineError } from '../../util/errors.ts'
 import type { DeclaredSpace } from './declared.ts'
-import { isList } from './values.ts'
+import { isList, isScalar } from './values.ts'
 
 /** How the parts of an action space map to a flat mask. */
 export interface MaskLayout {
@@ -113,10 +114,10 @@ function read(layout: MaskLayout, mask: unknown, flags: Uint8Array, path: Path):
     return
   }
   const values = flattened(mask)
-  const isNested = isList(mask) && mask.length === parts.size && Array.from(mask).some((part) => !isFlag(part))
+  const isNested = isList(mask) && mask.length === parts.size && Array.from(mask).some((part) => !isScalar(part))
   const isBits = (kind === 'bits' || (kind === 'row' && counts.every((n) => n === 2))) && values.length === counts.length
   if (isNested && (kind === 'list' || (kind === 'row' && values.length !== size))) readParts(layout, mask, flags, path)
-  else if (values.length === size && values.every(isFlag)) for (const [i, value] of values.entries()) flags[i] = value ? 1 : 0
+  else if (values.length === size && values.every(isScalar)) for (const [i, value] of values.entries()) flags[i] = value ? 1 : 0
   else if (isBits) readBits(values, flags, path)
   else throw badMask(path, `is none for ${size} actions`, 'it needs one flag for each, true where it is allowed')
 }
@@ -152,10 +153,6 @@ function flattened(mask: unknown, values: unknown[] = []): unknown[] {
   if (isList(mask)) for (let i = 0; i < mask.length; i++) flattened(mask[i], values)
   else if (mask !== undefined && mask !== null) values.push(mask)
   return values
-}
-
-function isFlag(value: unknown): boolean {
-  return typeof value === 'number' || typeof value === 'boolean'
 }
 
 function badMask(path: Path, what: string, remedy: string): GrapevineError {

@@ -2,14 +2,15 @@
  * Flattens a custom environment's observations into one float32 row, with a table of its parts. Discrete values are one-hot encoded. Images
  * are laid out as [height, width, channels], even if the environment gives them channels-first. A sequence is a padded table (sequences.ts).
  */
+
 import { GrapevineError } from '../../util/errors.ts'
 import { NUMBER_MAX, OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN } from '../limits.ts'
 import { requireRoom } from '../max-rows.ts'
 import type { BoxSpace, ObservationPart } from '../types.ts'
 import { noteDeclaration } from './declarations.ts'
-import { type ChoicesLeaf, type Leaf, leavesOf, type NumbersLeaf } from './declared.ts'
+import { type ChoicesLeaf, type Leaf, leavesOf, type NumbersLeaf, refused } from './declared.ts'
 import { type Cell, type Piece, sequencePiece, unsetRows, widthOf } from './sequences.ts'
-import { copyNumbers, joined, valueAt } from './values.ts'
+import { copyNumbers, joined, valueAt, wrongObservation } from './values.ts'
 
 export interface ObservationForm {
   readonly space: BoxSpace
@@ -109,7 +110,7 @@ function cellOf(leaf: ChoicesLeaf | NumbersLeaf): Cell {
   if (piece.part.kind === 'vector') return { ...piece, path: leaf.path }
   const message =
     'A sequence in observationSpace has an image in each row, and rows must be numbers; give features of each image, or set "picture" to false.'
-  throw new GrapevineError('space', 'local', message)
+  throw refused(message)
 }
 
 function pieceOf(name: string, leaf: ChoicesLeaf | NumbersLeaf): Piece {
@@ -118,7 +119,7 @@ function pieceOf(name: string, leaf: ChoicesLeaf | NumbersLeaf): Piece {
   const size = form === 'bits' ? counts.length : counts.reduce((sum, n) => sum + n, 0)
   if (size > ONE_HOT_MAX) {
     const message = `"${name}" in observationSpace has ${size} categories, over the limit of ${ONE_HOT_MAX}; say the same with coordinates, in a box.`
-    throw new GrapevineError('space', 'local', message)
+    throw refused(message)
   }
   const write: Write = (value, out, at) => {
     const chosen = new Float32Array(counts.length)
@@ -131,8 +132,9 @@ function pieceOf(name: string, leaf: ChoicesLeaf | NumbersLeaf): Piece {
     for (const [i, n] of counts.entries()) {
       const choice = chosen[i]! - starts[i]!
       if (!Number.isInteger(choice) || choice < 0 || choice >= n) {
-        const message = `The environment returned ${chosen[i]} as "${name}", which is none of ${starts[i]} to ${starts[i]! + n - 1}; correct it or its space.`
-        throw new GrapevineError('observation', 'local', message)
+        throw wrongObservation(
+          `${chosen[i]} as "${name}", which is none of ${starts[i]} to ${starts[i]! + n - 1}; correct it or its space.`,
+        )
       }
       out[from + choice] = 1
       from += n
@@ -189,7 +191,7 @@ export function imageShape(axes: readonly number[]): { shape: readonly [number, 
 export function pictureOf({ shape, low, high, picture }: NumbersLeaf): ReturnType<typeof imageShape> | null {
   if (picture === true && (shape.length < 2 || shape.length > 3)) {
     const message = `An image observation has two or three dimensions, and the one in observationSpace has ${shape.length}; leave out "picture", or give it a height and a width.`
-    throw new GrapevineError('space', 'local', message)
+    throw refused(message)
   }
   if (picture === false || shape.length < 2 || shape.length > 3) return null
   const image = imageShape(shape)
@@ -207,8 +209,7 @@ function writeNumbers(value: unknown, out: Float32Array, at: number, size: numbe
   const returned = Number.isNaN(count) ? `${what} that is not made of numbers` : `${what} of ${count} numbers`
   const isMissing = value === undefined && name !== WHOLE && name !== ROW
   const problem = isMissing ? `an observation without ${what}, which its space has` : `${returned}, but its space has ${size}`
-  const message = `The environment returned ${problem}; correct one of them.`
-  throw new GrapevineError('observation', 'local', message)
+  throw wrongObservation(`${problem}; correct one of them.`)
 }
 
 function requireNumbers(row: ArrayLike<number>): void {

@@ -2,11 +2,12 @@
  * A sequence as a table of a fixed size, as the Python bridge's sequences.py writes it. Each row that is there is its values followed by
  * a 1. Those rows come first, and the rest is zeros. No row is ever dropped.
  */
+
 import { GrapevineError } from '../../util/errors.ts'
 import { UNSET_ROWS, UNSET_ROWS_NUMBERS } from '../limits.ts'
 import { tooManyRows } from '../max-rows.ts'
 import type { ObservationPart } from '../types.ts'
-import { isList, joined, valueAt } from './values.ts'
+import { isList, joined, valueAt, wrongObservation } from './values.ts'
 
 /** How one leaf of an observation is flattened. */
 export interface Piece {
@@ -46,8 +47,7 @@ export function sequencePiece(name: string, cells: readonly Cell[], maxRows: num
   )
   const write: Piece['write'] = (rows, out, at, beyond) => {
     if (!isList(rows)) {
-      const message = `The environment returned "${name}" that is no array of rows, but its space is a sequence; correct one of them.`
-      throw new GrapevineError('observation', 'local', message)
+      throw wrongObservation(`"${name}" that is no array of rows, but its space is a sequence; correct one of them.`)
     }
     const overflows = rows.length > maxRows
     if (overflows && beyond === undefined) throw tooManyRows('The environment', name, rows.length, maxRows)

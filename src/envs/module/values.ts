@@ -1,4 +1,9 @@
 /** Helpers for user-supplied values: numbers and booleans, either alone or in arbitrarily nested arrays and typed arrays. */
+import { GrapevineError } from '../../util/errors.ts'
+
+export function isScalar(value: unknown): boolean {
+  return typeof value === 'number' || typeof value === 'boolean'
+}
 
 export function isList(value: unknown): value is ArrayLike<unknown> {
   return Array.isArray(value) || (ArrayBuffer.isView(value) && 'length' in value)
@@ -16,7 +21,7 @@ export function valueAt(value: unknown, path: readonly (string | number)[]): unk
  * if there are too many numbers, or NaN if a value is not a number.
  */
 export function copyNumbers(value: unknown, out: Float32Array | Uint8Array, at: number, end: number): number {
-  if (typeof value === 'number' || typeof value === 'boolean') {
+  if (isScalar(value)) {
     if (at < end) out[at] = Number(value)
     return at + 1
   }
@@ -35,4 +40,8 @@ export function joined(arrays: readonly Float32Array[]): Float32Array {
     at += array.length
   }
   return whole
+}
+
+export function wrongObservation(what: string): GrapevineError {
+  return new GrapevineError('observation', 'local', `The environment returned ${what}`)
 }

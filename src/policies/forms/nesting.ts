@@ -1,5 +1,5 @@
 /** Tells from the nesting of a value whether it is flat, an observation in the environment's own form, or neither. No number is checked. */
-import { isList } from '../../envs/module/values.ts'
+import { isList, isScalar } from '../../envs/module/values.ts'
 import type { StoredSpace } from '../../ports/policy.ts'
 import { product } from '../../util/shapes.ts'
 import { shapeOf } from './restored-spaces.ts'
@@ -29,10 +29,6 @@ function hasShape(value: unknown, shape: readonly number[]): boolean {
   if (!isList(value)) return isScalar(value) && product(shape) === 1
   if (!isObject(value[0])) return value.length === product(shape)
   return shape.length > 1 && value.length === shape[0] && hasShape(value[0], shape.slice(1))
-}
-
-function isScalar(value: unknown): boolean {
-  return typeof value === 'number' || typeof value === 'boolean'
 }
 
 function isObject(value: unknown): value is object {
