@@ -7,7 +7,7 @@ import { clausesOf, type Difference, differencesOf } from '../../envs/fit/fit.ts
 import { probeSpaces } from '../../envs/fit/spaces.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import { hasVersion } from '../../envs/module/version.ts'
-import { comparableOptions, optionsHere } from '../../envs/python/tasks/arguments.ts'
+import { comparableOptions, isDigest, optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { rangesOf } from '../../envs/singles/varying.ts'
 import { lentName } from '../../envs/source.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
@@ -25,18 +25,20 @@ const REFUSED: readonly Difference['kind'][] = ['argument', 'padding', 'misfit',
  */
 export function environmentFault(manifest: Manifest, here: EnvironmentSpec, settings: CommandSettings, stored: boolean): string | null {
   const run = manifest.environment
-  const fault = (changes: Partial<StatedEnvironment>): string | null => {
+  const fault = (changes: Partial<StatedEnvironment>, files: readonly string[] = []): string | null => {
     const clauses = clausesOf(differencesOf(run, { ...run, ...changes }), REFUSED)
     return clauses.length === 0
       ? null
-      : `${clauses.join('; ')}; give the environment as the run has it${orNewRun(manifest, settings, stored)}`
+      : `${[...clauses, ...fileClauses({ changed: files, missing: [], extra: [] })].join('; ')}; give the environment as the run has it${orNewRun(manifest, settings, stored)}`
   }
   const typed = settings.environmentOptions
   // Each peer may choose its own ranges, and giving a default changes nothing.
   const isDefault = (name: string) => typed[name] === (name === 'maxEpisodeSteps' ? here.maxEpisodeSteps : here.options?.[name]?.initial)
   const compared = Object.entries(typed).filter(([name]) => !(name in rangesOf(typed)) && (name in run.options || !isDefault(name)))
+  const given = comparableOptions(run.options, run.id, Object.fromEntries(compared))
+  const files = Object.keys(given).flatMap((name) => (isDigest(given[name]) && given[name] !== run.options[name] ? `${typed[name]}` : []))
   return (
-    fault({ options: { ...run.options, ...comparableOptions(run.options, run.id, Object.fromEntries(compared)) } }) ??
+    fault({ options: { ...run.options, ...given } }, files) ??
     codeFault(manifest, here, settings, stored) ??
     (run.spaces === undefined ? null : fault(probeSpaces(run.id, asTrained(run, optionsHere(run, typed)))))
   )

@@ -153,7 +153,7 @@ function digestOf(path: string, earlierForm?: number): string | null {
   }
 }
 
-function isDigest(value: unknown): boolean {
+export function isDigest(value: unknown): boolean {
   return typeof value === 'string' && value.startsWith('sha256:')
 }
 
