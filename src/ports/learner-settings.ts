@@ -108,6 +108,8 @@ export interface LearnerSettings {
   readonly untilSteps: number | null
   /** Like `untilSteps`, but counts the steps of all trusted peers together. If absent, there is no limit. */
   readonly untilTotal?: number
+  /** True if the run is expected to end at a goal or a plateau, before `untilSteps` and `untilTotal`. */
+  readonly hasGoal?: boolean
 }
 
 /**

@@ -11,8 +11,13 @@ import type { Faults } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
 import { linearFrom, timestepsIn } from './sb3/entry.ts'
 
+/** Whether the run ends at a plateau or a goal. A limit on its steps or minutes is then a safety net, and no budget. */
+export function hasGoal(until?: { readonly kind: string; readonly plateau?: true }): boolean {
+  return until?.plateau === true || until?.kind === 'solved' || until?.kind === 'success'
+}
+
 /** The horizon that ends at the run's step limit, or undefined if the run has none. */
-export function horizonAtEnd({ until }: GivenSettings, assigned: Assigned): Horizon | undefined {
+export function horizonAtEnd(until: GivenSettings['until'], assigned: Assigned): Horizon | undefined {
   if (until?.kind === 'total') return { horizonSteps: until.total, horizonCounts: 'total' }
   const steps = until?.kind === 'steps' ? until.steps : timestepsIn(assigned)
   return steps === undefined ? undefined : { horizonSteps: steps, horizonCounts: 'peer' }
@@ -29,11 +34,11 @@ export function secondsOf(minutes: number): number {
  * `presetSteps` is used if no step limit is given.
  */
 export function horizonOfRun(given: GivenSettings, assigned: Assigned, presetSteps: number): Horizon {
-  const { until, deterministic, search, preset } = given
-  const end = horizonAtEnd(given, assigned)
+  const { deterministic, search, preset } = given
+  const budget = hasGoal(given.until) ? undefined : given.until
+  const end = horizonAtEnd(budget, assigned)
   if (search || preset === CLASSIC_PRESET || 'n_timesteps' in assigned) return end ?? { horizonSteps: presetSteps }
-  // With a goal (`solved` or `success`), a time limit only ends a run that misses the goal, so the schedules ignore that limit.
-  const minutes = deterministic || until?.kind === 'solved' || until?.kind === 'success' ? undefined : until?.minutes
+  const minutes = deterministic ? undefined : budget?.minutes
   if (minutes !== undefined) return { horizonSteps: presetSteps, ...end, horizonSeconds: secondsOf(minutes) }
   return end ?? { horizonSteps: presetSteps, horizonOpen: true }
 }

@@ -185,7 +185,7 @@ function proposeFor(
   const base = usual === undefined || !trials ? usual : isMade ? faults.try(() => trialPreset(usual, environment, options)) : undefined
   const definition = algorithmNamed(algorithm)
   const isUntuned = base !== undefined && !hasPreset(algorithm, subject, given.preset)
-  const end = horizonAtEnd(given, assigned)
+  const end = horizonAtEnd(given.until, assigned)
   const hyperparameters = overPreset(
     algorithm,
     startingInTime(yieldingTo(algorithm, own, base?.hyperparameters ?? {}), isUntuned ? end?.horizonSteps : undefined),

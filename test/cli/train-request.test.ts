@@ -83,3 +83,23 @@ test('a joiner keeps what is its own, and leaves the rest to the run', () => {
     set: ['checkpointSeconds=5'],
   })
 })
+
+test('a limit beside a goal or a plateau leaves the horizon open, in train, its settings file and start', () => {
+  const task = { env: 'DeepSea-v0', algo: 'ppo', threshold: 1 }
+  const horizonOf = (flags: Readonly<Record<string, unknown>>) => {
+    const { run } = resolveSettings({ command: 'start', addresses: [], flags: { ...flags, ...task }, file: null, randomSeed: 1 })
+    assert.ok('newRun' in run)
+    return [run.newRun.horizonOpen, run.newRun.horizonSteps, run.newRun.horizonCounts, run.newRun.horizonSeconds]
+  }
+  const open = horizonOf({})
+  assert.equal(open[0], true)
+  const request = { env: task.env, set: [], threshold: null, dataDir: '/run', steps: null, join: null, keywords: {} }
+  for (const until of ['plateau', 'solved']) {
+    for (const limit of ['steps=5M', 'total=5M', 'minutes=480']) assert.deepEqual(horizonOf({ until: `${until},${limit}` }), open)
+    for (const limit of [{ steps: 5e6 }, { totalSteps: 5e6 }, { minutes: 480 }]) {
+      const config = { path: 'run.yaml', flags: { until: `${until},steps=9M` }, set: {} }
+      assert.deepEqual(horizonOf(callOf({ ...request, ...limit, keywords: { until } }, null).flags.settings), open)
+      assert.deepEqual(horizonOf(callOf({ ...request, ...limit }, null, config).flags.settings), open)
+    }
+  }
+})

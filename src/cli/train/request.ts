@@ -115,8 +115,7 @@ export interface Call {
 export function callOf(request: TrainRequest, continued: Continued | null, config: TrainConfig | null = null): Call {
   const { env, join, totalSteps = null, dataDir, threshold } = request
   const { settings, assigned, faults, ignored } = sorted(request)
-  // A goal in the settings file (`solved` or `success`) still applies together with the call's step limit.
-  const goal = settings.until ?? (/solved|success/.test(String(config?.flags.until)) ? config?.flags.until : undefined)
+  const goal = settings.until ?? goalOfFile(config?.flags.until, (request.steps ?? totalSteps ?? request.minutes) != null)
   const { goals, minutes } = apartFromMinutes(goal, request.minutes ?? null)
   const set = { ...config?.set, ...earlyAssignments([assigned]) }
   const hasLimit = totalSteps !== null || minutes !== null || /steps=|total=|minutes=/.test(String(settings.until ?? config?.flags.until))
@@ -136,8 +135,7 @@ export function callOf(request: TrainRequest, continued: Continued | null, confi
   const { deterministic, search, preset } = { ...config?.flags, ...settings }
   const isTimed = minutes !== null && !(deterministic || search || preset === CLASSIC_PRESET || 'n_timesteps' in set)
   const timed = isTimed && !('horizonSeconds' in set) ? [`horizonSeconds=${secondsOf(minutes)}`] : []
-  const implied =
-    goals.every((goal) => goal === 'plateau') && !('horizonSteps' in set || set.horizonOpen === true) ? [...counted, ...timed] : []
+  const implied = goals.length === 0 && !('horizonSteps' in set || set.horizonOpen === true) ? [...counted, ...timed] : []
   if (minutes !== null) limit.push(`minutes=${minutesOfRun(minutes, continued)}`)
   const horizon = continued === null ? implied : [`horizonSteps=${continued.manifest.algorithm.horizonSteps}`]
   const defaults = {
@@ -158,6 +156,12 @@ export function callOf(request: TrainRequest, continued: Continued | null, confi
   }
   const line = { words: join ?? [], faults, config: config?.path ?? null, quiet: true, verbose: false, json: true, dryRun: false }
   return { flags: { ...line, registeredId: request.registeredId, settings: flagsOf(all) }, ignored, steps }
+}
+
+/** A goal in the settings file still applies together with the call's limit. Beside `plateau`, that limit replaces the file's. */
+function goalOfFile(until: unknown, callHasLimit: boolean): unknown {
+  if (/solved|success/.test(String(until))) return until
+  return /plateau/.test(String(until)) ? (callHasLimit ? 'plateau' : until) : undefined
 }
 
 /** Takes `minutes=M` out of `until`, unless the call gives `minutes` itself. An invalid number is left in, for the settings to refuse. */

@@ -20,6 +20,7 @@ import type { Snapshot } from '../../ports/replica.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { Workers } from '../../ports/workers.ts'
 import type { ChoiceText } from '../../settings/choice-text.ts'
+import { hasGoal } from '../../settings/horizon.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { seededRandom } from '../../util/random.ts'
 import { RUN_PREFIX_BYTES } from '../../wire/frame.ts'
@@ -151,5 +152,6 @@ export function learnerSettings(
     ...(experience && { experienceShare: experience.share }),
     untilSteps: ('steps' in settings.until ? settings.until.steps : null) ?? null,
     ...('total' in settings.until ? { untilTotal: settings.until.total } : {}),
+    ...(hasGoal(settings.until) && { hasGoal: true }),
   }
 }

@@ -117,9 +117,9 @@ function whyNoShards(settings: LearnerSettings): string | null {
 }
 
 /** A rule sizes the rollout for the run's horizon. With fixed sizes, the budget only says how long this peer is likely to train. */
-function budgetOf({ algorithm, members = 1, untilSteps, untilTotal }: LearnerSettings): Workload['budget'] {
+function budgetOf({ algorithm, members = 1, untilSteps, untilTotal, hasGoal }: LearnerSettings): Workload['budget'] {
   const { horizonSteps, horizonCounts, horizonSeconds: seconds, horizonOpen, sizing } = algorithm
-  if (sizing === undefined) return { steps: untilTotal ?? untilSteps ?? horizonSteps }
+  if (sizing === undefined) return { steps: Math.min(untilTotal ?? untilSteps ?? horizonSteps, hasGoal ? horizonSteps : Infinity) }
   if (horizonOpen || (seconds !== undefined && horizonCounts === undefined)) return { seconds }
   return { seconds, steps: horizonSteps * (horizonCounts === 'peer' ? members : 1) }
 }
