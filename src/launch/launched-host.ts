@@ -301,21 +301,21 @@ export class LaunchedHost {
 
   /**
    * How the host's peers share the machine. `before` is the number of peers that precede them there: 1 on localhost, where the launcher is
-   * the first peer, and otherwise 0. `cores` is the number of cores per peer.
+   * the first peer, and otherwise 0. `training` peers divide the machine, and each has `cores` cores.
    */
-  get #share(): { readonly before: number; readonly cores: number | undefined } {
+  get #share(): { readonly before: number; readonly training: number; readonly cores: number | undefined } {
     const { peers, cores } = this.host
     const before = isLocal(this.host) ? 1 : 0
     const training = peers + (this.#context.observes ? 0 : before)
-    return { before, cores: cores ?? (training > 1 ? coresOfEach(this.#facts!.cores, training) : undefined) }
+    return { before, training, cores: cores ?? (training > 1 ? coresOfEach(this.#facts!.cores, training) : undefined) }
   }
 
   #flags(task: Task, number: number): object {
-    const { before, cores } = this.#share
+    const { before, training, cores } = this.#share
     return {
       ...task.flags(before + number, this.#python, before === 0),
       'peer-name': this.#peers[number]!.name,
-      ...(!task.script && { cores }),
+      ...(!task.script && { cores, 'local-peers': training }),
     }
   }
 

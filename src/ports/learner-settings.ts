@@ -65,6 +65,8 @@ export interface LearnerSettings {
    * automatically.
    */
   readonly cores?: number
+  /** The number of peers that divide this machine's memory and its limit on threads. The default is 1. */
+  readonly localPeers?: number | undefined
   /** The value of `--max-memory`. The planned workers must fit within it. */
   readonly memoryLimitBytes?: number | null | undefined
   /** The path of the file through which a callback's `set_attr` calls reach the training instances of a Python environment. */

@@ -216,6 +216,7 @@ export const LOCAL_FLAGS = {
     hidden: true,
     combined: true,
   },
+  'local-peers': { value: '<n>', type: 'count', help: "the launcher's count of the peers on this machine", hidden: true, combined: true },
   program: { value: '<folder>', type: 'file', help: "where the user's training loop describes itself", hidden: true, combined: true },
 } as const satisfies Flags
 

@@ -13,7 +13,6 @@ import type { Chosen } from '../ports/machine.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { flag } from '../util/advice.ts'
-import { coresOfRank } from '../util/ranks.ts'
 import { type Flags, typedFlags } from '../util/shell/command.ts'
 import type { Origin } from './asked.ts'
 import { type Assigned, environmentOptions, isOn, keptSizes, wholeAssignment } from './assignments.ts'
@@ -31,9 +30,9 @@ import {
   MAX_MIN_PERIOD_MS,
   MAX_STEPS_PER_SECOND,
 } from './limits.ts'
-import { coresOfEach, type Host, hasRemote, isLocal, REQUIREMENTS_NEED_HOSTS, refuseWithHosts } from './machines/hosts.ts'
+import { type Host, hasRemote, REQUIREMENTS_NEED_HOSTS, refuseWithHosts } from './machines/hosts.ts'
+import { plannedPeersOf, shareOfMachine } from './machines/ranks.ts'
 import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
-import { plannedPeersOf } from './planned-peers.ts'
 import type { UntilGiven } from './readers.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
 import { untilTimesteps } from './sb3/entry.ts'
@@ -64,6 +63,8 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
   readonly hosts?: readonly Host[]
   /** The number of peers that a launcher or a scheduler starts to train with the built-in learners. */
   readonly plannedPeers?: number
+  /** The number of peers that a launcher or a scheduler starts on this machine, if there are several. */
+  readonly localPeers?: number
   /** The requirements file that hosts install. */
   readonly requirements?: string
   readonly cores: number
@@ -180,10 +181,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const hosts = given.hosts?.map((host) => (given.cores === undefined ? host : { cores: given.cores, ...host }))
   if (hosts !== undefined) refuseWithHosts(sources.command, given, isAgents || (sources.program != null && !sources.program.script), faults)
   if (given.requirements !== undefined && !hasRemote(hosts)) faults.add('usage', REQUIREMENTS_NEED_HOSTS)
-  const beside = hosts?.find(isLocal)?.peers
-  const available = sources.cores ?? 1
-  const share = coresOfRank(available, sources.variables ?? {})
-  const cores = given.cores ?? (beside === undefined ? (share ?? available) : coresOfEach(share ?? available, beside + 1))
+  const { cores, localPeers } = shareOfMachine(given, sources.variables ?? {}, sources.cores ?? 1)
   // Actor threads cannot run a custom model. They are also of no use to an observer, which does not learn, or with agents, which are the
   // user's own programs that step their environments themselves.
   const threadCores = (given.observe === true && hosts === undefined) || given.network !== undefined || isAgents ? 1 : cores
@@ -255,6 +253,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       ...(rendezvous === null ? {} : { rendezvous }),
       ...(hosts === undefined ? {} : { hosts }),
       ...(plannedPeers === null ? {} : { plannedPeers }),
+      ...(localPeers > 1 && { localPeers }),
       ...(given.requirements === undefined ? {} : { requirements: given.requirements }),
       listen,
       mdns: lan && given['no-mdns'] !== true,

@@ -4,6 +4,8 @@ import { test } from 'node:test'
 import { taskOf } from '../../src/launch/task.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import { learnerSettings } from '../../src/peer/run/run.ts'
+import { situationOf } from '../../src/platform/node/learner/workload.ts'
+import { defaultMemoryLimit } from '../../src/platform/node/memory-watchdog.ts'
 import type { Variables } from '../../src/settings/machines/rendezvous.ts'
 import { settingsIn } from '../../src/settings/printed.ts'
 import { type PeerSettings, resolveSettings } from '../../src/settings/settings.ts'
@@ -58,4 +60,21 @@ test("a rendezvous plans for the size of the scheduler's job", () => {
 test('a saved dry run does not keep the count without its hosts', () => {
   const { hosts: _, ...settings } = started({ hosts: 'localhost:3' })
   assert.equal(started(Object(settingsIn({ settings }))).plannedPeers, undefined)
+})
+
+test("peers on one machine divide its memory, whoever starts them, and srun's interactive shell has all of it", async () => {
+  const shareOf = async (flags: Record<string, unknown>, variables: Variables = {}) => {
+    const settings = resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 1, variables, cores: 16 })
+    assert.ok('newRun' in settings.run)
+    const { memoryBytes } = await situationOf(learnerSettings(planRun(settings.run.newRun, seededRandom(1), ''), settings, '', false), 1)
+    return [settings.cores, defaultMemoryLimit() / 2 / memoryBytes]
+  }
+  const step = { SLURM_STEP_TASKS_PER_NODE: '8', SLURM_CPUS_ON_NODE: '16', SLURM_CPUS_PER_TASK: '2', SLURM_PROCID: '0' }
+  const shell = { ...step, SLURM_PTY_PORT: '40000' }
+  assert.deepEqual(await shareOf({ hosts: 'localhost:7' }), [2, 8])
+  assert.deepEqual(await shareOf({ 'local-peers': 8, cores: 3 }), [3, 8])
+  assert.deepEqual(await shareOf({}, step), [2, 8])
+  assert.deepEqual(await shareOf({}, shell), [16, 1])
+  assert.deepEqual(await shareOf({}, { ...shell, LOCAL_WORLD_SIZE: '2' }), [8, 2])
+  assert.deepEqual(await shareOf({ rendezvous: '127.0.0.1:4001' }, shell), [2, 8])
 })

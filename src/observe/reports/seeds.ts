@@ -21,7 +21,7 @@ const MAX_SETTING_LABEL = 28
 
 /** Matches the settings that may differ between seeds of one setting: where the runs ran, when they ended, and what they saved. */
 const INCIDENTAL =
-  /^(seed|hosts|rendezvous|cores|threads|nice|memoryLimitBytes|mdns|trust|trustGiven|continues|until|metrics|checkpointMs|averaging\.partner)(\.|$)/
+  /^(seed|hosts|rendezvous|cores|localPeers|threads|nice|memoryLimitBytes|mdns|trust|trustGiven|continues|until|metrics|checkpointMs|averaging\.partner)(\.|$)/
 
 /**
  * Labels each run with the first of these that is unique: its name, its folder's name, a setting that has a different value in every run,

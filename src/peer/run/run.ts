@@ -138,7 +138,7 @@ export function learnerSettings(
     // An observer steps no environment.
     ...(settings.observe
       ? { observes: true }
-      : { cores: settings.cores, chosen: settings.chosen, memoryLimitBytes: settings.memoryLimitBytes }),
+      : { cores: settings.cores, chosen: settings.chosen, memoryLimitBytes: settings.memoryLimitBytes, localPeers: settings.localPeers }),
     // Peers that only average, or train the candidates of a search, do not divide the environments among them.
     ...(members !== undefined && (cooperationOf(manifest).way === 'gradients' || experience !== undefined) && { members }),
     threads: settings.threads,

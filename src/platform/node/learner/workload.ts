@@ -15,7 +15,6 @@ import type { Circumstances } from '../../../learn/machine/summary.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { StepCost } from '../../../ports/machine.ts'
 import { flag } from '../../../util/advice.ts'
-import { ranksOnNode } from '../../../util/ranks.ts'
 import { spareAddresses } from '../../../util/threads/address-space.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
 import { spareFiles } from '../system/open-files.ts'
@@ -41,7 +40,7 @@ const FREE_STEP: StepCost = { stepMs: 0, cpuMs: 0, workerBytes: 0 }
 export type Situation = Workload & Circumstances & { readonly measured: StepCost | null }
 
 export async function situationOf(settings: LearnerSettings, cores: number): Promise<Situation> {
-  const { algorithm, environment, threads, chosen, maxStepsPerSecond, members = 1 } = settings
+  const { algorithm, environment, threads, chosen, maxStepsPerSecond, members = 1, localPeers = 1 } = settings
   const { id, options } = environment
   const { inPython, kind } = sourceOf(id)
   const spec = findEnvironment(id, options)
@@ -53,7 +52,7 @@ export async function situationOf(settings: LearnerSettings, cores: number): Pro
   const vector = inPython ? spec.vector : kind === 'module' && spec.makeVector && !stepsInThreads(id, options) ? { size: null } : undefined
   const whyOneShard = whyNoShards(settings)
   const mostShards = whyOneShard === null ? cores : 1
-  const memoryBytes = Math.min(settings.memoryLimitBytes ?? Number.POSITIVE_INFINITY, defaultMemoryLimit() / ranksOnNode(process.env))
+  const memoryBytes = Math.min(settings.memoryLimitBytes ?? Number.POSITIVE_INFINITY, defaultMemoryLimit() / localPeers)
   return {
     ...{ cores, run, members, inPython, measured, actors, vectors, whyOneShard, mostShards },
     step: measured
