@@ -17,7 +17,7 @@ export interface StepCost {
  * - `unmeasured`: the environment's steps could not be timed.
  * - `fast_steps`: communicating with another shard or worker would cost as much as it saves.
  * - `given`: the user set the number of workers.
- * - `cores`, `memory`, `open_files`: the machine has no more.
+ * - `cores`, `memory`, `open_files`, `threads`: the machine has no more.
  * - `budget`: the run is too short for a larger rollout, or to make up for the start of more processes.
  * - `one_shard`: the algorithm, the engine or the environment allows no shards.
  * - `environments`: more cores would need more environments than the run allows.
@@ -34,6 +34,7 @@ export type MachineReason =
   | 'cores'
   | 'memory'
   | 'open_files'
+  | 'threads'
   | 'budget'
   | 'one_shard'
   | 'environments'

@@ -14,7 +14,7 @@ const usual: Workload = {
   ...{ cores: 16, kernelCores: 1, members: 1, memoryBytes: 65_536 * MIB, openFiles: Infinity, mostShards: 256, mostWorkersEach: Infinity },
   ...{ run: general, step: computing(0.1), updates: { epochs: 4 }, budget: { steps: 30e6 }, given: {} },
   network: { parameters: 11_000, inputs: 17, activations: 520, forwardMs: 0.001 },
-  ...{ inPython: true, keepsEnvironments: false, wholeVectors: false, collectsAhead: false },
+  ...{ inPython: true, keepsEnvironments: false, wholeVectors: false, collectsAhead: false, spareThreads: Infinity, workerThreads: 2 },
 }
 const KINDS = {
   general: {},
@@ -44,6 +44,9 @@ const CASES: readonly (readonly [string, Partial<Workload>, expected: object])[]
     { cores: 2, step: { ...computing(0.001), workerBytes: 4_000 * MIB } },
     { shards: 2, environments: 16 },
   ],
+  ['few threads', { spareThreads: 16 }, { shards: 4, workers: 4, reason: 'threads' }],
+  ['many BLAS threads', { spareThreads: 100, workerThreads: 65 }, { workers: 1, reason: 'threads' }],
+  ['no spare thread', { spareThreads: 0, kernelCores: 16 }, { shards: 1, workers: 1, threads: 1 }],
   ['few open files', { openFiles: 25 }, { shards: 1, workers: 1, reason: 'open_files' }],
   ['a slow preset on a large machine', { ...KINDS.preset, cores: 63, step: computing(5) }, { workers: 32, environments: 32, fragment: 32 }],
   ['SAC with slow steps', { ...KINDS.replay, cores: 64, step: computing(100) }, { workers: 64, environments: 64 }],

@@ -4,11 +4,13 @@ import { test } from 'node:test'
 import { taskOf } from '../../src/launch/task.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import { learnerSettings } from '../../src/peer/run/run.ts'
+import { startPlanned } from '../../src/platform/node/learner/planned.ts'
 import { situationOf } from '../../src/platform/node/learner/workload.ts'
 import { defaultMemoryLimit } from '../../src/platform/node/memory-watchdog.ts'
 import type { Variables } from '../../src/settings/machines/rendezvous.ts'
 import { settingsIn } from '../../src/settings/printed.ts'
 import { type PeerSettings, resolveSettings } from '../../src/settings/settings.ts'
+import { GrapevineError } from '../../src/util/errors.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
@@ -77,4 +79,16 @@ test("peers on one machine divide its memory, whoever starts them, and srun's in
   assert.deepEqual(await shareOf({}, shell), [16, 1])
   assert.deepEqual(await shareOf({}, { ...shell, LOCAL_WORLD_SIZE: '2' }), [8, 2])
   assert.deepEqual(await shareOf({ rendezvous: '127.0.0.1:4001' }, shell), [2, 8])
+})
+
+test('a peer that is refused a thread starts again with the smallest plan', async () => {
+  const settings = started({ env: 'DeepSea-v0', cores: 16, until: 'total=1000M' })
+  assert.ok('newRun' in settings.run)
+  const plans: unknown[] = []
+  const starting = startPlanned(learnerSettings(planRun(settings.run.newRun, seededRandom(1), ''), settings, '', false), ({ machine }) => {
+    plans.push([machine!.workers, machine!.threads, machine!.reason])
+    throw new GrapevineError('thread_limit', 'local', 'No thread.')
+  })
+  await assert.rejects(starting, { code: 'thread_limit' })
+  assert.deepEqual(plans.slice(1), [[1, 1, 'threads']])
 })

@@ -42,6 +42,7 @@ export class CostedCore extends StillCore {
     const [run, epochs, collectsAhead] = [runSizesOf(settings, 1), Number(hyperparameters.epochs), hyperparameters.policyLag === 1]
     const machine = planMachine({
       ...{ cores: CORES, kernelCores: CORES, mostShards: CORES, mostWorkersEach: Infinity, memoryBytes: 16e9, openFiles: 4_096 },
+      ...{ spareThreads: Infinity, workerThreads: 2 },
       ...{ run, members, collectsAhead, step: STEP, network: networkCostOf(layout(network)), updates: { epochs } },
       ...{ budget: seconds ? { seconds } : { steps }, inPython: true, keepsEnvironments: false, wholeVectors: false, given: {} },
     })

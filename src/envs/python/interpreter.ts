@@ -6,20 +6,18 @@ import { spawnSync } from 'node:child_process'
 import { closeSync, fstatSync, mkdtempSync, openSync, readSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { oneThreadEach } from './blas.ts'
 import { SCRIPT } from './files.ts'
 import { CLOSE_TIMEOUT_MS } from './life/limits.ts'
 import { countOpen } from './life/threads.ts'
 import { HAS_WARDENS, newMark, Warden } from './life/warden.ts'
 import { CLOSE_BEGIN_MS, INTERRUPT_AFTER_MS, REMOVAL_RETRIES, TEXT_BYTES_MAX } from './limits.ts'
 
-/** NumPy and PyTorch start a thread for each core, in every process, unless these say otherwise. */
-const ONE_THREAD = { OMP_NUM_THREADS: '1', OPENBLAS_NUM_THREADS: '1', MKL_NUM_THREADS: '1' }
-
-/** `oneThread` limits NumPy and PyTorch to one thread, unless the user has set one of their thread variables. */
+/** `oneThread` limits NumPy and PyTorch to one thread, unless the user has chosen a number. */
 export function spawnOptions(mark: string, oneThread = false) {
-  const threads = oneThread && !Object.keys(ONE_THREAD).some((name) => name in process.env) ? ONE_THREAD : {}
+  const threads = oneThread ? oneThreadEach(process.env) : {}
   // With a random hash seed, the order of a set of strings would differ between two runs with the same --seed.
-  const env = { PYTHONHASHSEED: '0', ...threads, ...process.env, [mark]: '1', GRAPEVINE_CLOSE_SECONDS: String(CLOSE_TIMEOUT_MS / 1_000) }
+  const env = { PYTHONHASHSEED: '0', ...process.env, ...threads, [mark]: '1', GRAPEVINE_CLOSE_SECONDS: String(CLOSE_TIMEOUT_MS / 1_000) }
   return { env, detached: HAS_WARDENS, windowsHide: true }
 }
 

@@ -12,7 +12,7 @@ const MEMORY_SHARE = 0.25
 /** As many workers as train, if steps are slow and the machine has room for them. A deterministic run does not depend on the cores. */
 export function evaluationWorkers({ machine, deterministic }: LearnerSettings): number {
   if (machine === undefined || deterministic || machine.wholeVectors || (machine.step?.stepMs ?? 0) < LEAST_STEP_MS) return 1
-  return machine.reason === 'memory' || machine.reason === 'open_files' ? 1 : Math.min(machine.workers, MAX_EVALUATION_ROWS)
+  return ['memory', 'open_files', 'threads'].includes(machine.reason) ? 1 : Math.min(machine.workers, MAX_EVALUATION_ROWS)
 }
 
 /** The workers for `copies` environments of a saved policy: enough to keep the cores busy, and so more of them if steps wait. */

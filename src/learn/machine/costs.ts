@@ -64,6 +64,9 @@ export interface Costs {
   readonly inPython: boolean
   /** The cores that actor threads leave for the kernels; 1 if the engine has no threads. */
   readonly kernelCores: number
+  /** The threads and processes that the system leaves for shards, workers and kernels together, and those that one worker takes. */
+  readonly spareThreads: number
+  readonly workerThreads: number
 }
 
 export interface Arrangement extends Layout {
@@ -89,9 +92,16 @@ export function sizesOf({ run, updates }: Costs, layout: Layout, steps: number):
   return { ...sizesAlone({ ...run, environments: layout.environments }, layout, steps), minibatch: run.minibatch }
 }
 
+/** The spare threads that an arrangement leaves for the kernels. Negative if it needs too many. A shard of Python workers has two. */
+export function threadsLeft({ spareThreads, workerThreads, inPython }: Costs, { shards, workersEach }: Arrangement): number {
+  return spareThreads - shards * ((inPython ? 2 : 1) + (inPython || workersEach > 1 ? workersEach * workerThreads : 0))
+}
+
 /** The kernel threads of each shard. */
-export function threadsOf({ kernelCores }: Costs, { shards }: Layout, { minibatch }: IterationSizes): number {
-  return Math.max(1, Math.min(Math.floor(kernelCores / shards), usefulThreads(minibatch / shards)))
+export function threadsOf(costs: Costs, arrangement: Arrangement, { minibatch }: IterationSizes): number {
+  const { shards } = arrangement
+  const most = Math.min(costs.kernelCores, shards + threadsLeft(costs, arrangement))
+  return Math.max(1, Math.min(Math.floor(most / shards), usefulThreads(minibatch / shards)))
 }
 
 /** The wall time of collecting and of updating, in milliseconds for each sample of the whole peer. */

@@ -7,7 +7,18 @@ import { MOST_TOGETHER } from '../../envs/step-cost.ts'
 import type { MachinePlan, MachineReason } from '../../ports/machine.ts'
 import { pow } from '../../util/maths.ts'
 import { baseSizes, fragmentFloor, mostEnvironments } from '../sizes/sizes.ts'
-import { type Arrangement, type Costs, instanceBytes, learningMs, mostlyWaits, processBytes, sizesOf, threadsOf, timesOf } from './costs.ts'
+import {
+  type Arrangement,
+  type Costs,
+  instanceBytes,
+  learningMs,
+  mostlyWaits,
+  processBytes,
+  sizesOf,
+  threadsLeft,
+  threadsOf,
+  timesOf,
+} from './costs.ts'
 
 /** The numbers of a shard's workers that are tried. The Python bridge has at most 128 workers. */
 const COUNTS = [1, 2, 3, 4, 5, 6, 7, 8, 10, 12, 14, 16, 20, 24, 28, 32, 40, 48, 56, 64, 96, 128]
@@ -181,6 +192,7 @@ function fits(workload: Workload, arrangement: Arrangement, lengths: readonly nu
   if (step.waitsTogether && (workers > cores || environments > workers * Math.max(run.environments, MOST_TOGETHER))) return false
   if (workers > Math.max(cores, run.environments) && bytes > SURPLUS_WORKERS_BYTES) return false
   if (shards * FILES.shard + (inPython || workersEach > 1 ? workers * FILES.worker : 0) > openFiles) return false
+  if (threadsLeft(workload, arrangement) < 0) return false
   const samples = environments * run.agents * fragmentFloor(run, baseSizes(run, lengths.at(-1)!))
   const rolloutBytes = (collectsAhead ? 2 : 1) * samples * network.inputs * Float32Array.BYTES_PER_ELEMENT
   // The manifest's instances exist in every plan, so only a plan with more of them, or with more copies of a module, pays for instances.
@@ -207,6 +219,7 @@ function limitOf(workload: Workload, best: Choice): Pick<MachinePlan, 'reason' |
   const workersOf = ({ shards, workersEach }: Arrangement): number => shards * workersEach
   if (workersOf(best) >= cores && !mostlyWaits(step)) return { reason: 'cores' }
   const lifts: readonly (readonly [MachineReason, Partial<Workload>])[] = [
+    ['threads', { spareThreads: Number.POSITIVE_INFINITY }],
     ['open_files', { openFiles: Number.POSITIVE_INFINITY }],
     ['memory', { memoryBytes: Number.POSITIVE_INFINITY, step: { ...step, workerBytes: 0 } }],
     [wholeVectors ? 'one_vector' : 'environments', { keepsEnvironments: false }],

@@ -63,6 +63,7 @@ function limitText(plan: MachinePlan, settings: LearnerSettings, { actors, whyOn
     given: sourceOf(environment.id).inPython && actors === 0 ? `env.processes=${workers}` : `the number of ${flag('actors')}`,
     cores: `${several(cores, 'core')} (${flag('cores')})`,
     memory: `the memory that more shards or workers would take (${flag('max-memory')})`,
+    threads: 'the number of threads; a higher ulimit -u or pids.max would use more',
     open_files: 'the number of open files; a higher ulimit -n would use more',
     environments: `the number of environments${keepsEnvironments ? ', which the settings fix' : ''}; raising ${count} would use more`,
     budget: `the budget, which is too small for more; ${budget} would use ${several(suggested?.cores ?? cores, 'core')}`,

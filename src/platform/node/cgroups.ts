@@ -10,8 +10,8 @@ export type Read = (path: string) => string | null
 
 const CGROUPS = '/sys/fs/cgroup'
 
-/** The CPU quota in cores, or Infinity if there is none. `read` is for tests. */
-export function cpuQuota(read: Read = readText): number {
+/** The CPU quota in cores, or Infinity if there is none. */
+export function cpuQuota(read: Read): number {
   return lowest('cpu', read, (folder, isV2) => {
     const words = isV2 ? read(`${folder}/cpu.max`)?.split(' ') : ['quota', 'period'].map((of) => read(`${folder}/cpu.cfs_${of}_us`))
     return [Number(words?.[0]) / Number(words?.[1])]
@@ -28,6 +28,13 @@ export function memoryQuota(read: Read = readText): number {
   )
 }
 
+/** The threads and processes that `pids.max` still allows, but at least 1. Infinity if there is no such limit. */
+export function spareInCgroups(read: Read = readText): number {
+  return lowest('pids', read, (folder) => [
+    Math.max(1, Number(read(`${folder}/pids.max`) ?? 'max') - Number(read(`${folder}/pids.current`))),
+  ])
+}
+
 function lowest(controller: string, read: Read, limitsIn: (folder: string, isV2: boolean) => number[]): number {
   const limits = (read('/proc/self/cgroup') ?? '').split('\n').flatMap((line) => {
     // "ID:CONTROLLERS:PATH", without controllers in v2. A container sees its own cgroup at the root of the mount, whatever PATH says.
@@ -42,7 +49,7 @@ function lowest(controller: string, read: Read, limitsIn: (folder: string, isV2:
   return Math.min(...limits.filter((limit) => limit > 0))
 }
 
-function readText(path: string): string | null {
+export function readText(path: string): string | null {
   try {
     return readFileSync(path, 'utf8')
   } catch {

@@ -1,8 +1,12 @@
 /** How many cores this process may use: those of its affinity mask, within the CPU quotas of its cgroups. */
 import { availableParallelism } from 'node:os'
-import { cpuQuota, type Read } from './cgroups.ts'
+import { cpuQuota, type Read, readText } from './cgroups.ts'
 
 /** A quota of 1.5 cores counts as 2: the half core is worth a second worker. `allowed` and `read` are for tests. */
-export function availableCores(allowed = availableParallelism(), read?: Read): number {
-  return Math.min(allowed, Math.ceil(cpuQuota(read)))
+export function availableCores(allowed = availableParallelism(), read: Read = readText): number {
+  const quota = Math.ceil(cpuQuota(read))
+  // libuv applies a quota too, but rounds it down or misreads it, so under a quota the mask is counted here.
+  const mask = Number.isFinite(quota) ? /^Cpus_allowed:\s+([\da-f,]+)/m.exec(read('/proc/self/status') ?? '')?.[1] : undefined
+  const bits = mask && BigInt(`0x${mask.replaceAll(',', '')}`).toString(2)
+  return Math.min(quota, bits ? bits.replaceAll('0', '').length : allowed)
 }

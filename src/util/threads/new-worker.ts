@@ -1,6 +1,7 @@
 /** The only module that starts Node worker threads. */
 
 import { Worker, type WorkerOptions } from 'node:worker_threads'
+import { GrapevineError, messageOf } from '../errors.ts'
 import { ownFile } from '../own-files.ts'
 import { overAddressLimit, spareAddresses } from './address-space.ts'
 
@@ -16,7 +17,8 @@ let starting = 0
 
 /**
  * `entry` is a `.js` file in the published package. In the source tree it is a `.ts` file, which is loaded through the cache of
- * type-stripped sources, because stripping types would cost each thread a second of CPU time. Throws `address_space`.
+ * type-stripped sources, because stripping types would cost each thread a second of CPU time. Throws `address_space` and
+ * `thread_limit`.
  */
 export function newWorker(entry: URL, options: WorkerOptions): Worker {
   const spare = spareAddresses()
@@ -29,6 +31,13 @@ export function newWorker(entry: URL, options: WorkerOptions): Worker {
 function start(entry: URL, given: WorkerOptions): Worker {
   // A thread inherits Node's options, and cannot load its file with that of `node --input-type=module -e`.
   const options = process.execArgv.some((word) => word.startsWith('--input-type')) ? { execArgv: [], ...given } : given
-  if (!entry.pathname.endsWith('.ts')) return new Worker(entry, options)
-  return new Worker(ownFile(SOURCE_WORKER), { ...options, argv: [entry.href] })
+  try {
+    return entry.pathname.endsWith('.ts')
+      ? new Worker(ownFile(SOURCE_WORKER), { ...options, argv: [entry.href] })
+      : new Worker(entry, options)
+  } catch (error) {
+    if (!messageOf(error).includes('EAGAIN')) throw error
+    const message = "The system allows no further thread; raise ulimit -u or the container's pids.max, or end other programs."
+    throw new GrapevineError('thread_limit', 'local', message)
+  }
 }

@@ -38,9 +38,13 @@ const started = new Map<Worker, Int32Array>()
 export function withInstances(start: () => Worker): Worker {
   const words = sharedWords(WORDS)
   setEnvironmentData(KEY, { ...shared, chain: [words, ...shared.chain] } satisfies Shared)
-  const worker = start()
-  // Threads that other code starts must not inherit these words, because this module does not end them.
-  setEnvironmentData(KEY, undefined)
+  let worker: Worker
+  try {
+    worker = start()
+  } finally {
+    // Threads that other code starts must not inherit these words, because this module does not end them.
+    setEnvironmentData(KEY, undefined)
+  }
   const owner = worker.threadId + 1
   started.set(worker, words)
   worker.once('exit', () => {

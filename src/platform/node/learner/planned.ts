@@ -19,18 +19,20 @@ const ONE_WORKER = { mostShards: 1, mostWorkersEach: 1, keepsEnvironments: true 
 export async function startPlanned(settings: LearnerSettings, start: (planned: LearnerSettings) => Promise<Learner>): Promise<Learner> {
   const plans = await plansFor(settings)
   if (plans.length === 0) return start(settings.chosen?.includes('threads') ? settings : { ...settings, threads: 1 })
-  for (const plan of plans.slice(0, -1)) {
+  for (;;) {
     try {
-      return await start(withPlan(settings, plan))
+      return await start(withPlan(settings, plans.shift()!))
     } catch (error) {
       if (!(error instanceof GrapevineError) || error.code === 'stopped') throw error
+      // The plan did not know this limit. A plan that just fits would leave no thread for evaluations.
+      if (error.code === 'thread_limit') return start(withPlan(settings, (await plansFor(settings, { spareThreads: 0 }))[0]!))
+      if (plans.length === 0) throw error
     }
   }
-  return start(withPlan(settings, plans.at(-1)!))
 }
 
 /** The best plan, followed by its fallbacks. Empty if the learner steps no environments of its own. */
-export async function plansFor(settings: LearnerSettings): Promise<MachineUse[]> {
+export async function plansFor(settings: LearnerSettings, limits: Partial<Situation> = {}): Promise<MachineUse[]> {
   const { cores, environment, deterministic, modules } = settings
   if (cores === undefined || sourceOf(environment.id).kind === 'program') return []
   let situation = await situationOf(settings, cores)
@@ -38,7 +40,7 @@ export async function plansFor(settings: LearnerSettings): Promise<MachineUse[]>
     situation = { ...situation, ...by }
     return useOf(settings, situation, reason)
   }
-  let best = narrowed({})
+  let best = narrowed(limits)
   // Instances of a module share state only within a thread. If they do share state, results would depend on the number of threads, so a
   // deterministic run uses one.
   if (deterministic && best.workers > 1 && !situation.inPython && !(await bearsCompany(settings)))

@@ -4,6 +4,7 @@
  */
 import { ENGINES } from '../../../engines/capabilities.ts'
 import { layout } from '../../../engines/layout/layout.ts'
+import { blasThreads } from '../../../envs/python/blas.ts'
 import { findEnvironment, stepsInThreads } from '../../../envs/registry.ts'
 import { lentName, sourceOf } from '../../../envs/source.ts'
 import { algorithmNamed, isCustomAlgorithm } from '../../../learn/algorithms/registry.ts'
@@ -17,11 +18,11 @@ import type { StepCost } from '../../../ports/machine.ts'
 import { flag } from '../../../util/advice.ts'
 import { spareAddresses } from '../../../util/threads/address-space.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
-import { spareFiles } from '../system/open-files.ts'
+import { spareFiles, spareThreads } from '../system/spare.ts'
 import { measuredModule } from '../threads/preflight.ts'
 import { builtinStepCost, pythonStepCost } from '../threads/task-times.ts'
 
-/** The share of a peer's memory and of its open files that the plan may use. The rest is for a replay buffer, evaluations and the network. */
+/** The share of a peer's memory, open files and threads that the plan may use. The rest is for a replay buffer, evaluations and the network. */
 const PLANNED_SHARE = 0.5
 
 /** The number of Python processes per actor thread: one steps while the policy computes actions for the other. */
@@ -68,6 +69,9 @@ export async function situationOf(settings: LearnerSettings, cores: number): Pro
     kernelCores: threads,
     memoryBytes: (PLANNED_SHARE * memoryBytes) / vectors,
     openFiles: (PLANNED_SHARE * spareFiles()) / vectors,
+    spareThreads: (PLANNED_SHARE * spareThreads()) / localPeers / vectors,
+    // Each Python process has a warden.
+    workerThreads: inPython ? 1 + blasThreads(process.env) : 1,
     // Instances that wait side by side need further workers only to compute.
     mostWorkersEach: measured !== null && (inPython || stepsInThreads(id, options)) ? (measured.waitsTogether ? cores : Infinity) : 1,
     // Without a rule, instances that save their state keep their number, so that a checkpoint continues their episodes on any machine.

@@ -10,6 +10,7 @@ import { availableCores } from '../cores.ts'
 import { LATE, type LearnerMessage } from '../learner/learner-protocol.ts'
 import { readSharedState, type SharedState } from '../learner/shared-state.ts'
 import { type RaisedThread, raiseLearnerThread, type ThreadOwner, WatchedThread } from '../learner/watched-thread.ts'
+import { plainError, restoredError } from '../threads/thread-errors.ts'
 import { connectShards, type ShardData, wakeShard } from './protocol.ts'
 
 /** A follower's fields that are large, and that it can resume without. */
@@ -30,7 +31,14 @@ export class ShardThreads {
   constructor(first: RaisedThread, settings: LearnerSettings, before: NonNullable<Progress['actors']>, hangMs: number, owner: ThreadOwner) {
     const count = settings.machine?.shards ?? 1
     this.#shards = count > 1 ? connectShards(count, count <= availableCores()) : []
-    this.#threads = Array.from({ length: count }, (_, rank) => {
+    const raised = [first]
+    try {
+      while (raised.length < count) raised.push(raiseLearnerThread())
+    } catch (error) {
+      // A thread that cannot start counts as lost, so that the owner ends those that did start.
+      queueMicrotask(() => owner.lost(restoredError(plainError(error))))
+    }
+    this.#threads = raised.map((thread, rank) => {
       const own: ThreadOwner = {
         lost: owner.lost,
         receive: (reply) => (rank === 0 ? owner.receive(reply) : reply.kind === 'shared' && this.#published.set(rank, reply.shared)),
@@ -39,8 +47,7 @@ export class ShardThreads {
           owner.hung()
         },
       }
-      const [thread, faults] = rank === 0 ? [first, before] : [raiseLearnerThread(), NO_FAULTS]
-      return new WatchedThread(thread, settings, faults, hangMs, own, this.#shards[rank])
+      return new WatchedThread(thread, settings, rank === 0 ? before : NO_FAULTS, hangMs, own, this.#shards[rank])
     })
     this.leader = this.#threads[0]!
     this.ready = Promise.all(this.#threads.map(({ ready }) => ready)).then(([ready]) => ready!)
