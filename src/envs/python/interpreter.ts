@@ -3,9 +3,9 @@
  * environment variable by which a cleanup process (life/warden.ts) finds and ends whatever it leaves running.
  */
 import { spawnSync } from 'node:child_process'
-import { closeSync, fstatSync, mkdtempSync, openSync, readSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { closeSync, fstatSync, openSync, readSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { temporaryFolder } from '../../util/temporary-folder.ts'
 import { oneThreadEach } from './blas.ts'
 import { SCRIPT } from './files.ts'
 import { CLOSE_TIMEOUT_MS } from './life/limits.ts'
@@ -55,7 +55,7 @@ export interface Described {
  * behind. Its output goes to files, because a pipe stays open until every process that inherited it has exited.
  */
 export function runDescribe(python: string, input: string, timeoutMs: number): Described {
-  const folder = mkdtempSync(join(tmpdir(), 'grapevine-'))
+  const folder = temporaryFolder()
   const [out, err] = [openSync(join(folder, 'out'), 'a+'), openSync(join(folder, 'err'), 'a+')]
   const mark = newMark()
   const warden = new Warden(mark)

@@ -4,9 +4,9 @@
  * times faster.
  */
 import { execFileSync } from 'node:child_process'
-import { closeSync, constants, mkdtempSync, openSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { closeSync, constants, openSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { temporaryFolder } from '../../util/temporary-folder.ts'
 
 export interface Pipe {
   /** The child's end. Close it in this process once the child has started. */
@@ -18,7 +18,7 @@ export interface Pipe {
 export function makePipe(platform = process.platform): Pipe | null {
   // Git Bash has a mkfifo, but only Git Bash's own programs can open what it creates.
   if (platform === 'win32') return null
-  const folder = mkdtempSync(join(tmpdir(), 'grapevine-'))
+  const folder = temporaryFolder()
   try {
     const path = join(folder, 'requests')
     execFileSync('mkfifo', ['-m', '600', path], { stdio: 'ignore' })

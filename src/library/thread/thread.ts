@@ -3,9 +3,7 @@
  * has its own registry and console. An environment that only the program has is lent to it.
  */
 
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { rmSync } from 'node:fs'
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import { LENT_FILE } from '../../envs/source.ts'
 import { type Loan, lend } from '../../platform/node/modules/remote/lending.ts'
@@ -14,13 +12,14 @@ import { CalledThread, type ThreadFailure } from '../../platform/node/threads/ca
 import type { ResultOf } from '../../platform/node/threads/serve-calls.ts'
 import { CALLER_VARIABLE, type NamedCaller } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { temporaryFolder } from '../../util/temporary-folder.ts'
 import type { Named } from '../environments.ts'
 import type { LibraryCalls } from './entry.ts'
 import type { Notice } from './protocol.ts'
 
 export class LibraryThread {
   /** A folder that lasts as long as the thread. The environment's threads and processes leave their tracebacks there. */
-  readonly notes = mkdtempSync(join(tmpdir(), 'grapevine-'))
+  readonly notes = temporaryFolder()
   readonly #thread: CalledThread<LibraryCalls>
   readonly #port: MessagePort
   readonly #listener: (notice: Notice) => void

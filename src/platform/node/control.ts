@@ -8,14 +8,14 @@
  */
 
 import { once } from 'node:events'
-import { chmod, mkdtemp, readFile, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises'
+import { chmod, readFile, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises'
 import { createConnection, createServer, type Server, type Socket } from 'node:net'
-import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { flag, flagsText } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { parsedJson } from '../../util/json.ts'
+import { temporaryFolder } from '../../util/temporary-folder.ts'
 import {
   CONTROL_TIMEOUT_MS,
   MAX_CONTROL_ANSWER_BYTES,
@@ -260,7 +260,7 @@ async function newSocketPath(dataDir: string, within: boolean): Promise<{ readon
   await rm(path, { force: true })
   await rm(pointer, { force: true })
   if (within) return { path, privateFolder: null }
-  const privateFolder = await mkdtemp(join(tmpdir(), 'grapevine-'))
+  const privateFolder = temporaryFolder()
   const elsewhere = join(privateFolder, 'control.sock')
   if (!fitsSocket(elsewhere)) {
     throw new GrapevineError(

@@ -3,14 +3,14 @@
  * or a folder written by the `imitation` library.
  */
 import { execFile } from 'node:child_process'
-import { mkdtemp, rm, stat } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { defaultPython } from '../../envs/python/command.ts'
 import { SCRIPT } from '../../envs/python/files.ts'
 import { MAX_FILE_BYTES } from '../../learn/demonstrations/limits.ts'
 import { readBounded } from '../../platform/node/bounded-file.ts'
+import { temporaryFolder } from '../../util/temporary-folder.ts'
 
 /** Matches a Minari dataset id, such as "D4RL/door/human-v2". */
 const MINARI_ID = /^[\w-]+(\/[\w-]+)*-v\d+$/
@@ -23,7 +23,7 @@ export async function readDemonstrations(source: string, python: unknown, signal
   if (found?.isDirectory() === false) return readBounded(source, MAX_FILE_BYTES)
   if (found === null && !MINARI_ID.test(source))
     throw new Error(`there is no file ${source}; give an .npz file, or the folder or id of a local Minari dataset`)
-  const folder = await mkdtemp(join(tmpdir(), 'grapevine-'))
+  const folder = temporaryFolder()
   const [command, out] = [String(python ?? defaultPython()), join(folder, 'minari.npz')]
   try {
     await promisify(execFile)(command, [join(dirname(SCRIPT), 'from_dataset.py'), source, out], { signal, windowsHide: true }).catch(

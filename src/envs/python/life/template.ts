@@ -6,12 +6,13 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { EventEmitter, once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { rmSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
-import { constants, getPriority, setPriority, tmpdir } from 'node:os'
+import { constants, getPriority, setPriority } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
+import { temporaryFolder } from '../../../util/temporary-folder.ts'
 import { defaultPython } from '../command.ts'
 import { SCRIPT } from '../files.ts'
 import { spawnOptions } from '../interpreter.ts'
@@ -36,7 +37,7 @@ export function startTemplate(given?: unknown): void {
   if (process.platform !== 'linux' || running !== null) return
   const python = given ?? defaultPython()
   if (!isCommand(python)) return
-  const folder = mkdtempSync(join(tmpdir(), 'grapevine-'))
+  const folder = temporaryFolder()
   const removeFolder = () => rmSync(folder, { recursive: true, force: true })
   const mark = newMark()
   let child: ChildProcess
