@@ -44,9 +44,10 @@ async function readHostsFile(path: string): Promise<Host[]> {
         .match(ENTRY) ?? []
     return entries.flatMap((entry) => {
       if (entry.trim() === '') return []
-      const read = readEntry(entry.trim())
+      // CSV exports put a value in quotes.
+      const read = readEntry(entry.trim().replace(/^(["'])(.*?)\1/, '$2'))
       if ('fault' in read) throw faulty(read.fault)
-      const odd = read.value.find(({ name }) => /[\s;]|^\d+$/.test(name))
+      const odd = read.value.find(({ name }) => /[\s;"“”‘’]|^'|'$|^\d+$/.test(name))
       if (odd !== undefined) throw faulty(`has "${odd.name}", which is no host's name; write hosts as a,b:4`)
       return read.value
     })

@@ -118,13 +118,16 @@ export function needsAnswer({ stages, stderr }: FailedLogin): boolean {
  * `open failed`, which does not count.
  */
 export function wasDropped({ stages, stderr, code }: FailedLogin): boolean {
-  const isRefused = WANTS_PASSWORD.test(stderr) || UNKNOWN_KEY.test(stderr) || /open failed|could not resolve|connect to host/i.test(stderr)
+  const isRefused = WANTS_PASSWORD.test(stderr) || UNKNOWN_KEY.test(stderr) || UNREACHABLE.test(stderr)
   return stages.length === 0 && code !== null && !isRefused && /exchange_identification|connection (reset|closed) by/i.test(stderr)
 }
 
-const WANTS_PASSWORD = /permission denied|password|passphrase|authentication fail/i
-const UNKNOWN_KEY = /host key verification failed/i
-const CHANGED_KEY = /identification has changed/i
+// These match the form of ssh's own lines, because stderr also has the servers' banners, which may say anything.
+const WANTS_PASSWORD =
+  /^(\S+: )?Permission denied( \(\S*\)|, please try again)?\.?$|^(Received disconnect .*[Aa]uthentication fail|Authentication failed\.$|Password change required)/m
+const UNKNOWN_KEY = /^Host key verification failed/m
+const CHANGED_KEY = /REMOTE HOST IDENTIFICATION HAS CHANGED/
+const UNREACHABLE = /^(channel \d+: open failed|ssh: (Could not resolve|connect to host))/m
 
 /** The cause of a failed login and its fix, to be printed after the host's name. `name` is the host's name, quoted for the user's shell. */
 export function loginCause(failed: FailedLogin, name: string, host: Pick<Host, 'python' | 'node'> = {}): string {

@@ -78,20 +78,24 @@ export class Ssh {
     const { command, interactive = false } = this.#options
     if (/(^|@)-/.test(host.name) || (!command && UNSAFE_FOR_SSH.test(host.name)))
       throw hostFailure('ssh takes no such host name; correct it, or give the host a plain name in ~/.ssh/config')
-    let deadlineMs = Number.POSITIVE_INFINITY
+    // The attempts and their pauses use this time up. Waiting behind other hosts for a slot does not.
+    let leftMs = LOGIN_MS
     const attempt = async (asks: boolean) => {
       const release = await this.#slots.take()
       if (signal.aborted) release()
       signal.throwIfAborted()
-      deadlineMs = Math.min(deadlineMs, systemClock.now() + LOGIN_MS)
+      const deadlineMs = systemClock.now() + leftMs
       const child = spawnSsh(command || 'ssh', host.name, asks)
       child.stdout.once('data', release)
-      const limitMs = asks ? null : Math.max(0, deadlineMs - systemClock.now())
-      return new Session(child, news, !asks, setup).login(host, () => this.package(), limitMs, signal).finally(release)
+      const login = new Session(child, news, !asks, setup).login(host, () => this.package(), asks ? null : leftMs, signal)
+      const outcome = await login.finally(release)
+      leftMs = deadlineMs - systemClock.now()
+      return outcome
     }
     let outcome = await attempt(false)
     for (const pauseMs of LOGIN_RETRY_MS) {
-      if (!('stages' in outcome && wasDropped(outcome)) || systemClock.now() + pauseMs >= deadlineMs) break
+      leftMs -= pauseMs
+      if (!('stages' in outcome && wasDropped(outcome)) || leftMs <= 0) break
       await wait(pauseMs, undefined, { signal })
       outcome = await attempt(false)
     }

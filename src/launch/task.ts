@@ -31,6 +31,7 @@ import { ownPython } from './setup/own-python.ts'
 import { type Requirements, readRequirements } from './setup/requirements.ts'
 import { type Versions, versionsIn } from './setup/versions.ts'
 import { fromCwd, type Shipped, shipped } from './shipped.ts'
+import { subpathImportsOf } from './subpath-imports.ts'
 import { commonFolder, type SourceFile, slashed } from './tree.ts'
 
 type Options = Readonly<Record<string, unknown>>
@@ -75,6 +76,7 @@ export async function taskOf(asked: PeerSettings, folder: string): Promise<Task>
   const places = new Map(both.flatMap((one) => [...one.places]))
   const network = settings.networkModule === null ? null : realpathSync(settings.networkModule.file)
   for (const path of network === null ? [] : modulesOf(network)) places.set(path, path)
+  for (const path of subpathImportsOf([...places.values()])) places.set(path, path)
 
   const root = commonFolder([cwd, ...both.map((one) => one.listing?.folder ?? cwd), ...[...places.keys()].map((place) => dirname(place))])
   const apart = [...places.keys()].find((place) => isAbsolute(relative(root, place)))

@@ -4,8 +4,10 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { loginCause, loginScript } from '../../src/launch/login.ts'
+import { loginCause, loginScript, needsAnswer, wasDropped } from '../../src/launch/login.ts'
+import { LoginSlots } from '../../src/launch/setup/login-slots.ts'
 import { Ssh } from '../../src/launch/ssh.ts'
+import { systemClock } from '../../src/platform/node/clock.ts'
 import { FakeHosts, program } from '../support/hosts.ts'
 
 const NO_NEWS = { ended: () => undefined, carry: () => undefined }
@@ -72,4 +74,36 @@ test('any UTF-8 reaches a host and comes back, also where a chunk ends inside a 
   await link.call('store', 'données', 'run', 1, 'settings.json', JSON.stringify({ 'peer-name': name }))
   assert.ok(readFileSync(join(hosts.home('a'), '.grapevine/hosts/données/run-1/settings.json'), 'utf8').includes(name))
   assert.ok((await link.call('peers', 'données', 'run')).peers[0]!.name === name)
+})
+
+test("a banner's words are not taken for ssh's", () => {
+  const after = (line: string) => ({
+    stages: [],
+    stderr: `${line}\r\nkex_exchange_identification: Connection closed by remote host\r\n`,
+    code: 255,
+  })
+  const banner = after(
+    'Never share your password. Authentication failures are logged.\nPermission denied? Cannot connect to host? Call us.',
+  )
+  assert.deepEqual([wasDropped(banner), needsAnswer(banner)], [true, false])
+  assert.match(loginCause(banner, 'a'), /^unreachable/)
+  for (const line of [
+    'me@jump: Permission denied (publickey).',
+    'Received disconnect from ::1 port 22:2: Too many authentication failures',
+  ])
+    assert.deepEqual([wasDropped(after(line)), needsAnswer(after(line))], [false, true])
+  assert.equal(wasDropped(after('channel 0: open failed: connect failed: No route to host')), false)
+})
+
+test("the wait behind other hosts does not use up a retry's time", async (context) => {
+  const hosts = new FakeHosts(context)
+  hosts.add('a', "[ -f seen ] || { : >seen; echo 'Connection reset by peer' >&2; exit 255; }; PATH=/nowhere")
+  let nowMs = 0
+  context.mock.method(systemClock, 'now', () => nowMs)
+  context.mock.method(LoginSlots.prototype, 'take', async () => {
+    nowMs += 60_000
+    return () => undefined
+  })
+  const connecting = new Ssh({ command: hosts.ssh }).connect({ name: 'a', peers: 1 }, NO_NEWS, new AbortController().signal)
+  await assert.rejects(connecting, { message: /^no Node was found/ })
 })

@@ -72,6 +72,8 @@ test('commas in a hosts file separate hosts, and a line that can name no host is
     writeFileSync(path, text)
     return settingsOf(await withHostsFiles({ hosts: path }))
   }
+  assert.equal(hostsList((await read(`"a","b:2"\r\n'c':3 python="my python"\n`)).hosts!), 'a,b:2,c:3 python="my python"')
+  await assert.rejects(read('"a\n'), { message: /which is no host's name/ })
   const local = await read('localhost,localhost\n')
   assert.deepEqual([local.hosts?.map(({ name, peers }) => [name, peers]), local.listen], [[['localhost', 2]], ['/ip4/127.0.0.1/tcp/0']])
   const { hosts } = await read('a python=/x/python,b, c python="p,q",\nd python=p,ssh://e:22\n')

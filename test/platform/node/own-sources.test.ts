@@ -1,6 +1,6 @@
 /** Modules as people write them, and what their version covers. */
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import nodeModule from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -8,7 +8,7 @@ import { type TestContext, test } from 'node:test'
 import { isSameVersion } from '../../../src/envs/module/version.ts'
 import { makeEnv } from '../../../src/envs/registry.ts'
 import { loadOwnModule } from '../../../src/platform/node/modules/own-module.ts'
-import { packagesOf } from '../../../src/platform/node/modules/sources.ts'
+import { importFault, packagesOf } from '../../../src/platform/node/modules/sources.ts'
 import { lineLimit, PRINTED_LINES_PER_SECOND } from '../../../src/util/prints.ts'
 import { sha256Hex } from '../../../src/util/sha256.ts'
 
@@ -46,6 +46,7 @@ test('TypeScript is loaded as people write it, in a folder that npm init made, w
   const imports = `import { Environment } from 'not-installed'
 import { five, Number5 as Five } from './numbers.js'
 import { one } from './more'
+import { subpathImportsOf } from '../../../src/launch/subpath-imports.ts'
 import { two } from './two'`
   const file = write(context, {
     'task.ts': classOf('(five as Five) + one + two + this.bonus', imports),
@@ -121,4 +122,24 @@ test('a few printed lines are shown each second, and then how many were not', ()
   nowMs = 1_000
   assert.equal(limit('next\n'), '(3 lines that the environment printed are left out)\nnext\n')
   assert.equal(limit('next\n'), 'next\n')
+})
+
+test('hosts get the files behind subpath imports, with the package.json that defines them', (context) => {
+  const imports = { '#rules': { import: './rules.mjs', types: './absent.d.ts' }, '#lib/*': './lib/*.mjs', '#unused': './unused.mjs' }
+  const needed = {
+    'package.json': JSON.stringify({ imports }),
+    'rules.mjs': "import './pay.mjs'",
+    'pay.mjs': "import('#lib/a')",
+    'lib/a.mjs': '',
+  }
+  const file = realpathSync(write(context, { 'src/env.mjs': "import { pay } from '#rules'", 'unused.mjs': '', ...needed }))
+  assert.deepEqual(
+    subpathImportsOf([file]),
+    Object.keys(needed).map((name) => join(file, '../..', name)),
+  )
+})
+
+test('a Node that cannot run TypeScript is named as the cause', (context) => {
+  context.mock.getter(process.features, 'typescript', () => false)
+  assert.match(importFault(new TypeError('Unknown file extension ".ts" for /env.ts')), /too old for TypeScript.*use Node 22\.18/)
 })

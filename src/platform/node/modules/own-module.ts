@@ -26,7 +26,7 @@ import { followingAttributes } from './attributes.ts'
 import { watchingDraws } from './import-draws.ts'
 import { keepPrintsApart } from './prints.ts'
 import { remoteModule } from './remote/instance.ts'
-import { importOwn, placeOf } from './sources.ts'
+import { importFault, importOwn } from './sources.ts'
 import { threadedVector } from './threaded/transport.ts'
 import { usedFilesOf } from './used-files.ts'
 
@@ -108,7 +108,7 @@ export async function importedModule(file: string): ReturnType<typeof importOwn>
   keepPrintsApart()
   return asProgram(file, () => importOwn(file)).catch((error: unknown) => {
     noteStack(error)
-    throw amiss(file, `importing it threw "${messageOf(error)}"${placeOf(error)}.`)
+    throw amiss(file, importFault(error))
   })
 }
 

@@ -23,6 +23,7 @@ import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { searchBeside } from '../../../util/tensorflow-installation.ts'
 import { registerOwnModule } from './own-module.ts'
+import { importFault } from './sources.ts'
 
 /** Reads the file synchronously, because its digest is part of the settings. Throws `network_module`. */
 export function readNetworkModule(path: string): OwnModule {
@@ -76,7 +77,7 @@ type BuildModel = (context: unknown) => unknown
 /** Returns the module's default export. Throws `network_module` if the import fails or that export is not a function. */
 export async function importNetworkModule({ file }: OwnModule): Promise<BuildModel> {
   const exported: Readonly<Record<string, unknown>> = await import(pathToFileURL(file).href).catch((error: unknown) => {
-    throw networkModuleError(file, `importing it threw "${messageOf(error)}".`)
+    throw networkModuleError(file, importFault(error))
   })
   if (typeof exported.default === 'function') return exported.default as BuildModel
   const names = Object.keys(exported)

@@ -8,6 +8,7 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import nodeModule from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import { messageOf } from '../../../util/errors.ts'
 import { ownFile } from '../../../util/own-files.ts'
 import { lowered } from './lowered.ts'
 
@@ -31,10 +32,12 @@ export async function importOwn(
   return { exported, files: [...reachedFrom(url)].map((reached) => fileURLToPath(reached)) }
 }
 
-/** The location of a syntax error from an import, such as " (task.ts, line 3)". Returns an empty string if the error has none. */
-export function placeOf(error: unknown): string {
+/** Why an import failed, as the end of a sentence. A syntax error comes with its location, such as "(task.ts, line 3)". */
+export function importFault(error: unknown): string {
+  if (!process.features.typescript && /^Unknown file extension "\.[cm]?ts"/.test(messageOf(error)))
+    return `Node ${process.versions.node} is too old for TypeScript, or has it turned off; use Node 22.18, 24 or newer, or compile the file to JavaScript.`
   const [, file, line] = (error instanceof SyntaxError && /^file:.*\/(.+):(\d+)\n/.exec(error.stack ?? '')) || []
-  return file === undefined ? '' : ` (${decodeURIComponent(file)}, line ${line})`
+  return `importing it threw "${messageOf(error)}"${file === undefined ? '' : ` (${decodeURIComponent(file)}, line ${line})`}.`
 }
 
 /** The packages that the file and its local imports use. The list is empty if the file was never imported in this thread. */
