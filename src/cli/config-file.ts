@@ -1,12 +1,15 @@
 /** Reads the YAML settings file of `--config`. Fails with `config`, saying what is wrong and, if known, in which line. */
 
-import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, YAMLParseError } from 'yaml'
+import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, type Pair, visit, YAMLParseError } from 'yaml'
 import { readTextFile } from '../platform/node/text-file.ts'
 import type { Origin } from '../settings/asked.ts'
 import type { Assigned } from '../settings/assignments.ts'
+import { FLAGS } from '../settings/flag-table.ts'
 import { scaledIn, settingsIn } from '../settings/printed.ts'
+import { isCount } from '../settings/readers.ts'
 import { fromZoo } from '../settings/sb3/zoo-file.ts'
-import { flag } from '../util/advice.ts'
+import { separatorFault } from '../settings/values.ts'
+import { flag, snakeCase } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { parseBounded } from './bounded-yaml.ts'
 import { type GraphNote, withPartnerGraph } from './partner-graph.ts'
@@ -42,6 +45,7 @@ export async function readConfigFile(
     const lineCounter = new LineCounter()
     const document = parseBounded(withIndentedDicts(await readTextFile(path)), { lineCounter, merge: true, customTags: [WHOLE_FLOAT] })
     if (document.errors.length > 0) throw document.errors[0]
+    visit(document, { Pair: (_, pair) => keepAmbiguousText(pair) })
     const parsed: unknown = document.toJS({ maxAliasCount: -1 })
     const { values, entry } = fromZoo(parsed, path, beside)
     const maps = [entry && document.get(entry.id, true), document.contents, isMap(document.contents) && document.get('set', true)]
@@ -61,6 +65,12 @@ export async function readConfigFile(
       { path },
     )
   }
+}
+
+/** YAML reads 100.000 as 100. A flag or a count gets the text instead, as on the command line, so that its reader can refuse it. */
+function keepAmbiguousText({ key, value }: Pair): void {
+  if (!isScalar(value) || separatorFault(value.source) === null) return
+  if (isCount(String(key)) || Object.hasOwn(FLAGS, snakeCase(String(key)).replaceAll('_', '-'))) value.value = value.source
 }
 
 /** The keys of a map with their lines. Those that it merges (`<<`) come first, since its own override them. */

@@ -14,7 +14,7 @@ import type { EvaluationWarning } from '../ports/evaluator.ts'
 import type { InfoMetrics } from '../ports/info.ts'
 import type { BackendName } from '../ports/learner-settings.ts'
 import type { PolicyFile } from '../ports/policy.ts'
-import { type Assigned, ENVIRONMENT_PREFIX, earlyOptions, environmentOptions } from '../settings/assignments.ts'
+import { type Assigned, ENVIRONMENT_PREFIX, earlyOptions, typedOptions } from '../settings/assignments.ts'
 import { readAssignments } from '../settings/readers.ts'
 import { wholeNumber } from '../settings/values.ts'
 import { usageError } from '../util/errors.ts'
@@ -151,6 +151,6 @@ function optionsOf(set: NonNullable<EvaluationChoice['set']>): NonNullable<Envir
   const read = readAssignments(set)
   if ('fault' in read) throw usageError(`set ${read.fault}.`)
   const other = Object.keys(read.value).find((name) => !name.startsWith(ENVIRONMENT_PREFIX))
-  if (other === undefined) return environmentOptions(read.value, false)
+  if (other === undefined) return typedOptions(read.value)
   throw usageError(`An evaluation can only set options of the environment; write env.${other} for ${other}.`)
 }

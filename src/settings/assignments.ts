@@ -69,19 +69,19 @@ function rangeIn(value: HyperValue | undefined): Range | null {
   return typeof value === 'string' ? readRange(value) : null
 }
 
-/**
- * The options with which the environment is created, from values such as `--set env.length=1`. With `inPython`, text is parsed as Python
- * literals, such as None.
- */
-export function environmentOptions(assigned: Assigned, inPython: boolean): Readonly<Record<string, unknown>> {
+/** The environment's options among values such as `--set env.length=1`, before `readArguments` parses their Python literals. */
+export function typedOptions(assigned: Assigned): Readonly<Record<string, unknown>> {
   const ours = Object.entries(assigned).filter(([name]) => name.startsWith(ENVIRONMENT_PREFIX))
-  return parsedOptions(Object.fromEntries(ours.map(([name, value]) => [name.slice(ENVIRONMENT_PREFIX.length), value])), inPython)
+  return withRanges(Object.fromEntries(ours.map(([name, value]) => [name.slice(ENVIRONMENT_PREFIX.length), value])))
 }
 
-/** An environment's options with their ranges parsed, and with `inPython` also their Python literals. */
-export function parsedOptions(typed: Assigned, inPython: boolean): Readonly<Record<string, unknown>> {
-  const options = Object.fromEntries(Object.entries(typed).map(([name, value]) => [name, rangeIn(value) ?? value]))
-  return inPython ? readArguments(options) : options
+export function withRanges(typed: Assigned): Readonly<Record<string, unknown>> {
+  return Object.fromEntries(Object.entries(typed).map(([name, value]) => [name, rangeIn(value) ?? value]))
+}
+
+/** The options with which the environment is created. */
+export function environmentOptions(assigned: Assigned, inPython: boolean): Readonly<Record<string, unknown>> {
+  return readArguments(typedOptions(assigned), inPython)
 }
 
 /**

@@ -7,11 +7,13 @@ import { PARTNER_RULES } from '../average/partners.ts'
 import { MAX_ROWS, MAX_ROWS_OPTION } from '../envs/max-rows.ts'
 import { readKeywords } from '../envs/python/tasks/literals.ts'
 import { TRIAL_EPISODES } from '../envs/trials/option.ts'
+import { ALGORITHMS, algorithmNamed } from '../learn/algorithms/registry.ts'
 import { MAX_FOREIGN_SHARE } from '../learn/limits.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
 import { METRIC_FILES, type MetricFile } from '../observe/metrics/metric-files.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import { type AddressUse, multiaddrOf, readAddress } from '../util/addresses/address.ts'
+import { snakeCase } from '../util/advice.ts'
 import { CODEC_FORMS, readCodecName } from '../wire/codec-names.ts'
 import {
   MAX_ADDRESSES_GIVEN,
@@ -21,7 +23,7 @@ import {
   MAX_UNTIL_MINUTES,
   MIN_MAX_MEMORY_BYTES,
 } from './limits.ts'
-import { asNumber, oneOf, type Read, shown, unknown, wholeNumber } from './values.ts'
+import { asNumber, oneOf, type Read, separatorFault, shown, unknown, wholeNumber } from './values.ts'
 
 const MAX_PORT = 65_535
 
@@ -155,25 +157,30 @@ type Goal =
  * repeated, the last limit wins.
  */
 export function readUntil(value: unknown): Read<UntilGiven> {
-  const parts = [value].flat().map((one): unknown[] => (typeof one === 'string' ? one.split(',').map((part) => part.trim()) : [one]))
-  if (!parts.flat().includes('plateau')) return readGoals([value].flat())
-  const others = parts.map((list) => list.filter((part) => part !== 'plateau').join(',')).filter((text) => text !== '')
+  const parts = [value].flat().map((one): unknown[] => (typeof one === 'string' ? conditionsIn(one) : [one]))
+  if (!parts.flat().includes('plateau')) return readGoals(parts)
+  const others = parts.map((list) => list.filter((part) => part !== 'plateau')).filter((list) => list.join() !== '')
   const read = others.length === 0 ? { value: { kind: 'plateau' } as const } : readGoals(others)
   return 'fault' in read ? read : { value: { ...read.value, plateau: true } }
 }
 
-function readGoals(values: readonly unknown[]): Read<UntilGiven> {
-  const given = values.flatMap((one) => (typeof one === 'string' ? one.split(',') : [one]))
+/** Splits one `--until` at its commas. A comma between digits belongs to a number. */
+export function conditionsIn(text: string): string[] {
+  return text.split(/(?<!\d),|,(?!\d)/).map((part) => part.trim())
+}
+
+function readGoals(lists: readonly (readonly unknown[])[]): Read<UntilGiven> {
+  const given = lists.flat()
   const goals: UntilGiven[] = []
   for (const each of given) {
-    const read = readGoal(typeof each === 'string' ? each.trim() : each)
+    const read = readGoal(each)
     if ('fault' in read) return read
     goals.push(read.value)
   }
   const [kind, other] = new Set(goals.map((goal) => goal.kind).filter((each) => each === 'solved' || each === 'success'))
   if (other !== undefined) return { fault: 'takes either solved or success=R, not both' }
   if (kind !== undefined) return { value: Object.assign({}, ...goals, { kind }) }
-  const together = goals.slice(-String(values.at(-1)).split(',').length)
+  const together = goals.slice(-(lists.at(-1)?.length ?? 0))
   const [timed, counted] = [together.filter((goal) => goal.kind === 'minutes'), together.filter((goal) => goal.kind !== 'minutes')]
   if (together.length === 0 || timed.length > 1 || counted.length > 1)
     return { fault: `takes one limit of steps and one of minutes at most, as in steps=1M,minutes=30, not ${shown(given.join(','))}` }
@@ -194,6 +201,9 @@ function readGoal(value: unknown): Read<UntilGiven> {
     if ('fault' in steps) return { fault: `${kind} ${steps.fault}` }
     return { value: kind === 'steps' ? { kind, steps: steps.value } : { kind, total: steps.value } }
   }
+  // A dot is a decimal point in minutes, unless only zeros follow it.
+  const ambiguity = /,|\.000$/.test(amount!) ? separatorFault(amount) : null
+  if (ambiguity !== null) return { fault: `minutes ${ambiguity}` }
   if (number > 0 && number <= MAX_UNTIL_MINUTES) return { value: { kind: 'minutes', minutes: number } }
   return { fault: `minutes must be a number above 0 and at most ${MAX_UNTIL_MINUTES}, not ${shown(amount)}` }
 }
@@ -222,6 +232,15 @@ export const TASK_ASSIGNMENTS = [
 const NESTED = /^(?:net_arch|train_freq|callback|\w+_kwargs|\w+_wrapper)$/
 
 const PYTHON_WORDS: ReadonlyMap<unknown, string> = new Map(Object.entries({ True: 'true', False: 'false', None: 'null' }))
+
+/** Whether the `--set` name takes a whole number: its ending says so, or the rule of a hyperparameter under any library's name. */
+export function isCount(key: string): boolean {
+  const typed = snakeCase(key).replaceAll('-', '_')
+  if (/^(\w*(steps|seconds?|_ms|_rows|_interval|_freq|_frequency)|(eval_)?env\.(max_episode_steps|\w+_timeout_ms))$/.test(typed))
+    return true
+  const rules = ALGORITHMS.flatMap((id) => Object.entries(algorithmNamed(id).hyperparameters))
+  return rules.some(([name, { kind, sb3, cleanRl }]) => kind === 'integer' && [snakeCase(name), sb3, cleanRl].flat().includes(typed))
+}
 
 /** The digits of a whole number that is written like 100k or 1.5M. */
 function withoutSuffix(written: unknown): string | undefined {
@@ -253,6 +272,8 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
   for (const pair of pairs.flatMap(withEnvKwargs)) {
     if (!Array.isArray(pair)) return { fault: `must be KEY=VALUE, not ${shown(pair)}` }
     const [key, written] = pair
+    const ambiguity = separatorFault(written)
+    if (ambiguity !== null && isCount(key)) return { fault: `${key} ${ambiguity}` }
     const isNested = TASK_ASSIGNMENTS.includes(key) || NESTED.test(key)
     // Python's True, False and None are translated here, except in environment options, which have their own rules.
     const word = /^(env|evalEnv)\./.test(key) ? undefined : (PYTHON_WORDS.get(written) ?? withoutSuffix(written))

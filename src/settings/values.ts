@@ -54,8 +54,18 @@ export function readNumber(value: unknown): Read<number> {
   return Number.isFinite(number) ? { value: number } : { fault: `must be a number, not ${shown(value)}` }
 }
 
+/** The fault of a count that is written like 100.000 or 100,000, which countries read differently. Null for any other value. */
+export function separatorFault(value: unknown): string | null {
+  if (typeof value !== 'string' || !/^[1-9]\d{0,2}([.,]\d{3})+$/.test(value)) return null
+  const [decimal, grouped] = [Number(value.replace(',', '.')), value.replace(/[.,]/g, '')]
+  if (Number.isNaN(decimal)) return `takes no dots or commas between thousands; write ${shown(value)} as ${grouped}`
+  return `is ambiguous: ${shown(value)} may mean ${decimal} or ${grouped}; write a whole number without a dot or comma`
+}
+
 /** Reads an integer in [min, max]. Suffixes are accepted, as in 100k or 1.5M. */
 export function wholeNumber(value: unknown, min: number, max: number, instead = ''): Read<number> {
+  const fault = separatorFault(value)
+  if (fault !== null) return { fault }
   const number = asNumber(typeof value === 'string' ? value.replace(/k$/i, 'e3').replace(/m$/i, 'e6') : value)
   if (Number.isSafeInteger(number) && number >= min && number <= max) return { value: number }
   return { fault: `must be a whole number from ${min} to ${max}${instead}, not ${shown(value)}` }

@@ -9,7 +9,7 @@ import { namedSource } from '../../envs/source.ts'
 import { harmless } from '../../observe/format.ts'
 import type { EnvironmentChoice } from '../../policies/files/played-environment.ts'
 import { isSearchFolder, REPLICAS, type SavedPolicy } from '../../policies/files/saved-policy.ts'
-import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, environmentOptions } from '../../settings/assignments.ts'
+import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, typedOptions } from '../../settings/assignments.ts'
 import { byCaller, flag, flagsText } from '../../util/advice.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
 import type { Output } from '../io.ts'
@@ -71,7 +71,7 @@ export async function environmentChoice(
     if (Object.keys(earlyAssignments([[word]]))[0]?.startsWith(ENVIRONMENT_PREFIX)) continue
     err.write(`grapevine: --set ${harmless(word)} has no effect here; only env.OPTION=VALUE does.\n`)
   }
-  const options = environmentOptions(assigned, false)
+  const options = typedOptions(assigned)
   if (env === undefined) return { options }
   const { loadOwnModule } = await import('../../platform/node/modules/own-module.ts')
   return { id: namedSource(env) !== null ? (await loadOwnModule(env, earlyOptions([set]))).id : env, options }

@@ -12,7 +12,7 @@ import { harmless, mean } from '../../observe/format.ts'
 import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts'
 import { exportPolicy } from '../../policies/files/export-policy.ts'
 import type { SearchValues } from '../../ports/search-space.ts'
-import { type Assigned, environmentOptions } from '../../settings/assignments.ts'
+import { type Assigned, typedOptions } from '../../settings/assignments.ts'
 import { environmentSet } from '../../settings/printed.ts'
 import type { NamedHere } from '../../settings/search/result.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
@@ -64,7 +64,7 @@ export async function concludeSearch(folder: string, settings: PeerSettings, err
   // Convert the environment's options back to their `--set` form, because loading the policy parses them again, for a Python environment as
   // Python literals.
   const inPython = modules.some(({ file }) => namedSource(file)?.inPython)
-  const options = environmentOptions(environmentSet(read, inPython) as Assigned, false)
+  const options = typedOptions(environmentSet(read, inPython) as Assigned)
   const network = networkModule?.file
   const best = await bestOfSwarm({ path: folder, choice: { options }, network, warn: warningsTo(err) }, { isFresh: true, isQuiet }, err)
   const policy = join(await newFolder(join(folder, 'search'), digitsOf(best.policy.facts.run)), 'policy.safetensors')

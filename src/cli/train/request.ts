@@ -14,6 +14,7 @@ import { NEW_RUN_NAMES, SETTING_NAMES } from '../../settings/flags.ts'
 import { flagsOf } from '../../settings/given.ts'
 import { secondsOf } from '../../settings/horizon.ts'
 import { EXTRA_ASSIGNMENTS } from '../../settings/new-run.ts'
+import { conditionsIn, readUntil } from '../../settings/readers.ts'
 import { conversionsOf } from '../../settings/sb3/conversions.ts'
 import { timestepsIn } from '../../settings/sb3/entry.ts'
 import { asNumber } from '../../settings/values.ts'
@@ -167,8 +168,8 @@ function goalOfFile(until: unknown, callHasLimit: boolean): unknown {
 /** Takes `minutes=M` out of `until`, unless the call gives `minutes` itself. An invalid number is left in, for the settings to refuse. */
 function apartFromMinutes(until: unknown, given: number | null): { readonly goals: readonly unknown[]; readonly minutes: number | null } {
   if (typeof until !== 'string') return { goals: until === undefined ? [] : [until], minutes: given }
-  const parts = until.split(',').map((part) => part.trim())
-  const timed = given === null ? parts.findLast((part) => /^minutes=/.test(part) && asNumber(part.split('=')[1]) > 0) : undefined
+  const parts = conditionsIn(until)
+  const timed = given === null ? parts.findLast((part) => /^minutes=/.test(part) && 'value' in readUntil(part)) : undefined
   return { goals: parts.filter((part) => part !== timed), minutes: timed === undefined ? given : asNumber(timed.split('=')[1]) }
 }
 

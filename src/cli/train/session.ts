@@ -13,7 +13,7 @@ import { eventLine, liveStatus, solvedLine } from '../../observe/terminal/termin
 import { systemClock } from '../../platform/node/clock.ts'
 import type { SavedPolicy } from '../../policies/files/saved-policy.ts'
 import type { RunSummary } from '../../ports/summary.ts'
-import { earlyAssignments, environmentOptions } from '../../settings/assignments.ts'
+import { earlyAssignments, typedOptions } from '../../settings/assignments.ts'
 import { admissionFlags } from '../../settings/machines/commands.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { flagsText } from '../../util/advice.ts'
@@ -66,7 +66,7 @@ export async function trainSession(request: TrainRequest, context: Context, onWi
   const winner = reporter.searches ? await winnerOf(reporter.folder, resolved!, context.io, say) : null
   if (winner !== null) onWinner?.(winner)
   const { keepExports } = await import('./kept-exports.ts')
-  const last = await keepExports(reporter.folder, { options: environmentOptions(earlyAssignments([request.set]), false) }, winner)
+  const last = await keepExports(reporter.folder, { options: typedOptions(earlyAssignments([request.set])) }, winner)
   if (last !== null && reporter.summary) say({ event: 'kept', summary: summaryOfPolicy(last.facts, null, reporter.summary) })
   return code
 }

@@ -1,12 +1,13 @@
 /** Loads the environment of `--eval-env` beside the training environment, and works out the options with which it is created. */
 
 import { MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
+import { readArguments } from '../../envs/python/tasks/arguments.ts'
 import { newRunOptions } from '../../envs/python/tasks/atari.ts'
 import { EVAL_ID_SUFFIX, namedSource, sourceOf } from '../../envs/source.ts'
 import { TRIAL_EPISODES, withoutTrials } from '../../envs/trials/option.ts'
 import { ownEnvironment } from '../../platform/node/modules/own-environment.ts'
 import type { LearnerSettings, OwnModule } from '../../ports/learner-settings.ts'
-import { parsedOptions } from '../../settings/assignments.ts'
+import { withRanges } from '../../settings/assignments.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { withEvalEnvAdvice } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -23,7 +24,7 @@ export async function loadEvalEnv({ evalEnv, evalEnvOptions = {}, environmentOpt
   if (evalEnv === undefined) return null
   const inPython = namedSource(evalEnv)?.inPython === true
   const { python } = environmentOptions
-  const options = { ...(inPython && python !== undefined && { python }), ...parsedOptions(evalEnvOptions, inPython) }
+  const options = { ...(inPython && python !== undefined && { python }), ...readArguments(withRanges(evalEnvOptions), inPython) }
   const own = await ownEnvironment(evalEnv, withoutTrials(options), true, EVAL_ID_SUFFIX).catch(ofEvalEnv)
   const id = own?.id ?? evalEnv
   return { id, options: newRunOptions(plainId(id), options), module: own?.module }
@@ -33,7 +34,7 @@ export async function loadEvalEnv({ evalEnv, evalEnvOptions = {}, environmentOpt
 export function evalEnvBeside(trained: Environment, named: LoadedEnvironment | null, settings: PeerSettings): LoadedEnvironment {
   const { id, options } = trained
   if (named === null) {
-    const own = parsedOptions(settings.evalEnvOptions ?? {}, sourceOf(id).inPython)
+    const own = readArguments(withRanges(settings.evalEnvOptions ?? {}), sourceOf(id).inPython)
     return { ...trained, options: { ...options, ...own }, module: settings.modules[0] }
   }
   // A network that was trained on trials needs their inputs in any environment, and one for a Sequence its padding.

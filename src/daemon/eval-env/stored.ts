@@ -8,7 +8,7 @@ import { findEnvironment } from '../../envs/registry.ts'
 import { EVAL_ID_SUFFIX } from '../../envs/source.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { EnvironmentChoice } from '../../policies/files/played-environment.ts'
-import { parsedOptions } from '../../settings/assignments.ts'
+import { withRanges } from '../../settings/assignments.ts'
 import { type EvalEnvRecord, loadEvalEnvRecord } from '../../store/eval-env.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -21,7 +21,7 @@ export async function storedEvalEnv(folder: string, runId: string, namedId?: str
   const record = await loadEvalEnvRecord(folderStorage(folder), runId)
   if (record === null) return null
   const { id, module } = record
-  const options = newRunOptions(id ?? '', parsedOptions(record.options, false))
+  const options = newRunOptions(id ?? '', withRanges(record.options))
   if (id === null) return { options }
   // The process that trains has loaded it as `--eval-env`. The same code may also have been named under another id, as Python's pickles are.
   const here = [id + EVAL_ID_SUFFIX, id, ...(module && namedId ? [namedId] : [])].find((one) => isRegistered({ ...record, id: one }))

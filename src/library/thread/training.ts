@@ -9,7 +9,7 @@ import type { PeerEvent } from '../../observe/events.ts'
 import type { SavedPolicy } from '../../policies/files/saved-policy.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import type { RunSummary } from '../../ports/summary.ts'
-import { earlyAssignments, environmentOptions } from '../../settings/assignments.ts'
+import { earlyAssignments, typedOptions } from '../../settings/assignments.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Notice } from './protocol.ts'
 
@@ -49,7 +49,7 @@ export async function trainHere(request: TrainRequest, leaving: AbortSignal, say
   if (folder === undefined) return null
   const { chosenCheckpoint, policyOfChosen } = await import('../../daemon/results/run-policy.ts')
   const { policyFileOf } = await import('../results.ts')
-  const asked = { path: folder, choice: { options: environmentOptions(earlyAssignments([request.set]), false) }, warn }
+  const asked = { path: folder, choice: { options: typedOptions(earlyAssignments([request.set])) }, warn }
   const chosen = winner === undefined ? await chosenCheckpoint(request.keep === 'best' ? 'best' : 'self', asked) : null
   const policy = policyFileOf(winner ?? (await policyOfChosen(chosen, asked)))
   return { policy, summary: summaryOfPolicy(policy.facts, chosen, summary), isUnsolved: code === UNSOLVED }

@@ -49,7 +49,7 @@ type Trained = Pick<PolicyFacts, 'environment' | 'wrappers' | 'network' | 'space
 export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, stored: boolean): { id: string; options: Options } {
   const environment = trainedEnvironment(trained)
   const { id = environment.id, options: given = {} } = choice
-  const typed = sourceOf(id).inPython ? readArguments(given) : given
+  const typed = readArguments(given, sourceOf(id).inPython)
   const isInherited = (name: string) => !Object.hasOwn(typed, name) && (!choice.hasAllOptions || ALWAYS_KEPT.includes(name))
   const untyped = Object.fromEntries(Object.entries(environment.options).filter(([name]) => isInherited(name)))
   const kept = { ...environment, options: untyped }

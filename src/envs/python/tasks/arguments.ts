@@ -29,9 +29,15 @@ export const LOCAL_OPTIONS: readonly string[] = ['python', 'processes', 'startTi
 /** Options that Grapevine handles itself, and never passes to the environment. */
 const OURS = ['maxEpisodeSteps', TRIAL_EPISODES, MAX_ROWS_OPTION]
 
+/** The only Python literals that are parsed for a module. In quotes, these words stay text. */
+export function isPythonWord(value: unknown): value is string {
+  return typeof value === 'string' && /^(["']?)(True|False|None)\1$/.test(value)
+}
+
 /** Parses the typed option values as Python literals. */
-export function readArguments(options: Options): Options {
-  return Object.fromEntries(Object.entries(options).map(([name, value]) => [name, typeof value === 'string' ? readLiteral(value) : value]))
+export function readArguments(options: Options, inPython = true): Options {
+  const read = (value: unknown) => (typeof value === 'string' && (inPython || isPythonWord(value)) ? readLiteral(value) : value)
+  return Object.fromEntries(Object.entries(options).map(([name, value]) => [name, read(value)]))
 }
 
 /** The options as a run's manifest stores them: without machine-specific options, and with digests in place of file paths. */
@@ -42,14 +48,16 @@ export function manifestOptions(id: string, { [PART_ORDER]: _, [ONE_AGENT]: __, 
 
 /**
  * `manifestOptions`, for a comparison with those of `trained`. Earlier releases stated a file argument as its plain path, or as a digest that
- * depends on line endings, so an option that matches in such a form keeps it.
+ * depends on line endings, and a module's `False` as text, so an option that matches in such a form keeps it.
  */
 export function comparableOptions(trained: Options, id: string, options: Options): Options {
   const entries = Object.entries(manifestOptions(id, options)).map(([name, value]) => {
     const isTheirs = (form: unknown) => sameButOffsets(form, trained[name])
     const isEarlier = (_: unknown, form: number) => isTheirs(shown(options[name] as Argument, form))
     const isSame =
-      isTheirs(value) || isTheirs(options[name]) || (sourceOf(id).inPython && Array.from({ length: EARLIER_FORMS }).some(isEarlier))
+      isTheirs(value) ||
+      isTheirs(options[name]) ||
+      (sourceOf(id).inPython ? Array.from({ length: EARLIER_FORMS }).some(isEarlier) : readArguments(trained, false)[name] === value)
     return [name, isSame ? trained[name] : value]
   })
   return Object.fromEntries(entries)
