@@ -85,7 +85,7 @@ test('a joiner keeps what is its own, and leaves the rest to the run', () => {
 })
 
 test('a limit beside a goal or a plateau leaves the horizon open, in train, its settings file and start', () => {
-  const task = { env: 'DeepSea-v0', algo: 'ppo', threshold: 1 }
+  const task = { env: 'CartPole-v1', algo: 'ppo', preset: 'modern', threshold: 1 }
   const horizonOf = (flags: Readonly<Record<string, unknown>>) => {
     const { run } = resolveSettings({ command: 'start', addresses: [], flags: { ...flags, ...task }, file: null, randomSeed: 1 })
     assert.ok('newRun' in run)

@@ -44,7 +44,7 @@ const CASES: readonly (readonly [string, Partial<Workload>, expected: object])[]
     { cores: 2, step: { ...computing(0.001), workerBytes: 4_000 * MIB } },
     { shards: 2, environments: 16 },
   ],
-  ['few threads', { spareThreads: 16 }, { shards: 4, workers: 4, reason: 'threads' }],
+  ['few threads', { spareThreads: 16 }, { shards: 2, workers: 6, reason: 'threads' }],
   ['many BLAS threads', { spareThreads: 100, workerThreads: 65 }, { workers: 1, reason: 'threads' }],
   ['no spare thread', { spareThreads: 0, kernelCores: 16 }, { shards: 1, workers: 1, threads: 1 }],
   ['few open files', { openFiles: 25 }, { shards: 1, workers: 1, reason: 'open_files' }],

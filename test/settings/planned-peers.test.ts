@@ -82,7 +82,7 @@ test("peers on one machine divide its memory, whoever starts them, and srun's in
 })
 
 test('a peer that is refused a thread starts again with the smallest plan', async () => {
-  const settings = started({ env: 'DeepSea-v0', cores: 16, until: 'total=1000M' })
+  const settings = started({ preset: 'modern', cores: 16, until: 'total=1000M' })
   assert.ok('newRun' in settings.run)
   const plans: unknown[] = []
   const starting = startPlanned(learnerSettings(planRun(settings.run.newRun, seededRandom(1), ''), settings, '', false), ({ machine }) => {

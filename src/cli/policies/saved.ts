@@ -10,6 +10,7 @@ import { harmless } from '../../observe/format.ts'
 import type { EnvironmentChoice } from '../../policies/files/played-environment.ts'
 import { isSearchFolder, REPLICAS, type SavedPolicy } from '../../policies/files/saved-policy.ts'
 import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, typedOptions } from '../../settings/assignments.ts'
+import { wholeNumber } from '../../settings/values.ts'
 import { byCaller, flag, flagsText } from '../../util/advice.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
 import type { Output } from '../io.ts'
@@ -143,7 +144,7 @@ function naming(unnamed: GrapevineError, path: string | undefined): string {
 
 /** Parses a flag's value as an integer in [min, max]. Throws `usage`. */
 export function wholeFlag(typed: string, text: string, min: number, max: number): number {
-  const value = Number(text)
-  if (/^\d+$/.test(text) && value >= min && value <= max) return value
-  throw usageError(`${flag(typed.slice('--'.length))} must be a whole number from ${min} to ${max}, not "${text}".`)
+  const read = wholeNumber(text, min, max)
+  if ('value' in read) return read.value
+  throw usageError(`${flag(typed.slice('--'.length))} ${read.fault}.`)
 }

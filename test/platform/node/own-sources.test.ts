@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { isSameVersion } from '../../../src/envs/module/version.ts'
 import { makeEnv } from '../../../src/envs/registry.ts'
+import { subpathImportsOf } from '../../../src/launch/subpath-imports.ts'
 import { loadOwnModule } from '../../../src/platform/node/modules/own-module.ts'
 import { importFault, packagesOf } from '../../../src/platform/node/modules/sources.ts'
 import { lineLimit, PRINTED_LINES_PER_SECOND } from '../../../src/util/prints.ts'
@@ -46,7 +47,6 @@ test('TypeScript is loaded as people write it, in a folder that npm init made, w
   const imports = `import { Environment } from 'not-installed'
 import { five, Number5 as Five } from './numbers.js'
 import { one } from './more'
-import { subpathImportsOf } from '../../../src/launch/subpath-imports.ts'
 import { two } from './two'`
   const file = write(context, {
     'task.ts': classOf('(five as Five) + one + two + this.bonus', imports),

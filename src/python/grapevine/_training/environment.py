@@ -86,7 +86,8 @@ class Environment:
         if self.processes is not None:
             options = {**options, "processes": self.processes}
         # Quoted, a text stays one even where it looks like a number.
-        written = {name: value if isinstance(value, str) and not in_python else json.dumps(value, ensure_ascii=False) for name, value in options.items()}
+        plain = {name for name, value in options.items() if isinstance(value, str) and not in_python and value not in ("True", "False", "None")}
+        written = {name: value if name in plain else json.dumps(value, ensure_ascii=False) for name, value in options.items()}
         return [f"{prefix}.{name}={value}" for name, value in written.items()]
 
 
