@@ -26,11 +26,11 @@ import {
   readPartner,
   readPaths,
   readShare,
-  readUntil,
   yesOrNo,
 } from './readers.ts'
 import { readSearch } from './search/read.ts'
 import { strategyNames } from './strategy-names.ts'
+import { readUntil } from './until.ts'
 import { chosen, field, oneOf, type Read, readNumber, shown, unknown, wholeNumber } from './values.ts'
 
 /** Finds an environment that is named without its version, as in `cartpole`, if only one has that name. */

@@ -10,11 +10,7 @@ import { type Assigned, ENVIRONMENT_PREFIX, isOn, wholeAssignment } from './assi
 import type { Faults } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
 import { linearFrom, timestepsIn } from './sb3/entry.ts'
-
-/** Whether the run ends at a plateau or a goal. A limit on its steps or minutes is then a safety net, and no budget. */
-export function hasGoal(until?: { readonly kind: string; readonly plateau?: true }): boolean {
-  return until?.plateau === true || until?.kind === 'solved' || until?.kind === 'success'
-}
+import { hasGoal } from './until.ts'
 
 /** The horizon that ends at the run's step limit, or undefined if the run has none. */
 export function horizonAtEnd(until: GivenSettings['until'], assigned: Assigned): Horizon | undefined {

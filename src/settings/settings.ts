@@ -33,10 +33,10 @@ import {
 import { type Host, hasRemote, REQUIREMENTS_NEED_HOSTS, refuseWithHosts } from './machines/hosts.ts'
 import { plannedPeersOf, shareOfMachine } from './machines/ranks.ts'
 import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
-import type { UntilGiven } from './readers.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
 import { untilTimesteps } from './sb3/entry.ts'
 import { withSearchText } from './search/read.ts'
+import type { UntilGiven } from './until.ts'
 
 export type Until = UntilGiven | { readonly kind: 'forever' }
 

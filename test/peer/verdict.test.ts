@@ -7,7 +7,7 @@ import { EvaluationBudget } from '../../src/peer/evaluating/budget.ts'
 import { ALLOWANCES } from '../../src/peer/evaluating/limits.ts'
 import { hasPlateauLasted, isImproving, isPlateau } from '../../src/peer/evaluating/trend.ts'
 import { Evaluations } from '../../src/peer/evaluations.ts'
-import { readUntil } from '../../src/settings/readers.ts'
+import { readUntil } from '../../src/settings/until.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 
 test('a plateau needs evidence, and a rise needs more than noise', () => {
