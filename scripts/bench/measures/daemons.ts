@@ -45,10 +45,7 @@ export function slowed(times: number): string[] {
  * Calls `use` once all run, the creator first, and stops them afterwards. By default they begin to train together. `add` starts one more
  * peer, and appends it to `all`.
  */
-export async function withDaemons<T>(
-  run: DaemonRun,
-  use: (all: readonly [Daemon, ...Daemon[]], add: () => Daemon) => Promise<T>,
-): Promise<T> {
+export async function withDaemons<T>(run: DaemonRun, use: (all: [Daemon, ...Daemon[]], add: () => Daemon) => Promise<T>): Promise<T> {
   const { env, peers, seed, flags, prefixes = [], suffixes = [], launcher = LAUNCHER, waits = true } = run
   let started = 0
   const start = (...command: string[]) =>
@@ -74,12 +71,16 @@ export async function withDaemons<T>(
 }
 
 export class Daemon {
-  readonly dataDir = mkdtempSync(join(tmpdir(), 'grapevine-bench-'))
+  readonly dataDir: string
+  readonly #words: readonly string[]
   readonly #child: ChildProcess
   readonly #ended: Promise<unknown>
   readonly #command = Promise.withResolvers<string>()
 
-  constructor([program, ...words]: readonly string[]) {
+  constructor(command: readonly string[], dataDir = mkdtempSync(join(tmpdir(), 'grapevine-bench-'))) {
+    this.dataDir = dataDir
+    this.#words = command
+    const [program, ...words] = command
     const until = words.some((word) => word.startsWith('--until=')) ? [] : ['--until', `minutes=${ORPHAN_MINUTES}`]
     const own = ['--data-dir', this.dataDir, '--no-http', ...until]
     const child = spawn(program!, [...words, ...own], { stdio: ['ignore', 'pipe', 'inherit'] })
@@ -108,6 +109,13 @@ export class Daemon {
 
   signal(name: NodeJS.Signals): void {
     for (const pid of [this.#child.pid!, ...descendants(this.#child.pid)]) process.kill(pid, name)
+  }
+
+  /** Kills the daemon, and runs its command again on the same folder. */
+  async restarted(): Promise<Daemon> {
+    this.signal('SIGKILL')
+    await this.#ended
+    return new Daemon(this.#words, this.dataDir)
   }
 
   mainThreadSeconds(): number {

@@ -1,10 +1,15 @@
-/** Peak memory of other processes. */
+/** The memory of other processes. */
 import { readFileSync } from 'node:fs'
 
 /** The most that a running process has had resident, in MiB; NaN outside Linux. */
 export function peakMegabytes(pid: number): number {
   if (process.platform !== 'linux') return Number.NaN
   return Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1_024
+}
+
+/** What a process has resident now, in MiB. Linux only. */
+export function residentMegabytes(pid: number): number {
+  return Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_024
 }
 
 /** What these processes have resident now, in MiB, with shared pages counted once. Linux only. */
