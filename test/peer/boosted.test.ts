@@ -141,6 +141,23 @@ for (const strategy of ['broadcast', 'pairwise'])
     await peers[0]!.leave()
   })
 
+test('a peer whose updates change nothing still follows the others', async () => {
+  const swarm = new VirtualSwarm()
+  const set = [...RUN.set, 'learningRate=1e-9', 'finalLearningRate=1e-9', 'wrappers=normaliseObservations']
+  const first = await swarm.add({ ...PACE, flags: { ...RUN, set, cooperation: 'gossip' } })
+  const second = await swarm.add({ ...PACE, join: first.network.addresses() })
+  const parameters = async () => (await swarm.during(first.peer.run.learner.snapshot())).parameters.slice()
+  for (let push = 0; push < 3; push++) {
+    await swarm.clock.run(20_000)
+    const before = await parameters()
+    await swarm.during(second.peer.run.learner.mix(before.map(() => 0.01)))
+    await swarm.clock.run(20_000)
+    const moved = (await parameters())[0]! - before[0]!
+    assert.ok(moved > 0.003, `push ${push} moved it by ${moved}`)
+  }
+  for (const each of [first, second]) await each.leave()
+})
+
 test('a guest that is three times slower takes a smaller part of the rollout, and averages with a group', async () => {
   const swarm = new VirtualSwarm()
   const invited = { ...PACE, credential: { secret: new Uint8Array(16).fill(7), name: null } }

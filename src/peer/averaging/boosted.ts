@@ -24,7 +24,7 @@ import type { Beside } from './beside.ts'
 import type { Clip, Difference } from './clip.ts'
 import type { Consensus } from './consensus.ts'
 import { Divider, type DividerOptions } from './divider.ts'
-import { MAX_NORMALISER_AUTHORS, MOVE_WEIGHT, NORMALISER_AGE_MS, PAIRWISE_PEERS } from './limits.ts'
+import { MAX_NORMALISER_AUTHORS, MOVE_WEIGHT, NORMALISER_AGE_MS, PAIRWISE_PEERS, ROUNDING } from './limits.ts'
 import { type Mixed, tellMixed } from './mixing.ts'
 import type { Scaler } from './scaler.ts'
 import { bounded, convertCritic, differenceOf, isOfCritic, lasting, medianOf } from './statistics.ts'
@@ -137,23 +137,24 @@ export class Boosted {
   /** Estimates one period's change from the whole way that this peer has come, as if that were a random walk. */
   async #firstMove(snapshot: TakenSnapshot): Promise<number> {
     const { moves, learner, run } = this.#options
-    return ((await moves.measure(snapshot)) ?? 0) / Math.sqrt(Math.max(1, learner.progress().updates / run.manifest.averaging.period))
+    const way = (await moves.measure(snapshot)) ?? 0
+    return way <= ROUNDING * normOf(snapshot.parameters) ? 0 : way / Math.sqrt(Math.max(1, learner.progress().updates / run.manifest.averaging.period))
   }
 
   /** Turns the replica at the end of `round` into its snapshot, in place. Returns the next round's `moved`. */
-  #boost({ parameters, version }: TakenSnapshot, { start, handed, taken, moved }: Round, peers: number, weight: number): number {
+  #boost({ parameters, version }: TakenSnapshot, { start, norm, handed, taken, moved }: Round, peers: number, weight: number): number {
     const { learner, random } = this.#options
     const { slices, criticNormaliser } = learner.describe()
-    // A paused peer has no change, and keeps its radius.
-    if (version === start.version) return moved
     const change = parameters.slice()
     for (const known of [start.parameters, handed]) arrayMaths().axpy(change, -1, known)
+    // A peer that is paused, or whose learning rate is 0, has no change and keeps its radius.
+    if (version === start.version || normOf(change) <= ROUNDING * norm) return moved
     const other = [...taken.values()][Math.floor(random.uniform() * taken.size)]
     if (other !== undefined) this.#agreement.observe(change, other.difference)
     // The change of a layer that PopArt rescales is mostly that rescaling, which is no step of learning.
     for (const slice of criticNormaliser === undefined ? [] : slices.filter(isCriticOutput)) tensorOf(change, slice).fill(0)
     const boosts = this.#agreement.cosines.map((cosine) => boostOf(peers, cosine))
-    const squares = slices.map((slice, i) => boosts[i]! * normOf(tensorOf(change, slice))).reduce((sum, norm) => sum + norm * norm, 0)
+    const squares = slices.map((slice, i) => boosts[i]! * normOf(tensorOf(change, slice))).reduce((sum, each) => sum + each * each, 0)
     // A short rollout now and then gives ten times the usual change. Boosted in full, it would make this peer look like an attacker.
     const usual = taken.size < FAR_LEAST_OTHERS ? Number.POSITIVE_INFINITY : median([...taken.values()].map(({ norm }) => norm))
     const allowed = Math.min(weight, (CROWD_FACTOR * usual) / Math.sqrt(squares) || 0)

@@ -72,3 +72,6 @@ export const GUEST_DEVIATIONS = 3
 
 /** The weight of the newest change in the running mean square from which boosted gossip takes its clip radius. */
 export const MOVE_WEIGHT = 0.2
+
+/** A change below this share of the parameters' norm is only what float32 rounded when other peers' differences were added. */
+export const ROUNDING = 1e-6
