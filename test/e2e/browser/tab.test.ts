@@ -100,6 +100,9 @@ describe('a browser tab', { skip: skipWithoutBrowser, concurrency: true }, () =>
       await time(first.page).selectOption('a quarter')
       const { steps } = await statusWhere(first.page, (status) => status.steps >= first.status.steps + 500)
       await keep(first.page)
+      // On a busy machine Chromium may close a page before its handlers have run, and other tabs see a write to localStorage late.
+      await first.page.evaluate(() => dispatchEvent(new Event('pagehide')))
+      await second.page.waitForFunction(() => localStorage.getItem('grapevine-left-1'), null, { polling: 100, timeout: WAIT_MS })
       await first.page.close()
       const again = await open()
       assert.equal(again.status.peer, first.status.peer)

@@ -29,7 +29,8 @@ async function program(context: TestContext, code: string, { signal, env }: { si
   return { cwd, ended, last: stdout.trim().split('\n').at(-1), stderr }
 }
 
-const UNTIL_SIGNAL = `const policy = await train(make, { callback: () => console.log('now') })
+/** Before the first update, there is nothing new for a checkpoint. */
+const UNTIL_SIGNAL = `const policy = await train(make, { callback: ({ updates }) => void (updates && console.log('now')) })
 console.log(policy.summary.reason, policy.facts.steps > 0, calls.open, process.listenerCount('SIGINT'))`
 
 // The second test only waits.
@@ -43,7 +44,7 @@ suite('programs', { concurrency: 2 }, () => {
     assert.deepEqual([terminated.ended, terminated.last], [[null, 'SIGTERM'], 'now'], terminated.stderr)
     const [run] = readdirSync(join(terminated.cwd, '.grapevine'))
     assert.match(run!, /^make-\d{8}-\d{6}-[0-9a-f]{4}$/)
-    assert.ok(readdirSync(join(terminated.cwd, '.grapevine', run!, 'checkpoints')).length > 1)
+    assert.ok(readdirSync(join(terminated.cwd, '.grapevine', run!, 'checkpoints')).length > 1, terminated.stderr)
   })
 
   test('a promise that never settles meets the time-out, its instance is closed, and no folder stays', async (context) => {
