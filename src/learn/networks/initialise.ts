@@ -14,7 +14,6 @@ import type { NetworkSpec, Slice } from '../../ports/model.ts'
 import { standardNormal } from '../../util/normal.ts'
 import { type SeededRandom, seededRandom } from '../../util/random.ts'
 import { MAX_ORTHOGONAL_WORK } from '../limits.ts'
-import { isFlatCopy } from './tables.ts'
 
 export type InitialScheme = 'orthogonal' | 'uniform'
 
@@ -33,7 +32,7 @@ export function initialParameters(spec: NetworkSpec, seed: number, scheme: Initi
     else orthogonal(kernel, rows, columns, outputGain ?? (layer.activation === 'linear' ? 1 : Math.SQRT2), random)
   }
   for (const { parts, torso, memory, heads, vectors } of whole.critics === null ? [whole] : [whole, whole.critics]) {
-    for (const layer of [...parts.flatMap((part) => (isFlatCopy(part) ? [] : part.layers)), ...torso]) fill(layer, null)
+    for (const layer of [...parts.flatMap((part) => part.layers), ...torso]) fill(layer, null)
     for (const { table } of parts) if (table !== null) for (const layer of [table.first, table.second]) fill(layer, null)
     if (memory !== null) for (const layer of [memory.input, memory.state]) fill(layer, null)
     for (const head of heads) {

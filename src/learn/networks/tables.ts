@@ -11,7 +11,7 @@ import { product } from '../../util/shapes.ts'
 /** The units of the layers that the rows of a table share. */
 export const ROW_UNITS = 32
 
-/** The layer of a table's flat copy. Its weights start at 0, so that it adds no noise where the rows suffice. */
+/** The layer of a table's flat copy. It keeps a large copy from outweighing what the rows pool. */
 export const FLAT_LAYER = { kind: 'dense', units: 32, activation: 'linear' } as const
 
 export function isFlatCopy({ layers }: { readonly layers: readonly (LayerSpec | Layer)[] }): boolean {
