@@ -52,12 +52,12 @@ const FIRST_STD = { inAll: 2, least: 0.25, most: 0.8 }
  */
 const CORRELATED_START = { correlation: 0.5, share: 0.15, mostSteps: 100_000 }
 
-/** A discrete policy's log-barrier, or its entropy floor, falls to 0 over this share of the budget, but at most `mostSteps` steps. */
+/** A discrete policy's log-barrier falls to 0 over this share of the budget, but at most `mostSteps` steps. */
 const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
 
 /**
  * The log-barrier's first weight, for each choice of a discrete action and at `most`. A larger one slows a task that needs precise timing.
- * Observations that are not normalised get the entropy floor and the novelty bonus instead, since the barrier harms on MiniGrid.
+ * Observations that are not normalised get the entropy and novelty bonuses instead, since the barrier harms on MiniGrid.
  */
 const LOG_BARRIER = { each: 0.015, most: 0.1 }
 
@@ -98,16 +98,15 @@ const ADAPTED_BY = {
 
 /** The returned hyperparameters are fitted to the user's given ones, but do not include them. */
 export function fittedPreset(preset: Preset, situation: Situation): Preset & { readonly sizing: Sizing } {
-  const { actionSpace, budget, given, searched } = situation
+  const { actionSpace, given, searched } = situation
   const actions = actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length
   const usual: Values = {
     ...preset.hyperparameters,
     policyLag: situation.policyLag,
-    ...exploration(actions, budget),
+    ...exploration(actions, situation),
     // The KL divergences of independent action dimensions add up, so the target grows with their number.
     adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.6)),
     ...(!situation.isNormalised && actionSpace.kind === 'discrete' && { noveltyBonus: NOVELTY_BONUS }),
-    ...(situation.isNormalised && actions === 0 && { logBarrier: firstBarrier(actionSpace) }),
     ...byObservation(situation),
     // An entropy bonus would increase the standard deviation of continuous actions without bound.
     ...(actionSpace.kind === 'box' && { entropyCoefficient: 0 }),
@@ -127,10 +126,13 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset & { r
 }
 
 /** `actions` counts the continuous ones. */
-function exploration(actions: number, budget: number): Values {
+function exploration(actions: number, { actionSpace, budget, isNormalised, given }: Situation): Values {
   const stepsOf = ({ share, mostSteps }: typeof EXPLORATION): number => Math.min(mostSteps, Math.ceil(share * budget))
-  if (actions === 0) return { explorationSteps: stepsOf(EXPLORATION), prolongsExploration: false }
-  return { noiseCorrelation: rounded(CORRELATED_START.correlation / actions), noiseFadeSteps: stepsOf(CORRELATED_START), logStdRate: 1 }
+  if (actions > 0)
+    return { noiseCorrelation: rounded(CORRELATED_START.correlation / actions), noiseFadeSteps: stepsOf(CORRELATED_START), logStdRate: 1 }
+  return isNormalised || given.logBarrier
+    ? { logBarrier: firstBarrier(actionSpace), explorationSteps: stepsOf(EXPLORATION), prolongsExploration: false, entropyCoefficient: 0 }
+    : {}
 }
 
 function firstBarrier(space: Space): number {

@@ -138,7 +138,9 @@ export class Boosted {
   async #firstMove(snapshot: TakenSnapshot): Promise<number> {
     const { moves, learner, run } = this.#options
     const way = (await moves.measure(snapshot)) ?? 0
-    return way <= ROUNDING * normOf(snapshot.parameters) ? 0 : way / Math.sqrt(Math.max(1, learner.progress().updates / run.manifest.averaging.period))
+    return way <= ROUNDING * normOf(snapshot.parameters)
+      ? 0
+      : way / Math.sqrt(Math.max(1, learner.progress().updates / run.manifest.averaging.period))
   }
 
   /** Turns the replica at the end of `round` into its snapshot, in place. Returns the next round's `moved`. */
