@@ -1,0 +1,25 @@
+"""Times one call of `grapevine.train` for call.ts: python call.py ID STEPS SEED."""
+
+import json
+import sys
+import time
+
+import grapevine
+import gymnasium
+
+
+def main(name: str, steps: int, seed: int) -> dict[str, float]:
+    """The moments of the first and the last step lie between two reports, and follow from the mean speed."""
+    reports: list[tuple[float, int]] = []
+    env, began = gymnasium.make(name), time.monotonic()
+    policy = grapevine.train(env, steps, seed=seed, verbose=False, callback=lambda now: reports.append((time.monotonic(), now.steps)))
+    ended, summary = time.monotonic(), policy.summary
+    (first_at, first), *_, (last_at, last) = [report for report in reports if 0 < report[1] < steps]
+    step_seconds = (last_at - first_at) / (last - first)
+    before, after = first_at - first * step_seconds - began, ended - last_at - (summary.steps - last) * step_seconds
+    times = {"seconds": ended - began, "before": before, "after": after, "outside": (before + after) / (ended - began)}
+    return {**times, "learned": float(summary.learned is True), "return": summary.mean}
+
+
+if __name__ == "__main__":
+    print(json.dumps(main(sys.argv[1], int(sys.argv[2]), int(sys.argv[3]))))
