@@ -26,7 +26,7 @@ export function kernelsInUse(build: KernelBuild, obstacle: NativeObstacle | null
   if (build === 'avx2' || build === 'avx512') return { build, native: true, fixable: false, summary: NAMES[build] }
   const passedOver = deterministic
     ? `${flag('deterministic', true)} excludes the native ones`
-    : 'the native ones are installed, but did not win the comparison at the start'
+    : 'the native ones are installed, but failed the check of their results at the start'
   const fixable = !deterministic && obstacle !== null && obstacle !== 'platform' && obstacle !== 'cpu'
   return { build, native: false, fixable, summary: `${NAMES[build]}; ${obstacle === null ? passedOver : ADVICE[obstacle]}` }
 }

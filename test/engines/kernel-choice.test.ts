@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fastestFirst, rankKernels } from '../../src/engines/wasm/builds.ts'
+import { nativeObstacle } from '../../src/engines/wasm/kernels/native.ts'
 
 const order = (relaxed: number, deterministic: number, wide: number) => {
   const milliseconds = { relaxed, deterministic, wide }
@@ -14,13 +15,11 @@ test('the fastest build is taken, and the relaxed one only where it gains more t
   assert.deepEqual(order(0.2, 0.27, 0.21), ['wide', 'relaxed', 'deterministic'])
 })
 
-test('AVX2 must gain 1.1 times', () => {
-  const best = (milliseconds: number) =>
-    fastestFirst([
-      { build: 'avx2', milliseconds },
-      { build: 'wide', milliseconds: 1 },
-    ])[0]
-  assert.deepEqual([0.88, 0.94].map(best), ['avx2', 'wide'])
+test('no timing can reject the native build', (context) => {
+  // On this clock every build takes equally long.
+  let nowMs = 0
+  context.mock.method(performance, 'now', () => nowMs++)
+  assert.match(rankKernels()[0]!, nativeObstacle() === null ? /^avx/ : /^deterministic$/)
 })
 
 test('a machine measures once', () => {

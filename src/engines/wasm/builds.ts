@@ -3,8 +3,8 @@
  * relaxed (with fused multiply-add), wide (256-bit SIMD) and native (an addon for AVX2 or AVX-512).
  *
  * The wide build is compiled by an experimental pass of V8, so it is used only if it matches the deterministic build bit for bit on a probe
- * network that uses every kernel. A native build is used only if it gives nearly the same numbers. The remaining builds are ranked by their
- * speed on layers as large as those that dominate training. On small layers, the differences are below the noise of a busy machine.
+ * network that uses every kernel. A native build is used only if it gives nearly the same numbers, and then always, so that a
+ * noisy timing cannot reject it. Without one, the builds are ranked by their speed on layers as large as those that dominate training.
  */
 
 import type { NetworkSpec } from '../../ports/model.ts'
@@ -30,14 +30,13 @@ const TIMED_ROWS = 48
 /** The number of timed passes per build. The builds take turns, and all passes together take 15 ms. */
 const TIMED_RUNS = 10
 /**
- * The factor by which a build must be faster to be preferred, if its results differ from those of other machines. For comparison, on x86
+ * The factor by which the relaxed build must be faster to be preferred, as its results differ from those of other machines. On x86
  * the wide build takes 0.75 of the relaxed build's time with AVX2 and 1.7 without. The deterministic build takes 1.3 with fused
- * multiply-add and 1.0 without. The native builds' handicap also covers that the others gain more from skipping the zeros that ReLUs
- * produce, which the timed layers (tanh) lack: where AVX2 gains 1.24 on those, it gains 1.10 on layers with ReLU.
+ * multiply-add and 1.0 without.
  */
-const HANDICAPS: Readonly<Partial<Record<KernelBuild, number>>> = { relaxed: 1.1, avx2: 1.1, avx512: 1.2 }
+const RELAXED_HANDICAP = 1.1
 
-const fuses = (build: KernelBuild): boolean => build in HANDICAPS
+const fuses = (build: KernelBuild): boolean => build !== 'deterministic' && build !== 'wide'
 
 const timed: NetworkSpec = {
   input: [64],
@@ -105,17 +104,16 @@ function rank(): readonly KernelBuild[] {
   const isWideRight = agrees(wide, 0)
   // The native build falls back to the wide build's code for whatever the addon does not do, so it needs a correct wide build.
   const native = isWideRight ? (load('avx512') ?? load('avx2')) : null
-  // The native and the relaxed build both fuse multiply and add. Prefer the native one, which has wider vectors.
-  const fused = agrees(native, NATIVE_TOLERANCE) ? native : load('relaxed')
-  const right = [fused, reference, isWideRight ? wide : null].filter((kernels) => kernels !== null)
+  if (agrees(native, NATIVE_TOLERANCE)) return [native!.build, 'wide', 'deterministic']
+  const right = [load('relaxed'), reference, isWideRight ? wide : null].filter((kernels) => kernels !== null)
   const milliseconds = fastestOfEach(TIMED_RUNS, right.map(largePass))
   return fastestFirst(right.map(({ build }, i) => ({ build, milliseconds: milliseconds[i]! })))
 }
 
-/** Sorts the builds by their measured time multiplied by their entry in HANDICAPS. */
+/** Sorts the builds by their measured time with RELAXED_HANDICAP. */
 export function fastestFirst(timings: readonly { readonly build: KernelBuild; readonly milliseconds: number }[]): readonly KernelBuild[] {
   return timings
-    .map(({ build, milliseconds }) => ({ build, cost: milliseconds * (HANDICAPS[build] ?? 1) }))
+    .map(({ build, milliseconds }) => ({ build, cost: milliseconds * (build === 'relaxed' ? RELAXED_HANDICAP : 1) }))
     .sort((a, b) => a.cost - b.cost)
     .map(({ build }) => build)
 }
