@@ -153,6 +153,8 @@ export class Explainer {
         for (const column of this.#hidden.columns) observations[at + column] = remembered[from + column]!
       }
     }
-    return overlay(inner, changingObservations(inner, pass))
+    // Every row is remembered, so none may stand still after its last episode.
+    const { ignore: _, ...stepped } = overlay(inner, changingObservations(inner, pass))
+    return stepped
   }
 }

@@ -68,6 +68,14 @@ test('every constant action is tried where that is cheap, and the verdict says i
   assert.deepEqual(await judged({ choices: [], continuous: 30 }, 1e9), [true, 0, 3, false])
 })
 
+test('without time to spare, sampled actions are played only if they could change the verdict', async () => {
+  for (const [winner, episodes] of Object.entries({ greedy: 0, sampled: 10 })) {
+    const contest = contestOf((player) => Number(player === winner))
+    const { learned } = await verdictOf(contest, FACTS, 0, never)
+    assert.deepEqual([learned, contest.outcomesOf('sampled').length], [true, episodes])
+  }
+})
+
 test('a policy that is good only with sampled actions has learned, and one that leads on few episodes is not judged', async () => {
   const pump = await verdictOf(contestOf((player) => (player === 'sampled' ? 20 : player === 'random' ? 5 : 0.5)))
   assert.deepEqual([pump.learned, pump.needsSampling, pump.sampled!.mean, pump.greedy.mean], [true, true, 20, 0.5])

@@ -149,6 +149,12 @@ export class Bridge implements Transport {
     return false
   }
 
+  /** Only rows that are whole environments with one player can be skipped. */
+  ignore(flags: Uint8Array | null): void {
+    const { description } = this.#plan
+    if (!description.vector && !description.players && !isTeam(description)) this.#direct.ignored = flags
+  }
+
   poll(): void {
     this.#direct.poll()
   }

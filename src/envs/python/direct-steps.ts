@@ -6,7 +6,7 @@
 import { readSync, writeSync } from 'node:fs'
 import { parsedJson } from '../../util/json.ts'
 import { RECEIPT_WORDS } from './answer-file.ts'
-import { HEADER_BYTES, isRowsLength, KIND, newFrame, setSequence } from './frames.ts'
+import { HEADER_BYTES, isRowsLength, KIND, newFrame, partialStepFrame, setSequence } from './frames.ts'
 import { LaneSlots } from './lane-slots.ts'
 import { TEXT_BYTES_MAX } from './limits.ts'
 import { ANSWER_FILE, type BridgePlan, LISTENING, PIPE, PULSE, READY, RECEIPTS, type RowNotice, SENT, WRITING } from './plan.ts'
@@ -26,6 +26,8 @@ export interface DirectOwner {
 export class DirectSteps {
   /** The number of lanes whose answer has not been read yet. */
   open = 0
+  /** The flags of `VectorEnvironment.ignore`. */
+  ignored: Uint8Array | null = null
   readonly #plan: BridgePlan
   readonly #owner: DirectOwner
   readonly #lanes: readonly { readonly slots: LaneSlots; readonly frame: Uint8Array; readonly actions: Int32Array | Float32Array }[]
@@ -48,7 +50,7 @@ export class DirectSteps {
 
   /** Returns false if the worker is not ready for a direct step. */
   begin(lane: number, actions: Int32Array | Float32Array): boolean {
-    const { words } = this.#plan.lanes[lane]!
+    const { words, first, layout } = this.#plan.lanes[lane]!
     Atomics.store(words, WRITING, 1)
     const isReady = Atomics.load(words, READY) === 1
     if (isReady) {
@@ -56,8 +58,10 @@ export class DirectSteps {
       words[SENT] = this.#sequence = (this.#sequence % SEQUENCE_MAX) + 1
       this.open++
       own.actions.set(actions)
-      setSequence(own.frame, this.#sequence)
-      writeWhole(words[PIPE]!, own.frame)
+      const ignored = this.ignored?.subarray(first, first + layout.count)
+      const frame = ignored?.includes(1) ? partialStepFrame(own.frame, ignored) : own.frame
+      setSequence(frame, this.#sequence)
+      writeWhole(words[PIPE]!, frame)
     }
     Atomics.store(words, WRITING, 0)
     return isReady

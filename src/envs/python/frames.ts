@@ -24,6 +24,7 @@ export const KIND = {
   render: 4,
   move: 5,
   directStep: 6,
+  partialStep: 7,
   goals: 8,
   ready: 16,
   rows: 17,
@@ -60,6 +61,14 @@ export function newFrame(kind: Kind, length: number): Uint8Array {
   view.setUint32(0, MAGIC, true)
   view.setUint32(4, kind, true)
   view.setUint32(12, length, true)
+  return frame
+}
+
+/** The frame of a direct `step`, followed by a flag for each row that need not be stepped. */
+export function partialStepFrame(step: Uint8Array, ignored: Uint8Array): Uint8Array {
+  const frame = newFrame(KIND.partialStep, step.length - HEADER_BYTES + ignored.length)
+  frame.set(step.subarray(HEADER_BYTES), HEADER_BYTES)
+  frame.set(ignored, step.length)
   return frame
 }
 

@@ -42,6 +42,7 @@ export interface Transport extends Pick<VectorEnvironment, 'observationSpace' | 
    * or `sleep` has read.
    */
   poll?(): void
+  ignore?: VectorEnvironment['ignore']
   isDone(lane: number): boolean
   /** Whether the lane may be hung, in which case the caller must wait for it before any other lane. */
   isOverdue?(lane: number): boolean

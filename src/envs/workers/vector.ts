@@ -101,6 +101,10 @@ export class WorkerVector implements VectorEnvironment {
     return !ofAnyLane
   }
 
+  ignore(flags: Uint8Array | null): void {
+    this.#transport.ignore?.(flags)
+  }
+
   finalInfo(row: number): EpisodeInfo | undefined {
     return this.#transport.infos[row]
   }

@@ -94,9 +94,11 @@ export async function judge<Policy>(
   }
   await contest.played('random')
   const isWon = await beatsAll(greedy)
-  // Once greedy actions have won, sampled ones cannot change the verdict, and get only the time of a follow-up.
+  // Once greedy actions have won, sampled ones cannot change the verdict, so they begin only if time is left, and go on as a follow-up.
   const whileLeading: Patience = (standing) => standing.state === 'leads' && mayGoOn(isWon ? { ...standing, state: 'won' } : standing)
-  const samplesBetter = sampled !== null && (await contest.wins(sampled, greedy, whileLeading))
+  const { outcomes, ms } = await contest.played(greedy)
+  const triesSampled = !isWon || mayGoOn({ state: 'trails', rounds: 0, episodes: outcomes.length, nextMs: ms })
+  const samplesBetter = sampled !== null && triesSampled && (await contest.wins(sampled, greedy, whileLeading))
   const needsSampling = !isWon && sampled !== null && (samplesBetter || score(greedy).cut > 0) && (await beatsAll(sampled))
   const baselines = { random: score('random'), constant: score(ranked(tried)[0]!), constants: tried.length, hasAllConstants: areAll }
   if (baselines.random.count === 0 || baselines.constant.count === 0) return unjudged(score(greedy))

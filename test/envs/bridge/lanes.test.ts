@@ -29,6 +29,20 @@ describe('lanes', { skip: withoutGymnasium() }, () => {
     assert.ok(cost.stepMs > 4 && cost.workerBytes > 10e6, JSON.stringify(cost))
   })
 
+  test('an ignored row is not stepped, and the others are', { skip: process.platform === 'win32' }, (context) => {
+    const vector = makeVectorEnv('gym:CartPole-v1', 4, { processes: 2 })
+    context.after(() => vector.close())
+    const [out, flags] = [allocateBuffers(vector), Uint8Array.of(0, 0, 1, 0)]
+    vector.ignore!(flags)
+    vector.reset(1, out.observations)
+    const before = out.observations.slice(8, 12)
+    vector.step(new Int32Array(4), out)
+    assert.deepEqual([[...out.rewards], out.observations.slice(8, 12)], [[1, 1, 0, 1], before])
+    flags[1] = 1
+    vector.step(new Int32Array(4), out)
+    assert.deepEqual([...out.rewards], [1, 0, 0, 1])
+  })
+
   test('a lane that is held up, or whose process is killed, holds up no other', (context) => {
     const gate = join(scratchFolder(), 'gate')
     const options = { gate, processes: 2 }

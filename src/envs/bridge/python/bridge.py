@@ -13,6 +13,7 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
     RESET  flags u8[w] padded to 8, seeds u64[w] (all ones: the stream goes on), JSON                       -> ROWS
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
     DIRECT as STEP, but the rows and notices go to the answer file (grapevine_bridge/answer_file.py)
+    PARTIAL as DIRECT, followed by flags u8[n] of the rows that are not stepped
     RENDER row u32                                                                                          -> PICTURE
     MOVE   JSON: name (of an opponent), observation, mask, seed                                             -> MOVED, JSON: action or reason
     GOALS  k u32, achieved and desired goals f32[k, 2, g], a line with the info of each                      -> REWARDS
@@ -57,7 +58,7 @@ del sys.path[0]
 
 MAGIC = 0x31425647
 HEADER = struct.Struct("<IIII")
-OPEN, RESET, STEP, RENDER, MOVE, DIRECT = 1, 2, 3, 4, 5, 6
+OPEN, RESET, STEP, RENDER, MOVE, DIRECT, PARTIAL = 1, 2, 3, 4, 5, 6, 7
 READY, ROWS, FAILED, NOTICE, PICTURE, ALIVE, MOVED = 16, 17, 18, 19, 20, 21, 22
 GOALS, REWARDS = 8, 25
 STREAM_GOES_ON = 2**64 - 1
@@ -152,6 +153,8 @@ def serve(pipes):
         try:
             if kind == DIRECT or kind == STEP:
                 ended = rows.step(payload)
+            elif kind == PARTIAL:
+                ended = rows.step(payload[: -rows.count], payload[-rows.count :])
             elif kind == RESET:
                 ended = reset(rows, payload)
             elif kind == RENDER:
@@ -181,7 +184,7 @@ def serve(pipes):
             pipes.write_json(FAILED, sequence, refusal.json)
             return
         length = rows.fixed_bytes + ended * rows.row_bytes
-        if kind == DIRECT:
+        if kind == DIRECT or kind == PARTIAL:
             answer_file.write(sequence, memoryview(rows.frame)[HEADER.size : HEADER.size + length], rows.notices)
             rows.notices.clear()
             continue

@@ -165,7 +165,7 @@ class Rows:
                 self.begin(at, seed, options)
         return 0
 
-    def step(self, payload):
+    def step(self, payload, ignored=None):
         if self.ended:
             self.flags[:] = 0
         self.steps += 1
@@ -173,8 +173,8 @@ class Rows:
         self.ended = False
         if self.is_team:
             self.over[:] = 0
-        if self.plain is None or overdue:
-            self.advance_all(self.form.read(payload, self.worlds), overdue)
+        if self.plain is None or overdue or ignored:
+            self.advance_all(self.form.read(payload, self.worlds), overdue, ignored)
         else:
             self.plain.advance(payload)
         if self.checks and not surely_numbers(self.seen):
@@ -192,8 +192,11 @@ class Rows:
             self.report(0)
         return self.pack_finals() if self.autoreset and self.ended else 0
 
-    def advance_all(self, actions, overdue):
+    def advance_all(self, actions, overdue, ignored):
         for at in range(len(self.worlds)):
+            if ignored and ignored[at]:
+                self.rewards[at] = 0
+                continue
             instances.turn(at)
             try:
                 if at in overdue:

@@ -61,7 +61,8 @@ class Rows(single.Rows):
         self.ended = False
         return 0
 
-    def step(self, payload: bytes) -> int:
+    def step(self, payload: bytes, ignored: bytes | None = None) -> int:
+        """A vector steps all its rows, also those that are `ignored`."""
         actions = numpy.frombuffer(payload, self._action_type).reshape(self.count, -1)
         self.flags[:] = self.over[:] = 0
         self.ended = False
