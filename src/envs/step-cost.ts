@@ -10,7 +10,9 @@ export interface CallTimes {
   readonly resets: readonly CallTime[]
   /** Episodes that ended in those steps. */
   readonly episodes: number
-  /** The memory of one worker process, or null if unknown. */
+  /** For each step, how long the processes that the instance started computed, and waited for a core. */
+  readonly children?: readonly [cpuMs: number, queuedMs: number]
+  /** The memory of one worker with those processes, or null if unknown. */
   readonly workerBytes: number | null
 }
 
@@ -44,7 +46,7 @@ function spreadTicks(times: readonly CallTime[]): CallTime[] {
  * one-off compiling, connecting or garbage collection. Null if no step was timed.
  */
 export function stepCostOf(times: CallTimes, maxEpisodeSteps: number | null, platform: string): StepCost | null {
-  const { episodes, workerBytes } = times
+  const { episodes, workerBytes, children: [childrenMs, queuedMs] = [0, 0] } = times
   const [steps, resets] = platform === 'win32' ? [spreadTicks(times.steps), spreadTicks(times.resets)] : [times.steps, times.resets]
   if (steps.length === 0) return null
   const byWall = (times: readonly CallTime[]) => times.toSorted((one, other) => one[0] - other[0])
@@ -54,7 +56,8 @@ export function stepCostOf(times: CallTimes, maxEpisodeSteps: number | null, pla
   const [reset = [0, 0]] = byWall(resets)
   const episodeSteps = episodes > 0 ? steps.length / episodes : (maxEpisodeSteps ?? USUAL_EPISODE_STEPS)
   const each = (of: 0 | 1) => usual.reduce((sum, time) => sum + time[of], 0) / usual.length + reset[of] / episodeSteps
-  return { stepMs: each(0), cpuMs: Math.min(each(0), each(1)), workerBytes: workerBytes ?? USUAL_WORKER_BYTES }
+  const cpuMs = Math.min(each(0), each(1)) + childrenMs
+  return { stepMs: Math.max(cpuMs, each(0) - queuedMs), cpuMs, workerBytes: workerBytes ?? USUAL_WORKER_BYTES }
 }
 
 /** The milliseconds in which one worker steps `count` instances once. */

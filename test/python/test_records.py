@@ -82,7 +82,7 @@ class Files(WithOutput):
 
     def test_the_next_worker_puts_back_what_nobody_could_and_keeps_what_it_replaces(self):
         (self.out / "a").write_text("trained")
-        with self.worker("open('a', 'w'); guards[0]._restorer.kill()") as check:
+        with self.worker("open('a', 'w'); guards[0].restorer.kill()") as check:
             check.kill()
         (self.out / "a").write_text("edited")
         with self.worker(""):

@@ -2,8 +2,8 @@
  * The memory used by this process's Python workers and their descendants, read from Linux's /proc; 0 on other systems. Other children, such
  * as launched peers, have their own limits. Mapped files are left out, because the kernel reclaims them before it kills a process.
  */
-import { readFileSync } from 'node:fs'
-import { readdir, readFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
+import { childrenOf, withDescendants } from './descendants.ts'
 
 const KIB = 1_024
 
@@ -13,10 +13,9 @@ const KIB = 1_024
  */
 export async function workersMemory(roomBytes: number): Promise<number> {
   if (process.platform !== 'linux') return 0
-  const workers = new Set<string>()
-  for (const child of await childrenOf('self')) if ((await read(child, 'cmdline')).includes('/bridge.py\0')) workers.add(child)
-  // The loop also visits what it adds.
-  for (const worker of workers) for (const child of await childrenOf(worker)) workers.add(child)
+  const workers: string[] = []
+  for (const child of childrenOf('self'))
+    if ((await read(child, 'cmdline')).includes('/bridge.py\0')) workers.push(...withDescendants([child]))
   const atMost = await sum(workers, 'status', /^Rss(?:Anon|Shmem):\s+(\d+)/gm)
   if (atMost <= roomBytes) return atMost
   // Older kernels give only the total.
@@ -27,20 +26,6 @@ async function sum(pids: Iterable<string>, file: string, sizes: RegExp): Promise
   let bytes = 0
   for (const pid of pids) for (const [, kib] of (await read(pid, file)).matchAll(sizes)) bytes += KIB * Number(kib)
   return bytes
-}
-
-async function childrenOf(pid: string): Promise<string[]> {
-  const threads = await readdir(`/proc/${pid}/task`).catch(() => [])
-  // Read synchronously. These files never block and there is one per thread, and each asynchronous read would cost four wake-ups.
-  const lists = threads.map((thread) => {
-    try {
-      return readFileSync(`/proc/${pid}/task/${thread}/children`, 'utf8')
-    } catch {
-      // The thread has ended meanwhile.
-      return ''
-    }
-  })
-  return lists.join(' ').match(/\d+/g) ?? []
 }
 
 /** Reads a file of /proc/PID. Returns an empty string if the process has exited. */

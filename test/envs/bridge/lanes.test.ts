@@ -1,17 +1,34 @@
 /** Python processes as lanes, and the timing of their steps. Skipped, and said so, where python3 lacks Gymnasium; never in CI. */
 import assert from 'node:assert/strict'
-import { rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { allocateBuffers } from '../../../src/envs/buffers.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { mostlyWaits } from '../../../src/learn/machine/costs.ts'
+import { measuredModule } from '../../../src/platform/node/threads/preflight.ts'
 import { pythonStepCost } from '../../../src/platform/node/threads/task-times.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 import { buffers, children, withoutGymnasium } from './support.ts'
 
 const idOf = (file: string, options: Readonly<Record<string, unknown>>) => chooseTask(join(import.meta.dirname, file), options).id
+
+/** A module around the simulator of heavy_simulator.py. */
+const SIMULATED = `
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+const code = ${JSON.stringify(readFileSync(join(import.meta.dirname, 'heavy_simulator.py'), 'utf8').split('"""')[3])}
+export async function make() {
+  const simulator = spawn('python3', ['-S', '-c', code])
+  const step = async () => {
+    simulator.stdin.write('\\n')
+    await once(simulator.stdout, 'data')
+    return { observation: 0, reward: 0, terminated: false, truncated: false }
+  }
+  const space = { kind: 'discrete', n: 2 }
+  return { observationSpace: space, actionSpace: space, reset: step, step, close: () => simulator.kill() && once(simulator, 'exit') }
+}`
 
 describe('lanes', { skip: withoutGymnasium() }, () => {
   test('the cost of a step is its computing and its waiting, without the time in the queue for a core', () => {
@@ -27,6 +44,15 @@ describe('lanes', { skip: withoutGymnasium() }, () => {
     const options = { step_s: 0.005 }
     const cost = pythonStepCost(idOf('workers.py', options), options)!
     assert.ok(cost.stepMs > 4 && cost.workerBytes > 10e6, JSON.stringify(cost))
+  })
+
+  test("the CPU time and memory of a simulator's process count, in Python and in a module", {
+    skip: process.platform !== 'linux',
+  }, async () => {
+    const module = join(scratchFolder(), 'simulated.mjs')
+    writeFileSync(module, SIMULATED)
+    for (const cost of [pythonStepCost(idOf('heavy_simulator.py', {}), {}), (await measuredModule(module, {})).cost])
+      assert.ok(cost!.cpuMs > 10 && cost!.workerBytes > 200e6, JSON.stringify(cost))
   })
 
   test('an ignored row is not stepped, and the others are', { skip: process.platform === 'win32' }, (context) => {

@@ -6,12 +6,17 @@ import { makeVectorEnv, registerEnv } from '../../../envs/registry.ts'
 import { type CallTime, type CallTimes, USUAL_WORKER_BYTES } from '../../../envs/step-cost.ts'
 import type { VectorEnvironment } from '../../../envs/types.ts'
 import { overlay } from '../../../envs/wrappers/layer.ts'
+import { childrenOf, childTimes, residentBytes, withDescendants } from '../descendants.ts'
 import { threadCpuMs, threadQueuedMs } from '../threads/thread-cpu.ts'
 
 /** The number of steps after which V8 has optimised the code around a module's step. They take about 20 ms. */
 const WARM_UP_STEPS = 1_000
 
 const IDLE = 'grapevine/Idle-v0'
+
+/** The child processes from before this thread imported the environment. All later ones count as the environment's. */
+const earlier = childrenOf('self')
+const started = () => withDescendants(childrenOf('self').filter((pid) => !earlier.includes(pid)))
 
 /**
  * Wraps `vector` to time its calls. A step that ends the first instance's episode includes a reset, and is counted as a reset. Remote
@@ -20,6 +25,7 @@ const IDLE = 'grapevine/Idle-v0'
 export function timedVector(vector: VectorEnvironment, isRemote = false): { readonly vector: VectorEnvironment; times(): CallTimes } {
   const steps: CallTime[] = []
   const resets: CallTime[] = []
+  let children: ReturnType<typeof watchChildren> | undefined
   const timeOf = (call: () => void): CallTime => callTime(call, isRemote ? processCpuMs : threadCpuMs)
   const timed = overlay(vector, {
     reset: (seed, observations) => void resets.push(timeOf(() => vector.reset(seed, observations))),
@@ -28,12 +34,25 @@ export function timedVector(vector: VectorEnvironment, isRemote = false): { read
       const ended = (vector.team?.over[0] ?? out.terminated[0]! | out.truncated[0]!) !== 0
       if (ended) resets.push(time)
       else steps.push(time)
+      // The first step may start them.
+      children ??= watchChildren()
     },
   })
   // If every step ends an episode, steps and resets cannot be told apart, so all of them count as steps.
   const times = () =>
     steps.length === 0 ? { steps: resets.slice(1), resets: [], episodes: 0 } : { steps, resets, episodes: resets.length - 1 }
-  return { vector: timed, times: () => ({ ...times(), workerBytes: threadBytes() }) }
+  return { vector: timed, times: () => ({ ...times(), ...children!(steps.length + resets.length - 2) }) }
+}
+
+/** The returned function gives the cost of the environment's processes in the `steps` since now, and the memory of a worker with them. */
+function watchChildren(): (steps: number) => Pick<CallTimes, 'children' | 'workerBytes'> {
+  const [before, beganMs] = [childTimes(started()), performance.now()]
+  return (steps) => {
+    const [passedMs, pids] = [performance.now() - beganMs, started()]
+    const now = childTimes(pids)
+    const each = (of: 0 | 1) => Math.min(passedMs, Math.max(0, now[of] - before[of])) / Math.max(1, steps)
+    return { children: [each(0), each(1)], workerBytes: threadBytes() + residentBytes(pids) }
+  }
 }
 
 /** The memory of this thread, with the data of the module and its instance. */

@@ -1,4 +1,4 @@
-"""What steps and resets of the instance that is described cost: wall time, CPU time, and the memory of this process.
+"""What steps and resets of the instance that is described cost: wall time, CPU time, and memory, with those of the processes that it starts.
 
 Actions are random among those that the masks allow. Timing ends at the first exception, which training reports, and a call that takes too long is
 interrupted. Time spent waiting for a core is left out where the kernel tells it, so that a busy machine does not look like a waiting environment.
@@ -7,8 +7,6 @@ interrupted. Time spent waiting for a core is left out where the kernel tells it
 from __future__ import annotations
 
 import contextlib
-import os
-import sys
 import time
 from collections.abc import Callable, Iterator
 from random import Random
@@ -16,12 +14,11 @@ from typing import Any
 
 from .agents.random_play import random_actions
 from .life.interrupts import set_alarm
+from .usage import children_s, queued_s, resident_bytes
 
 # Steps that are timed, and seconds after which no further one begins: enough for a mean, and little beside the start of Python.
 STEPS_MAX = 200
 STEPS_S = 0.1
-# Steps that are timed however long they take: the first often compiles or connects.
-STEPS_MIN = 2
 # Seconds of a first reset above which it is not repeated.
 RESET_S = 0.25
 # Seconds after which timing is interrupted.
@@ -39,6 +36,7 @@ class Stopwatch:
         self._steps: list[list[float]] = []
         self._resets: list[list[float]] = []
         self._episodes = 0
+        self._children = [0.0, 0.0]
         self._world: Any = None
         # Observations, infos, and whether the episode is over, as of the last call.
         self._seen: tuple[Any, Any, bool] = ([], [], True)
@@ -62,18 +60,32 @@ class Stopwatch:
                 set_alarm(0, late)
         except (Exception, SystemExit, _Late):  # noqa: BLE001, S110
             pass
-        return {"steps": self._steps, "resets": self._resets, "episodes": self._episodes, "workerBytes": _resident_bytes()}
+        return {"steps": self._steps, "resets": self._resets, "episodes": self._episodes, "children": self._children, "workerBytes": resident_bytes()}
+
+    def _repeat(self, step: Callable[[], bool]) -> None:
+        """Calls `step`, until it returns False or enough are timed. Child processes count from the second step, because the first may start them."""
+        end = time.monotonic() + STEPS_S
+        if not self._steps:
+            step()
+        first, before, began = len(self._steps), children_s(), time.monotonic()
+        while step() and len(self._steps) < STEPS_MAX and time.monotonic() < end:
+            pass
+        passed, steps = time.monotonic() - began, max(1, len(self._steps) - first)
+        self._children = [1000 * min(passed, max(0, now - then)) / steps for now, then in zip(children_s(), before)]
 
     def _play(self, form: Any) -> None:
         world, random = self._world, Random(0)
         resets_quickly = self._resets[0][0] <= 1000 * RESET_S
-        end = time.monotonic() + STEPS_S
-        while len(self._steps) < STEPS_MIN or (len(self._steps) < STEPS_MAX and time.monotonic() < end):
+
+        def step() -> bool:
             if self._seen[2]:
                 if not resets_quickly:
-                    return
+                    return False
                 world.reset(None, None)
             world.play(random_actions(world, form, *self._seen[:2], random))
+            return True
+
+        self._repeat(step)
         # The first one often loads what later ones find.
         if resets_quickly and len(self._resets) == 1:
             world.reset(None, None)
@@ -97,25 +109,3 @@ class Stopwatch:
             wall, cpu = time.perf_counter() - wall, time.process_time() - cpu
             wall = max(min(wall, cpu), wall - (queued_s() - queued))
             times.append([1000 * wall, 1000 * cpu])
-
-
-def _proc_field(path: str, index: int) -> int | None:
-    try:
-        with open(path, "rb") as file:
-            return int(file.read().split()[index])
-    except (OSError, IndexError, ValueError):
-        return None
-
-
-def queued_s(process: str = "thread-self") -> float:
-    return (_proc_field(f"/proc/{process}/schedstat", 1) or 0) / 1e9
-
-
-def _resident_bytes() -> int | None:
-    if sys.platform == "darwin":
-        import resource
-
-        return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-    # Linux's ru_maxrss begins with that of the parent.
-    pages = _proc_field("/proc/self/statm", 1)
-    return None if pages is None else pages * os.sysconf("SC_PAGE_SIZE")

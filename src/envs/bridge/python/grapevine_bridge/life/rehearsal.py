@@ -28,7 +28,7 @@ from ..lives import SWITCHES
 from ..order import PART_ORDER
 from ..refusal import reason_of
 from ..sequences import MAX_ROWS
-from ..timing import queued_s
+from ..usage import queued_s
 from ..vectors.description import begun
 from ..vectors.drivers import Driver
 from ..worlds import SharedWorld, SoloWorld, world_of

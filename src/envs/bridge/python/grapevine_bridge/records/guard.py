@@ -28,7 +28,7 @@ TRAINING_FILES_MAX = 1_000
 class Guard(threading.local):
     """`use`: an `InstanceUse` of ports/files.ts, with the worker's identity. `refuse` reports why the worker ends."""
 
-    _restorer: subprocess.Popen[bytes] | None = None
+    restorer: subprocess.Popen[bytes] | None = None
 
     def __init__(self, use: Mapping[str, Any], refuse: Callable[[str], None] = print) -> None:
         self._use, self._refuse = use, refuse
@@ -44,9 +44,9 @@ class Guard(threading.local):
     def finish(self) -> None:
         self._is_inside = True
         ledger.settle(self._use["worker"])
-        if Guard._restorer is not None:
-            Guard._restorer.kill()
-            Guard._restorer.wait()
+        if Guard.restorer is not None:
+            Guard.restorer.kill()
+            Guard.restorer.wait()
 
     def _on_event(self, event: str, arguments: tuple[Any, ...]) -> None:
         paths, is_safe = ([], True) if self._is_inside else writes.changed_by(event, arguments)
@@ -96,11 +96,11 @@ class Guard(threading.local):
             entry.store()
         if not is_safe:
             entry.save_contents()
-        if Guard._restorer is None and (entry.before or entry.is_temporary):
+        if Guard.restorer is None and (entry.before or entry.is_temporary):
             # Without its owner's mark and session, the process is not ended together with a killed worker.
             variables = {name: value for name, value in os.environ.items() if not name.startswith("GRAPEVINE_")}
             command, null = [sys.executable, "-IS", ledger.__file__, str(ledger.FOLDER), self._use["worker"]], subprocess.DEVNULL
-            Guard._restorer = subprocess.Popen(command, env=variables, stdin=null, stdout=null, stderr=null, start_new_session=True)
+            Guard.restorer = subprocess.Popen(command, env=variables, stdin=null, stdout=null, stderr=null, start_new_session=True)
 
     def _share(self, entry: Entry, is_safe: bool) -> None:
         """For a file that a running training writes."""

@@ -16,7 +16,7 @@ from ..goals import KEYS
 from ..mask_sources import PROBE_STEPS
 from ..refusal import Refusal, reason_of
 from ..stored_spaces import stored_spaces
-from ..timing import STEPS_MAX, STEPS_MIN, STEPS_S
+from ..timing import STEPS_S
 from ..unsaved import statistics_in, unsaved_statistics
 from .batch import Batch
 from .batched import Misshapen
@@ -52,18 +52,21 @@ class Stopwatch(timing.Stopwatch):
 
     def measure(self, form: Any) -> dict[str, Any]:
         times = super().measure(form)
-        return {**times, **{calls: (numpy.array(times[calls]) / self._world.env.size).tolist() for calls in ("steps", "resets")}}
+        return {**times, **{calls: (numpy.array(times[calls]) / self._world.env.size).tolist() for calls in ("steps", "resets", "children")}}
 
     def _play(self, form: Any) -> None:
         driver, random = self._world.env, numpy.random.default_rng(0)
         batch = Batch(driver, form, driver.size, None)
         with self._timing(self._resets):
             batch.reset(None)
-        end = time.monotonic() + STEPS_S
-        while len(self._steps) < STEPS_MIN or (len(self._steps) < STEPS_MAX and time.monotonic() < end):
+
+        def step() -> bool:
             actions = batch.random_actions(random)
             with self._timing(self._steps):
                 batch.step(actions)
+            return True
+
+        self._repeat(step)
 
 
 def describe(task: Any, arguments: Mapping[str, Any], stopwatch: Stopwatch) -> tuple[dict[str, Any], Any, Any]:

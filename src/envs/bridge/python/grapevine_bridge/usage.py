@@ -1,0 +1,56 @@
+"""What this process, and those that its environment has started, use of the machine. Only Linux tells all of it."""
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+from glob import glob
+
+from .records.guard import Guard
+
+
+def queued_s(process: str = "thread-self") -> float:
+    """The time that it has waited for a core."""
+    return _field(f"/proc/{process}/schedstat", 1) / 1e9
+
+
+def children_s() -> tuple[float, float]:
+    """The CPU time of all descendants, and the time that those which still run have waited for a core."""
+    threads = [path for pid in _descendants() for path in glob(f"/proc/{pid}/task/*/schedstat")]
+    ended = os.times().children_user + os.times().children_system
+    return ended + sum(_field(path, 0) for path in threads) / 1e9, sum(_field(path, 1) for path in threads) / 1e9
+
+
+def resident_bytes() -> int | None:
+    """With the descendants. Pages that those share with other processes count in proportion."""
+    if sys.platform == "darwin":
+        import resource
+
+        return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    # Linux's ru_maxrss begins with that of the parent.
+    pages = _field("/proc/self/statm", 1)
+    kib = sum(int(size) for pid in _descendants() for size in re.findall(rb"\nPss: +(\d+)", _read(f"/proc/{pid}/smaps_rollup")))
+    return pages * os.sysconf("SC_PAGE_SIZE") + 1024 * kib if pages else None
+
+
+def _descendants() -> list[int]:
+    pids, ours = [os.getpid()], Guard.restorer.pid if Guard.restorer else None
+    # The loop also visits what it adds.
+    for pid in pids:
+        pids += [child for path in glob(f"/proc/{pid}/task/*/children") for child in map(int, _read(path).split()) if child != ours]
+    return pids[1:]
+
+
+def _field(path: str, index: int) -> int:
+    fields = _read(path).split()
+    return int(fields[index]) if index < len(fields) else 0
+
+
+def _read(path: str) -> bytes:
+    """Empty without /proc, and for a process that has ended."""
+    try:
+        with open(path, "rb") as file:
+            return file.read()
+    except OSError:
+        return b""
