@@ -4,6 +4,7 @@
  */
 
 import { setPriority } from 'node:os'
+import type { DaemonOverrides } from '../daemon/contract.ts'
 import { checkEvalEnv } from '../daemon/eval-env/fit.ts'
 import { withInitialPolicy } from '../daemon/initial-policy.ts'
 import { withSurvey } from '../daemon/surveyed.ts'
@@ -38,12 +39,12 @@ import { type Io, sshOptions } from './io.ts'
 import { type GraphNote, graphNote, withPartnerGraph } from './partner-graph.ts'
 import type { PeerFlags } from './peer-options.ts'
 import { programOf } from './program-words.ts'
-import { type CreateDaemon, type RunOptions, runDaemon } from './run-daemon.ts'
+import { type CreateDaemon, isWatched, type RunOptions, runDaemon } from './run-daemon.ts'
 
 const DETACH_NEEDS_HOSTS =
   '--detach leaves the training to the peers of --hosts, and none is named; for this machine add --hosts localhost.'
 
-interface LaunchContext extends Context {
+interface LaunchContext extends Context, Pick<DaemonOverrides, 'doing'> {
   /** Wraps the creation of the daemon, for a caller that checks the settings or listens to the daemon. */
   readonly around?: (create: CreateDaemon) => CreateDaemon
   /** True if the caller itself chooses and exports the winner of a hyperparameter search (`--search`). */
@@ -61,7 +62,7 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, contex
 async function resolveAndRun(
   command: 'start' | 'join',
   flags: PeerFlags,
-  { io, version, around, concludes }: LaunchContext,
+  { io, version, around, concludes, doing = (sentence) => isWatched(flags, io) && io.err.write(`${sentence}\n`) }: LaunchContext,
 ): Promise<number> {
   const faults = [...flags.faults]
   const note = graphNote(io, flags)
@@ -76,6 +77,7 @@ async function resolveAndRun(
   const onLine: typeof typed = flags.detach && hasHosts ? { ...typed, observe: true } : typed
   const env = onLine.env ?? valueIn(file?.values, 'env')
   const options = earlyOptions([valueIn(file?.values, 'set'), onLine.set])
+  if (typeof env === 'string' && namedSource(env) !== null) doing('Loading and checking the environment.')
   timeDescribedTasks()
   if (typeof env === 'string' && namedSource(env)?.inPython) startTemplate(options.python)
   const creates = command === 'start' && (onLine.resume ?? valueIn(file?.values, 'resume') ?? false) === false

@@ -49,6 +49,11 @@ export type CreateDaemon = (
 /** Matches the stop reasons that come from `--until`. */
 const AT_GOAL = /^(solved|success|reached )/
 
+/** Whether a person waits at a terminal, who should be told what takes the time. */
+export function isWatched({ json, quiet }: Pick<RunOptions, 'json' | 'quiet'>, io: Io): boolean {
+  return io.err.isTerminal && !json && !quiet
+}
+
 export async function runDaemon(create: CreateDaemon, settings: PeerSettings, options: RunOptions, io: Io, clock: Clock): Promise<number> {
   const presenter = options.json
     ? jsonPresenter(io)
@@ -74,7 +79,8 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
           }),
         afterwards: afterwards(settings.until),
       })
-  const daemon = create(settings, { log: logTo(presenter, options, io), folder: options.folder })
+  const doing = (sentence: string) => isWatched(options, io) && presenter.log(`${sentence}\n`)
+  const daemon = create(settings, { doing, log: logTo(presenter, options, io), folder: options.folder })
   for (const warning of options.warnings ?? []) presenter.event(warning)
   let errorShown = false
   const leaving = new AbortController()

@@ -57,6 +57,8 @@ export interface DaemonOverrides {
   readonly end?: (reason: string, all: boolean) => void
   /** For a launcher: each launched peer makes this many steps beyond its own checkpoint, in place of the launcher's limit of steps. */
   readonly moreSteps?: number | undefined
+  /** Gets a sentence for the user when the daemon begins something other than training that may take seconds. */
+  readonly doing?: (sentence: string) => void
   /** True if the owner will take the best policy, so that evaluations begin early. */
   readonly keepsBest?: boolean
   /** Called with a function through which the owner can add its own events to the run's record. */

@@ -259,7 +259,7 @@ class Daemon implements PeerDaemon {
     this.#peer = peer
     const taking = takingAdvice(settings, settings.dataDir ?? folder, run.environment?.id ?? '')
     const judging = evaluation?.playsBaselines ? verdictAdvice(settings, settings.dataDir ?? folder, run.manifest) : undefined
-    this.#summariser = new Summariser(peer, unevaluated, taking, judging)
+    this.#summariser = new Summariser(peer, unevaluated, taking, judging, this.#warn)
     const { machine, kernels } = run.learner.describe()
     if (kernels !== undefined) this.#kernels = { kernels: kernelsInUse(kernels as KernelBuild, nativeObstacle(), settings.deterministic) }
     this.#life.closers.push(storeOnceConfirmed(settings.run, run.id, peer.trusted, storage, this.#warn))
@@ -326,7 +326,11 @@ class Daemon implements PeerDaemon {
     keeper.start()
     watchSwarm(running, knownAddresses.length)
     const stop = (reason: string) => void this.#summariser!.examiner.examine().then(() => this.#end(reason, true))
-    const ends = { stop, fail: (error: unknown) => this.#fail(error, 'failed') }
+    const concluding = () => {
+      if (peer.evaluations?.obstacle === null) this.#overrides.doing?.('Evaluating the final policy.')
+      void this.#summariser!.examiner.examine()
+    }
+    const ends = { concluding, stop, fail: (error: unknown) => this.#fail(error, 'failed') }
     this.#life.closers.push(watchUntil(settings.until, systemClock, peer, keeper, { ...ends, warn: this.#warn }, deadline))
   }
 

@@ -14,12 +14,14 @@ const QUITTING_STEPS = { learned: 1.1, otherwise: 3 }
 
 export class Examiner {
   readonly #run: Run
+  readonly #failed: (error: unknown) => void
   #hiddenState: boolean | undefined
   #examined: Promise<void> | undefined
 
-  constructor(run: Run) {
+  constructor(run: Run, failed: (error: unknown) => void) {
     const { manifest, learner } = run
     this.#run = run
+    this.#failed = failed
     if (manifest.program || run.environment === null || manifest.environment.players) return
     if (manifest.network.memory || manifest.network.own || !algorithmNamed(manifest.algorithm.id).recurrent) return
     this.#hiddenState = false
@@ -27,9 +29,9 @@ export class Examiner {
     learner.onProgress(({ steps }) => steps >= due && void this.examine())
   }
 
-  /** Takes under a second, once. It never rejects, since a learner that fails reports that itself. */
+  /** Takes under a second, once. It never rejects. */
   examine(): Promise<void> {
-    this.#examined ??= this.#test().catch(() => undefined)
+    this.#examined ??= this.#test().catch(this.#failed)
     return this.#examined
   }
 
@@ -40,7 +42,8 @@ export class Examiner {
   }
 
   async #test(): Promise<void> {
-    const transitions = this.#hiddenState === undefined ? null : await this.#run.learner.transitions()
+    // A learner that fails reports that itself.
+    const transitions = this.#hiddenState === undefined ? null : await this.#run.learner.transitions().catch(() => null)
     if (transitions === null) return
     const test = hasHiddenState(await createEngine('wasm', { deterministic: true }), transitions)
     let next = test.next()

@@ -11,6 +11,7 @@ import type { Peer } from '../peer/peer.ts'
 import { hasEnded } from '../ports/hosts.ts'
 import type { Progress } from '../ports/learner.ts'
 import type { RunSummary } from '../ports/summary.ts'
+import { messageOf } from '../util/errors.ts'
 import { Examiner } from './findings.ts'
 
 /** The most training returns that are kept for the trend. */
@@ -39,12 +40,14 @@ export class Summariser {
   #highSteps = 0
 
   /** `unevaluated` says why the peer has no evaluations, and is null if it has them. `taking` tells the user how to get the best policy. */
-  constructor(peer: Peer, unevaluated: string | null, taking: string, judging?: string) {
+  constructor(peer: Peer, unevaluated: string | null, taking: string, judging?: string, warn?: (code: string, message: string) => void) {
     this.#judging = judging
     this.#peer = peer
     this.#unevaluated = unevaluated
     this.#taking = taking
-    this.examiner = new Examiner(peer.run)
+    this.examiner = new Examiner(peer.run, (error) =>
+      warn?.('evaluation_failed', `The test for a hidden state failed, so the summary cannot report one: ${messageOf(error)}`),
+    )
     const { algorithm } = peer.run.manifest
     const firstRate = algorithm && resolveHyperparameters(algorithm.id, algorithm.hyperparameters).learningRate
     peer.run.learner.onProgress((progress) => {

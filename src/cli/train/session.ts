@@ -46,6 +46,7 @@ export async function trainSession(request: TrainRequest, context: Context, onWi
   const { flags, ignored, steps } = callOf(request, continued, config)
   if (steps !== request.steps) say({ event: 'steps', steps })
   if (ignored.length > 0) say({ event: 'line', text: `The run that is joined decides ${listed(ignored)}.` })
+  const doing = (text: string) => say({ event: 'line', text })
   let reporter: Reporter | undefined
   let resolved: PeerSettings | undefined
   const around =
@@ -54,13 +55,13 @@ export async function trainSession(request: TrainRequest, context: Context, onWi
       if (continued !== null && 'newRun' in settings.run) requireSameRun(continued, settings.run.newRun, settings)
       const message = continued === null ? null : endedSchedule(continued)
       const moreSteps = continued === null ? undefined : (steps ?? undefined)
-      const daemon = create(settings, { ...overrides, moreSteps, keepsBest: request.keep === 'best' })
+      const daemon = create(settings, { ...overrides, doing, moreSteps, keepsBest: request.keep === 'best' })
       resolved = settings
       if (message !== null) daemon.on(({ event }) => event === 'listening' && say({ event: 'warning', code: 'schedule_ended', message }))
       reporter = new Reporter(daemon, settings, request.join === null ? null : namedId(request, settings), say)
       return daemon
     }
-  const code = await launch(request.join === null ? 'start' : 'join', flags, { ...context, around, concludes: true })
+  const code = await launch(request.join === null ? 'start' : 'join', flags, { ...context, around, doing, concludes: true })
   if (reporter?.refusal) throw reporter.refusal
   if (!reporter?.folder || (code !== DONE && code !== UNSOLVED)) return code
   const winner = reporter.searches ? await winnerOf(reporter.folder, resolved!, context.io, say) : null

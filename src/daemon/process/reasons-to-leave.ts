@@ -89,6 +89,7 @@ export function watchUntil(
     // Pause training and finish the final evaluation before leaving. At a step limit, the learner has already paused. An error is ignored
     // here, because a learner that fails reports that itself.
     if (peer.evaluations !== null && !isAtLimit) await learner.hold().catch(() => undefined)
+    others.concluding?.()
     await peer.evaluations?.conclude(reason === 'solved' || reason === 'success')
     if (isAtLimit) await keeper.saveReplay()
     leave(reason)

@@ -10,6 +10,8 @@ import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 export interface Ends {
+  /** Called when the final evaluation begins, which `stop` follows. */
+  concluding?(): void
   stop(reason: string): void
   fail(error: GrapevineError): void
   warn(code: string, message: string): void

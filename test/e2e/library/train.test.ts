@@ -26,7 +26,10 @@ test('a class is trained, evaluated, saved and continued', async (context) => {
   const policy = await train(Coin, { ...options, steps: 3_000, verbose: true })
   assert.deepEqual(answers(policy), [5, 6])
   assert.deepEqual([policy.summary.mean, policy.summary.reason, policy.dataDir], [3, 'steps', options.dataDir])
-  assert.match(stderr(), /^Grapevine: training Coin with ppo\n.*given as a file, it would use all cores\n.*100% \|█{20}\| 3,000 steps/s)
+  assert.match(
+    stderr(),
+    /^Loading and checking the environment\.\nGrapevine: training Coin with ppo\n.*given as a file, it would use all cores\n.*100% \|█{20}\| 3,000 steps/s,
+  )
   assert.deepEqual(policy.summary.peerSteps, [policy.summary.steps])
   assert.ok(stderr().endsWith(`${policy.summary.text}\n`))
   assert.deepEqual((await policy.evaluate({ episodes: 3, envKwargs: { prize: 7 } })).returns, [7, 7, 7])
