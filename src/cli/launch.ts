@@ -104,10 +104,10 @@ async function resolveAndRun(
   })
   // Set the priority now, because threads inherit it when they start.
   if (resolved.nice !== null && !flags.dryRun) setPriority(resolved.nice)
-  // `withSurvey` tries the environment with a few random steps. For a Python environment this thread only waits for that, so it loads the
-  // daemon meanwhile. The loading cannot distort the step time, which was measured when the environment was loaded.
-  const loadsMeanwhile = !flags.dryRun && own !== null && sourceOf(own.id).inPython
-  const [surveyed] = await Promise.all([withSurvey(resolved), loadsMeanwhile && prepare(creates && resolved.modules.length > 0)])
+  // `withSurvey` tries the environment in another thread, so this one loads the daemon meanwhile. The loading cannot distort the step time,
+  // which was measured when the environment was loaded. Kernels wait for a module, which may compile WebAssembly too (see MAY_COMPILE).
+  const load = (id: string) => (sourceOf(id).inPython ? prepare(creates && resolved.modules.length > 0) : loadDaemon())
+  const [surveyed] = await Promise.all([withSurvey(resolved), !flags.dryRun && own !== null && load(own.id)])
   if (flags.dryRun || hasHosts) await checkEvalEnv(surveyed)
   const planned = await withOwnNetwork(await withInitialPolicy(surveyed), tryNetwork)
   // With --rendezvous, all machines run the same command, and one of them later becomes the run's creator. Only the creator times the

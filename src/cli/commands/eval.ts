@@ -4,12 +4,15 @@ import { basename, dirname, resolve } from 'node:path'
 import type { Engine } from '../../engines/engine.ts'
 import { infoMetrics } from '../../envs/infos/metrics.ts'
 import { VECTOR_ROWS_MAX } from '../../envs/limits.ts'
+import { endTemplate, startTemplate } from '../../envs/python/life/template.ts'
+import { namedSource } from '../../envs/source.ts'
 import { harmless, mean as shownMean } from '../../observe/format.ts'
 import { infoTexts, successText } from '../../observe/terminal/info-text.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
 import type { PolicyPlay } from '../../policies/evaluate-policy.ts'
 import type { Importance } from '../../ports/play.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
+import { earlyOptions } from '../../settings/assignments.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 import { type Output, sshOptions } from '../io.ts'
@@ -60,13 +63,15 @@ export const addEval: AddCommand = (program, { io }, finish) => {
       'after',
       examples('grapevine eval ~/.grapevine/default --deterministic', 'grapevine eval policy.safetensors --gif play.gif'),
     )
-  command.action(async (path: string | undefined, { run, of: asked, env, set, gif, explain, network, json, ...flags }: Flags) => {
+  const evaluate = async (path: string | undefined, { run, of: asked, env, set, gif, explain, network, json, ...flags }: Flags) => {
     const wanted = wholeFlag('--episodes', flags.episodes, 1, MAX_EVAL_EPISODES)
     const copies = flags.nEnvs === undefined ? undefined : wholeFlag('--n-envs', flags.nEnvs, 1, VECTOR_ROWS_MAX)
     const seed = wholeFlag('--seed', flags.seed, 0, 4_294_967_295)
     const deterministic = flags.deterministic === true
     const [at] = await namedRuns('eval', path, run, io.err)
     const of = asked ?? (await usualReplica(at))
+    // The workers' imports then overlap with those of the process that describes the environment.
+    if (env !== undefined && namedSource(env)?.kind === 'python-file') startTemplate(earlyOptions([set]).python)
     const choice = await environmentChoice(env, set, io.err)
     const { lackOf } = await import('../hosts/whole-run.ts')
     const request = { ...at, choice, network, ssh: sshOptions(io), warn: warningsTo(io.err) }
@@ -130,7 +135,8 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     const all = { ...report, returns: [...returns], lengths: [...lengths], ...(parts === null ? {} : { parts }) }
     io.out.write(json ? `${JSON.stringify(all)}\n` : `${swarm?.table ?? ''}${text}\n${parts === null ? '' : ranking(parts)}${lack.text}`)
     finish(DONE)
-  })
+  }
+  command.action((path, flags) => evaluate(path, flags).finally(endTemplate))
 }
 
 async function warnOfStatistics({ facts: { environment } }: PolicyFile, err: Pick<Output, 'write'>): Promise<void> {

@@ -8,6 +8,7 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import nodeModule from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { messageOf } from '../../../util/errors.ts'
 import { ownFile } from '../../../util/own-files.ts'
 import { lowered } from './lowered.ts'
@@ -17,6 +18,10 @@ const imports = new Map<string, { readonly files: Set<string>; readonly packages
 
 /** The URL prefix of Grapevine's own files, which never count as part of a custom module, even if it imports them by path. */
 const grapevine = ownFile('./').href
+
+/** JavaScript by its TypeScript source. Threads inherit it, because each would take a tenth of a second to load Node's type stripper. */
+const CONVERTED = 'grapevine: converted sources'
+const converted = (getEnvironmentData(CONVERTED) ?? new Map()) as Map<string, string>
 
 const LATER_IMPORT = /\b(?:import|require)\(\s*['"](\.\.?\/[\w./-]+)['"]/g
 const ANY_IMPORT = /\b(?:import\(?|require\(|from)\s*['"](\.\.?\/[\w./-]+)['"]/g
@@ -132,7 +137,9 @@ function withoutTypes(source: string, url: string): string {
   // Suppress Node's warning that this API is experimental, which is of no use to our users.
   process.emitWarning = () => undefined
   try {
-    return withoutUnused(stripped(source))
+    const code = converted.get(source) ?? withoutUnused(stripped(source))
+    setEnvironmentData(CONVERTED, converted.set(source, code))
+    return code
   } catch (error) {
     // Node's stack begins with only the line number, such as ":3", so add the file.
     if (error instanceof SyntaxError && error.stack?.startsWith(':')) error.stack = url + error.stack

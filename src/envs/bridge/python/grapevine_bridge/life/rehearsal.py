@@ -60,13 +60,12 @@ def of_constructor(arguments: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def answer_caller(create: Callable[[], Any]) -> None:
-    """Plays a copy, if the caller has asked for it."""
-    if VARIABLE not in os.environ:
+    """Plays a copy, if the caller has asked for it and has no answer yet."""
+    if VARIABLE not in os.environ or os.path.exists(Path(os.environ[VARIABLE], ANSWERED)):
         return
     with contextlib.suppress(OSError):
         asked = Path(os.environ[VARIABLE], ASKED)
         lengths, closes = pickle.loads(asked.read_bytes())
-        asked.unlink()
         asked.with_name(ANSWERED).write_bytes(pickle.dumps(rehearse(create, 0, lengths, closes)))
 
 
@@ -74,7 +73,8 @@ def rehearse(create: Callable[[], Any], seed: int, lengths: tuple[int, int] | No
     """What was played, or why nothing was. Time spent waiting for a core does not count."""
     if sys.platform == "win32":
         return "Windows cannot fork a process"
-    with tempfile.TemporaryFile() as file, warnings.catch_warnings():
+    # Python's search for a temporary folder writes a file, for which a worker's guard would start a process.
+    with tempfile.TemporaryFile(dir=os.environ.get(VARIABLE)) as file, warnings.catch_warnings():
         # Python warns that a fork of threads may hang. It is killed then.
         warnings.simplefilter("ignore")
 
