@@ -6,7 +6,7 @@
 
 import { hasIndex } from '../envs/indexed.ts'
 import { defaultMaxRows, hasSequence, isTooManyRows, MAX_ROWS_OPTION } from '../envs/max-rows.ts'
-import { type Survey, surveyEnvironment } from '../envs/module/survey.ts'
+import type { Survey } from '../envs/module/survey.ts'
 import { makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { MOST_TOGETHER } from '../envs/step-cost.ts'
@@ -18,7 +18,7 @@ import { changedByMoreEnvironments } from '../learn/machine/run-sizes.ts'
 import { hasPreset, preset } from '../learn/presets.ts'
 import { planTask } from '../learn/task-plan.ts'
 import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
-import { measuredModule, surveyModule } from '../platform/node/threads/preflight.ts'
+import { measuredModule, surveyOf } from '../platform/node/threads/preflight.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
 import type { StepCost } from '../ports/machine.ts'
 import { forSlowSteps } from '../settings/alternatives.ts'
@@ -59,9 +59,7 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
   let survey: Survey | null = null
   let maxRows: number | undefined
   try {
-    // An environment that the user's code registered through the library exists only in this thread, so it is surveyed here.
-    if (module === undefined && !bundled) survey = surveyEnvironment(id, options, { ...how, nowMs: () => performance.now() })
-    else survey = await surveyModule(module?.file ?? id, options, how)
+    survey = await surveyOf(id, module, options, how)
     maxRows = survey.maxRows
   } catch (error) {
     // `besideOthers` means that a second instance could not be created. With `--continue` that is not fatal, because the stored run may use

@@ -3,11 +3,10 @@
  * training, and only one if a second cannot be created. Its steps are timed, because they may be far slower than those of training.
  */
 import { hasIndex } from '../../envs/indexed.ts'
-import { surveyEnvironment } from '../../envs/module/survey.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { EVALUATION_ROWS } from '../../learn/limits.ts'
-import { surveyModule } from '../../platform/node/threads/preflight.ts'
+import { surveyOf } from '../../platform/node/threads/preflight.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { MachineUse } from '../../ports/machine.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -41,15 +40,10 @@ async function surveyed(
   { id, options, module }: LoadedEnvironment,
   instances: number,
 ): Promise<{ readonly instances: number; readonly stepMs: number }> {
-  const { kind, bundled } = sourceOf(id)
-  if (kind === 'builtin' || instances === 1) return { instances, stepMs: 0 }
-  const how = { instances, depth: 'brief' } as const
+  if (sourceOf(id).kind === 'builtin' || instances === 1) return { instances, stepMs: 0 }
   try {
-    const survey =
-      module === undefined && !bundled
-        ? surveyEnvironment(id, options, { ...how, nowMs: () => performance.now() })
-        : await surveyModule(module?.file ?? id, options, how)
-    return { instances: survey?.differs === 'state' ? 1 : instances, stepMs: survey?.stepMs ?? 0 }
+    const { differs, stepMs } = await surveyOf(id, module, options, { instances, depth: 'brief' })
+    return { instances: differs === 'state' ? 1 : instances, stepMs }
   } catch (error) {
     // Any other failure recurs in the first evaluation, which reports it.
     return { instances: error instanceof GrapevineError && error.data.besideOthers === true ? 1 : instances, stepMs: 0 }

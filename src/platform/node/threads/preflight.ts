@@ -4,7 +4,9 @@
  */
 
 import { resolve as absolute } from 'node:path'
-import type { Survey } from '../../../envs/module/survey.ts'
+import { type Survey, surveyEnvironment } from '../../../envs/module/survey.ts'
+import type { Options } from '../../../envs/options.ts'
+import { sourceOf } from '../../../envs/source.ts'
 import type { LearnerSettings, OwnModule } from '../../../ports/learner-settings.ts'
 import type { NetworkSpec } from '../../../ports/model.ts'
 import { flag } from '../../../util/advice.ts'
@@ -42,7 +44,7 @@ export async function tryModule(
   path: string,
   full: boolean,
   limitMs = PREFLIGHT_MS,
-  options: Readonly<Record<string, unknown>> = {},
+  options: Options = {},
   instances?: number,
 ): Promise<Preflight> {
   return triedEnvironment(path, options, limitMs, (thread, watched) =>
@@ -51,13 +53,19 @@ export async function tryModule(
 }
 
 /** Runs `surveyEnvironment` in a preflight thread on what --env names. Throws what `tryModule` and the environment throw. */
-export function surveyModule(path: string, options: Readonly<Record<string, unknown>>, how: SurveyJob): Promise<Survey> {
+export function surveyModule(path: string, options: Options, how: SurveyJob): Promise<Survey> {
   return triedEnvironment(path, options, PREFLIGHT_MS, (thread, watched) => thread.call('survey', [path, options, how], watched))
+}
+
+/** Surveys a loaded environment. One that the user's program registered exists only in this thread, and is surveyed here. */
+export async function surveyOf(id: string, module: OwnModule | undefined, options: Options, how: SurveyJob): Promise<Survey> {
+  if (module === undefined && !sourceOf(id).bundled) return surveyEnvironment(id, options, { ...how, nowMs: () => performance.now() })
+  return surveyModule(module?.file ?? id, options, how)
 }
 
 async function triedEnvironment<T extends Preflight | Survey>(
   path: string,
-  options: Readonly<Record<string, unknown>>,
+  options: Options,
   limitMs: number,
   job: Job<PreflightCalls, T>,
 ): Promise<T> {
@@ -73,50 +81,35 @@ async function triedEnvironment<T extends Preflight | Survey>(
   )
   if (words[REMOTE] === 1) remoteFiles.add(path).add(absolute(path))
   const what = nameOf(path, options)
-  last = {
-    ...(last?.what === what ? last : {}),
-    what,
-    stepMs: found.stepMs,
-    ...('cost' in found ? { cost: found.cost, saves: found.saves === true, agents: found.agents ?? 1 } : {}),
-    ...('differs' in found && { differs: found.differs }),
-  }
+  last = { ...(last?.what === what && last), ...found, what }
   return found
 }
 
 /** The modules that a preflight has found to be asynchronous, so that later ones need not import them twice. */
 const remoteFiles = new Set<string>()
 
-type Measured = Pick<Preflight, 'cost' | 'saves' | 'agents'>
+type Measured = Pick<Preflight, 'stepMs' | 'cost' | 'saves' | 'agents'>
 
 /** The cached measurements of the last completed preflight. Start-up checks a module first and asks for its step time later. */
-let last: ({ readonly what: string; readonly stepMs: number | undefined } & Measured & Partial<Pick<Survey, 'differs'>>) | null = null
-
-/**
- * The time of one step of the environment in milliseconds, from the cache or from a new preflight. Returns null if the preflight fails for
- * any reason.
- */
-export async function stepMsOf(path: string, options: Readonly<Record<string, unknown>>): Promise<number | null> {
-  const preflight = last?.what === nameOf(path, options) ? last : await tryModule(path, false, undefined, options).catch(() => null)
-  return preflight?.stepMs ?? null
-}
+let last: ({ readonly what: string } & Measured & Partial<Pick<Survey, 'differs'>>) | null = null
 
 /**
  * The measurements of a module that planning workers needs, from the cache or from a new preflight. The result is empty if the preflight
  * fails.
  */
-export async function measuredModule(path: string, options: Readonly<Record<string, unknown>>): Promise<Measured> {
+export async function measuredModule(path: string, options: Options): Promise<Measured> {
   if (last?.what === nameOf(path, options) && last.cost !== undefined) return last
   return tryModule(path, false, undefined, options).catch(() => ({}))
 }
 
 /** Whether one instance of the environment changes another's steps, from the cache or from a new survey. False if the survey fails. */
-export async function sharesState(path: string, options: Readonly<Record<string, unknown>>): Promise<boolean> {
+export async function sharesState(path: string, options: Options): Promise<boolean> {
   const isKnown = last?.what === nameOf(path, options) && last.differs !== undefined
   const survey = isKnown ? last : await surveyModule(path, options, { instances: 2, depth: 'brief' }).catch(() => null)
   return survey?.differs === 'state'
 }
 
-function nameOf(path: string, options: Readonly<Record<string, unknown>>): string {
+function nameOf(path: string, options: Options): string {
   return JSON.stringify([absolute(path), options])
 }
 

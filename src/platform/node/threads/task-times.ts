@@ -13,7 +13,7 @@ import type { NetworkSpec } from '../../../ports/model.ts'
 import { product } from '../../../util/shapes.ts'
 import { TIMED_UPDATES } from '../limits.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
-import { stepMsOf } from './preflight.ts'
+import { measuredModule } from './preflight.ts'
 
 /** The bytes of a step besides its observation: the action, its log-probability, the reward, and the end-of-episode flags. */
 const STEP_BYTES = 16
@@ -43,10 +43,9 @@ export async function timeTask(
   const { hyperparameters, network } = planTask(task)
   requireFits({ algorithm: { id: task.algorithm, hyperparameters }, network }, settings, defaultMemoryLimit())
   const { environment: id, environmentOptions: options } = task
-  const stepMs = sourceOf(id).inPython
-    ? (pythonStepCost(id, options)?.stepMs ?? null)
-    : await stepMsOf(settings.modules[0]?.file ?? id, options)
-  if (stepMs === null) return null
+  const cost = sourceOf(id).inPython ? pythonStepCost(id, options) : await measuredModule(settings.modules[0]?.file ?? id, options)
+  const stepMs = cost?.stepMs
+  if (stepMs === undefined) return null
   const own = hyperparameters as Sizes
   const rows = own.environments * own.rolloutLength
   const { batchSize = rows, updatesPerStep = 1 / batchSize } = own
