@@ -12,11 +12,11 @@ import type { Progress } from '../ports/learner.ts'
 import { withEvalEnvAdvice } from '../util/advice.ts'
 import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
-import { carriedOver, judge, scoreOf, tryConstants, unjudged, type Verdict } from './evaluating/baselines.ts'
+import { type Constants, carriedOver, clearWin, judge, scoreOf, tryConstants, unjudged, type Verdict } from './evaluating/baselines.ts'
 import { BestPolicy, type BestStore } from './evaluating/best.ts'
 import type { EvaluationBudget } from './evaluating/budget.ts'
 import type { Patience } from './evaluating/contest.ts'
-import { CHALLENGE_ROUNDS, CUT, EPISODES, FINAL_PATIENCE, LEAST_JUDGED_STEPS, MOST_FAILURES } from './evaluating/limits.ts'
+import { CHALLENGE_ROUNDS, CUT, EPISODES, FINAL_PATIENCE, GLANCE, LEAST_JUDGED_STEPS, MOST_FAILURES } from './evaluating/limits.ts'
 import { ASKED, hasCut, type Played, type Policy, type PolicyContest, Referee } from './evaluating/referee.ts'
 import type { Measured } from './evaluating/trend.ts'
 import { sampleOf } from './evaluating/verdict.ts'
@@ -235,7 +235,10 @@ export class Evaluations {
     const isLarge = played.plan.episodes > episodes && this.#referee.seeding !== 'ordered'
     const first = isLarge ? await this.#referee.evaluate(last, { ...played.plan, episodes }) : played
     const contest = this.#referee.contestAfter(last, first, budget.finalMs)
-    const verdictOn = await this.#judgeIn(contest, budget.finalMs, mostMs)
+    const fewest = { ...first.plan, episodes: budget.filled(GLANCE.episodes) }
+    const glances = fewest.episodes < first.episodes && first.episodes < GLANCE.below && this.#referee.seeding !== 'ordered'
+    const glance = glances ? this.#referee.contestAfter(last, { ...first, plan: fewest }) : undefined
+    const verdictOn = await this.#judgeIn(contest, budget.finalMs, mostMs, glance)
     this.latest = await verdictOn(last)
     const atItsBest: Policy = this.latest.needsSampling ? { ...last, samples: true } : last
     await contest.played(atItsBest)
@@ -243,17 +246,27 @@ export class Evaluations {
     if (winner !== undefined && winner !== atItsBest) this.earlierBest = await verdictOn(winner)
   }
 
-  /** Returns a function that judges a policy against the baselines, if those may be played and there is time. */
-  async #judgeIn(contest: PolicyContest, wantedMs: number, mostMs: number): Promise<(policy: Policy) => Promise<Judged>> {
+  /** Returns a function that judges a policy against the baselines, if those may be played and there is time. In `glance` they play fewer episodes first. */
+  async #judgeIn(
+    contest: PolicyContest,
+    wantedMs: number,
+    mostMs: number,
+    glance?: PolicyContest,
+  ): Promise<(policy: Policy) => Promise<Judged>> {
     const { evaluator, playsBaselines, budget } = this.#options
     const facts = await evaluator.describe()
-    const constants = playsBaselines && mostMs > 0 ? await tryConstants(contest, facts, wantedMs) : null
-    return async (greedy) => {
+    let constants: Constants | undefined
+    const verdictOn = async (greedy: Policy): Promise<Verdict> => {
       await contest.played(greedy)
+      const score = scoreOf(contest.outcomesOf(greedy))
+      if (!playsBaselines || mostMs <= 0) return unjudged(score)
+      const won = glance && (await clearWin(score, glance, facts, wantedMs / 2))
+      if (won) return won
+      constants ??= await tryConstants(contest, facts, wantedMs)
       const sampled: Policy | null = facts.samples ? { ...greedy, samples: true } : null
-      const verdict = constants && (await judge(contest, { greedy, sampled }, constants, budget!.patience(wantedMs / 2, mostMs)))
-      return { ...(verdict ?? unjudged(scoreOf(contest.outcomesOf(greedy)))), steps: greedy.steps, version: greedy.replica.version }
+      return judge(contest, { greedy, sampled }, constants, budget!.patience(wantedMs / 2, mostMs))
     }
+    return async (greedy) => ({ ...(await verdictOn(greedy)), steps: greedy.steps, version: greedy.replica.version })
   }
 
   async #present(): Promise<Policy> {

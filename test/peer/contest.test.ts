@@ -1,7 +1,7 @@
 /** Comparisons on the same episodes: their rounds, the baselines, the best policy, and how often a verdict is wrong. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { judge, tryConstants } from '../../src/peer/evaluating/baselines.ts'
+import { clearWin, judge, scoreOf, tryConstants } from '../../src/peer/evaluating/baselines.ts'
 import { BestPolicy } from '../../src/peer/evaluating/best.ts'
 import { Contest } from '../../src/peer/evaluating/contest.ts'
 import type { Player, Policy } from '../../src/peer/evaluating/referee.ts'
@@ -66,6 +66,21 @@ test('every constant action is tried where that is cheap, and the verdict says i
   assert.deepEqual(await judged({ choices: [], continuous: 1 }, 60), [false, 20, 9, false])
   assert.deepEqual(await judged({ choices: [2, 3] }, 60), [true, 0, 6, true])
   assert.deepEqual(await judged({ choices: [], continuous: 30 }, 1e9), [true, 0, 3, false])
+})
+
+test('two episodes of each baseline show a wide gap, and hardly ever one that is not there', async () => {
+  const learned = async (own: number[], baseline: () => number) => {
+    const contest = contestOf((player) => (player === 'random' ? -1_000 : baseline()), 2)
+    return (await clearWin(scoreOf(own.map((value) => ({ value, isCut: false }))), contest, { ...FACTS, choices: [1] }, 0))?.learned
+  }
+  assert.equal(await learned([1_580, 1_620, 1_650, 1_690], () => 994), true)
+  assert.equal(await learned([1_080, 1_120, 1_150, 1_190], () => 994), undefined)
+  assert.equal(await learned([1, 1, 1, 1], () => 0), undefined)
+  const random = seededRandom(1)
+  const draw = () => random.uniform()
+  let wrong = 0
+  for (let run = 0; run < 2_000; run++) if (await learned(Array.from({ length: 4 }, draw), draw)) wrong++
+  assert.ok(wrong <= 10, `${wrong} of 2,000`)
 })
 
 test('without time to spare, sampled actions are played only if they could change the verdict', async () => {

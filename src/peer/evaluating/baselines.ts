@@ -76,6 +76,25 @@ export async function tryConstants<Policy>(
   return { tried: grid, areAll: facts.continuous === 0 && !facts.isMasked }
 }
 
+/**
+ * The verdict on a policy that is far above the first round of every baseline, however few episodes that has, and otherwise null. Equal
+ * returns say nothing of their noise, so they are never enough.
+ */
+export async function clearWin<Policy>(
+  greedy: Score,
+  contest: Contest<Policy | Baseline>,
+  facts: EvaluatorFacts,
+  cheapMs: number,
+): Promise<Verdict | null> {
+  if (greedy.cut > 0 || greedy.std === 0) return null
+  const random = scoreOf((await contest.played('random')).outcomes)
+  if (!beats(greedy, random)) return null
+  const { tried, areAll } = await tryConstants(contest, facts, cheapMs)
+  const scores = tried.map((action) => scoreOf(contest.outcomesOf(action))).sort((a, b) => b.mean - a.mean)
+  const baselines = { random, constant: scores[0]!, constants: tried.length, hasAllConstants: areAll }
+  return scores.every((score) => beats(greedy, score)) ? { ...unjudged(greedy), baselines, learned: true } : null
+}
+
 /** `sampled` is the same policy as `greedy` with sampled actions, or null if it has none. */
 export async function judge<Policy>(
   contest: Contest<Policy | Baseline>,

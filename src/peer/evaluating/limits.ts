@@ -38,6 +38,9 @@ export const ACTING_MS = 0.02
 /** The episodes of one evaluation. Fewer give no estimate of the noise, and more gain little. `first` is the most until one was timed. */
 export const EPISODES = { least: 4, retried: 8, first: 20, most: 100 }
 
+/** If the time allows a policy fewer than `below` episodes, each baseline first plays only `episodes`, which show a wide gap. */
+export const GLANCE = { below: 8, episodes: 2 }
+
 /** An ordered environment is evaluated on as many episodes as its copies first played in this time, in milliseconds. */
 export const ORDERED_MS = 1_500
 
