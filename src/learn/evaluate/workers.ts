@@ -1,4 +1,5 @@
 /** Decides in how many processes or threads evaluations play. */
+import { sourceOf } from '../../envs/source.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { StepCost } from '../../ports/machine.ts'
 import { MAX_EVALUATION_ROWS } from '../limits.ts'
@@ -6,12 +7,16 @@ import { MAX_EVALUATION_ROWS } from '../limits.ts'
 /** With faster steps, a short run's evaluations would be over before further workers have started. */
 export const LEAST_STEP_MS = 0.2
 
+/** A run's Python workers pay from this step time, in milliseconds, because they start side by side. */
+const LEAST_PYTHON_STEP_MS = 0.1
+
 /** The share of the memory limit that the workers of a saved policy may take. A run may be training beside them. */
 const MEMORY_SHARE = 0.25
 
 /** As many workers as train, if steps are slow and the machine has room for them. A deterministic run does not depend on the cores. */
-export function evaluationWorkers({ machine, deterministic }: LearnerSettings): number {
-  if (machine === undefined || deterministic || machine.wholeVectors || (machine.step?.stepMs ?? 0) < LEAST_STEP_MS) return 1
+export function evaluationWorkers({ machine, deterministic, environment }: LearnerSettings): number {
+  const leastMs = sourceOf(environment.id).inPython ? LEAST_PYTHON_STEP_MS : LEAST_STEP_MS
+  if (machine === undefined || deterministic || machine.wholeVectors || (machine.step?.stepMs ?? 0) < leastMs) return 1
   return ['memory', 'open_files', 'threads'].includes(machine.reason) ? 1 : Math.min(machine.workers, MAX_EVALUATION_ROWS)
 }
 
