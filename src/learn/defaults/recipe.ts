@@ -57,7 +57,7 @@ const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
 
 /**
  * The log-barrier's first weight, for each choice of a discrete action and at `most`. A larger one slows a task that needs precise timing.
- * Observations that are not normalised get the entropy and novelty bonuses instead, since the barrier harms on MiniGrid.
+ * Observations that are not normalised get the novelty bonus instead, since the barrier harms on MiniGrid.
  */
 const LOG_BARRIER = { each: 0.015, most: 0.1 }
 
@@ -131,7 +131,7 @@ function exploration(actions: number, { actionSpace, budget, isNormalised, given
   if (actions > 0)
     return { noiseCorrelation: rounded(CORRELATED_START.correlation / actions), noiseFadeSteps: stepsOf(CORRELATED_START), logStdRate: 1 }
   return isNormalised || given.logBarrier
-    ? { logBarrier: firstBarrier(actionSpace), explorationSteps: stepsOf(EXPLORATION), prolongsExploration: false, entropyCoefficient: 0 }
+    ? { logBarrier: firstBarrier(actionSpace), explorationSteps: stepsOf(EXPLORATION), prolongsExploration: false }
     : {}
 }
 
