@@ -20,6 +20,6 @@ export function inheritKernelRanking(): void {
  * one.
  */
 export function shareKernelRanking(measured: readonly KernelBuild[] | null = kernelRanking()): readonly KernelBuild[] | null {
-  if (measured !== null) setEnvironmentData(NAME, [...setKernelRanking(measured)])
+  if (measured !== null) setEnvironmentData(NAME, [...measured])
   return measured
 }
