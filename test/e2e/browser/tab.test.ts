@@ -90,6 +90,7 @@ describe('a browser tab', { skip: skipWithoutBrowser, concurrency: true }, () =>
     test('a second tab is a second peer, one that was closed goes on when it is opened again, with the processor time that it may take, and leaving is told', async () => {
       const open = async () => {
         const page = await browser.context.newPage()
+        page.setDefaultTimeout(WAIT_MS)
         await page.goto(browsers)
         return { page, status: await statusWhere(page, ({ steps }) => steps > 0) }
       }
