@@ -25,7 +25,7 @@ import { allowKernels, raiseAhead } from '../platform/node/learner/watched-threa
 import { ownEnvironment } from '../platform/node/modules/own-environment.ts'
 import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import { systemRandom } from '../platform/node/random.ts'
-import { tryNetwork } from '../platform/node/threads/preflight.ts'
+import { endPreflight, tryNetwork } from '../platform/node/threads/preflight.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
 import type { ProgramOffer } from '../ports/program.ts'
@@ -55,7 +55,7 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, contex
   try {
     return await resolveAndRun(command, flags, context)
   } finally {
-    await endTemplate()
+    await Promise.all([endTemplate(), endPreflight()])
   }
 }
 
@@ -81,7 +81,7 @@ async function resolveAndRun(
   timeDescribedTasks()
   if (typeof env === 'string' && namedSource(env)?.inPython) startTemplate(options.python)
   const creates = command === 'start' && (onLine.resume ?? valueIn(file?.values, 'resume') ?? false) === false
-  const own = await ownEnvironment(env, options, creates).catch(told(faults, ['env']))
+  const own = await ownEnvironment(env, options, creates, { surveys: creates }).catch(told(faults, ['env']))
   const network = onLine.network ?? valueIn(file?.values, 'network')
   const networkModule = await readNetwork(network).catch(told(faults, ['network']))
   const program = await readProgram(onLine.program).catch(told(faults, ['program']))
@@ -107,7 +107,7 @@ async function resolveAndRun(
   // `withSurvey` tries the environment in another thread, so this one loads the daemon meanwhile. The loading cannot distort the step time,
   // which was measured when the environment was loaded. Kernels wait for a module, which may compile WebAssembly too (see MAY_COMPILE).
   const load = (id: string) => (sourceOf(id).inPython ? prepare(creates && resolved.modules.length > 0) : loadDaemon())
-  const [surveyed] = await Promise.all([withSurvey(resolved), !flags.dryRun && own !== null && load(own.id)])
+  const [surveyed] = await Promise.all([withSurvey(resolved).finally(endPreflight), !flags.dryRun && own !== null && load(own.id)])
   if (flags.dryRun || hasHosts) await checkEvalEnv(surveyed)
   const planned = await withOwnNetwork(await withInitialPolicy(surveyed), tryNetwork)
   // With --rendezvous, all machines run the same command, and one of them later becomes the run's creator. Only the creator times the

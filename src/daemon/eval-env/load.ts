@@ -25,7 +25,7 @@ export async function loadEvalEnv({ evalEnv, evalEnvOptions = {}, environmentOpt
   const inPython = namedSource(evalEnv)?.inPython === true
   const { python } = environmentOptions
   const options = { ...(inPython && python !== undefined && { python }), ...readArguments(withRanges(evalEnvOptions), inPython) }
-  const own = await ownEnvironment(evalEnv, withoutTrials(options), true, EVAL_ID_SUFFIX).catch(ofEvalEnv)
+  const own = await ownEnvironment(evalEnv, withoutTrials(options), true, { idSuffix: EVAL_ID_SUFFIX }).catch(ofEvalEnv)
   const id = own?.id ?? evalEnv
   return { id, options: newRunOptions(plainId(id), options), module: own?.module }
 }

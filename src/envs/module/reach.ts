@@ -4,7 +4,7 @@
  */
 import { seededRandom } from '../../util/random.ts'
 import { sizeOf } from '../spaces.ts'
-import type { VectorEnvironment } from '../types.ts'
+import type { Space, VectorEnvironment } from '../types.ts'
 import { actionBounds, boundsWithin } from '../wrappers/actions.ts'
 import { RunningMoments } from '../wrappers/moments.ts'
 import { type Sampling, sampleVector } from './sample.ts'
@@ -18,10 +18,14 @@ export const REACH_STEPS = STEPS * DIVISORS.length
 /** A range is ruinous if its mean reward is this many standard deviations of the best range's rewards below that range's mean. */
 const RUINOUS = 3
 
+export function hasWideActions(space: Space): boolean {
+  return actionBounds(space).some((pair) => pair !== null && pair[1] - pair[0] > TRUSTED_WIDTH)
+}
+
 /** The option `reach` of the wrapper rescaleAction, or undefined if the bounds serve as they are. */
 export function usefulReach(vector: VectorEnvironment, sampling: Pick<Sampling, 'seed' | 'nowMs'>): number | undefined {
+  if (!hasWideActions(vector.actionSpace)) return undefined
   const bounds = actionBounds(vector.actionSpace).filter((pair) => pair !== null)
-  if (bounds.every(([low, high]) => high - low <= TRUSTED_WIDTH)) return undefined
   const widest = Math.max(...bounds.map(([low, high]) => Math.min(high - low, Math.max(-low, high))))
   const played = DIVISORS.map((divisor) => rewardsWithin(vector, Number((widest / divisor).toPrecision(2)), sampling))
   const best = played.reduce((one, other) => (other.mean > one.mean ? other : one))

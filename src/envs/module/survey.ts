@@ -3,24 +3,20 @@
  * interfere with each other, and randomness that the seed does not control. One instance plays a few random steps alone, and then the same
  * steps beside a second instance. The survey never opens more instances at once than the run has.
  */
-import { digestOf } from '../../util/digest.ts'
-import { seededRandom } from '../../util/random.ts'
-import { PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS, SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN, TWIN_EPISODE_MAX_MS } from '../limits.ts'
+import { SURVEY_REPEAT_MS, SURVEY_STEPS_MIN, TWIN_EPISODE_MAX_MS } from '../limits.ts'
 import { hasSequence, MAX_ROWS_OPTION, maxRowsIn } from '../max-rows.ts'
 import type { Options } from '../options.ts'
 import { SEPARATE_RANDOM } from '../python/tasks/options.ts'
 import { findEnvironment, makeVectorEnv } from '../registry.ts'
 import { sourceOf } from '../source.ts'
-import type { VectorBuffers, VectorEnvironment } from '../types.ts'
-import { openVectors, spansOf } from '../wrappers/spans.ts'
-import { BoundsWatch, type Outside } from './bounds.ts'
-import { type Contents, ContentsWatch, WATCHED_OBSERVATIONS } from './contents.ts'
-import { REACH_STEPS, usefulReach } from './reach.ts'
-import { forMs, sampleVector } from './sample.ts'
+import type { VectorEnvironment } from '../types.ts'
+import type { Outside } from './bounds.ts'
+import type { Contents } from './contents.ts'
+import { hasWideActions, REACH_STEPS, usefulReach } from './reach.ts'
+import { closing, type Recorder, type Recording, record, SEED } from './recording.ts'
+import { forMs } from './sample.ts'
 import { surveyedMaxRows } from './survey-rows.ts'
 import { areTwins, halvesAgree } from './twins.ts'
-
-type Actions = Int32Array | Float32Array
 
 export interface Survey {
   /** The observation element farthest outside its bounds, or null if all were inside. */
@@ -55,7 +51,8 @@ export interface Surveying {
   nowMs(): number
 }
 
-const SEED = 7
+/** The recording of one instance. `tookMs` includes the instance's creation. */
+export type Alone = Recording & { readonly tookMs: number; readonly reach?: number | undefined }
 
 /** The most milliseconds for the steps that look for the useful range of wide actions. A slower environment keeps its whole range. */
 const REACH_MS = 8_000
@@ -63,19 +60,30 @@ const REACH_MS = 8_000
 /** How often a module's shared state must show again. An environment that tosses one coin is then blamed once in 500 starts. */
 const CONFIRMATIONS = 3
 
+/** Whether the survey can judge `recording`, which was made of `vector`, instead of playing an instance alone. */
+export function servesSurvey(recording: Recording, { observationSpace, actionSpace }: VectorEnvironment): boolean {
+  return recording.isUsual && !hasSequence(observationSpace) && !hasWideActions(actionSpace)
+}
+
 /** Passes on the environment's errors. If only a second instance fails, the error's data has `besideOthers`. */
-export function surveyEnvironment(id: string, options: Options, { instances, depth, nowMs }: Surveying): Survey {
-  const beganMs = nowMs()
+export function surveyEnvironment(id: string, options: Options, how: Surveying): Survey {
+  const { nowMs } = how
+  const [beganMs, isPatient] = [nowMs(), how.depth === 'repeat']
   const first = makeVectorEnv(id, 1, options, QUIET)
   if (hasSequence(first.observationSpace) && maxRowsIn(options) === undefined) {
-    const maxRows = surveyedMaxRows(first, {
-      seed: SEED,
-      nowMs,
-      continues: depth === 'repeat' ? () => true : forMs(SURVEY_REPEAT_MS, nowMs),
-    })
-    return { ...surveyEnvironment(id, { ...options, [MAX_ROWS_OPTION]: maxRows }, { instances, depth, nowMs }), maxRows }
+    const maxRows = surveyedMaxRows(first, { seed: SEED, nowMs, continues: isPatient ? () => true : forMs(SURVEY_REPEAT_MS, nowMs) })
+    return { ...surveyEnvironment(id, { ...options, [MAX_ROWS_OPTION]: maxRows }, how), maxRows }
   }
-  const alone = play(first, { nowMs, depth }, null)
+  const alone = closing(first, () => {
+    const recording = record(first, { nowMs, isPatient })
+    const hasTime = isPatient || REACH_STEPS * recording.sample.stepMs < REACH_MS
+    return { ...recording, reach: hasTime ? usefulReach(first, { seed: SEED, nowMs }) : undefined }
+  })
+  return surveyRecorded(id, options, how, { ...alone, tookMs: nowMs() - beganMs })
+}
+
+/** The survey of an environment that has already played alone. */
+export function surveyRecorded(id: string, options: Options, { instances, depth, nowMs }: Surveying, alone: Alone): Survey {
   const found = {
     outside: alone.outside,
     contents: alone.contents,
@@ -83,19 +91,20 @@ export function surveyEnvironment(id: string, options: Options, { instances, dep
     identical: false,
     ...(alone.reach && { reach: alone.reach }),
   }
-  const repeats = (count: number, more: Options = {}, begun?: Begun) => {
-    const { digests } = play(makeVectorEnv(id, count, { ...options, ...more }, QUIET), { nowMs, depth }, alone, begun)
+  const repeats = (count: number, more: Options = {}, begun?: Recorder['begun']) => {
+    const vector = makeVectorEnv(id, count, { ...options, ...more }, QUIET)
+    const { digests } = closing(vector, () => record(vector, { nowMs, repeats: alone, begun }))
     return digests.every((digest, step) => digest === alone.digests[step])
   }
   // A user's own vector environment is not tried with a second row, because its rows may legitimately share one random stream.
   const spec = findEnvironment(id, options)
   const hasCompany = instances > 1 && (sourceOf(id).inPython ? spec.vector : spec.makeVector) === undefined
-  if (depth === 'brief' && (!hasCompany || nowMs() - beganMs > SURVEY_REPEAT_MS)) return { ...found, differs: null }
+  if (depth === 'brief' && (!hasCompany || alone.tookMs > SURVEY_REPEAT_MS)) return { ...found, differs: null }
   if (!hasCompany) return { ...found, differs: repeats(1) ? null : 'unseeded' }
   // The two test instances share a process if any two instances of the run would.
   const placed = sourceOf(id).inPython ? { processes: Number(options.processes ?? 1) >= instances ? 2 : 1 } : {}
   let wereCompared = false
-  const compare: Begun = (pair, observations, firstResetMs) => {
+  const compare: Recorder['begun'] = (pair, observations, firstResetMs) => {
     const { resetMs = firstResetMs / 2 } = spec
     wereCompared = halvesAgree(observations) && 2 * resetMs + SURVEY_STEPS_MIN * pair.count * alone.stepMs < TWIN_EPISODE_MAX_MS
     if (!wereCompared) return
@@ -117,55 +126,3 @@ export function surveyEnvironment(id: string, options: Options, { instances, dep
  * too.
  */
 const QUIET = { first: 0, tell: () => undefined }
-
-/** The record of one pass of the survey. `rows` and `digests` cover only the vector's first instance. */
-interface Played {
-  readonly actions: readonly Actions[]
-  readonly rows: number
-  /** One digest for the result of the reset, and one for each step. */
-  readonly digests: readonly number[]
-  readonly contents: readonly (Contents | null)[]
-  readonly reach: number | undefined
-  readonly outside: Outside | null
-  readonly stepMs: number
-}
-
-/** Called after a vector's first reset. */
-type Begun = (vector: VectorEnvironment, observations: Float32Array, resetMs: number) => void
-
-/** Plays one pass and closes `vector`. If `before` is given, the vector's first instance repeats its actions. */
-function play(vector: VectorEnvironment, { nowMs, depth }: Omit<Surveying, 'instances'>, before: Played | null, begun?: Begun): Played {
-  try {
-    const { observationSpace: space } = vector
-    const rows = before?.rows ?? vector.count
-    const actions: Actions[] = []
-    const digests: number[] = []
-    const bounds = new BoundsWatch(vector)
-    const watch = new ContentsWatch(space)
-    const choose = (chosen: Actions) => {
-      if (before !== null) chosen.set(before.actions[actions.length]!)
-      actions.push(chosen.slice())
-    }
-    const beganMs = nowMs()
-    const hear = (out: VectorBuffers) => {
-      if (digests.length === 0) begun?.(vector, out.observations, nowMs() - beganMs)
-      bounds.hear(out)
-      if (before === null) watch.hear(out)
-      const ends = [out.rewards, out.terminated, out.truncated].map((values) => Float32Array.from(values.subarray(0, rows)))
-      digests.push(digestOf(out.observations.subarray(0, rows * space.low.length), ...ends))
-    }
-    // Observations with bounds of 0 and 1 will not be normalised, so those bounds are checked for more steps.
-    const trusted = openVectors(space).length < spansOf(space).filter(({ kind }) => kind === 'vector').length
-    const steps = before?.actions.length ?? (trusted ? SURVEY_STEPS : watch.wantsMore ? WATCHED_OBSERVATIONS : PREFLIGHT_STEPS)
-    const [inTime, inLongerTime] = [forMs(PREFLIGHT_STEPS_MS, nowMs), forMs(SURVEY_REPEAT_MS, nowMs)]
-    const isWatching = () => watch.wantsMore && (depth === 'repeat' || inLongerTime())
-    const continues = () => [before !== null, isWatching(), inTime(), inLongerTime() && actions.length < SURVEY_STEPS_MIN].includes(true)
-    const random = seededRandom(SEED, 'survey', vector.count)
-    const { stepMs } = sampleVector(vector, { seed: SEED, random, steps, nowMs, continues, choose, hear })
-    const hasTime = before === null && (depth === 'repeat' || REACH_STEPS * stepMs < REACH_MS)
-    const reach = hasTime ? usefulReach(vector, { seed: SEED, nowMs }) : undefined
-    return { actions, rows, reach, digests, contents: watch.contents, outside: bounds.outside, stepMs: stepMs / vector.count }
-  } finally {
-    vector.close()
-  }
-}

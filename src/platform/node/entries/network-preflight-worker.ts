@@ -31,4 +31,4 @@ const calls = {
 
 export type NetworkPreflightCalls = typeof calls
 
-serveCalls(calls, { once: true })
+serveCalls(calls)

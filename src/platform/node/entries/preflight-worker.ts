@@ -3,7 +3,7 @@
  * shared Int32 holds the current stage, so that the main thread can say where a hang or crash happened.
  */
 import { workerData } from 'node:worker_threads'
-import { surveyEnvironment } from '../../../envs/module/survey.ts'
+import { type Alone, surveyEnvironment, surveyRecorded } from '../../../envs/module/survey.ts'
 import type { Options } from '../../../envs/options.ts'
 import { closeInstances, watchCalls } from '../../../envs/python/life/instances.ts'
 import { awaitThreads } from '../../../envs/python/life/threads.ts'
@@ -35,16 +35,24 @@ async function withEnvironment<T>(path: string, options: Options, use: (id: stri
   }
 }
 
+/** What `try` recorded. A `survey` that follows in this thread is of the same environment and options. */
+let recorded: { readonly id: string; readonly alone: Alone | undefined } | undefined
+
 const calls = {
   /** The quick check before a run: whether the environment can be trained on. */
-  try: (path: string, options: Options) => withEnvironment(path, options, (id) => tryOut(id, { path, options, enter: enterStage })),
+  async try(path: string, options: Options) {
+    const { alone, ...found } = await withEnvironment(path, options, (id) => tryOut(id, { path, options, enter: enterStage }))
+    recorded = { id: found.id, alone }
+    return found
+  },
   /** The full check, which lists every problem. It creates at most `instances` instances at once. */
   examine: (path: string, options: Options, instances?: number) =>
     withEnvironment(path, options, (id) => examine(id, { path, options: newRunOptions(id, options), enter: enterStage }, instances)),
   survey: (path: string, options: Options, how: SurveyJob) =>
-    withEnvironment(path, options, (id) => {
+    withEnvironment(recorded?.id ?? path, options, (id) => {
       enterStage('check')
-      return surveyEnvironment(id, options, { ...how, nowMs: () => performance.now() })
+      const timed = { ...how, nowMs: () => performance.now() }
+      return recorded?.alone ? surveyRecorded(id, options, timed, recorded.alone) : surveyEnvironment(id, options, timed)
     }),
 }
 
@@ -54,4 +62,4 @@ watchCalls((call) => {
   Atomics.add(stage, CALLS, 1)
   if (call !== undefined) enterStage(call)
 })
-serveCalls(calls, { once: true })
+serveCalls(calls)

@@ -5,7 +5,7 @@ import { lentName, namedSource } from '../../../envs/source.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { commandLine } from '../../../util/shell/command.ts'
-import { tryModule } from '../threads/preflight.ts'
+import { tryBeforeSurvey, tryModule } from '../threads/preflight.ts'
 import { loadOwnModule } from './own-module.ts'
 
 /**
@@ -14,20 +14,22 @@ import { loadOwnModule } from './own-module.ts'
  * Python process failed to describe the environment.
  *
  * `options` come from `--set env.NAME`. `isNew` says whether a run will be created. If not, a module that is invalid as a two-player game
- * is tried again as a single-agent environment, because runs created by older versions train it that way.
+ * is tried again as a single-agent environment, because runs created by older versions train it that way. With `surveys`, the
+ * check is `tryBeforeSurvey`.
  */
 export async function ownEnvironment(
   env: unknown,
   options: Readonly<Record<string, unknown>> = {},
   isNew = true,
-  idSuffix?: string,
+  { idSuffix, surveys }: { readonly idSuffix?: string; readonly surveys?: boolean } = {},
 ): Promise<{ readonly id: string; readonly module: OwnModule } | null> {
   if (typeof env !== 'string') return null
   const source = namedSource(env)
   if (source === null) return null
   if (source.kind === 'program') return loadOwnModule(env)
   if (source.inPython) return loadOwnModule(env, options, {}, idSuffix).catch(beforeTraining)
-  const { problems, masked, players, goals, isRemote } = await tryModule(env, false, undefined, options)
+  const preflight = surveys ? tryBeforeSurvey(env, options) : tryModule(env, false, undefined, options)
+  const { problems, masked, players, goals, isRemote } = await preflight
   const [problem] = problems
   const tried = { masked, ...(players && { players }), ...(goals && { goals }), ...(isRemote && { isRemote }) }
   if (problem === undefined) return loadOwnModule(env, options, tried, idSuffix)

@@ -4,12 +4,13 @@ import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { CHECK_STEPS, LONG_EPISODE_MS, LONG_EPISODE_STEPS, PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS } from '../../../envs/limits.ts'
 import { adviceOn } from '../../../envs/module/advice.ts'
-import { BoundsWatch, isFar, outsideText } from '../../../envs/module/bounds.ts'
+import { isFar, outsideText } from '../../../envs/module/bounds.ts'
 import { checkEnvironment, maskHint } from '../../../envs/module/check.ts'
 import { GLOBAL_RANDOM_TEXT, seedingHint, sharedStateText, unsavedTexts } from '../../../envs/module/findings.ts'
 import { whyFormsDiffer } from '../../../envs/module/forms.ts'
+import { closing, record, SEED } from '../../../envs/module/recording.ts'
 import { forMs, type Sample, sampleVector } from '../../../envs/module/sample.ts'
-import { type Survey, surveyEnvironment } from '../../../envs/module/survey.ts'
+import { type Alone, type Survey, servesSurvey, surveyEnvironment } from '../../../envs/module/survey.ts'
 import { noMoverTexts } from '../../../envs/module/turns.ts'
 import { findEnvironment, goalsOf, makeEnv, makeVectorEnv, takesTurns } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
@@ -29,8 +30,6 @@ export interface Trying {
   enter(stage: Stage): void
 }
 
-const SEED = 7
-
 const nowMs = () => performance.now()
 
 /**
@@ -39,7 +38,7 @@ const nowMs = () => performance.now()
 const CHECK_ROWS = 8
 
 /** The quick check, which steps the environment as a run would. A fault that a run would recover from is not a problem here. */
-export function tryOut(id: string, trying: Trying): Preflight {
+export function tryOut(id: string, trying: Trying): Preflight & { readonly alone?: Alone } {
   try {
     trying.enter('make')
     const isGame = takesTurns(id, trying.options)
@@ -47,7 +46,8 @@ export function tryOut(id: string, trying: Trying): Preflight {
     if (sourceOf(id).kind === 'module') warmUp()
     // Time a game for longer. Its first moves are slow enough to make worker threads look worthwhile, although most games then take
     // microseconds a move.
-    const { masked, stepMs, times, saves, rows } = stepped(id, trying, 1, isGame ? CHECK_STEPS : PREFLIGHT_STEPS)
+    const seen = stepped(id, trying, 1, isGame ? CHECK_STEPS : PREFLIGHT_STEPS)
+    const { masked, stepMs, times, saves, rows } = seen
     const { maxEpisodeSteps, isRemote } = findEnvironment(id, trying.options)
     const cost = stepCostOf(times, maxEpisodeSteps, process.platform)
     return {
@@ -60,6 +60,7 @@ export function tryOut(id: string, trying: Trying): Preflight {
       saves,
       agents: rows,
       cost,
+      ...(seen.servesSurvey && { alone: seen }),
       ...(isRemote && { isRemote, cost: cost && { ...cost, waitsTogether: true } }),
     }
   } catch (error) {
@@ -125,49 +126,33 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Pre
   }
 }
 
-/** Takes some random steps in a vector environment, as training would create it. */
+/** Records and times some random steps in a vector environment, as training would create it. */
 function stepped(id: string, { options, enter }: Trying, rows: number, steps: number, tell: (fault: string) => void = () => undefined) {
   enter('make')
-  const vector = makeVectorEnv(id, rows, options, { first: 0, tell })
-  try {
+  const beganMs = nowMs()
+  return closing(makeVectorEnv(id, rows, options, { first: 0, tell }), (vector) => {
     enter('reset')
-    const inTime = forMs(PREFLIGHT_STEPS_MS, nowMs)
-    const continues = () => {
-      enter('step')
-      return inTime()
-    }
-    const bounds = new BoundsWatch(vector)
     const timed = timedVector(vector, findEnvironment(id, options).isRemote)
-    const sample = sampleVector(timed.vector, {
-      seed: SEED,
-      random: seededRandom(SEED, 'trial'),
-      steps,
-      nowMs,
-      continues,
-      hear: (out) => bounds.hear(out),
-    })
+    const recording = record(timed.vector, { steps, nowMs, begun: () => enter('step') })
     const { actionSpace, observationSpace, actionMasks, count } = vector
     const times = timed.times()
     return {
-      sample,
+      ...recording,
       actionSpace,
       observationSpace,
-      outside: bounds.outside,
       masked: actionMasks !== undefined,
       stepMs: medianMs(times.steps) / count,
       times,
-      rows: count,
+      tookMs: nowMs() - beganMs,
       saves: vector.saveState !== undefined,
+      servesSurvey: servesSurvey(recording, vector),
     }
-  } finally {
-    vector.close()
-  }
+  })
 }
 
 /** Plays one instance until its first episode ends, with much higher limits on steps and time. */
 function untilAnEnd(id: string, options: Trying['options']): Sample {
-  const vector = makeVectorEnv(id, 1, options, { first: 0, tell: () => undefined })
-  try {
+  return closing(makeVectorEnv(id, 1, options, { first: 0, tell: () => undefined }), (vector) => {
     let ended = false
     const hear = (out: VectorBuffers) => {
       ended = (vector.team?.over[0] ?? out.terminated[0]! | out.truncated[0]!) !== 0
@@ -175,9 +160,7 @@ function untilAnEnd(id: string, options: Trying['options']): Sample {
     const inTime = forMs(LONG_EPISODE_MS, nowMs)
     const random = seededRandom(SEED, 'trial')
     return sampleVector(vector, { seed: SEED, random, steps: LONG_EPISODE_STEPS, nowMs, continues: () => !ended && inTime(), hear })
-  } finally {
-    vector.close()
-  }
+  })
 }
 
 function problemsOf(id: string, options: Readonly<Record<string, unknown>>, steps: number, instances: number): readonly string[] {

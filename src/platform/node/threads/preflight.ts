@@ -10,30 +10,17 @@ import { sourceOf } from '../../../envs/source.ts'
 import type { LearnerSettings, OwnModule } from '../../../ports/learner-settings.ts'
 import type { NetworkSpec } from '../../../ports/model.ts'
 import { flag } from '../../../util/advice.ts'
-import { GrapevineError } from '../../../util/errors.ts'
 import { configureNative } from '../../../util/tensorflow-installation.ts'
 import type { NetworkPreflightCalls } from '../entries/network-preflight-worker.ts'
 import type { PreflightCalls } from '../entries/preflight-worker.ts'
-import { closeOnSignals } from '../interrupts.ts'
 import { PREFLIGHT_MS } from '../limits.ts'
-import { sharedWords } from '../modules/threaded/protocol.ts'
-import { CalledThread, type CallOptions } from './called-thread.ts'
-import { CALLS, PREFLIGHT_WORDS, type Preflight, REMOTE, STAGE, STAGES, type Stage, type SurveyJob } from './preflight-protocol.ts'
-import type { Calls } from './serve-calls.ts'
+import { type Preflight, REMOTE, type SurveyJob } from './preflight-protocol.ts'
+import { PreflightThread } from './preflight-thread.ts'
 
-/** The work that a preflight (a trial before training starts) does in its thread. */
-type Job<Api extends Calls, T> = (thread: CalledThread<Api>, watched: CallOptions) => Promise<T>
+type Thread = PreflightThread<PreflightCalls>
 
-const WHAT = {
-  load: 'loading what tries it',
-  import: 'importing it',
-  make: 'its function "make"',
-  reset: 'its reset()',
-  step: 'its step()',
-  check: 'a call of its environment',
-  build: 'its function',
-  pass: 'a pass through its model',
-} as const satisfies Record<Stage, string>
+/** The thread of `tryBeforeSurvey`, which has imported and recorded the module, and waits for the survey. */
+let waiting: { readonly what: string; readonly thread: Thread } | null = null
 
 /**
  * Tries the environment that --env names, created with `options`. Reports the problems that prevent training, or with `full` all problems.
@@ -47,14 +34,35 @@ export async function tryModule(
   options: Options = {},
   instances?: number,
 ): Promise<Preflight> {
-  return triedEnvironment(path, options, limitMs, (thread, watched) =>
-    full ? thread.call('examine', [path, options, instances], watched) : thread.call('try', [path, options], watched),
-  )
+  const thread = threadFor(path, limitMs)
+  const found = full ? thread.call('examine', path, options, instances) : thread.call('try', path, options)
+  return noted(path, options, thread, found).finally(() => thread.end())
+}
+
+/** The quick check, whose recording the module's next survey will judge too. The caller must call `endPreflight` in the end. */
+export async function tryBeforeSurvey(path: string, options: Options): Promise<Preflight> {
+  const thread = threadFor(path)
+  const found = await noted(path, options, thread, thread.call('try', path, options)).catch(async (error: unknown) => {
+    await thread.end()
+    throw error
+  })
+  // An asynchronous module lives in a further thread, which has ended with the check.
+  if (found.isRemote || waiting !== null) await thread.end()
+  else waiting = { what: nameOf(path, options), thread }
+  return found
+}
+
+export async function endPreflight(): Promise<void> {
+  const thread = waiting?.thread
+  waiting = null
+  await thread?.end()
 }
 
 /** Runs `surveyEnvironment` in a preflight thread on what --env names. Throws what `tryModule` and the environment throw. */
 export function surveyModule(path: string, options: Options, how: SurveyJob): Promise<Survey> {
-  return triedEnvironment(path, options, PREFLIGHT_MS, (thread, watched) => thread.call('survey', [path, options, how], watched))
+  const thread = waiting?.what === nameOf(path, options) ? waiting.thread : threadFor(path)
+  if (thread === waiting?.thread) waiting = null
+  return noted(path, options, thread, thread.call('survey', path, options, how)).finally(() => thread.end())
 }
 
 /** Surveys a loaded environment. One that the user's program registered exists only in this thread, and is surveyed here. */
@@ -63,22 +71,16 @@ export async function surveyOf(id: string, module: OwnModule | undefined, option
   return surveyModule(module?.file ?? id, options, how)
 }
 
-async function triedEnvironment<T extends Preflight | Survey>(
-  path: string,
-  options: Options,
-  limitMs: number,
-  job: Job<PreflightCalls, T>,
-): Promise<T> {
-  const words = sharedWords(PREFLIGHT_WORDS)
-  words[REMOTE] = Number(remoteFiles.has(path))
-  const found = await tried(
-    'preflight-worker',
-    'environment_module',
-    `The module ${path} cannot serve as an environment`,
-    limitMs,
-    job,
-    words,
-  )
+function threadFor(path: string, limitMs = PREFLIGHT_MS): Thread {
+  const what = `The module ${path} cannot serve as an environment`
+  const thread: Thread = new PreflightThread('preflight-worker', 'environment_module', what, limitMs)
+  Atomics.store(thread.words, REMOTE, Number(remoteFiles.has(path)))
+  return thread
+}
+
+/** Caches what the thread finds. */
+async function noted<T extends Preflight | Survey>(path: string, options: Options, { words }: Thread, finding: Promise<T>): Promise<T> {
+  const found = await finding
   if (words[REMOTE] === 1) remoteFiles.add(path).add(absolute(path))
   const what = nameOf(path, options)
   last = { ...(last?.what === what && last), ...found, what }
@@ -126,33 +128,7 @@ export function tryNetwork(
 ): Promise<NetworkSpec | null> {
   if (job !== null) configureNative(job)
   const what = `The module ${module.file} cannot serve as a network (${flag('network')})`
-  return tried<NetworkPreflightCalls, NetworkSpec | null>('network-preflight-worker', 'network_module', what, limitMs, (thread, watched) =>
-    job === null ? thread.call('load', [module], watched) : thread.call('build', [module, job.like, job.seed, job.backend], watched),
-  )
-}
-
-/** A crash or exit of the thread, or one call that lasts `limitMs`, throws an error with `code` whose message begins with `what`. */
-async function tried<Api extends Calls, T>(
-  entry: string,
-  code: string,
-  what: string,
-  limitMs: number,
-  job: Job<Api, T>,
-  words = sharedWords(PREFLIGHT_WORDS),
-): Promise<T> {
-  const stage = () => STAGES[Atomics.load(words, STAGE)]!
-  const thread = new CalledThread<Api>(entry, { workerData: words, name: 'preflight' }, (failure) => {
-    const silence =
-      failure.kind === 'stalled' ? `did not return within ${limitMs / 1_000} s` : 'ended the program; leave out process.exit()'
-    const how = failure.kind === 'threw' ? `crashed (${failure.message})` : silence
-    return new GrapevineError(code, 'local', `${what}: ${WHAT[stage()]} ${how}.`, { stage: stage() })
-  })
-  const progress = () => (stage() === 'load' ? null : `${stage()} ${Atomics.load(words, CALLS)}`)
-  const release = closeOnSignals()
-  try {
-    return await job(thread, { deadline: { progress, limitMs, pollMs: limitMs } })
-  } finally {
-    release()
-    await thread.terminate()
-  }
+  const thread = new PreflightThread<NetworkPreflightCalls>('network-preflight-worker', 'network_module', what, limitMs)
+  const spec = job === null ? thread.call('load', module) : thread.call('build', module, job.like, job.seed, job.backend)
+  return spec.finally(() => thread.end())
 }

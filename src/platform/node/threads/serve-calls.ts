@@ -18,12 +18,10 @@ export type ReplyMessage = { readonly id: number } & ({ readonly result: unknown
 interface Serving<Api extends Calls> {
   /** The buffers of a result that move to the caller instead of being copied. */
   readonly transfer?: { readonly [Name in keyof Api]?: (result: ResultOf<Api, Name>) => ArrayBufferLike[] }
-  /** Exit after the first reply, whatever timers a user's module has left. */
-  readonly once?: boolean
 }
 
 /** Calls begin in the order in which they were made, once `api` is ready; if it rejects, each fails with that error. */
-export function serveCalls<Api extends Calls>(api: Api | Promise<Api>, { transfer, once = false }: Serving<Api> = {}): void {
+export function serveCalls<Api extends Calls>(api: Api | Promise<Api>, { transfer }: Serving<Api> = {}): void {
   const port = parentPort!
   // The caller gets this error with its first call.
   Promise.resolve(api).catch(() => undefined)
@@ -36,6 +34,5 @@ export function serveCalls<Api extends Calls>(api: Api | Promise<Api>, { transfe
     } catch (error) {
       port.postMessage({ id, error: plainError(error) } satisfies ReplyMessage)
     }
-    if (once) process.exit()
   })
 }

@@ -1,0 +1,83 @@
+/** Records seeded random steps of an environment. The check before a run, its timing and the survey all judge such a recording. */
+import { digestOf } from '../../util/digest.ts'
+import { seededRandom } from '../../util/random.ts'
+import { PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS, SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN } from '../limits.ts'
+import type { VectorBuffers, VectorEnvironment } from '../types.ts'
+import { openVectors, spansOf } from '../wrappers/spans.ts'
+import { BoundsWatch, type Outside } from './bounds.ts'
+import { type Contents, ContentsWatch, WATCHED_OBSERVATIONS } from './contents.ts'
+import { forMs, type Sample, sampleVector } from './sample.ts'
+
+type Actions = Int32Array | Float32Array
+
+export const SEED = 7
+
+export interface Recording {
+  readonly sample: Sample
+  readonly actions: readonly Actions[]
+  /** The rows that `digests` cover. */
+  readonly rows: number
+  /** One digest for the result of the reset, and one for each step. */
+  readonly digests: readonly number[]
+  readonly contents: readonly (Contents | null)[]
+  readonly outside: Outside | null
+  /** Milliseconds of one row's step. */
+  readonly stepMs: number
+  /** Whether a recording without the option `steps` would have had the same steps. */
+  readonly isUsual: boolean
+}
+
+export interface Recorder {
+  nowMs(): number
+  /** The most steps. The default is what the observation space needs. */
+  readonly steps?: number
+  /** Whether images and tables are watched to the end, however long that takes. */
+  readonly isPatient?: boolean
+  /** An earlier recording, whose actions the vector's first rows repeat. */
+  readonly repeats?: Recording
+  /** Called after the first reset. */
+  readonly begun?: ((vector: VectorEnvironment, observations: Float32Array, resetMs: number) => void) | undefined
+}
+
+/** Leaves `vector` open, and passes on its errors. */
+export function record(vector: VectorEnvironment, { nowMs, steps: most, isPatient, repeats, begun }: Recorder): Recording {
+  const { observationSpace: space } = vector
+  const rows = repeats?.rows ?? vector.count
+  const actions: Actions[] = []
+  const digests: number[] = []
+  const bounds = new BoundsWatch(vector)
+  const watch = new ContentsWatch(space)
+  const choose = (chosen: Actions) => {
+    if (repeats) chosen.set(repeats.actions[actions.length]!)
+    actions.push(chosen.slice())
+  }
+  const beganMs = nowMs()
+  const hear = (out: VectorBuffers) => {
+    if (digests.length === 0) begun?.(vector, out.observations, nowMs() - beganMs)
+    bounds.hear(out)
+    if (!repeats) watch.hear(out)
+    const ends = [out.rewards, out.terminated, out.truncated].map((values) => Float32Array.from(values.subarray(0, rows)))
+    digests.push(digestOf(out.observations.subarray(0, rows * space.low.length), ...ends))
+  }
+  // Observations with bounds of 0 and 1 will not be normalised, so those bounds are checked for more steps.
+  const trusted = openVectors(space).length < spansOf(space).filter(({ kind }) => kind === 'vector').length
+  const usual = trusted ? SURVEY_STEPS : watch.wantsMore ? WATCHED_OBSERVATIONS : PREFLIGHT_STEPS
+  const steps = repeats?.actions.length ?? most ?? usual
+  const [inTime, inLongerTime] = [forMs(PREFLIGHT_STEPS_MS, nowMs), forMs(SURVEY_REPEAT_MS, nowMs)]
+  const isWatching = () => most === undefined && watch.wantsMore && (isPatient || inLongerTime())
+  const continues = () => [repeats, isWatching(), inTime(), inLongerTime() && actions.length < SURVEY_STEPS_MIN].some(Boolean)
+  const random = seededRandom(SEED, 'survey', vector.count)
+  const sample = sampleVector(vector, { seed: SEED, random, steps, nowMs, continues, choose, hear })
+  const isUsual = !watch.wantsMore && (steps === usual || actions.length < Math.min(steps, usual))
+  const stepMs = sample.stepMs / vector.count
+  return { sample, actions, rows, digests, contents: watch.contents, outside: bounds.outside, stepMs, isUsual }
+}
+
+/** Returns what `use` makes of `vector`, and closes the vector. */
+export function closing<T>(vector: VectorEnvironment, use: (vector: VectorEnvironment) => T): T {
+  try {
+    return use(vector)
+  } finally {
+    vector.close()
+  }
+}
