@@ -46,7 +46,7 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-weight-cap': { tasks: ['Lagged'], patch: [`${PPO}/samples.ts`, 'MAX_WEIGHT = 100', 'MAX_WEIGHT = Infinity'] },
   'with-guessed-ends': { tasks: ['Hours', 'Truncated'], patch: ['learn/task-plan.ts', 'keepsEnds: true', 'keepsEnds: false'] },
   'with-endless-gamma': { tasks: ['Dispatch', 'Farm', 'Overhaul'], set: { endlessGamma: '0.9999' } },
-  'with-floor': { tasks: ['Cliff', 'FarKey', 'Board'], set: { explorationSteps: '20000', prolongsExploration: 'false' } },
+  'no-floor': { tasks: ['Cliff', 'FarKey', 'Board'], set: { explorationSteps: '0' } },
   'with-continuous-floor': { tasks: ['Pendulum', 'Arm'], set: { explorationSteps: '20000' } },
   'with-fast-log-std': { tasks: ['Unicycle', 'Pendulum'], set: { logStdRate: '2' } },
   'with-more-minibatches': { tasks: ['LowRate', 'LowRatePendulum'], patch: [RECIPE, 'MINIBATCHES = 2', 'MINIBATCHES = 16'] },

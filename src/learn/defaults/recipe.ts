@@ -52,12 +52,12 @@ const FIRST_STD = { inAll: 2, least: 0.25, most: 0.8 }
  */
 const CORRELATED_START = { correlation: 0.5, share: 0.15, mostSteps: 100_000 }
 
-/** A discrete policy's log-barrier falls to 0 over this share of the budget, but at most `mostSteps` steps. */
+/** A discrete policy's log-barrier, or its entropy floor, falls to 0 over this share of the budget, but at most `mostSteps` steps. */
 const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
 
 /**
  * The log-barrier's first weight, for each choice of a discrete action and at `most`. A larger one slows a task that needs precise timing.
- * Observations that are not normalised get the novelty bonus instead, since the barrier harms on MiniGrid.
+ * Observations that are not normalised get the entropy floor and the novelty bonus instead, since the barrier harms on MiniGrid.
  */
 const LOG_BARRIER = { each: 0.015, most: 0.1 }
 
@@ -126,13 +126,12 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset & { r
 }
 
 /** `actions` counts the continuous ones. */
-function exploration(actions: number, { actionSpace, budget, isNormalised, given }: Situation): Values {
+function exploration(actions: number, { actionSpace, budget, isNormalised }: Situation): Values {
   const stepsOf = ({ share, mostSteps }: typeof EXPLORATION): number => Math.min(mostSteps, Math.ceil(share * budget))
   if (actions > 0)
     return { noiseCorrelation: rounded(CORRELATED_START.correlation / actions), noiseFadeSteps: stepsOf(CORRELATED_START), logStdRate: 1 }
-  return isNormalised || given.logBarrier
-    ? { logBarrier: firstBarrier(actionSpace), explorationSteps: stepsOf(EXPLORATION), prolongsExploration: false }
-    : {}
+  const barrier = isNormalised && { logBarrier: firstBarrier(actionSpace) }
+  return { ...barrier, explorationSteps: stepsOf(EXPLORATION), prolongsExploration: false }
 }
 
 function firstBarrier(space: Space): number {
