@@ -3,6 +3,7 @@
 # Arm under qemu, and Node and Python for Windows under Wine. Debian's packages, Firefox among them, go into the system, which takes root or sudo.
 #
 # Needs Debian 12 on x86-64, npm, python3 with pip, and micromamba for Windows' Python from conda-forge. What is there already is kept.
+# With the argument `nodes` it installs only the other Nodes, on which `npm run test:release` tries the package.
 set -euo pipefail
 
 node_version=22.23.3
@@ -68,12 +69,13 @@ install_python() {
     --platform win_amd64 --python-version "$python_version" --only-binary=:all: "${python_packages[@]}"
 }
 
+once nodes "${newer_nodes[*]}"
+[ "${1:-}" != nodes ] || exit 0
 if ! dpkg -s "${debian_packages[@]}" >/dev/null 2>&1; then
   as_root=$([ "$(id -u)" = 0 ] || echo sudo)
   $as_root apt-get update -qq
   $as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${debian_packages[@]}"
 fi
-once nodes "${newer_nodes[*]}"
 once arm "$node_version"
 once wine "$node_version"
 once python "$python_version ${python_packages[*]}"

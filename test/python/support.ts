@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { execFile, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { builtFolder } from '../../src/launch/package.ts'
 import { imports } from '../envs/bridge/support.ts'
 
 /** The environment in which python3 finds the package. */
@@ -23,11 +24,13 @@ export function withoutTorch(): string | false {
   return 'python3 cannot import torch and stable_baselines3; install them with: pip install stable-baselines3'
 }
 
-/** Fails with what unittest printed where one of `module`'s tests does. */
+/** Fails with what unittest printed where one of `module`'s tests does. They start many daemons, which the built package does sooner. */
 export async function runPython(module: string, env: Readonly<Record<string, string>> = {}): Promise<void> {
+  const GRAPEVINE = `"${process.execPath}" "${join(await builtFolder(), 'lib/cli/grapevine.cjs')}"`
+  const NODE_COMPILE_CACHE = join(import.meta.dirname, '../../node_modules/.cache/grapevine/compiled')
   const { stderr } = await promisify(execFile)('python3', ['-W', 'error', '-m', 'unittest', module], {
     cwd: import.meta.dirname,
-    env: { ...packaged(), ...env },
+    env: { ...packaged(), GRAPEVINE, NODE_COMPILE_CACHE, ...env },
   })
   assert.match(stderr, /^Ran [1-9]/m)
 }

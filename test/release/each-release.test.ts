@@ -11,10 +11,12 @@ const DEADLINE_MS = 60_000
 for (const release of RELEASES) {
   test(`a peer of ${release} joins a run of this version and the other way round, and both average`, async (context) => {
     const { launcher } = installed(release)
-    const before = { launcher }
+    // A fast founder would take the processor from the peer that is starting.
+    const now = { stepsPerSecond: 500 }
+    const before = { ...now, launcher }
     for (const [theirs, ours] of [
-      [before, {}],
-      [{}, before],
+      [before, now],
+      [now, before],
     ]) {
       const founder = TestDaemon.spawn(context, ['start', '--env', 'CartPole-v1', '--no-http'], theirs)
       const { addresses, run } = await founder.event('listening', DEADLINE_MS)

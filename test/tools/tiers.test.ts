@@ -24,7 +24,7 @@ test('every test module in Python is run by a test file', () => {
   )
 })
 
-test('npm has a script for each tier, and CI runs each of its files once', () => {
+test('npm has a script for each tier, and CI runs each file once, except those of the platforms', () => {
   const { scripts } = JSON.parse(read('package.json'))
   for (const tier of TIERS) {
     const script = tier === 'quick' ? 'test' : `test:${tier}`
@@ -33,7 +33,7 @@ test('npm has a script for each tier, and CI runs each of its files once', () =>
       parts!.trim().split(' '),
     )
     const run = calls.flatMap((parts) => filesOf(tier).filter((path) => parts.some((part) => path.includes(part))))
-    assert.deepEqual(run.sort(), filesOf(tier).sort())
+    assert.deepEqual(run.sort(), tier === 'platforms' ? [] : filesOf(tier).sort())
   }
 })
 
