@@ -1,8 +1,8 @@
 /** The one-way street of src: which folder may import which. `util` and `ports` are open to everyone; everything not listed is forbidden. */
 const everyone = ['util', 'ports']
 const core = ['average', 'cooperation', 'learn', 'engines', 'envs', 'wire']
-/** What loading a run's policy needs to fetch the results of its hosts. */
-const fetching = ['launch/asking/folder-hosts.ts', 'launch/ssh.ts']
+/** What a daemon is made of. */
+const belowDaemon = [...core, 'peer', 'settings', 'policies', 'saved', 'store', 'observe', 'swarm', 'platform']
 const allowed = {
   util: [],
   ports: [],
@@ -13,7 +13,8 @@ const allowed = {
   engines: [],
   learn: ['engines', 'envs'],
   cooperation: ['average', 'learn', 'wire', 'envs/source.ts', 'observe/events.ts'],
-  policies: ['learn', 'engines', 'envs', 'wire', 'store', 'platform/node'],
+  policies: ['learn', 'engines', 'envs', 'wire', 'store'],
+  saved: ['learn', 'engines', 'envs', 'wire', 'store', 'policies', 'platform/node'],
   store: ['wire'],
   swarm: ['wire', 'store/formats'],
   settings: [...core, 'observe'],
@@ -21,9 +22,11 @@ const allowed = {
   'platform/inline': [...core, 'store'],
   'platform/node': [...core, 'peer/joining', 'policies', 'store', 'platform/inline'],
   'platform/browser': [...core, 'peer', 'settings', 'policies', 'store', 'observe', 'swarm', 'platform'],
-  daemon: [...core, 'peer', 'settings', 'policies', 'store', 'observe', 'swarm', 'platform', ...fetching],
+  daemon: belowDaemon,
   launch: [...core, 'daemon', 'settings', 'store', 'observe', 'platform/node'],
-  cli: [...core, 'daemon', 'launch', 'peer', 'settings', 'policies', 'store', 'observe', 'swarm', 'platform', 'sim'],
+  session: [...belowDaemon, 'daemon', 'launch'],
+  cli: [...belowDaemon, 'daemon', 'launch', 'session', 'sim'],
+  library: [...belowDaemon, 'daemon', 'launch', 'session', 'sim', 'policy.ts'],
   sim: [...core, 'peer', 'settings', 'observe', 'platform/inline'],
 }
 /** The rooms of a folder, each with the rooms below it that it may import, and the files beside the rooms that all may import. */
@@ -59,6 +62,7 @@ module.exports = {
     { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
     { name: 'no-unresolved', severity: 'error', from: {}, to: { couldNotResolve: true, pathNot: '^@tensorflow/tfjs-node$' } },
     { name: 'src-stands-alone', severity: 'error', from: { path: '^src/' }, to: { path: '^(test|scripts)/', pathNot: '^scripts/tfjs/' } },
+    { name: 'nothing-imports-cli', severity: 'error', from: { path: '^src/', pathNot: '^src/cli/' }, to: { path: '^src/cli/' } },
     ...Object.entries(allowed).map(([from, to]) => ({
       name: `${from}-imports-only-${to.join('-') || 'itself'}`,
       severity: 'error',

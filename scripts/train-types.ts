@@ -1,7 +1,8 @@
 /** Generates the type of the hyperparameters that `train` takes, from the names that it accepts. `node scripts/flags.ts` writes the file. */
-import { keywordsOfTrain, PARAMETERS } from '../src/cli/train/request.ts'
+
 import { ALGORITHMS, algorithmNamed } from '../src/learn/algorithms/registry.ts'
 import type { HyperparameterRule } from '../src/learn/algorithms/rules.ts'
+import { keywordsOfTrain, PARAMETERS } from '../src/session/train/request.ts'
 import { EXTRA_ASSIGNMENTS } from '../src/settings/new-run.ts'
 import { conversionsOf } from '../src/settings/sb3/conversions.ts'
 import { camelCase } from '../src/util/advice.ts'

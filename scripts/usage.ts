@@ -3,7 +3,7 @@
  * sentence and exit code 2.
  */
 import { readFileSync } from 'node:fs'
-import { BAD_USAGE, exitCodeOf } from '../src/cli/exit.ts'
+import { BAD_USAGE, exitCodeOf } from '../src/session/exit.ts'
 import { asNumber, oneOf } from '../src/settings/values.ts'
 import { messageOf } from '../src/util/errors.ts'
 

@@ -3,13 +3,7 @@
  * needs are imported inside the action, so that help, version and usage errors are answered at once.
  */
 import type { Command } from 'commander'
-import type { Io } from './io.ts'
-
-/** What a command needs beside its arguments. */
-export interface Context {
-  readonly io: Io
-  readonly version: string
-}
+import type { Context } from '../session/io.ts'
 
 /** Adds a command to `program`; `finish` is called with the exit code. */
 export type AddCommand = (program: Command, context: Context, finish: (code: number) => void) => void

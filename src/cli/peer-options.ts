@@ -2,7 +2,9 @@
  * Adds the flags of the flag table to `start` and `join`. Their values are validated later, together with the settings file, so that all
  * errors are reported at once.
  */
+
 import { type Command, Option } from 'commander'
+import type { PeerFlags } from '../session/flags.ts'
 import type { Fault } from '../settings/faults.ts'
 import { COMMAND_FLAGS, FLAGS, type Flag, REPEATABLE, RUN_FLAGS } from '../settings/flag-table.ts'
 import { HOSTS_GO_WITH_START } from '../settings/machines/hosts.ts'
@@ -12,23 +14,6 @@ import { unknownFlag } from './unknown-flag.ts'
 
 /** The flags that `--help` shows. */
 const COMMON = ['--env', '--algo', '--set', '--data-dir', '--hosts', '--detach', '--lan', '--until', '--json', '--dry-run', '--help-all']
-
-export interface PeerFlags {
-  /** Positional arguments: the addresses of `join`. */
-  readonly words: readonly string[]
-  /** Unknown flags, and excess arguments. They are reported together with the other faults. */
-  readonly faults: readonly Fault[]
-  readonly config: string | null
-  /** The Gymnasium id from which a wrapped environment of `grapevine.train` was created. It selects the environment's entry in `config`. */
-  readonly registeredId?: string | null | undefined
-  readonly quiet: boolean
-  readonly verbose: boolean
-  readonly json: boolean
-  readonly dryRun: boolean
-  readonly detach?: boolean
-  /** The settings of the daemon that were given, under the names of their flags. */
-  readonly settings: Readonly<Record<string, unknown>>
-}
 
 export function optionOf(name: string, row: Flag): Option {
   const usual = row.default ?? row.otherwise

@@ -6,7 +6,7 @@
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import type { DataFolder } from '../platform/node/data-folder.ts'
 import type { ProgramLink } from '../platform/node/program/link.ts'
-import type { HostRow } from '../ports/hosts.ts'
+import type { FetchHosts, HostRow } from '../ports/hosts.ts'
 import type { Log } from '../ports/log.ts'
 import type { Dashboard } from './dashboard.ts'
 
@@ -51,6 +51,8 @@ export interface DaemonOverrides {
   readonly folder?: DataFolder | undefined
   /** The peers that the owner launches. */
   readonly launched?: () => readonly HostRow[]
+  /** Updates the data folder that `--init-from` names, if its run has hosts. */
+  readonly fetchHosts?: FetchHosts
   /** The connection to the user's training loop, if the owner has opened it. The owner must then also watch for its end, and close it. */
   readonly link?: ProgramLink | undefined
   /** Called instead of `stop` when a goal is reached or a command asks to stop. `all` is true if launched peers should stop too. */

@@ -214,7 +214,7 @@ class Daemon implements PeerDaemon {
       settings,
       ports: { ...ports, workers: evalEnv.checking(ports.workers), withDemonstrations: demonstrations.forLearner },
       folder,
-      readWeights: (path, warn) => bestInitialWeights(settings, path, warn),
+      readWeights: (path, warn) => bestInitialWeights(settings, { path, warn, fetchHosts: this.#overrides.fetchHosts }),
       timeTask,
       signal,
       warn: this.#warn,

@@ -10,23 +10,24 @@ import type { InitialWeights } from '../ports/tensors.ts'
 import { forGoalPolicy, forPolicy } from '../settings/alternatives.ts'
 import type { NewRun } from '../settings/new-run.ts'
 import type { PeerSettings } from '../settings/settings.ts'
+import type { RunRequest } from './results/run-policy.ts'
 import { withSurvey } from './surveyed.ts'
 
 /** Of a data folder, these are the weights of the whole run's best policy. Fails with `init_from`. */
-export async function bestInitialWeights(settings: PeerSettings, path: string, warn: (message: string) => void): Promise<InitialWeights> {
+export async function bestInitialWeights(settings: PeerSettings, request: RunRequest): Promise<InitialWeights> {
   const [{ readInitialWeights }, { chosenCheckpoint }] = await Promise.all([
-    import('../policies/files/initial-weights.ts'),
+    import('../saved/initial-weights.ts'),
     import('./results/run-policy.ts'),
   ])
   const { python } = settings.environmentOptions
   const choice = { options: python === undefined ? {} : { python } }
-  return readInitialWeights(path, () => chosenCheckpoint('best', { path, choice, network: settings.networkModule?.file, warn }))
+  return readInitialWeights(request.path, () => chosenCheckpoint('best', { ...request, choice, network: settings.networkModule?.file }))
 }
 
 export async function withInitialPolicy(settings: PeerSettings): Promise<PeerSettings> {
   const { run, initFrom, engine, networkModule } = settings
   if (initFrom === null || !('newRun' in run) || run.newRun.source !== undefined) return settings
-  const { readInitialWeights } = await import('../policies/files/initial-weights.ts')
+  const { readInitialWeights } = await import('../saved/initial-weights.ts')
   // An unreadable file is reported later, when the run is created. A run that is continued does not need the file.
   const { architecture: source, environment } = (await readInitialWeights(initFrom).catch(() => null)) ?? {}
   if (source === undefined) return settings

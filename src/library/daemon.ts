@@ -1,7 +1,9 @@
 /** Creates the daemon of `createPeer` in this thread. */
+
 import { randomInt } from 'node:crypto'
 import type { PeerDaemon } from '../daemon/contract.ts'
 import { createPeer as createLoneDaemon } from '../daemon/daemon.ts'
+import { fetchHosts } from '../launch/asking/folder-hosts.ts'
 import { Launcher } from '../launch/launcher.ts'
 import type { AgentTask } from '../platform/node/agents/task.ts'
 import { availableCores } from '../platform/node/cores.ts'
@@ -28,7 +30,9 @@ export function daemonOf({ join, ...flags }: Flags, task: AgentTask | null, own:
     variables: process.env,
     randomSeed: randomInt(2 ** 32),
   })
-  return settings.hosts === undefined ? createLoneDaemon(settings) : new Launcher(settings, {}, { command: process.env.GRAPEVINE_SSH })
+  return settings.hosts === undefined
+    ? createLoneDaemon(settings, { fetchHosts })
+    : new Launcher(settings, { fetchHosts }, { command: process.env.GRAPEVINE_SSH })
 }
 
 /** Like `daemonOf`, but first loads the environment. A peer that joins or resumes names it only to make it available. */

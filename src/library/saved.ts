@@ -3,13 +3,14 @@
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { keptExport } from '../cli/train/kept-exports.ts'
 import { type RunRequest, runPolicy } from '../daemon/results/run-policy.ts'
 import { usualPolicy } from '../daemon/results/usual-policy.ts'
+import { fetchHosts } from '../launch/asking/folder-hosts.ts'
 import { readTensorFile } from '../platform/node/bounded-file.ts'
-import type { WhichReplica } from '../policies/files/saved-policy.ts'
 import { usersPolicy } from '../policies/forms/own-policy.ts'
 import { type FormsChoice, loadPolicy as loadExport, type PolicyOf } from '../policy.ts'
+import type { WhichReplica } from '../saved/saved-policy.ts'
+import { keptExport } from '../session/train/kept-exports.ts'
 import { isCheckpoint } from '../store/checkpoint-file.ts'
 import { GrapevineError } from '../util/errors.ts'
 
@@ -43,8 +44,11 @@ export async function loadPolicy<Env = unknown>(
 }
 
 /** The policy of a whole run. What the user must know about it becomes a warning of the process, unless `warn` is given. */
-export function savedPolicy(request: Omit<RunRequest, 'warn'> & Partial<RunRequest>, of?: WhichReplica): ReturnType<typeof usualPolicy> {
-  const asked = { warn: warnOfChoice, ...request }
+export function savedPolicy(
+  request: Omit<RunRequest, 'warn' | 'fetchHosts'> & Partial<RunRequest>,
+  of?: WhichReplica,
+): ReturnType<typeof usualPolicy> {
+  const asked = { fetchHosts, warn: warnOfChoice, ...request }
   return of === undefined ? usualPolicy(asked) : runPolicy(of, asked)
 }
 

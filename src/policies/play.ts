@@ -15,7 +15,7 @@ import type { OpponentChoice } from '../learn/evaluate/opponents.ts'
 import type { PolicyFile } from '../ports/policy.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { seededRandom } from '../util/random.ts'
-import { replicaOf } from './evaluate-policy.ts'
+import { replicaOf } from './acting-replica.ts'
 
 export interface PlayOptions {
   readonly deterministic: boolean

@@ -58,3 +58,18 @@ export type RunState = 'running' | 'frozen' | 'unknown' | 'stopped' | 'failed'
 export function hasEnded({ state }: Pick<HostRow, 'state'>): boolean {
   return state === 'stopped' || state === 'failed'
 }
+
+export interface FolderRun {
+  readonly path: string
+  /** The first digits of the run's id, or empty for the most recently saved run. */
+  readonly run: string
+}
+
+export interface FetchedHosts {
+  readonly hosts: readonly HostStatus[]
+  /** The ids of the peers whose results in the folder are up to date. The value says whether they were fetched just now. */
+  readonly current: ReadonlyMap<string, boolean>
+}
+
+/** Fetches the results of a run's hosts into its data folder. */
+export type FetchHosts = (at: FolderRun) => Promise<FetchedHosts>

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LineCounter } from 'yaml'
-import { parseBounded } from '../../src/cli/bounded-yaml.ts'
+import { parseBounded } from '../../src/session/bounded-yaml.ts'
 import { readAssignments, readName } from '../../src/settings/readers.ts'
 
 const parse = (text: string) => parseBounded(text, { lineCounter: new LineCounter(), merge: true })

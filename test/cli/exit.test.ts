@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { exitCodeOf } from '../../src/cli/exit.ts'
+import { exitCodeOf } from '../../src/session/exit.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 
 test('exit codes say whose turn it is: the user’s, the swarm’s, the supervisor’s', () => {

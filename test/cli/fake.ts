@@ -1,8 +1,9 @@
 /** A process and a daemon for the command line that do nothing but what a test says. */
-import type { Io } from '../../src/cli/io.ts'
+
 import { run } from '../../src/cli/main.ts'
 import type { PeerDaemon } from '../../src/daemon/contract.ts'
 import type { PeerEvent, PeerStatus } from '../../src/observe/events.ts'
+import type { Io } from '../../src/session/io.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 import type { Outcome } from './spawn.ts'
 

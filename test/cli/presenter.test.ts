@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { LIVE_PERIOD_MS, PLAIN_PERIOD_MS } from '../../src/cli/limits.ts'
-import { jsonPresenter, type TextOptions, textPresenter } from '../../src/cli/presenter.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
+import { LIVE_PERIOD_MS, PLAIN_PERIOD_MS } from '../../src/session/limits.ts'
+import { jsonPresenter, type TextOptions, textPresenter } from '../../src/session/presenter.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { type FakeIo, fakeIo, listening, status } from './fake.ts'
 

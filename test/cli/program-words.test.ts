@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { chmod, mkdir, symlink, writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import { programWords } from '../../src/cli/program-words.ts'
+import { programWords } from '../../src/session/program-words.ts'
 import { temporaryFolder } from '../platform/node/folder.ts'
 
 /** A machine with a launcher, a Node, and a folder in PATH where both may be linked. */

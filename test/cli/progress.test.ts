@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { withProgress } from '../../src/cli/policies/progress.ts'
+import { withProgress } from '../../src/session/results/progress.ts'
 
 /** What an evaluation writes whose steps end at these times. */
 async function written(isTerminal: boolean, timesMs: readonly number[]): Promise<string> {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { processIo } from '../../src/cli/io.ts'
+import { processIo } from '../../src/session/io.ts'
 import { asPlatform } from '../support/other-systems.ts'
 
 test('on Windows Ctrl-Break and closing the window make a peer leave, also where its output is no terminal', (context) => {

@@ -1,8 +1,8 @@
 /** The keywords of `grapevine.train` as flags. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { callOf, type TrainRequest } from '../../src/cli/train/request.ts'
 import { preset } from '../../src/learn/presets.ts'
+import { callOf, type TrainRequest } from '../../src/session/train/request.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import type { Manifest } from '../../src/wire/manifest.ts'
 

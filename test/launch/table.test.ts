@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { LIVE_PERIOD_MS, PLAIN_PERIOD_MS } from '../../src/cli/limits.ts'
-import { textPresenter } from '../../src/cli/presenter.ts'
 import type { HostRow } from '../../src/ports/hosts.ts'
+import { LIVE_PERIOD_MS, PLAIN_PERIOD_MS } from '../../src/session/limits.ts'
+import { textPresenter } from '../../src/session/presenter.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { fakeIo, listening, status } from '../cli/fake.ts'
 

@@ -7,11 +7,11 @@ import { Repeats } from '../../src/envs/module/repeats.ts'
 import { makeEnv } from '../../src/envs/registry.ts'
 import { EVALUATION_EPISODE_STEPS } from '../../src/learn/limits.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
-import { evaluatePolicy, type PolicyPlay } from '../../src/policies/evaluate-policy.ts'
-import { playedHere } from '../../src/policies/files/played-environment.ts'
 import { policyFacts } from '../../src/policies/policy-facts.ts'
 import { policyOf } from '../../src/policies/trained-policy.ts'
 import type { PolicyFile } from '../../src/ports/policy.ts'
+import { evaluatePolicy, type PolicyPlay } from '../../src/saved/evaluate-policy.ts'
+import { playedHere } from '../../src/saved/played-environment.ts'
 import { PROBLEMS } from './problems.ts'
 
 const engine = await createEngine('wasm', { deterministic: true })

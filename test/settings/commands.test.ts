@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
-import { withProgram } from '../../src/cli/program-words.ts'
+import { withProgram } from '../../src/session/program-words.ts'
 import { againWith, joinFlags, resumeCommand, successorCommand } from '../../src/settings/machines/commands.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { commandLine } from '../../src/util/shell/command.ts'

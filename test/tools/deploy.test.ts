@@ -7,7 +7,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { parse, parseAllDocuments } from 'yaml'
-import { exitCodeOf } from '../../src/cli/exit.ts'
+import { exitCodeOf } from '../../src/session/exit.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 import { scratchFolder } from '../support/scratch.ts'
 

@@ -2,7 +2,7 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { inspect } from 'node:util'
-import { BAD_USAGE, exitCodeOf } from '../../../src/cli/exit.ts'
+import { BAD_USAGE, exitCodeOf } from '../../../src/session/exit.ts'
 import { messageOf } from '../../../src/util/errors.ts'
 import { Misuse } from '../../usage.ts'
 import type { Result, Run, Study } from './study.ts'

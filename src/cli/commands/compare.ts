@@ -1,9 +1,9 @@
 /** `grapevine compare`: swarms that differ in their settings, simulated side by side, with a table and curves. */
 
 import { Option } from 'commander'
+import { DONE } from '../../session/exit.ts'
 import { commandLine, type Flags } from '../../util/shell/command.ts'
 import { type AddCommand, examples, givenFlags } from '../command.ts'
-import { DONE } from '../exit.ts'
 import { addHelpAll, collected } from '../peer-options.ts'
 
 /** A placeholder `<a,b>` marks a flag that takes several comma-separated values. */

@@ -1,10 +1,10 @@
 /** `grapevine completion SHELL`: a script that completes commands and flags in bash, zsh or fish, made from the commands themselves. */
 import { type Command, Option } from 'commander'
+import { DONE } from '../../session/exit.ts'
 import { FLAGS } from '../../settings/flag-table.ts'
 import { usageError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { DONE } from '../exit.ts'
 
 const SHELLS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const
 

@@ -1,8 +1,8 @@
 /** `grapevine dashboard [FOLDER]`: serves the dashboard of a run on loopback until Ctrl-C, whether or not the run is still training. */
 import { resolve } from 'node:path'
+import { DONE } from '../../session/exit.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { DONE } from '../exit.ts'
 
 export const addDashboard: AddCommand = (program, { io }, finish) => {
   const command = program

@@ -6,13 +6,13 @@ import type { EnvironmentSpec } from '../../envs/types.ts'
 import { plural } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
 import type { Preflight } from '../../platform/node/threads/preflight-protocol.ts'
+import { BAD_USAGE, DONE } from '../../session/exit.ts'
+import { programOf } from '../../session/program-words.ts'
 import { usageError } from '../../util/errors.ts'
 import { flagWords } from '../../util/shell/command.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { BAD_USAGE, DONE } from '../exit.ts'
 import { CHECK_STAGE_MS } from '../limits.ts'
 import { collected } from '../peer-options.ts'
-import { programOf } from '../program-words.ts'
 
 /** The flags that `--check` shares with `start`. */
 interface Given extends FileChoice {

@@ -9,28 +9,18 @@ import { namedSource } from '../../envs/source.ts'
 import { harmless, mean as shownMean } from '../../observe/format.ts'
 import { infoTexts, successText } from '../../observe/terminal/info-text.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
-import type { PolicyPlay } from '../../policies/evaluate-policy.ts'
 import type { Importance } from '../../ports/play.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
+import type { PolicyPlay } from '../../saved/evaluate-policy.ts'
+import { DONE } from '../../session/exit.ts'
+import type { Output } from '../../session/io.ts'
+import { hinted, reportedPlay, warningsTo } from '../../session/results/hints.ts'
+import { withProgress } from '../../session/results/progress.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { DONE } from '../exit.ts'
-import { type Output, sshOptions } from '../io.ts'
 import { EVAL_EPISODES, EVAL_SEED, GIF_FRAME_MS, GIF_PIXELS, MAX_EVAL_EPISODES, MAX_GIF_FRAMES } from '../limits.ts'
 import { repeatedText, seatLines } from '../policies/game-text.ts'
-import { withProgress } from '../policies/progress.ts'
-import {
-  addSavedArguments,
-  chosenReplica,
-  environmentChoice,
-  hinted,
-  namedRuns,
-  reportedPlay,
-  savedPolicy,
-  usualReplica,
-  warningsTo,
-  wholeFlag,
-} from '../policies/saved.ts'
+import { addSavedArguments, chosenReplica, environmentChoice, namedRuns, savedPolicy, usualReplica, wholeFlag } from '../policies/saved.ts'
 
 interface Flags {
   readonly run?: string
@@ -73,12 +63,12 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     // The workers' imports then overlap with those of the process that describes the environment.
     if (env !== undefined && namedSource(env)?.kind === 'python-file') startTemplate(earlyOptions([set]).python)
     const choice = await environmentChoice(env, set, io.err)
-    const { lackOf } = await import('../hosts/whole-run.ts')
-    const request = { ...at, choice, network, ssh: sshOptions(io), warn: warningsTo(io.err) }
+    const { hostFetcher, lackOf } = await import('../hosts/whole-run.ts')
+    const request = { ...at, choice, network, fetchHosts: hostFetcher(io), warn: warningsTo(io.err) }
     const playOf = async ({ facts }: PolicyFile): Promise<PolicyPlay> => {
       const usual = { episodes: wanted, nEnvs: copies, deterministic, seed }
       if (flags.opponent === undefined) return usual
-      const { chosenOpponent } = await import('../../policies/files/chosen-opponent.ts')
+      const { chosenOpponent } = await import('../../saved/chosen-opponent.ts')
       const { usualPolicy } = await import('../../daemon/results/usual-policy.ts')
       const load = (given: string, id: string): Promise<PolicyFile> =>
         usualPolicy({ ...request, path: given, run: '', choice: { ...choice, id } })
@@ -86,13 +76,13 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     }
     const swarm =
       of === 'swarm'
-        ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(request, { how: playOf, playsNamed: true }, io.err)
+        ? await (await import('../../session/results/swarm-best.ts')).bestOfSwarm(request, { how: playOf, playsNamed: true }, io.err)
         : null
     const chosen = swarm === null ? await chosenReplica(of, request, io.err) : null
     const { played: policy, differences } = swarm ?? (await reportedPlay(await savedPolicy(chosen, request), choice, io.err))
     const [{ createEngine }, { evaluatePolicy }, { registerSavedNetwork }] = await Promise.all([
       import('../../engines/create.ts'),
-      import('../../policies/evaluate-policy.ts'),
+      import('../../saved/evaluate-policy.ts'),
       import('../../platform/node/modules/own-network.ts'),
     ])
     const play = await playOf(policy)
@@ -149,7 +139,7 @@ async function warnOfStatistics({ facts: { environment } }: PolicyFile, err: Pic
 }
 
 async function explained(policy: PolicyFile, engine: Engine, options: PolicyPlay): Promise<readonly Importance[]> {
-  const { explainPolicy } = await import('../../policies/evaluate-policy.ts')
+  const { explainPolicy } = await import('../../saved/evaluate-policy.ts')
   return interruptible(() => explainPolicy(policy, engine, options))
 }
 

@@ -3,25 +3,15 @@
 import { Option } from 'commander'
 import { PART_ORDER } from '../../envs/fit/order.ts'
 import { harmless, mean } from '../../observe/format.ts'
+import { DONE } from '../../session/exit.ts'
+import { programOf } from '../../session/program-words.ts'
+import { reportedPlay, warningsTo } from '../../session/results/hints.ts'
+import { withProgress } from '../../session/results/progress.ts'
+import { summaryOfPolicy } from '../../session/train/summary.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { DONE } from '../exit.ts'
-import { sshOptions } from '../io.ts'
 import { EVAL_EPISODES, EVAL_SEED, MAX_EVAL_EPISODES } from '../limits.ts'
-import { withProgress } from '../policies/progress.ts'
-import {
-  addSavedArguments,
-  chosenReplica,
-  environmentChoice,
-  namedRuns,
-  reportedPlay,
-  savedPolicy,
-  usualReplica,
-  warningsTo,
-  wholeFlag,
-} from '../policies/saved.ts'
-import { programOf } from '../program-words.ts'
-import { summaryOfPolicy } from '../train/summary.ts'
+import { addSavedArguments, chosenReplica, environmentChoice, namedRuns, savedPolicy, usualReplica, wholeFlag } from '../policies/saved.ts'
 
 interface Flags {
   readonly run?: string
@@ -56,7 +46,7 @@ export const addExport: AddCommand = (program, { io }, finish) => {
       examples('grapevine export ~/.grapevine/default --out policy.safetensors', 'grapevine export ./run --out policy.onnx'),
     )
   command.action(async (path: string | undefined, { run, of: asked, env, set, format: given, out, network, json, ...flags }: Flags) => {
-    const { EXPORT_FORMATS, exportPolicy, formatOf } = await import('../../policies/files/export-policy.ts')
+    const { EXPORT_FORMATS, exportPolicy, formatOf } = await import('../../saved/export-policy.ts')
     const format = given ?? formatOf(out ?? '')
     const chosen = EXPORT_FORMATS.find((name) => name === format)
     if (chosen === undefined) throw usageError(`--format must be ${EXPORT_FORMATS.join(', ')}, not "${format}".`)
@@ -66,15 +56,16 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     const of = asked ?? usual
     const episodes = episodesOf(flags.episodes, of)
     const choice = await environmentChoice(env, set, io.err)
-    const { lackOf } = await import('../hosts/whole-run.ts')
+    const { hostFetcher, lackOf } = await import('../hosts/whole-run.ts')
     const notes: string[] = []
     const warn = (message: string): void => {
       notes.push(message)
       warningsTo(io.err)(message)
     }
-    const request = { ...at, choice, network, ssh: sshOptions(io), warn }
+    const request = { ...at, choice, network, fetchHosts: hostFetcher(io), warn }
     const how = usual === 'swarm' ? undefined : async () => ({ episodes: EVAL_EPISODES, deterministic: false, seed: EVAL_SEED })
-    const swarm = of === 'swarm' ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(request, { how, episodes }, io.err) : null
+    const swarm =
+      of === 'swarm' ? await (await import('../../session/results/swarm-best.ts')).bestOfSwarm(request, { how, episodes }, io.err) : null
     const replica = swarm === null ? await chosenReplica(of, request, io.err) : null
     const lack = lackOf((swarm ?? replica)?.hosts)
     const policy =
@@ -82,7 +73,7 @@ export const addExport: AddCommand = (program, { io }, finish) => {
       (await savedPolicy(replica, request).catch(async (error: unknown) => {
         if (!(error instanceof GrapevineError && error.code === 'program_learns') || chosen !== 'safetensors') throw error
         // A run that the user's own training loop trains has no policy that Grapevine can play, but its parameters can still be exported.
-        const { exportParameters } = await import('../../platform/node/program/export.ts')
+        const { exportParameters } = await import('../../saved/export-parameters.ts')
         const { task, ...rest } = await exportParameters(replica ?? at.path, out)
         const told = {
           out,
@@ -117,7 +108,7 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     for (const { message } of played?.warnings ?? []) io.err.write(`grapevine: ${message}\n`)
     const compared = replica?.score?.count ? { mean: replica.score.mean, episodes: replica.score.count } : null
     const evaluation = played === null ? compared : { mean: played.mean, episodes: played.returns.length }
-    const search = swarm?.policy.searchCandidate === undefined ? null : await import('../policies/search-end.ts')
+    const search = swarm?.policy.searchCandidate === undefined ? null : await import('../../session/results/search-end.ts')
     const found = await search?.settingsBeside(out, swarm!, { env, network, options: choice.options ?? {} })
     const differences = here?.differences ?? []
     const order = here?.played.facts.environment.options[PART_ORDER]

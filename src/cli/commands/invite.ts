@@ -3,12 +3,12 @@ import { askDaemon } from '../../platform/node/control.ts'
 import { findDaemon } from '../../platform/node/data-folder.ts'
 import { lockHolder } from '../../platform/node/lock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
+import { DONE } from '../../session/exit.ts'
 import { storedRun } from '../../store/addresses.ts'
 import { loadRunSecret } from '../../store/run-secret.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { encodeInvitation } from '../../wire/invitation.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { DONE } from '../exit.ts'
 
 export const addInvite: AddCommand = (program, { io }, finish) => {
   const command = program

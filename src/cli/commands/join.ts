@@ -1,7 +1,8 @@
 /** `grapevine join ADDR...`: joins a run that other peers are training. */
 import { availableCores } from '../../platform/node/cores.ts'
+import type { PeerFlags } from '../../session/flags.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { addPeerOptions, type PeerFlags, peerFlags } from '../peer-options.ts'
+import { addPeerOptions, peerFlags } from '../peer-options.ts'
 
 export const addJoin: AddCommand = (program, context, finish) => {
   const command = program
@@ -14,7 +15,7 @@ export const addJoin: AddCommand = (program, context, finish) => {
     const flags = peerFlags(command)
     // The learner thread loads and benchmarks its kernels while this thread loads the daemon and connects.
     if (mayStartLearner(flags)) (await import('../../platform/node/learner/watched-thread.ts')).raiseAhead()
-    const { launch } = await import('../launch.ts')
+    const { launch } = await import('../../session/launch.ts')
     finish(await launch('join', flags, context))
   })
 }

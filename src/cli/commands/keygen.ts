@@ -1,13 +1,13 @@
 /** `grapevine keygen`: creates the key of a private swarm. Only peers that have the key file can connect to the swarm's peers. */
 import { systemRandom } from '../../platform/node/random.ts'
 import { writeNewFile } from '../../platform/node/system/new-file.ts'
+import { DONE } from '../../session/exit.ts'
+import { programOf, withProgram } from '../../session/program-words.ts'
 import { encodeSwarmKey } from '../../store/formats/swarm-key.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import { SWARM_KEY_BYTES } from '../../wire/limits.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { DONE } from '../exit.ts'
-import { programOf, withProgram } from '../program-words.ts'
 
 export const addKeygen: AddCommand = (program, { io }, finish) => {
   const command = program

@@ -1,8 +1,8 @@
 /** `grapevine meet`: introduces a running daemon to another peer of its run. */
 import { askDaemon } from '../../platform/node/control.ts'
 import { findDaemon } from '../../platform/node/data-folder.ts'
+import { DONE } from '../../session/exit.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { DONE } from '../exit.ts'
 
 export const addMeet: AddCommand = (program, { io }, finish) => {
   const command = program

@@ -1,8 +1,8 @@
 /** `grapevine pause` and `grapevine resume`. A paused daemon does not train, but keeps averaging and serving other peers. */
 import { askDaemon } from '../../platform/node/control.ts'
 import { findDaemon } from '../../platform/node/data-folder.ts'
+import { DONE } from '../../session/exit.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { DONE } from '../exit.ts'
 
 export const addPause = switchCommand('pause', "Pause a daemon's training; it keeps averaging.", 'paused')
 export const addResume = switchCommand('resume', 'Resume the training of a paused daemon.', 'resumed')

@@ -4,9 +4,9 @@ import { type PeerRow, peersText } from '../../observe/terminal/peers-text.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { findDaemon } from '../../platform/node/data-folder.ts'
+import { DONE } from '../../session/exit.ts'
 import { usageError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { DONE } from '../exit.ts'
 
 interface Flags {
   readonly dataDir?: string

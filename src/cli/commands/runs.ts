@@ -1,6 +1,7 @@
 /** `grapevine runs [FOLDER...]`: lists the runs that were trained on this machine. */
+
+import { DONE, FAILURE } from '../../session/exit.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { DONE, FAILURE } from '../exit.ts'
 
 export const addRuns: AddCommand = (program, { io }, finish) => {
   const command = program

@@ -12,8 +12,8 @@ export const addStart: AddCommand = (program, context, finish) => {
     examples('grapevine start', 'grapevine start --lan --until solved', 'grapevine start --env ./my_env.py --hosts "a,b"'),
   )
   command.action(async ({ attached }: { attached?: boolean }) => {
-    if (attached === true) return finish(await (await import('../train/attached.ts')).trainAttached(context))
-    const { launch } = await import('../launch.ts')
+    if (attached === true) return finish(await (await import('../attached.ts')).trainAttached(context))
+    const { launch } = await import('../../session/launch.ts')
     finish(await launch('start', peerFlags(command), context))
   })
 }

@@ -10,12 +10,12 @@ import { askDaemon } from '../../platform/node/control.ts'
 import { lockHolder } from '../../platform/node/lock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { Clock } from '../../ports/clock.ts'
+import { DONE } from '../../session/exit.ts'
+import type { Io } from '../../session/io.ts'
+import { programOf, withProgram } from '../../session/program-words.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { DONE } from '../exit.ts'
-import type { Io } from '../io.ts'
 import { WATCH_PERIOD_MS } from '../limits.ts'
-import { programOf, withProgram } from '../program-words.ts'
 
 export const addStatus: AddCommand = (program, { io }, finish) => {
   const command = program

@@ -6,11 +6,11 @@ import { Option } from 'commander'
 import type { HostEvent } from '../../observe/events.ts'
 import { harmless } from '../../observe/format.ts'
 import { stopDaemon } from '../../platform/node/control.ts'
+import { DONE } from '../../session/exit.ts'
+import { type Io, sshOptions } from '../../session/io.ts'
+import { programOf, withProgram } from '../../session/program-words.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { DONE } from '../exit.ts'
-import { type Io, sshOptions } from '../io.ts'
-import { programOf, withProgram } from '../program-words.ts'
 
 interface Flags {
   readonly all?: boolean

@@ -5,8 +5,8 @@
 
 import { liveStatusOf } from '../../launch/asking/folder-hosts.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
+import type { Io } from '../../session/io.ts'
 import { messageOf } from '../../util/errors.ts'
-import type { Io } from '../io.ts'
 import { recordedRun } from '../pages/recorded-run.ts'
 import type { ListedRun } from '../runs/listing.ts'
 import { stateOf } from './status.ts'

@@ -4,21 +4,26 @@
  */
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { openHosts } from '../../launch/asking/folder-hosts.ts'
+import { fetchHosts, openHosts } from '../../launch/asking/folder-hosts.ts'
 import type { RunHosts } from '../../launch/asking/run-hosts.ts'
 import { harmless } from '../../observe/format.ts'
 import { missingLines, missingOf } from '../../observe/terminal/host-status.ts'
 import { defaultFolders, findDaemon } from '../../platform/node/data-folder.ts'
-import type { HostStatus } from '../../ports/hosts.ts'
+import type { FetchHosts, HostStatus } from '../../ports/hosts.ts'
 import type { Storage } from '../../ports/storage.ts'
+import { type Io, sshOptions } from '../../session/io.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { type Io, sshOptions } from '../io.ts'
 import type { RunAt } from '../runs/choice.ts'
 
 /** `openHosts` with the command's ssh. */
 export function hostsOf(at: RunAt, io: Io, signal?: AbortSignal, storage?: Storage): Promise<RunHosts | null> {
   return openHosts(at, sshOptions(io), signal, storage)
+}
+
+/** `fetchHosts` with the command's ssh. */
+export function hostFetcher(io: Io): FetchHosts {
+  return (at) => fetchHosts(at, sshOptions(io))
 }
 
 export function tellProblems(hosts: readonly HostStatus[], io: Pick<Io, 'err'>): void {

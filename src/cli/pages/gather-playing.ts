@@ -15,9 +15,10 @@ import { withTilde } from '../../platform/node/data-folder.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
 import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
-import { type EnvironmentChoice, playedHere } from '../../policies/files/played-environment.ts'
-import { fromCheckpoint, loadSavedPolicy, type SavedPolicy } from '../../policies/files/saved-policy.ts'
 import { playPictures } from '../../policies/play.ts'
+import { type EnvironmentChoice, playedHere } from '../../saved/played-environment.ts'
+import { fromCheckpoint, loadSavedPolicy, type SavedPolicy } from '../../saved/saved-policy.ts'
+import { hinted } from '../../session/results/hints.ts'
 import { listCheckpoints, readCheckpoint } from '../../store/checkpoints.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import { listSnapshots } from '../../store/snapshots.ts'
@@ -34,7 +35,6 @@ import {
   MAX_FILM_PLAY_MS,
   MAX_FILM_STEPS,
 } from '../limits.ts'
-import { hinted } from '../policies/saved.ts'
 import type { RunAt } from '../runs/choice.ts'
 
 /** The earlier stages: each one's position as a share of the run's steps, and how far from that position a stored policy may be. */

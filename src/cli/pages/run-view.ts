@@ -14,9 +14,9 @@ import { MemoryStorage } from '../../platform/inline/storage.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { Storage } from '../../ports/storage.ts'
+import type { Io } from '../../session/io.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { hostsOf, tellProblems } from '../hosts/whole-run.ts'
-import type { Io } from '../io.ts'
 import { curvesOfRun, recordedRun, statusOfRun } from './recorded-run.ts'
 
 /** The interval between status requests to a running daemon, in milliseconds. The daemon emits its own statistics at the same interval. */

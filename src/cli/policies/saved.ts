@@ -1,22 +1,20 @@
 /** The arguments that the commands for saved policies share: the path, and the choice of a run and a replica within a data folder. */
 
-import { existsSync } from 'node:fs'
-import { basename, dirname } from 'node:path'
 import { type Command, Option } from 'commander'
 import type { Chosen, RunRequest } from '../../daemon/results/run-policy.ts'
-import { namingFlags } from '../../envs/python/tasks/naming.ts'
 import { namedSource } from '../../envs/source.ts'
 import { harmless } from '../../observe/format.ts'
-import type { EnvironmentChoice } from '../../policies/files/played-environment.ts'
-import { isSearchFolder, REPLICAS, type SavedPolicy } from '../../policies/files/saved-policy.ts'
+import type { EnvironmentChoice } from '../../saved/played-environment.ts'
+import { isSearchFolder, REPLICAS, type SavedPolicy } from '../../saved/saved-policy.ts'
+import type { Output } from '../../session/io.ts'
+import { hinted } from '../../session/results/hints.ts'
+import { withProgress } from '../../session/results/progress.ts'
 import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, typedOptions } from '../../settings/assignments.ts'
 import { wholeNumber } from '../../settings/values.ts'
-import { byCaller, flag, flagsText } from '../../util/advice.ts'
-import { GrapevineError, usageError } from '../../util/errors.ts'
-import type { Output } from '../io.ts'
+import { flag } from '../../util/advice.ts'
+import { usageError } from '../../util/errors.ts'
 import { collected } from '../peer-options.ts'
 import type { RunAt } from '../runs/choice.ts'
-import { withProgress } from './progress.ts'
 
 const PATH_MEANS = 'a data folder, a checkpoint, or an exported policy'
 export const RUN_MEANS = 'name, or first digits of the id: see grapevine runs'
@@ -55,10 +53,6 @@ export async function usualReplica({ path, run }: RunAt): Promise<string> {
   return (await isSearchFolder(path, run)) ? 'swarm' : 'best'
 }
 
-export function warningsTo(err: Pick<Output, 'write'>): RunRequest['warn'] {
-  return (message) => err.write(`grapevine: ${harmless(message)}\n`)
-}
-
 /**
  * Resolves `--env` and `--set` into a choice of environment, and registers a custom module. Passes on the errors of loading that module.
  */
@@ -90,56 +84,6 @@ export async function chosenReplica(of: string, request: RunRequest, err: Output
 export async function savedPolicy(chosen: Chosen | null, request: RunRequest): Promise<SavedPolicy> {
   const { policyOfChosen } = await import('../../daemon/results/run-policy.ts')
   return hinted(() => policyOfChosen(chosen, request), request.path)
-}
-
-/** Returns `policy` with the environment that it will play in here, and reports on `err` how that differs from training. */
-export async function reportedPlay(
-  policy: SavedPolicy,
-  choice: EnvironmentChoice,
-  err: Pick<Output, 'write'>,
-): Promise<{ readonly played: SavedPolicy; readonly differences: readonly string[] }> {
-  const { playedHere } = await import('../../policies/files/played-environment.ts')
-  const here = await hinted(() => playedHere(policy, choice, policy.checkpoint !== null), policy.from)
-  if (here.differences.length > 0)
-    err.write(`grapevine: The environment differs from training: ${harmless(here.differences.join('; '))}.\n`)
-  return here
-}
-
-/**
- * Runs `work`. If it fails because an environment is unknown here, the error also says how to name that environment. `path` is the policy's
- * file or folder.
- */
-export async function hinted<T>(work: () => T | Promise<T>, path?: string): Promise<T> {
-  const { awaitingIfNeeded } = await import('../../platform/node/modules/own-module.ts')
-  try {
-    return await awaitingIfNeeded(work)
-  } catch (error) {
-    if (!(error instanceof GrapevineError)) throw error
-    const { code, fault, message, data } = error
-    if (code === 'unnamed') {
-      throw new GrapevineError(
-        'usage',
-        fault,
-        `This policy cannot be played yet: ${message.replace(/\.$/, '')}; name it with ${naming(error, path)}.`,
-        data,
-      )
-    }
-    throw code === 'unknown_environment'
-      ? new GrapevineError(code, fault, `${message} (a custom environment needs ${flag('env', 'MODULE')}).`, data)
-      : error
-  }
-}
-
-/** The flags with which to name the environment. A Python file's path is suggested only if that file exists. */
-function naming(unnamed: GrapevineError, path: string | undefined): string {
-  const flags = namingFlags(unnamed, path === undefined ? [] : [path, dirname(dirname(path))])
-  const env = String(flags.env)
-  if (!env.endsWith('.py') || existsSync(env)) return flagsText(flags)
-  const pickled = env.endsWith('-env.py') ? ', which grapevine.train keeps below environments/ in its data folder' : ''
-  return byCaller({
-    shell: `${flagsText({ ...flags, env: 'FILE' })}, where FILE is the path of ${basename(env)}${pickled}`,
-    python: flagsText({ ...flags, env: 'MODULE' }),
-  })
 }
 
 /** Parses a flag's value as an integer in [min, max]. Throws `usage`. */

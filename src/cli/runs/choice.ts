@@ -1,10 +1,10 @@
 /** Resolves paths and `--run` values to runs. Fails with `usage`; for an unknown or ambiguous run, the message lists the candidates. */
 import { plural } from '../../observe/format.ts'
 import { withTilde } from '../../platform/node/data-folder.ts'
+import type { Output } from '../../session/io.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
-import type { Output } from '../io.ts'
 import { MAX_CANDIDATE_RUNS } from '../limits.ts'
 import { defaultPlace, type ListedRun, type Listing, listRuns } from './listing.ts'
 import { problemLine, runTable, shortRun } from './texts.ts'

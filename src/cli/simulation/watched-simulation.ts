@@ -4,10 +4,10 @@ import { newToken } from '../../observe/dashboard/guard.ts'
 import { serveDashboard } from '../../observe/dashboard/server.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { playPolicy } from '../../platform/node/threads/play-thread.ts'
+import { LIVE_PERIOD_MS } from '../../session/limits.ts'
 import type { SimulateSettings } from '../../sim/options.ts'
 import type { SimulationHooks } from '../../sim/simulate.ts'
 import { WatchedSwarm } from '../../sim/watched.ts'
-import { LIVE_PERIOD_MS } from '../limits.ts'
 
 export interface WatchedSimulation {
   /** The hooks for the simulation, which the caller must merge with its own. */

@@ -7,23 +7,24 @@
  *
  * Whatever is missing from the result is reported to `warn`.
  */
+
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { type FetchedHosts, fetchHosts } from '../../launch/asking/folder-hosts.ts'
-import type { SshOptions } from '../../launch/ssh.ts'
 import { plural } from '../../observe/format.ts'
 import { missingOf } from '../../observe/terminal/host-status.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
-import { contendersOf, haveSameWeights, type RunCheckpoints, runCheckpoints } from '../../policies/files/run-checkpoints.ts'
-import { fromCheckpoint, loadSavedPolicy, meanOf, type SavedPolicy, type WhichReplica } from '../../policies/files/saved-policy.ts'
+import type { FetchedHosts, FetchHosts } from '../../ports/hosts.ts'
+import { contendersOf, haveSameWeights, type RunCheckpoints, runCheckpoints } from '../../saved/run-checkpoints.ts'
+import { fromCheckpoint, loadSavedPolicy, meanOf, type SavedPolicy, type WhichReplica } from '../../saved/saved-policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { bestOf, type Compared, type Comparing } from './comparison.ts'
 
 export interface RunRequest extends Comparing {
   /** The first digits of the run's id. By default, the most recently saved run is used. */
   readonly run?: string
-  readonly ssh?: SshOptions
+  /** If undefined, the hosts' results are taken as the folder has them. */
+  readonly fetchHosts: FetchHosts | undefined
 }
 
 export interface UpdatedRun extends RunCheckpoints {
@@ -45,8 +46,8 @@ export async function saveNow({ path, warn }: Pick<RunRequest, 'path' | 'warn'>)
 
 /** Brings the folder up to date. Throws `bad_checkpoint` and `no_checkpoint`, the latter also if only unreachable hosts have trained. */
 export async function updatedRun(request: RunRequest): Promise<UpdatedRun> {
-  const { path, run = '', ssh = { command: process.env.GRAPEVINE_SSH }, warn } = request
-  const fetched = await fetchHosts({ path, run }, ssh)
+  const { path, run = '', fetchHosts, warn } = request
+  const fetched = (await fetchHosts?.({ path, run })) ?? { hosts: [], current: new Map() }
   await saveNow(request)
   const found = await runCheckpoints(folderStorage(resolve(path)), path, run)
   for (const { name, problem } of found.own.damaged) warn(`The checkpoint ${name} cannot be used (${problem}); an older one is taken.`)

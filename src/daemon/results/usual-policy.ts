@@ -1,4 +1,4 @@
-import { isSearchFolder, type SavedPolicy } from '../../policies/files/saved-policy.ts'
+import { isSearchFolder, type SavedPolicy } from '../../saved/saved-policy.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 import { choosingPlay } from '../search-result.ts'
 import { playSwarm, swarmPolicies } from '../swarm-best.ts'

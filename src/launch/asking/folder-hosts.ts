@@ -1,18 +1,13 @@
 /** Finds the hosts of a data folder's run, and fetches their results. The ssh code is not loaded for a folder without hosts. */
+
 import { resolve } from 'node:path'
 import type { PeerStatus } from '../../observe/events.ts'
 import { askDaemon } from '../../platform/node/control.ts'
-import type { HostStatus } from '../../ports/hosts.ts'
+import type { FetchedHosts, FolderRun } from '../../ports/hosts.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { hasLaunched } from '../record.ts'
 import type { SshOptions } from '../ssh.ts'
 import type { RunHosts } from './run-hosts.ts'
-
-interface FolderRun {
-  readonly path: string
-  /** The first digits of the run's id, or empty for the most recently saved run. */
-  readonly run: string
-}
 
 /** The run's hosts, or null if it has none. Their answers are saved in `storage` if that is given, and otherwise in the data folder. */
 export async function openHosts(
@@ -33,17 +28,11 @@ export async function liveStatusOf({ path, run }: FolderRun): Promise<PeerStatus
   return status?.run.startsWith(run) ? status : null
 }
 
-export interface FetchedHosts {
-  readonly hosts: readonly HostStatus[]
-  /** The ids of the peers whose results in the folder are up to date. The value says whether they were fetched just now. */
-  readonly current: ReadonlyMap<string, boolean>
-}
-
 /**
  * Fetches the hosts' results into the data folder. If the launcher is running and trains too, hosts whose peers are all connected to it are
  * skipped.
  */
-export async function fetchHosts(at: FolderRun, ssh: SshOptions): Promise<FetchedHosts> {
+export async function fetchHosts(at: FolderRun, ssh: SshOptions = { command: process.env.GRAPEVINE_SSH }): Promise<FetchedHosts> {
   const run = await openHosts(at, ssh)
   if (run === null) return { hosts: [], current: new Map() }
   const live = await liveStatusOf(at)

@@ -1,10 +1,10 @@
 /** Entry point of the library's thread (thread.ts). Each call loads the code that it needs. */
 import { type MessagePort, workerData } from 'node:worker_threads'
-import type { TrainRequest } from '../../cli/train/request.ts'
 import type { PeerDaemon } from '../../daemon/contract.ts'
 import { statusOf } from '../../observe/status.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { serveCalls } from '../../platform/node/threads/serve-calls.ts'
+import type { TrainRequest } from '../../session/train/request.ts'
 import type { Flags } from '../daemon.ts'
 import type { Job, JobResult, Loading } from '../results.ts'
 import type { Notice } from './protocol.ts'

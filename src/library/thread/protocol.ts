@@ -1,7 +1,8 @@
 /** What the library's thread sends to the program. */
-import type { SessionEvent } from '../../cli/train/events.ts'
+
 import type { PeerDaemon } from '../../daemon/contract.ts'
 import type { PeerEvent, PeerStatus } from '../../observe/events.ts'
+import type { SessionEvent } from '../../session/train/events.ts'
 
 export type DaemonState = Pick<PeerDaemon, 'dataDir' | 'dashboard' | 'invitation'> & { readonly status: PeerStatus | null }
 

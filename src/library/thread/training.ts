@@ -1,16 +1,21 @@
 /** One call of `train` within the library's thread: the session that Python's `train` also runs, and then the choice of the policy. */
-import { DONE, UNSOLVED } from '../../cli/exit.ts'
-import type { Io, Output } from '../../cli/io.ts'
-import type { SessionEvent } from '../../cli/train/events.ts'
-import type { TrainRequest } from '../../cli/train/request.ts'
-import { trainSession } from '../../cli/train/session.ts'
-import { summaryOfPolicy } from '../../cli/train/summary.ts'
-import type { PeerEvent } from '../../observe/events.ts'
-import type { SavedPolicy } from '../../policies/files/saved-policy.ts'
+
+import { fetchHosts } from '../../launch/asking/folder-hosts.ts'
+import type { HostEvent, PeerEvent } from '../../observe/events.ts'
+import { harmless } from '../../observe/format.ts'
+import { missingOf } from '../../observe/terminal/host-status.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import type { RunSummary } from '../../ports/summary.ts'
+import type { SavedPolicy } from '../../saved/saved-policy.ts'
+import { DONE, UNSOLVED } from '../../session/exit.ts'
+import type { Io, Output } from '../../session/io.ts'
+import { programOf, withProgram } from '../../session/program-words.ts'
+import type { SessionEvent } from '../../session/train/events.ts'
+import type { TrainRequest } from '../../session/train/request.ts'
+import { trainSession } from '../../session/train/session.ts'
+import { summaryOfPolicy } from '../../session/train/summary.ts'
 import { earlyAssignments, typedOptions } from '../../settings/assignments.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
 import type { Notice } from './protocol.ts'
 
 export interface Trained {
@@ -49,7 +54,7 @@ export async function trainHere(request: TrainRequest, leaving: AbortSignal, say
   if (folder === undefined) return null
   const { chosenCheckpoint, policyOfChosen } = await import('../../daemon/results/run-policy.ts')
   const { policyFileOf } = await import('../results.ts')
-  const asked = { path: folder, choice: { options: typedOptions(earlyAssignments([request.set])) }, warn }
+  const asked = { path: folder, choice: { options: typedOptions(earlyAssignments([request.set])) }, warn, fetchHosts }
   const chosen = winner === undefined ? await chosenCheckpoint(request.keep === 'best' ? 'best' : 'self', asked) : null
   const policy = policyFileOf(winner ?? (await policyOfChosen(chosen, asked)))
   return { policy, summary: summaryOfPolicy(policy.facts, chosen, summary), isUnsolved: code === UNSOLVED }
@@ -61,9 +66,16 @@ function withoutName({ event: _, ...summary }: Extract<PeerEvent, { event: 'summ
 
 /** The peers on hosts would outlive a daemon that failed. */
 async function stopHosts(folder: string, warn: (remark: string) => void): Promise<void> {
-  const { run } = await import('../../cli/main.ts')
-  const ignore = (): void => undefined
-  await run(['stop', '--all', `--data-dir=${folder}`, '--json'], ioOf(ignore, warn, new AbortController().signal, ignore))
+  const { stopAll } = await import('../../launch/stop-all.ts')
+  const tellFailure = ({ host, state, message }: HostEvent): void => {
+    if (state === 'failed') warn(harmless(`host ${host}: ${message}`))
+  }
+  try {
+    const { results } = await stopAll(folder, { command: process.env.GRAPEVINE_SSH }, tellFailure)
+    for (const { host, problem } of missingOf(results)) warn(harmless(`host ${host}: ${problem}`))
+  } catch (error) {
+    warn(harmless(withProgram(messageOf(error), programOf(process))))
+  }
 }
 
 function ioOf(take: (event: PeerEvent | SessionEvent) => void, warn: (remark: string) => void, leaving: AbortSignal, exit: Io['exit']): Io {

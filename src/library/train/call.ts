@@ -1,8 +1,8 @@
 /** Follows the daemon of one call of `train`: shows its events, calls the callback, and ends training when the program asks for that. */
 import { join } from 'node:path'
-import type { Progress, Ready, SessionEvent } from '../../cli/train/events.ts'
-import type { TrainRequest } from '../../cli/train/request.ts'
 import type { PeerEvent } from '../../observe/events.ts'
+import type { Progress, Ready, SessionEvent } from '../../session/train/events.ts'
+import type { TrainRequest } from '../../session/train/request.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { kindOf } from '../../util/thrown.ts'
 import type { Named } from '../environments.ts'

@@ -1,7 +1,8 @@
 /** What a person sees of `train`, all on stderr: a few lines, warnings, and a progress bar. Without a terminal the bar is a rare line. */
-import { PLAIN_PERIOD_MS } from '../../cli/limits.ts'
-import type { Ready } from '../../cli/train/events.ts'
+
 import { compact, count, duration, harmlessLines, mean, percent } from '../../observe/format.ts'
+import { PLAIN_PERIOD_MS } from '../../session/limits.ts'
+import type { Ready } from '../../session/train/events.ts'
 import type { Statistics } from './options.ts'
 
 const CLEAR_LINE = '\r\u001b[2K'

@@ -3,7 +3,7 @@
  * then the process, unless the program listens for that signal. A second signal has its usual effect.
  */
 
-import { SAME_SIGNAL_MS } from '../../cli/limits.ts'
+import { SAME_SIGNAL_MS } from '../../session/limits.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 

@@ -1,9 +1,9 @@
-/** What `train` takes, and the request that it makes of a session (cli/train/request.ts), which checks the other keywords. */
+/** What `train` takes, and the request that it makes of a session (session/train/request.ts), which checks the other keywords. */
 import { writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { TrainRequest } from '../../cli/train/request.ts'
+import type { TrainRequest } from '../../session/train/request.ts'
 import { snakeCase } from '../../util/advice.ts'
 import { usageError } from '../../util/errors.ts'
 import type { PeerFlags } from '../choices.ts'

@@ -1,10 +1,10 @@
 /** The policy that `train` returns. */
 import { basename, extname, join } from 'node:path'
-import { exportPolicy, formatOf } from '../../policies/files/export-policy.ts'
 import { ownPolicy } from '../../policies/forms/own-policy.ts'
 import type { Policy, PolicyOf } from '../../policies/forms/types.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import type { RunSummary } from '../../ports/summary.ts'
+import { exportPolicy, formatOf } from '../../saved/export-policy.ts'
 import { usageError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
 import { type EnvironmentLike, type Kwargs, named } from '../environments.ts'

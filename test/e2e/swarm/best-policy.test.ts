@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { runPolicy } from '../../../src/daemon/results/run-policy.ts'
-import { loadSavedPolicy } from '../../../src/policies/files/saved-policy.ts'
+import { loadSavedPolicy } from '../../../src/saved/saved-policy.ts'
 import { said } from '../../cli/fake.ts'
 import { TestDaemon } from '../../support/daemon.ts'
 import { scratchFolder } from '../../support/scratch.ts'
@@ -42,7 +42,10 @@ test('the best policy of the swarm is found with and without a running peer', as
   await busy.terminate()
   const table = await ofSwarm('export', '--out', out)
   assert.match(table, /\nbusy .* fetched .* ago; it does not answer\nidle .*\nwrote .* from peer busy; mean return .* over 100 episodes\n$/)
-  assert.deepEqual((await loadSavedPolicy(out)).parameters, (await runPolicy('best', { path: busy.dataDir, warn: assert.fail })).parameters)
+  assert.deepEqual(
+    (await loadSavedPolicy(out)).parameters,
+    (await runPolicy('best', { path: busy.dataDir, warn: assert.fail, fetchHosts: undefined })).parameters,
+  )
   const ofFile = await said(['eval', out, '--of', 'swarm'])
   assert.match(ofFile.err, /--of swarm needs the data folder of a peer/)
 })

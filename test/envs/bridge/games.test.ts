@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import { BAD_USAGE, exitCodeOf } from '../../../src/cli/exit.ts'
 import { allocateBuffers } from '../../../src/envs/buffers.ts'
 import { asTrained, oneAgentTexts } from '../../../src/envs/module/one-agent.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { findEnvironment, makeEnv, makeVectorEnv, takesTurns } from '../../../src/envs/registry.ts'
+import { BAD_USAGE, exitCodeOf } from '../../../src/session/exit.ts'
 import { seededRandom } from '../../../src/util/random.ts'
 import { withoutGymnasium } from './support.ts'
 

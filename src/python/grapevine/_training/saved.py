@@ -59,7 +59,7 @@ def played_in(env: Any, env_kwargs: Mapping[str, Any] | None, facts: Mapping[str
 
 
 def kept_export(folder: Path, keep: str) -> bytes | None:
-    """What `train` left, unless the run was continued since: cli/train/kept-exports.ts."""
+    """What `train` left, unless the run was continued since: session/train/kept-exports.ts."""
     newest = max((path.name for path in folder.glob("checkpoints/[0-9]*.safetensors")), default=None)
     path = folder / "exports" / (f"winner-{newest}" if keep == "best" else str(newest))
     return path.read_bytes() if path.exists() else None

@@ -1,4 +1,4 @@
-"""`grapevine.train`: one daemon for one call. cli/train/attached.ts and events.ts say what both sides say."""
+"""`grapevine.train`: one daemon for one call. cli/attached.ts and session/train define the messages."""
 
 from __future__ import annotations
 

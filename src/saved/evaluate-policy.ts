@@ -1,9 +1,7 @@
 /** Evaluates a trained policy over whole episodes in its environment, outside of training. */
 
 import type { Engine } from '../engines/engine.ts'
-import { emptyNormalisers } from '../envs/wrappers/wrap.ts'
 import { instancesWithin, withAllAgents } from '../learn/collect/instances.ts'
-import type { ActingReplica } from '../learn/evaluate/episode-runner.ts'
 import { type Evaluation, type EvaluationOptions, finished } from '../learn/evaluate/evaluate.ts'
 import { Exploitability } from '../learn/evaluate/exploitability.ts'
 import { withMoreRows } from '../learn/evaluate/more-rows.ts'
@@ -11,11 +9,10 @@ import type { OpponentChoice } from '../learn/evaluate/opponents.ts'
 import { keptLimitWarnings, repeatsWarning } from '../learn/evaluate/warnings.ts'
 import { MAX_EVALUATION_ROWS } from '../learn/limits.ts'
 import { SavedEvaluator } from '../platform/node/saved-evaluator.ts'
+import { replicaOf } from '../policies/acting-replica.ts'
+import { Explainer } from '../policies/explain.ts'
 import type { Importance } from '../ports/play.ts'
 import type { PolicyFile } from '../ports/policy.ts'
-import type { Normaliser } from '../ports/replica.ts'
-import { Explainer } from './explain.ts'
-import { statisticsIn } from './saved-statistics.ts'
 
 export interface PolicyPlay extends EvaluationOptions {
   /** The opponent in a two-player game. Defaults to the opponent of the policy's run. */
@@ -78,16 +75,4 @@ export function explainPolicy(policy: PolicyFile, engine: Engine, options: Polic
     explainer.dispose()
   }
   return explainPolicy({ ...policy, facts }, engine, options)
-}
-
-export function replicaOf({ facts: { observe, wrappers }, parameters }: PolicyFile): ActingReplica {
-  const saved = statisticsIn(observe).map(({ mean, variance }) => momentsOf(mean, variance))
-  // The other wrappers get empty statistics. Those of rewards affect neither the policy's input nor its raw returns.
-  const normalisers = wrappers.flatMap(({ id }) => (id === 'normaliseObservations' ? saved.shift()! : emptyNormalisers(id)))
-  return { parameters, normalisers }
-}
-
-/** Running moments with the given mean and variance. A count of 1 is enough, because evaluation reads only those two. */
-function momentsOf(mean: readonly number[], variance: readonly number[]): Normaliser {
-  return { count: 1, mean: Float64Array.from(mean), m2: Float64Array.from(variance) }
 }

@@ -5,6 +5,7 @@
  */
 
 import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
+import { fetchHosts } from '../launch/asking/folder-hosts.ts'
 import type { Launcher } from '../launch/launcher.ts'
 import { HOSTS_STOP_MS } from '../launch/limits.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
@@ -16,10 +17,10 @@ import type { Clock } from '../ports/clock.ts'
 import { exportCommand, joinFlags } from '../settings/machines/commands.ts'
 import type { PeerSettings, Until } from '../settings/settings.ts'
 import { decodeInvitation } from '../wire/invitation.ts'
+import { detachedText } from './detached.ts'
 import { DONE, exitCodeOf, FAILURE, UNSOLVED } from './exit.ts'
-import { detachedText } from './hosts/detached.ts'
-import { launchedLog } from './hosts/launched-peer.ts'
 import type { Io } from './io.ts'
+import { launchedLog } from './launched-peer.ts'
 import { LEAVE_MS, SAME_SIGNAL_MS } from './limits.ts'
 import { jsonPresenter, type Presenter, textPresenter } from './presenter.ts'
 import { withProgram } from './program-words.ts'
@@ -80,7 +81,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
         afterwards: afterwards(settings.until),
       })
   const doing = (sentence: string) => isWatched(options, io) && presenter.log(`${sentence}\n`)
-  const daemon = create(settings, { doing, log: logTo(presenter, options, io), folder: options.folder })
+  const daemon = create(settings, { doing, fetchHosts, log: logTo(presenter, options, io), folder: options.folder })
   for (const warning of options.warnings ?? []) presenter.event(warning)
   let errorShown = false
   const leaving = new AbortController()
@@ -151,7 +152,7 @@ async function endSearch(
 ): Promise<void> {
   const advice = `the best policy and its settings: ${exportCommand(settings, folder, status)}`
   if (isAtGoal && options.command === 'start')
-    await (await import('./policies/search-end.ts')).showResult(folder, settings, advice, options, io)
+    await (await import('./results/search-end.ts')).showResult(folder, settings, advice, options, io)
   else if (!options.json && !options.quiet) io.out.write(`${harmless(withProgram(advice, options.program))}\n`)
 }
 

@@ -3,13 +3,13 @@
  */
 
 import { basename, dirname, resolve } from 'node:path'
-import { programSlices } from '../../../engines/layout/slices.ts'
-import type { RunCheckpoint } from '../../../policies/files/run-checkpoints.ts'
-import { checkpointAt } from '../../../policies/files/saved-policy.ts'
-import { sealTensors } from '../../../store/formats/sealed-tensors.ts'
-import { decodeManifest, type ProgramManifest } from '../../../wire/manifest.ts'
-import { readTensorFile } from '../bounded-file.ts'
-import { folderStorage } from '../storage.ts'
+import { programSlices } from '../engines/layout/slices.ts'
+import { readTensorFile } from '../platform/node/bounded-file.ts'
+import { folderStorage } from '../platform/node/storage.ts'
+import { sealTensors } from '../store/formats/sealed-tensors.ts'
+import { decodeManifest, type ProgramManifest } from '../wire/manifest.ts'
+import type { RunCheckpoint } from './run-checkpoints.ts'
+import { checkpointAt } from './saved-policy.ts'
 
 const FORMAT = 'grapevine parameters 1'
 

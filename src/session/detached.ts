@@ -1,12 +1,12 @@
 /** The text that `start --detach` prints before it exits and leaves the training to the peers that it launched on `--hosts`. */
-import type { PeerStatus } from '../../observe/events.ts'
-import { harmless, plural } from '../../observe/format.ts'
-import type { HostRow } from '../../ports/hosts.ts'
-import { choosingFlags } from '../../settings/machines/commands.ts'
-import type { PeerSettings } from '../../settings/settings.ts'
-import { listed } from '../../util/listed.ts'
-import { commandLine } from '../../util/shell/command.ts'
-import { withProgram } from '../program-words.ts'
+import type { PeerStatus } from '../observe/events.ts'
+import { harmless, plural } from '../observe/format.ts'
+import type { HostRow } from '../ports/hosts.ts'
+import { choosingFlags } from '../settings/machines/commands.ts'
+import type { PeerSettings } from '../settings/settings.ts'
+import { listed } from '../util/listed.ts'
+import { commandLine } from '../util/shell/command.ts'
+import { withProgram } from './program-words.ts'
 
 export function detachedText(
   settings: PeerSettings,

@@ -3,15 +3,15 @@
  * tracebacks. It also saves the peer's outcome (stop reason, summary and exceptions) in its data folder, for the machine that launched it
  * to ask for.
  */
-import type { PeerEvent } from '../../observe/events.ts'
-import { date, harmlessLines } from '../../observe/format.ts'
-import { eventLine, plainLine } from '../../observe/terminal/terminal.ts'
-import { MAX_EXCEPTIONS, NOTES_VARIABLE, notesIn, tracebackFor, writeOutcome } from '../../platform/node/notes.ts'
-import type { Clock } from '../../ports/clock.ts'
-import type { Raised } from '../../ports/hosts.ts'
-import type { RunSummary } from '../../ports/summary.ts'
-import { kindOf } from '../../util/thrown.ts'
-import type { Io } from '../io.ts'
+import type { PeerEvent } from '../observe/events.ts'
+import { date, harmlessLines } from '../observe/format.ts'
+import { eventLine, plainLine } from '../observe/terminal/terminal.ts'
+import { MAX_EXCEPTIONS, NOTES_VARIABLE, notesIn, tracebackFor, writeOutcome } from '../platform/node/notes.ts'
+import type { Clock } from '../ports/clock.ts'
+import type { Raised } from '../ports/hosts.ts'
+import type { RunSummary } from '../ports/summary.ts'
+import { kindOf } from '../util/thrown.ts'
+import type { Io } from './io.ts'
 
 /** The interval between progress lines, in milliseconds. A week's log then has 1 MB. */
 const PROGRESS_MS = 60_000

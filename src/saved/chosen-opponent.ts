@@ -3,13 +3,13 @@
  * the given value.
  */
 import { stat } from 'node:fs/promises'
-import { clausesOf, differencesOf } from '../../envs/fit/fit.ts'
-import { trainedEnvironment } from '../../envs/fit/spaces.ts'
-import { type NamedOpponent, type OpponentChoice, opponentNames, requireOpponent } from '../../learn/evaluate/opponents.ts'
-import { networkFault } from '../../learn/networks/fit.ts'
-import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
-import { GrapevineError } from '../../util/errors.ts'
-import { policyOf } from '../trained-policy.ts'
+import { clausesOf, differencesOf } from '../envs/fit/fit.ts'
+import { trainedEnvironment } from '../envs/fit/spaces.ts'
+import { type NamedOpponent, type OpponentChoice, opponentNames, requireOpponent } from '../learn/evaluate/opponents.ts'
+import { networkFault } from '../learn/networks/fit.ts'
+import { policyOf } from '../policies/trained-policy.ts'
+import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
+import { GrapevineError } from '../util/errors.ts'
 
 /** `facts` describes the evaluated policy in the environment used here. With `deterministic`, a saved opponent also acts greedily. */
 export async function chosenOpponent(

@@ -21,7 +21,7 @@ import { asNumber } from '../../settings/values.ts'
 import { inTypeScript, keyword, keywordName, NOT_IN_TRAIN, snakeCase } from '../../util/advice.ts'
 import { nearest } from '../../util/nearest.ts'
 import type { Manifest } from '../../wire/manifest.ts'
-import type { PeerFlags } from '../peer-options.ts'
+import type { PeerFlags } from '../flags.ts'
 import { configFaults, type TrainConfig } from './config.ts'
 
 /** The request, as python/grapevine/_training/train.py and library/train/options.ts write it. */

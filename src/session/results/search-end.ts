@@ -2,16 +2,18 @@
  * The result of a hyperparameter search on the command line: the settings file that `export` adds, and what `start` writes into the data
  * folder when a search ends.
  */
+
 import { mkdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { writeSettings } from '../../daemon/search-result.ts'
 import { readArguments } from '../../envs/python/tasks/arguments.ts'
 import { isOwnTask } from '../../envs/python/tasks/names.ts'
 import { namedSource, sourceOf } from '../../envs/source.ts'
+import { fetchHosts } from '../../launch/asking/folder-hosts.ts'
 import { harmless, mean } from '../../observe/format.ts'
 import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts'
-import { exportPolicy } from '../../policies/files/export-policy.ts'
 import type { SearchValues } from '../../ports/search-space.ts'
+import { exportPolicy } from '../../saved/export-policy.ts'
 import { type Assigned, typedOptions } from '../../settings/assignments.ts'
 import { environmentSet } from '../../settings/printed.ts'
 import type { NamedHere } from '../../settings/search/result.ts'
@@ -21,7 +23,7 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import type { Io, Output } from '../io.ts'
 import { withProgram } from '../program-words.ts'
-import { warningsTo } from './saved.ts'
+import { warningsTo } from './hints.ts'
 import { bestOfSwarm, type ReportedBest } from './swarm-best.ts'
 
 /** The winning settings, as `--json` prints them. */
@@ -66,7 +68,11 @@ export async function concludeSearch(folder: string, settings: PeerSettings, err
   const inPython = modules.some(({ file }) => namedSource(file)?.inPython)
   const options = typedOptions(environmentSet(read, inPython) as Assigned)
   const network = networkModule?.file
-  const best = await bestOfSwarm({ path: folder, choice: { options }, network, warn: warningsTo(err) }, { isFresh: true, isQuiet }, err)
+  const best = await bestOfSwarm(
+    { path: folder, choice: { options }, network, fetchHosts, warn: warningsTo(err) },
+    { isFresh: true, isQuiet },
+    err,
+  )
   const policy = join(await newFolder(join(folder, 'search'), digitsOf(best.policy.facts.run)), 'policy.safetensors')
   const engine = await registerSavedNetwork(best.policy.facts.network, network ?? null)
   await exportPolicy(best.policy, 'safetensors', policy, { engine, played: null })

@@ -2,11 +2,11 @@
  * The checkpoints that a data folder holds of a whole run: those of its own peer, and those fetched from the peers of `--hosts`. This module
  * only reads files. daemon/results/run-policy.ts updates them first, and chooses the best.
  */
-import type { Storage } from '../../ports/storage.ts'
-import type { RunSummary } from '../../ports/summary.ts'
-import type { Checkpoint } from '../../store/checkpoint-file.ts'
-import { isSettled, type LoadedCheckpoint, loadBest, loadCheckpoint, readCheckpoint } from '../../store/checkpoints.ts'
-import { fetchedName, launchedPeers } from '../../store/hosts.ts'
+import type { Storage } from '../ports/storage.ts'
+import type { RunSummary } from '../ports/summary.ts'
+import type { Checkpoint } from '../store/checkpoint-file.ts'
+import { isSettled, type LoadedCheckpoint, loadBest, loadCheckpoint, readCheckpoint } from '../store/checkpoints.ts'
+import { fetchedName, launchedPeers } from '../store/hosts.ts'
 
 /** A launcher is left behind once a host has made this many times its steps. It then only observed the run, or detached from it. */
 const LEFT_BEHIND = 2

@@ -1,12 +1,11 @@
 /**
- * `start --attached`: the session (session.ts) of one call of Python's `train`, whose side is python/grapevine/_training/train.py. The first
+ * `start --attached`: the session (session/train) of one call of Python's `train`, whose side is python/grapevine/_training/train.py. The first
  * line of stdin is the request. The end of stdin counts as Ctrl-C, which also covers Python being killed.
  */
 import { createInterface } from 'node:readline'
-import type { Context } from '../command.ts'
-import { DONE } from '../exit.ts'
-import type { Io } from '../io.ts'
-import { trainSession } from './session.ts'
+import { DONE } from '../session/exit.ts'
+import type { Context, Io } from '../session/io.ts'
+import { trainSession } from '../session/train/session.ts'
 
 export async function trainAttached({ io, version }: Context): Promise<number> {
   const input = createInterface({ input: process.stdin })

@@ -1,5 +1,5 @@
 /**
- * The daemon for one call of `train`, in Python (attached.ts) or in TypeScript (library/thread).
+ * The daemon for one call of `train`, in Python (cli/attached.ts) or in TypeScript (library/thread).
  *
  * 1. The output has the events of `--json`, and those of `SessionEvent`.
  * 2. The last and the best checkpoint are exported to `exports/` under their own names, so that their policies load without starting the
@@ -11,17 +11,16 @@ import type { PeerEvent } from '../../observe/events.ts'
 import { namesIn } from '../../observe/search/text.ts'
 import { eventLine, liveStatus, solvedLine } from '../../observe/terminal/terminal.ts'
 import { systemClock } from '../../platform/node/clock.ts'
-import type { SavedPolicy } from '../../policies/files/saved-policy.ts'
 import type { RunSummary } from '../../ports/summary.ts'
+import type { SavedPolicy } from '../../saved/saved-policy.ts'
 import { earlyAssignments, typedOptions } from '../../settings/assignments.ts'
 import { admissionFlags } from '../../settings/machines/commands.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { flagsText } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { listed } from '../../util/listed.ts'
-import type { Context } from '../command.ts'
 import { DONE, UNSOLVED } from '../exit.ts'
-import type { Io } from '../io.ts'
+import type { Context, Io } from '../io.ts'
 import { launch } from '../launch.ts'
 import { LIVE_PERIOD_MS } from '../limits.ts'
 import { programOf } from '../program-words.ts'
@@ -76,7 +75,7 @@ export async function trainSession(request: TrainRequest, context: Context, onWi
  * The best candidate of a hyperparameter search, however the search ended. Also reports where that candidate's settings were written.
  */
 async function winnerOf(folder: string, settings: PeerSettings, io: Io, say: Say): Promise<SavedPolicy> {
-  const { concludeSearch, resultLines } = await import('../policies/search-end.ts')
+  const { concludeSearch, resultLines } = await import('../results/search-end.ts')
   const result = await concludeSearch(folder, settings, io.err)
   for (const text of resultLines(result, programOf(io)).trimEnd().split('\n')) say({ event: 'line', text })
   return result.best.policy

@@ -1,5 +1,5 @@
 /**
- * The commands' interface to the process, which tests replace. Writing never blocks. Output that a slow reader has not consumed is buffered
+ * The interface to the process, which the library and tests replace. Writing never blocks. Output that a slow reader has not consumed is buffered
  * up to a limit, and then dropped and counted. A closed pipe is reported once.
  */
 import type { SshOptions } from '../launch/ssh.ts'
@@ -30,6 +30,12 @@ export interface Io {
   onLeave(listener: (why: 'SIGINT' | 'SIGTERM' | 'SIGHUP' | 'pipe') => void): () => void
   /** Ends the process at once. */
   exit(code: number): void
+}
+
+/** What a command or a session needs beside its arguments. */
+export interface Context {
+  readonly io: Io
+  readonly version: string
 }
 
 /** ssh prompts directly on the terminal. A user is assumed to be present if stderr is a terminal. */

@@ -1,17 +1,17 @@
 /** Writes a policy as safetensors, ONNX or a TensorFlow.js model. Each file is replaced atomically. */
 
 import { basename, dirname, resolve } from 'node:path'
-import { createEngine } from '../../engines/create.ts'
-import { layout } from '../../engines/layout/layout.ts'
-import { findOwnModel } from '../../engines/own-models.ts'
-import { folderStorage } from '../../platform/node/storage.ts'
-import type { EngineName } from '../../ports/learner-settings.ts'
-import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
-import { sealTensors } from '../../store/formats/sealed-tensors.ts'
-import { policyTensors } from '../../store/policy-file.ts'
-import { flag } from '../../util/advice.ts'
-import { GrapevineError } from '../../util/errors.ts'
-import { evaluatePolicy, type PolicyEvaluation, type PolicyPlay } from '../evaluate-policy.ts'
+import { createEngine } from '../engines/create.ts'
+import { layout } from '../engines/layout/layout.ts'
+import { findOwnModel } from '../engines/own-models.ts'
+import { folderStorage } from '../platform/node/storage.ts'
+import type { EngineName } from '../ports/learner-settings.ts'
+import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
+import { sealTensors } from '../store/formats/sealed-tensors.ts'
+import { policyTensors } from '../store/policy-file.ts'
+import { flag } from '../util/advice.ts'
+import { GrapevineError } from '../util/errors.ts'
+import { evaluatePolicy, type PolicyEvaluation, type PolicyPlay } from './evaluate-policy.ts'
 
 export const EXPORT_FORMATS = ['safetensors', 'onnx', 'tfjs'] as const
 export type ExportFormat = (typeof EXPORT_FORMATS)[number]
@@ -51,8 +51,8 @@ export async function exportPolicy(
   const evaluation = played !== null && engine !== null ? await meanReturn(played, engine, { episodes, progress }) : null
   const evaluated = { ...policy, facts: evaluation === null ? facts : { ...facts, returnMean: evaluation.mean } }
   if (format === 'tfjs') {
-    const { loadBackend } = await import('../../engines/tfjs/backend.ts')
-    const { encodeLayersModel } = await import('../exports/layers-model.ts')
+    const { loadBackend } = await import('../engines/tfjs/backend.ts')
+    const { encodeLayersModel } = await import('../policies/exports/layers-model.ts')
     const { tf } = await loadBackend('cpu')
     const files = await encodeLayersModel(evaluated, tf)
     const folder = folderStorage(resolve(out), resolve(out))
@@ -76,7 +76,7 @@ async function describedFacts(
       facts,
       lacking: `The file holds the weights alone; with ${flag('network', 'MODULE')} it is one that grapevine-rl/policy can run.`,
     }
-  const { describeOwnModel } = await import('../exports/own-graph.ts')
+  const { describeOwnModel } = await import('../policies/exports/own-graph.ts')
   try {
     return { facts: { ...facts, graph: describeOwnModel(findOwnModel(facts.network)) }, lacking: null }
   } catch (error) {
@@ -91,7 +91,7 @@ async function describedFacts(
 
 async function encoded(policy: PolicyFile, format: Exclude<ExportFormat, 'tfjs'>): Promise<Uint8Array> {
   if (format === 'safetensors') return sealTensors(policyTensors(policy, layout(policy.facts.network).slices))
-  return (await import('../exports/onnx.ts')).encodeOnnx(policy)
+  return (await import('../policies/exports/onnx.ts')).encodeOnnx(policy)
 }
 
 async function meanReturn(policy: PolicyFile, name: EngineName, how: Pick<PolicyPlay, 'episodes' | 'progress'>): Promise<PolicyEvaluation> {

@@ -6,11 +6,11 @@ import { execFile } from 'node:child_process'
 import { rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
-import { defaultPython } from '../../envs/python/command.ts'
-import { SCRIPT } from '../../envs/python/files.ts'
-import { MAX_FILE_BYTES } from '../../learn/demonstrations/limits.ts'
-import { readBounded } from '../../platform/node/bounded-file.ts'
-import { temporaryFolder } from '../../util/temporary-folder.ts'
+import { defaultPython } from '../envs/python/command.ts'
+import { SCRIPT } from '../envs/python/files.ts'
+import { MAX_FILE_BYTES } from '../learn/demonstrations/limits.ts'
+import { readBounded } from '../platform/node/bounded-file.ts'
+import { temporaryFolder } from '../util/temporary-folder.ts'
 
 /** Matches a Minari dataset id, such as "D4RL/door/human-v2". */
 const MINARI_ID = /^[\w-]+(\/[\w-]+)*-v\d+$/

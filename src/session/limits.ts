@@ -1,0 +1,30 @@
+/** Limits of a session's output and of its end. */
+
+/**
+ * The most bytes buffered for a reader of stdout that does not read: an hour of a small swarm's events. Further lines are dropped and
+ * counted.
+ */
+export const MAX_UNREAD_BYTES = 8_388_608
+
+/** The progress line on a terminal is redrawn once in this many milliseconds: four times a second look smooth and cost nothing. */
+export const LIVE_PERIOD_MS = 250
+
+/**
+ * The most peers in the live table of `start --hosts`. With its heading and the progress line below it, the table then fits a terminal of
+ * 24 lines, and only what fits can be redrawn.
+ */
+export const LIVE_ROWS = 20
+
+/** The interval between progress lines when the output is not a terminal, in milliseconds. */
+export const PLAIN_PERIOD_MS = 5_000
+
+/** The width in characters of the small return curve in the progress line. The line of a CartPole run then still fits 80 columns. */
+export const SPARKLINE_WIDTH = 16
+
+/** The longest time from Ctrl-C to exit, in milliseconds, even if something hangs. */
+export const LEAVE_MS = 2_000
+
+/**
+ * A second signal within this many milliseconds counts as the same one, because npm forwards the Ctrl-C that the terminal has already sent.
+ */
+export const SAME_SIGNAL_MS = 300
