@@ -1,7 +1,4 @@
-/**
- * The worth of each heuristic of PPO's defaults: each side leaves one out, or puts back one that a release had, on the small tasks that it
- * can affect (small/ablations.ts).
- */
+/** The worth of each heuristic of PPO's defaults: each side leaves one out, on the small tasks that it can affect (small/ablations.ts). */
 import type { Run, Study } from './runner/study.ts'
 import { ABLATIONS } from './small/ablations.ts'
 import { measureIn } from './small/measure.ts'

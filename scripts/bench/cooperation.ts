@@ -9,12 +9,12 @@ import { evaluatorFor } from '../../src/sim/compare/cell.ts'
 import { quantile } from '../../src/sim/compare/groups.ts'
 import { Sustained } from '../../src/sim/compare/sustained.ts'
 import { BUILT, inCheckout } from './measures/command.ts'
-import { type Daemon, withDaemons } from './measures/daemons.ts'
+import { type Daemon, type DaemonRun, withDaemons } from './measures/daemons.ts'
 import { withBridge } from './measures/namespaces.ts'
+import { recordedReplicas } from './measures/recorder.ts'
 import { cellOf } from './measures/simulated.ts'
-import { recordedReplicas, type WallTimeRun } from './measures/wall-time.ts'
 import { mean } from './runner/statistics.ts'
-import type { Result, Row, Study } from './runner/study.ts'
+import type { Result, Row, Run, Study } from './runner/study.ts'
 
 const LOOK_MS = 250
 const LISTEN = '/ip4/10.77.0.1/tcp/4001'
@@ -26,7 +26,7 @@ const PLOTTED_SECONDS = 4
 
 const LABELS: Readonly<Record<string, string>> = { one: 'one peer', gossip: 'four peers, gossip', group: 'four peers, a group' }
 
-export const study: Study<Omit<WallTimeRun, 'threshold'>> = {
+export const study: Study<DaemonRun & Run<'algo' | 'steps' | 'evalEvery' | 'episodes'>> = {
   setup: {
     ...{ algo: 'ppo', env: 'gym:Reacher-v5', peers: 4, steps: 20_000, evalEvery: 256, episodes: 8 },
     flags: { 'set.maxStepsPerSecond': '100', 'set.horizonOpen': 'true' },

@@ -3,14 +3,12 @@ import assert from 'node:assert/strict'
 import { appendFileSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { study as lag, learningCurve } from '../../scripts/bench/lag.ts'
 import { steadyRate } from '../../scripts/bench/measures/pinned.ts'
 import { planStudy } from '../../scripts/bench/runner/plan.ts'
 import { report } from '../../scripts/bench/runner/report.ts'
 import { runPlan } from '../../scripts/bench/runner/run.ts'
 import { meanWithError, median } from '../../scripts/bench/runner/statistics.ts'
 import type { Row, Run, Setup, Study } from '../../scripts/bench/runner/study.ts'
-import { workerShares } from '../../scripts/bench/waiting.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 const STUDY: Study = {
@@ -111,25 +109,6 @@ test('programs side by side are timed only while all are warm and running', () =
   const eachSecond = (...all: number[]) => all.map((steps, second) => [second, steps] as const)
   assert.equal(steadyRate([eachSecond(1, 2, 20, 30, 40, 41), eachSecond(1, 20, 21, 26, 31, 50, 70, 90)]).toFixed(6), '15.000000')
   assert.throws(() => steadyRate([eachSecond(5, 10)]), /too short/)
-})
-
-test("a worker's busy time and its pauses for updates are shares of whole iterations", () => {
-  // An iteration of 8 s: two instances make two steps of 1 s each, and then pause.
-  const log = Array.from({ length: 40 }, (_, i) => [8 * Math.floor(i / 4) + (i % 4) + 1, 1, 77, i % 2])
-  assert.deepEqual(workerShares(log, 2), { workers: 1, busy: 0.5, pause: 0.5 })
-})
-
-test('the first side sets the return to reach, and a run that stays below never reaches it', () => {
-  const row = (side: string, ...returns: number[]): Row => {
-    const log = returns.map((value, i) => [i + 1, 5, value])
-    return { task: 'Asterix', side, results: [{ figures: {}, curve: learningCurve(log, 100) }] }
-  }
-  // Means of two episodes, against 0.47 + 0.8 * (10 - 0.47) = 8.1.
-  const rows = lag.derive!([row('first', 0, 6, 10, 10), row('fast', 9, 9, 20, 20), row('lucky', 0, 15, 0, 0)])
-  assert.deepEqual(
-    rows.map(({ results }) => results[0]!.figures.seconds),
-    [4, 2, Infinity],
-  )
 })
 
 test('every printed command names a benchmark, and a study takes its flags', async () => {

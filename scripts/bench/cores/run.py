@@ -69,16 +69,14 @@ def train(run: dict[str, Any]) -> dict[str, Any]:
         data_dir="run",
         callback=goes_on,
         verbose=False,
-        **run.get("keywords", {}),
         **{name.removeprefix("set."): value_of(text) for name, text in run.get("flags", {}).items()},
     )
-    ended, last = reports[-1]
+    _, last = reports[-1]
     final = None
     # Runs that the time limit ended have made unequal steps, so their returns cannot be compared.
     if last.steps >= run["steps"]:
         final = policy.evaluate(run["episodes"], seed=EVALUATION_SEED).mean if "episodes" in run else last.return_mean
     return {
-        "began": ended - last.seconds,
         "progress": [(at, now.steps) for at, now in reports],
         "figures": {"updates": last.updates, **({} if final is None else {"finalReturn": final})},
     }

@@ -28,21 +28,10 @@ export class CpuWatch {
   }
 }
 
-/** CPU seconds of a process's main thread. Linux only; NaN elsewhere. */
-export function mainThreadSeconds(pid: number): number {
-  const stat = statOf(`${pid}/task/${pid}`)
-  return (stat[USER_TICKS]! + stat[SYSTEM_TICKS]!) / TICKS_PER_SECOND
-}
-
-/** CPU seconds of a process, or of the thread PID/task/ID. Linux only; 0 elsewhere, and after its exit. */
-export function processSeconds(pid: number | string): number {
+/** CPU seconds of a process. Linux only; 0 elsewhere, and after its exit. */
+function processSeconds(pid: number): number {
   const stat = statOf(pid)
   return ((stat[USER_TICKS] ?? 0) + (stat[SYSTEM_TICKS] ?? 0)) / TICKS_PER_SECOND
-}
-
-/** CPU seconds of each thread of a process, by thread id. Linux only. */
-export function threadSeconds(pid: number): Map<number, number> {
-  return new Map(readdirSync(`/proc/${pid}/task`).map((id) => [Number(id), processSeconds(`${pid}/task/${id}`)]))
 }
 
 /** The processes below this one, such as environment workers. Linux only; none elsewhere. */
@@ -54,7 +43,7 @@ export function descendants(of = process.pid): number[] {
 }
 
 /** Empty for a process that has exited. */
-function statOf(pid: number | string): readonly number[] {
+function statOf(pid: number): readonly number[] {
   try {
     return readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ').map(Number)
   } catch {

@@ -10,7 +10,7 @@ import type { PeerStatus } from '../../../src/observe/events.ts'
 import { askDaemon } from '../../../src/platform/node/control.ts'
 import type { Run } from '../runner/study.ts'
 import { LAUNCHER, wordsOf } from './command.ts'
-import { descendants, mainThreadSeconds } from './cpu.ts'
+import { descendants } from './cpu.ts'
 
 /** A daemon whose benchmark was killed ends by itself after this time, unless it has a budget of its own. */
 const ORPHAN_MINUTES = 15
@@ -36,16 +36,8 @@ export interface DaemonRun extends Run<'env' | 'peers' | 'flags'> {
   readonly address?: string
 }
 
-/** A prefix that makes a daemon's clocks `times` slower, so that the machine seems as many times faster. */
-export function slowed(times: number): string[] {
-  return times === 1 ? [] : ['env', `SLOW_CLOCK=${times}`, `NODE_OPTIONS=--require "${join(import.meta.dirname, 'slow-clock.cjs')}"`]
-}
-
-/**
- * Calls `use` once all run, the creator first, and stops them afterwards. By default they begin to train together. `add` starts one more
- * peer, and appends it to `all`.
- */
-export async function withDaemons<T>(run: DaemonRun, use: (all: [Daemon, ...Daemon[]], add: () => Daemon) => Promise<T>): Promise<T> {
+/** Calls `use` once all run, the creator first, and stops them afterwards. By default they begin to train together. */
+export async function withDaemons<T>(run: DaemonRun, use: (all: [Daemon, ...Daemon[]]) => Promise<T>): Promise<T> {
   const { env, peers, seed, flags, prefixes = [], suffixes = [], launcher = LAUNCHER, waits = true } = run
   let started = 0
   const start = (...command: string[]) =>
@@ -55,16 +47,12 @@ export async function withDaemons<T>(run: DaemonRun, use: (all: [Daemon, ...Daem
   try {
     const printed = (await all[0].joinCommand()).replace(/(?<= join )\S+/, (token) => run.address ?? token)
     const command = run.joiner ? printed.replace(/^.*? join /, `"${process.execPath}" "${run.joiner}" join `) : printed
-    const add = (): Daemon => {
-      all.push(start('sh', '-c', `exec ${command} "$@"`, 'sh', ...words.filter((word) => LOCAL.test(word))))
-      return all.at(-1)!
-    }
     while (all.length < peers) {
       await all.at(-JOINING_AT_ONCE)?.joinCommand()
-      add()
+      all.push(start('sh', '-c', `exec ${command} "$@"`, 'sh', ...words.filter((word) => LOCAL.test(word))))
     }
     await Promise.all(all.map((daemon) => daemon.joinCommand()))
-    return await use(all, add)
+    return await use(all)
   } finally {
     await Promise.all(all.map((daemon) => daemon.stop()))
   }
@@ -116,10 +104,6 @@ export class Daemon {
     this.signal('SIGKILL')
     await this.#ended
     return new Daemon(this.#words, this.dataDir)
-  }
-
-  mainThreadSeconds(): number {
-    return mainThreadSeconds(this.#child.pid!)
   }
 
   async stop(): Promise<void> {

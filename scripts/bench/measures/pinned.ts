@@ -1,6 +1,5 @@
 /** Python programs that step or train on given cores, alone or side by side: their steady rate, return and memory. It needs Linux and taskset. */
 import { execFile } from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { scratchFolder } from '../../../test/support/scratch.ts'
@@ -15,7 +14,7 @@ import { proportionalMegabytes } from './memory.ts'
 const LOOK_MS = 1_000
 
 /** The share of a run's steps that is not timed, because workers start and V8 compiles. */
-export const WARM_UP = 0.2
+const WARM_UP = 0.2
 
 /** The distance between the seeds of programs side by side: more than any study has seeds. */
 const SEED_STRIDE = 1_000
@@ -29,8 +28,6 @@ export interface PinnedRun extends Run<'env' | 'steps' | 'python'> {
   /** One program runs for each entry, all at once, on those cores as taskset lists them. */
   readonly cores: readonly string[]
   readonly before?: string
-  /** Of `grapevine.train`. */
-  readonly keywords?: Readonly<Record<string, unknown>>
 }
 
 /** Seconds are those of the machine's monotonic clock, which all processes share. */
@@ -39,43 +36,31 @@ type Progress = readonly (readonly [seconds: number, steps: number])[]
 interface Report {
   readonly progress: Progress
   readonly figures: Readonly<Record<string, number>>
-  /** When training began. */
-  readonly began?: number
 }
 
 const nowSeconds = () => Number(process.hrtime.bigint()) / 1e9
 
-/**
- * The rate and memory are sums over the programs, and their own figures are means. `log` has the rows of numbers that environments appended to the
- * file BENCH_LOG during training; each row begins with its time, here counted from the start of training.
- */
+/** The rate and memory are sums over the programs, and their own figures are means. */
 export async function pinned(run: PinnedRun) {
   await useBuiltPackage(run.before)
-  const logFile = join(scratchFolder(), 'log')
-  writeFileSync(logFile, '')
   const readings: (readonly [seconds: number, megabytes: number])[] = []
   const watch = setInterval(() => readings.push([nowSeconds(), proportionalMegabytes(descendants())]), LOOK_MS)
-  const launched = nowSeconds()
-  const running = run.cores.map((cores, i) => reportOf({ ...run, seed: run.seed + i * SEED_STRIDE }, cores, logFile))
+  const running = run.cores.map((cores, i) => reportOf({ ...run, seed: run.seed + i * SEED_STRIDE }, cores))
   await Promise.allSettled(running)
   clearInterval(watch)
   const reports = await Promise.all(running)
   const stepsPerSecond = steadyRate(reports.map(({ progress }) => progress))
   const ended = Math.min(...reports.map(({ progress }) => progress.at(-1)![0]))
   const megabytes = Math.max(...readings.flatMap(([at, value]) => (at <= ended ? value : [])))
-  const { figures, began = launched } = reports[0]!
+  const { figures } = reports[0]!
   const own = Object.keys(figures).map((name) => [name, mean(reports.map((report) => report.figures[name]!))] as const)
-  const rows = readFileSync(logFile, 'utf8')
-    .split('\n')
-    .map((line) => line.split(' ').map(Number))
-  const log = rows.flatMap(([at = 0, ...rest]) => (at >= began && at <= ended ? [[at - began, ...rest]] : []))
-  return { figures: { stepsPerSecond, megabytes, ...Object.fromEntries(own) }, startSeconds: began - launched, log, reports }
+  return { figures: { stepsPerSecond, megabytes, ...Object.fromEntries(own) }, reports }
 }
 
-async function reportOf(run: PinnedRun, cores: string, logFile: string): Promise<Report> {
+async function reportOf(run: PinnedRun, cores: string): Promise<Report> {
   const python = run.python.includes('/') ? resolve(run.python) : run.python
   const words = ['-c', cores, python, join(import.meta.dirname, '..', run.script), JSON.stringify(run)]
-  const env = { ...process.env, BENCH_LOG: logFile, MUJOCO_GL: 'disable', PYTHONPYCACHEPREFIX: BYTECODE, PYTHONDONTWRITEBYTECODE: '' }
+  const env = { ...process.env, MUJOCO_GL: 'disable', PYTHONPYCACHEPREFIX: BYTECODE, PYTHONDONTWRITEBYTECODE: '' }
   const { stdout } = await promisify(execFile)('taskset', words, { cwd: scratchFolder(), env, maxBuffer: Infinity })
   return JSON.parse(stdout.trimEnd().split('\n').at(-1)!)
 }

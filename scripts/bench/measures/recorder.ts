@@ -1,8 +1,8 @@
 /**
- * `grapevine` for wall-time.ts: a daemon that keeps each replica it is to evaluate in its data folder instead. Evaluations take longer
+ * `grapevine` for ../cooperation.ts: a daemon that keeps each replica it is to evaluate in its data folder instead. Evaluations take longer
  * than the few steps between them where peers are fast and share a processor; the measurement would then lag by thousands of steps.
  */
-import { readFile, writeFile } from 'node:fs/promises'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deserialize, serialize } from 'node:v8'
 import type { ActingReplica } from '../../../src/learn/evaluate/episode-runner.ts'
@@ -12,9 +12,10 @@ export interface RecordedReplica extends ActingReplica {
   readonly atMs: number
 }
 
-/** That of `evaluation` event number `index`, from 0. */
-export async function recordedReplica(dataDir: string, index: number): Promise<RecordedReplica> {
-  return deserialize(await readFile(fileOf(dataDir, index)))
+/** The replicas in the order of their evaluations, without the newest, which may be half written. */
+export async function recordedReplicas(dataDir: string): Promise<RecordedReplica[]> {
+  const length = (await readdir(dataDir)).filter((name) => name.startsWith('replica-')).length - 1
+  return Promise.all(Array.from({ length }, async (_, index) => deserialize(await readFile(fileOf(dataDir, index)))))
 }
 
 const fileOf = (dataDir: string, index: number) => join(dataDir, `replica-${index}.bin`)

@@ -1,4 +1,4 @@
-/** Each heuristic of PPO's defaults, as the change that leaves it out (`no-`), or that puts it back if only a release has it (`with-`). */
+/** Each heuristic of PPO's defaults, as the change that leaves it out. */
 import type { Flags } from '../runner/study.ts'
 import type { Patch } from './patched.ts'
 
@@ -44,12 +44,5 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-frames': { tasks: ['Wave'], set: { frameStack: '1' } },
   'no-fault-penalty': { tasks: ['Illegal'], patch: ['envs/limits.ts', 'BROKEN_SHARE_OF_TASK = 0.1', 'BROKEN_SHARE_OF_TASK = 2'] },
   'no-weight-cap': { tasks: ['Lagged'], patch: [`${PPO}/samples.ts`, 'MAX_WEIGHT = 100', 'MAX_WEIGHT = Infinity'] },
-  'with-guessed-ends': { tasks: ['Hours', 'Truncated'], patch: ['learn/task-plan.ts', 'keepsEnds: true', 'keepsEnds: false'] },
-  'with-endless-gamma': { tasks: ['Dispatch', 'Farm', 'Overhaul'], set: { endlessGamma: '0.9999' } },
   'no-floor': { tasks: ['Cliff', 'FarKey', 'Board'], set: { explorationSteps: '0' } },
-  'with-continuous-floor': { tasks: ['Pendulum', 'Arm'], set: { explorationSteps: '20000' } },
-  'with-fast-log-std': { tasks: ['Unicycle', 'Pendulum'], set: { logStdRate: '2' } },
-  'with-more-minibatches': { tasks: ['LowRate', 'LowRatePendulum'], patch: [RECIPE, 'MINIBATCHES = 2', 'MINIBATCHES = 16'] },
-  'with-wide-layers': { tasks: ['Dispatch', 'Lamps'], set: { layers: '128,128' } },
-  'with-short-lambda': { tasks: ['Arm', 'Lamps'], patch: [RECIPE, '{ leastLambda: LEAST', '{ lambda: 0.8, leastLambda: LEAST'] },
 }

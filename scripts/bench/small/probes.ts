@@ -47,8 +47,6 @@ export const PROBES: Readonly<Record<string, SmallTask>> = {
   },
   BadReward: spiked('reward'),
   BadObservation: spiked('observation'),
-  LowRate: { ...dispatch(10, 40), set: { learningRate: '0.0003' } },
-  LowRatePendulum: { ...CONTROL.Pendulum!, set: { learningRate: '0.0003' } },
   Lagged: { ...CONTROL.Arm!, set: { policyLag: '1' } },
   /** Every step costs 1 on average, and the action that does not name the sign throws. */
   Illegal: {

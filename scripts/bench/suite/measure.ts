@@ -58,7 +58,7 @@ export async function measure(run: SuiteRun): Promise<Result> {
   return { figures: { greedy: curve.points.at(-1)![1], ...figures }, curve: curve.points }
 }
 
-export async function planned(run: SuiteRun) {
+async function planned(run: SuiteRun) {
   const { steps, seed } = run
   const { flags, modules } = await flagsOf(run)
   const simulation = run.peers === undefined ? null : resolveSimulation({ ...flags, nodes: run.peers, rounds: MAX_ROUNDS })

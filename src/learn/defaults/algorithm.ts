@@ -18,7 +18,7 @@ const TIED_WITHIN = 0.05
 
 /**
  * The time of one environment step from which SAC is faster than PPO: the steps that SAC saves then outweigh its slower updates, even with
- * eight environments in parallel (docs/measurements.md, "PPO or SAC").
+ * eight environments in parallel. It is a rough estimate: PPO needs about 1.5 times the steps, and SAC about 1.7 ms more for each.
  */
 export const SLOW_STEP_MS = 20
 
