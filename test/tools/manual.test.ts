@@ -95,10 +95,10 @@ test('the README links every page', () => {
   )
 })
 
-test('the manual has at most 50,000 words', () => {
+test('the manual has at most 48,000 words', () => {
   // Counted as by `cat docs/*.md | wc -w`.
   const words = pagesUnder('docs').flatMap((page) => read(page).match(/\S+/g) ?? []).length
-  assert.ok(words <= 50_000, `docs/*.md has ${words} words; remove what is repeated or no longer true`)
+  assert.ok(words <= 48_000, `docs/*.md has ${words} words; remove what is repeated or no longer true`)
 })
 
 test('every source file and folder that the architecture names exists', () => {
