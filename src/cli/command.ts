@@ -5,7 +5,7 @@
 import type { Command } from 'commander'
 import type { Context } from '../session/io.ts'
 
-/** Adds a command to `program`; `finish` is called with the exit code. */
+/** Adds a command to `program`; its exit code is 0 unless it throws, or calls `finish` with another. */
 export type AddCommand = (program: Command, context: Context, finish: (code: number) => void) => void
 
 /** Formats the examples that follow a command's help. Write each one with the installed command, `grapevine`. */
@@ -15,6 +15,13 @@ export function examples(...lines: readonly string[]): string {
 
 /** The options that were given on the command line, by flag name without the leading dashes. */
 export function givenFlags(command: Command): Record<string, unknown> {
-  const given = command.options.filter((option) => command.getOptionValueSource(option.attributeName()) === 'cli')
-  return Object.fromEntries(given.map((option) => [option.long!.slice(2), command.getOptionValue(option.attributeName())]))
+  const given: Record<string, unknown> = {}
+  for (const option of command.options) {
+    const name = option.attributeName()
+    if (command.getOptionValueSource(name) !== 'cli') continue
+    const value: unknown = command.getOptionValue(name)
+    // `--http` and `--no-http` share one attribute, whose value is false if the negative form was given.
+    if (option.negate === (value === false)) given[option.long?.slice(2) ?? name] = option.negate ? true : value
+  }
+  return given
 }

@@ -143,7 +143,8 @@ function usageMessage(error: CommanderError, program: Command, argv: readonly st
       return unknownFlag(command ?? program, word.split('=')[0]!)
     case 'commander.unknownCommand': {
       const names = program.commands.map((candidate) => candidate.name())
-      return `There is no command "${word}"; ${oneOf(word, names, 'grapevine --help lists those that there are.')}`
+      const [close] = nearest(word, names, 1)
+      return `There is no command "${word}"; ${close === undefined ? 'grapevine --help lists those that there are.' : `did you mean ${close}?`}`
     }
     case 'commander.missingArgument': {
       const meaning = command?.registeredArguments.find((argument) => argument.name() === word)?.description
@@ -152,19 +153,10 @@ function usageMessage(error: CommanderError, program: Command, argv: readonly st
     case 'commander.optionMissingArgument':
       return `${word} needs a value; ${help}.`
     case 'commander.excessArguments':
-      return `${command?.name()} takes no more arguments, so "${firstArgument(command, argv)}" is too many; ${help}.`
+      return `${command?.name()} takes no more arguments, so "${command?.args[0] ?? argv.at(-1)}" is too many; ${help}.`
     default:
       return `${error.message.replace(/^error: /, '')}; ${help}.`
   }
-}
-
-function firstArgument(command: Command | undefined, argv: readonly string[]): string {
-  return command?.args[0] ?? argv.at(-1) ?? ''
-}
-
-function oneOf(word: string, choices: readonly string[], otherwise: string): string {
-  const [close] = nearest(word, choices, 1)
-  return close === undefined ? otherwise : `did you mean ${close}?`
 }
 
 function report(error: unknown, argv: readonly string[], io: Io): number {

@@ -10,6 +10,7 @@ import { COMMAND_FLAGS, FLAGS, type Flag, REPEATABLE, RUN_FLAGS } from '../setti
 import { HOSTS_GO_WITH_START } from '../settings/machines/hosts.ts'
 import { readAddress } from '../util/addresses/address.ts'
 import { looksLikeInvitation, withoutTokens } from '../wire/invitation.ts'
+import { givenFlags } from './command.ts'
 import { unknownFlag } from './unknown-flag.ts'
 
 /** The flags that `--help` shows. */
@@ -49,14 +50,7 @@ export function addHelpAll(command: Command, common: readonly string[]): void {
 }
 
 export function peerFlags(command: Command): PeerFlags {
-  const given: Record<string, unknown> = {}
-  for (const option of command.options) {
-    const name = option.attributeName()
-    if (command.getOptionValueSource(name) !== 'cli') continue
-    const value: unknown = command.getOptionValue(name)
-    // `--http` and `--no-http` share one attribute, whose value is false if the negative form was given.
-    if (option.negate === (value === false)) given[option.long?.slice(2) ?? name] = option.negate ? true : value
-  }
+  const given = givenFlags(command)
   return {
     ...readWords(command),
     config: typeof given.config === 'string' ? given.config : null,

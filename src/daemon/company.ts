@@ -1,18 +1,16 @@
 /** Warns when a peer that should have partners is training alone. A run that never had other peers gets no warning. */
-import type { PeerEvent } from '../observe/events.ts'
+
 import type { Clock } from '../ports/clock.ts'
 import { commandLine } from '../util/shell/command.ts'
 import { ALONE_MS } from './limits.ts'
+import type { Running } from './running.ts'
 
-interface CompanyOptions {
+interface CompanyOptions extends Pick<Running, 'dataDir' | 'on' | 'emit'> {
   /** The number of other live peers that train and average. */
   readonly alive: () => number
   /** The number of other peers' addresses that were known when this peer started. */
   readonly known: number
-  readonly dataDir: string
   readonly clock: Pick<Clock, 'after'>
-  readonly on: (listener: (event: PeerEvent) => void) => () => void
-  readonly emit: (event: PeerEvent) => void
 }
 
 const WAY_OUT =

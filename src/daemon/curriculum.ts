@@ -2,13 +2,10 @@
  * A callback of `train` can change the environment during training with `set_attr` and `env_method`, as in a curriculum. Those calls are
  * written to a file. This watches the file and reports each change, so that the daemon can drop earlier episodes from its mean return.
  */
-import { unwatchFile, watchFile } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+
 import { type Attributes, METHOD } from '../platform/node/modules/attributes.ts'
 import { byCaller } from '../util/advice.ts'
-
-/** The polling interval of the file, in milliseconds. Callbacks run up to four times a second. */
-const LOOK_EVERY_MS = 100
+import { followAttributes } from './attributes.ts'
 
 export class CurriculumWatch {
   /**
@@ -16,31 +13,24 @@ export class CurriculumWatch {
    */
   calls = 0
   #content: string | null = null
-  #turn = Promise.resolve()
-  readonly #path: string
+  readonly #closing = new AbortController()
   readonly #changed: () => Promise<unknown>
   readonly #warn: (code: string, message: string) => void
 
   /** `changed` is called after a value has changed or a method was called, but not for what the file held at the start. */
   constructor(path: string, changed: () => Promise<unknown>, warn: (code: string, message: string) => void) {
     this.#warn = warn
-    this.#path = path
     this.#changed = changed
-    watchFile(path, { interval: LOOK_EVERY_MS, persistent: false }, this.#look)
-    this.#look()
+    // Errors are ignored, because the environment workers report a damaged file, and the daemon reports a failed learner.
+    void followAttributes(path, this.#take, () => undefined, this.#closing.signal)
   }
 
   close(): void {
-    unwatchFile(this.#path, this.#look)
+    this.#closing.abort()
   }
 
-  /** Errors are ignored here, because the environment workers report a damaged file, and the daemon reports a failed learner. */
-  readonly #look = (): void => {
-    this.#turn = this.#turn.then(() => this.#read()).catch(() => undefined)
-  }
-
-  async #read(): Promise<void> {
-    const entries = Object.entries(JSON.parse(await readFile(this.#path, 'utf8').catch(() => '{}')) as Attributes)
+  readonly #take = async (text: string | null): Promise<void> => {
+    const entries = Object.entries(JSON.parse(text ?? '{}') as Attributes)
     const content = JSON.stringify(
       entries.map(([name, [calls, value]]) => JSON.stringify([name, name.endsWith(METHOD) ? calls : value])).sort(),
     )

@@ -43,7 +43,6 @@ import type { DaemonOverrides, PeerDaemon } from './contract.ts'
 import { swarmKeyOf } from './control/access-files.ts'
 import { Bans } from './control/bans.ts'
 import { invitation } from './control/inviting.ts'
-import type { AccessControl } from './control/keeping-out.ts'
 import { keepPolicies } from './control/policies.ts'
 import { CurriculumWatch } from './curriculum.ts'
 import { type Dashboard, openDashboard } from './dashboard.ts'
@@ -66,7 +65,7 @@ import { mindingFiles } from './shared-files.ts'
 import { keepSnapshots } from './snapshot-keeper.ts'
 import { Summariser } from './summary.ts'
 import { withSurvey } from './surveyed.ts'
-import { type Tabs, tabLink } from './tabs.ts'
+import { tabLink } from './tabs.ts'
 import { withSystemAdvice } from './unreached.ts'
 import { watchLearner, watchSwarm } from './warnings.ts'
 
@@ -82,9 +81,9 @@ class Daemon implements PeerDaemon {
   readonly #end: NonNullable<DaemonOverrides['end']>
   readonly #listeners: Listeners
   readonly #startedAtMs = systemClock.now()
-  #dataDir: string | null = null
-  #dashboard: Dashboard | null = null
-  #tabLink: string | null = null
+  dataDir: string | null = null
+  dashboard: Dashboard | null = null
+  tabLink: string | null = null
   #invite: (() => string) | null = null
   #peer: Peer | null = null
   #kernels: Pick<PeerStatus, 'kernels'> = {}
@@ -123,18 +122,6 @@ class Daemon implements PeerDaemon {
 
   get attributeCalls(): number {
     return this.#curriculum?.calls ?? 0
-  }
-
-  get dataDir(): string | null {
-    return this.#dataDir
-  }
-
-  get dashboard(): Dashboard | null {
-    return this.#dashboard
-  }
-
-  get tabLink(): string | null {
-    return this.#tabLink
   }
 
   get invitation(): string | null {
@@ -199,7 +186,7 @@ class Daemon implements PeerDaemon {
     }
     const owned = await openFolder(opener, this.#overrides.folder)
     const { path: folder, verify } = owned
-    this.#dataDir = folder
+    this.dataDir = folder
     signal.throwIfAborted()
     const storage = folderStorage(folder, undefined, verify)
     void watchFolder(owned, storage, this.#warn, () => resumeCommand(settings, folder, this.#peer?.run.manifest ?? null))
@@ -292,20 +279,23 @@ class Daemon implements PeerDaemon {
     const end: Running['end'] = (reason, all) => void concludeBriefly(peer, systemClock).then(() => this.#end(reason, all))
     const running: Running = { ...common, end, peer, network, bans, ports, keeper, dataDir: folder, status: () => this.status() }
     this.#invite = () => invitation(running, settings.swarmKey !== null && 'hex' in settings.swarmKey, swarmKey, secret)
-    await openControl(running, { swarmKey, secret }, policies, () => this.#dashboard)
+    await openControl(running, { swarmKey, secret }, policies, () => this.dashboard)
     signal.throwIfAborted()
     writeMetrics(running)
-    this.#dashboard = await openDashboard(running, this.#record.past)
+    this.dashboard = await openDashboard(running, this.#record.past)
     signal.throwIfAborted()
-    const http = this.#dashboard?.url ?? null
-    const browsers = this.#openTabs(tabs, running, swarmKey)
+    const http = this.dashboard?.url ?? null
+    tabs?.open(run.id)
+    this.tabLink = tabs && tabLink(running, swarmKey)
+    // The event's link lacks a private swarm's key.
+    const browsers = tabs && tabLink(running, null)
     this.#emit({
       event: 'listening',
       addresses: network.addresses(),
       peer: network.id,
       run: run.id,
       http,
-      ...browsers,
+      ...(browsers && { browsers }),
       machine,
       ...this.#kernels,
     })
@@ -334,15 +324,6 @@ class Daemon implements PeerDaemon {
     this.#life.closers.push(watchUntil(settings.until, systemClock, peer, keeper, { ...ends, warn: this.#warn }, deadline))
   }
 
-  /** Lets browsers join. Returns the link for the `listening` event, without a private swarm's key. */
-  #openTabs(tabs: Tabs | null, door: AccessControl, swarmKey: Uint8Array | null): { readonly browsers?: string } {
-    if (tabs === null) return {}
-    tabs.open(door.peer.run.id)
-    this.#tabLink = tabLink(door, swarmKey)
-    const browsers = tabLink(door, null)
-    return browsers === null ? {} : { browsers }
-  }
-
   /** Starts recording the run for `grapevine report`. */
   async #beginRecord(own: Peer, storage: Storage, incarnation: number): Promise<void> {
     const { run } = own
@@ -360,10 +341,10 @@ class Daemon implements PeerDaemon {
   }
 
   #fail(cause: unknown, reason: string): void {
-    const error = withContinuation(cause, this.#settings, this.#peer?.run.manifest, this.#settings.dataDir ?? this.#dataDir ?? '')
+    const error = withContinuation(cause, this.#settings, this.#peer?.run.manifest, this.#settings.dataDir ?? this.dataDir ?? '')
     const code = error instanceof GrapevineError ? error.code : 'learner_failed'
     this.#emit({ event: 'error', code, message: messageOf(error) })
-    this.#life.fail(error)
+    this.#life.failure ??= { error }
     void this.stop(reason)
   }
 }

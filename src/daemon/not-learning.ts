@@ -4,7 +4,7 @@
  */
 
 import { resolveHyperparameters } from '../learn/hyperparameters.ts'
-import { mean } from '../observe/format.ts'
+import { count, mean } from '../observe/format.ts'
 import { LEAST_JUDGED_STEPS, SURE_EPISODES } from '../peer/evaluating/limits.ts'
 import { beats } from '../peer/evaluating/verdict.ts'
 import type { Peer } from '../peer/peer.ts'
@@ -45,11 +45,11 @@ export function diagnose(progress: Progress, situation: Situation): LearningWarn
   // `signs` covers only the episodes since the last start, so a resumed run, in which the counts differ, is not judged by it.
   if (signs.onlyReturn !== null && situation.fromScratch && signs.episodes === episodes && episodes >= NOT_LEARNING.leastEpisodes) {
     const what = signs.onlyReturn === 0 ? 'No reward has been seen' : 'The reward never varies'
-    const text = `${what}: all ${counted(episodes)} episodes in ${counted(steps)} steps had a return of ${mean(signs.onlyReturn)}, so there is nothing to learn from. Check that the reward depends on the actions. If the goal is hard to reach, reward progress towards it, or explore more`
+    const text = `${what}: all ${count(episodes)} episodes in ${count(steps)} steps had a return of ${mean(signs.onlyReturn)}, so there is nothing to learn from. Check that the reward depends on the actions. If the goal is hard to reach, reward progress towards it, or explore more`
     return { code: 'no_reward', text, set: moreExploration(hyperparameters) }
   }
   if (unlearned === null || steps < NOT_LEARNING.leastSteps) return null
-  const flat = `After ${counted(steps)} steps the policy is no better than random or constant actions (${unlearned})`
+  const flat = `After ${count(steps)} steps the policy is no better than random or constant actions (${unlearned})`
   const learningRate = Number(Math.min(Number(hyperparameters.learningRate) / 3, NOT_LEARNING.safeLearningRate).toPrecision(1))
   if (signs.atBounds > NOT_LEARNING.atBounds) {
     const text = `${flat}, and ${Math.round(100 * signs.atBounds)}% of the actions are at their bounds. Scale the action space to [-1, 1] and observations to about that range. If they are, the learning rate is probably too high`
@@ -68,7 +68,7 @@ export function diagnose(progress: Progress, situation: Situation): LearningWarn
 
 function withoutEpisodes(steps: number, spent: number, { hasTimeLimit }: Situation): LearningWarning | null {
   if (spent < 1 && (hasTimeLimit || steps < ENDLESS_STEPS)) return null
-  const what = `No episode has ended in ${counted(steps)} steps over all environments, so no return is known yet.`
+  const what = `No episode has ended in ${count(steps)} steps over all environments, so no return is known yet.`
   if (hasTimeLimit) return { code: 'no_episodes', text: `${what} The run is too short to reach their time limit: train for longer.` }
   const text = `${what} If episodes are long, nothing is wrong; if they never end, give them a time limit`
   return { code: 'no_episodes', text, set: { 'env.maxEpisodeSteps': NOT_LEARNING.timeLimit } }
@@ -84,10 +84,6 @@ function moreExploration({ entropyCoefficient, epsilonExponent, targetEntropy }:
   if (typeof entropyCoefficient === 'number') return { entropyCoefficient: Math.min(10, Math.max(0.02, 2 * entropyCoefficient)) }
   if (typeof epsilonExponent === 'number') return { epsilonBase: 0.9, epsilonExponent: epsilonExponent / 2 }
   return targetEntropy === undefined ? {} : { targetEntropy: 0 }
-}
-
-function counted(count: number): string {
-  return count.toLocaleString('en-US')
 }
 
 /** The returned function ends the watch. */
@@ -116,7 +112,7 @@ export function watchLearning(
     const isBeaten = beats(baselines!.random, greedy) || beats(baselines!.constant, greedy)
     if (greedy.count < SURE_EPISODES && greedy.std > 0 && !isBeaten && greedy.mean !== baselines!.constant.mean) return null
     const own = greedy.count === 0 ? 'its episodes do not end' : `it returns ${mean(greedy.mean)}`
-    return `${evaluations.inEvalEnv ? 'in the evaluation environment ' : ''}${own}, and they return ${mean(baselines!.random.mean)} and ${mean(baselines!.constant.mean)}`
+    return `${own}, and they return ${mean(baselines!.random.mean)} and ${mean(baselines!.constant.mean)}`
   }
   const look = (progress: Progress) => {
     const found = diagnose(progress, { ...situation, unlearned: unlearned(), elapsedMs: clock.now() - startMs })

@@ -4,21 +4,17 @@
  */
 
 import { MOST_BROADCAST_PEERS, MOST_PEERS_WITHOUT_GROUPS } from '../average/limits.ts'
-import type { PeerEvent } from '../observe/events.ts'
 import { BEACON_PERIOD_PER_PEER_MS, SILENT_AFTER_PERIODS } from '../peer/membership/limits.ts'
 import { type CommandSettings, successorCommand } from '../settings/machines/commands.ts'
 import { flag } from '../util/advice.ts'
 import type { RunManifest } from '../wire/manifest.ts'
+import type { Running } from './running.ts'
 
-export interface SizeOptions {
+export interface SizeOptions extends Pick<Running, 'dataDir' | 'on' | 'emit'> {
   readonly manifest: RunManifest
   /** The number of other live peers that train and average. */
   readonly alive: () => number
-  /** This peer's data folder, which holds the weights for a successor run. */
-  readonly dataDir: string
   readonly settings: CommandSettings
-  readonly on: (listener: (event: PeerEvent) => void) => () => void
-  readonly emit: (event: PeerEvent) => void
 }
 
 /** Warns once; the returned function ends the watch. */

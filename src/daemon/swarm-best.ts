@@ -2,17 +2,16 @@
  * Finds the best policy that a data folder knows. Its own policy and those stored from trusted peers play the same episodes, and the
  * highest mean return wins. In a hyperparameter search, every candidate of each peer plays. Equal policies play once.
  */
-import { createEngine } from '../engines/create.ts'
+
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import { peerLabel } from '../observe/format.ts'
 import type { Fetched } from '../peer/policies/kept.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { interruptible } from '../platform/node/interrupts.ts'
-import { registerSavedNetwork } from '../platform/node/modules/own-network.ts'
 import type { StatedEnvironment } from '../ports/files.ts'
 import type { InfoMetrics } from '../ports/info.ts'
 import type { SearchValues } from '../ports/search-space.ts'
-import { evaluatePolicy, type PolicyEvaluation, type PolicyPlay } from '../saved/evaluate-policy.ts'
+import { engineFor, evaluatePolicy, type PolicyEvaluation, type PolicyPlay } from '../saved/evaluate-policy.ts'
 import { playedHere } from '../saved/played-environment.ts'
 import { haveSameWeights, type RunCheckpoint } from '../saved/run-checkpoints.ts'
 import { loadSwarmPolicies, type SavedPolicy, type SwarmPolicies } from '../saved/saved-policy.ts'
@@ -83,7 +82,7 @@ export async function playSwarm(
 ): Promise<SwarmBest> {
   const { own } = kept
   const environment = named ?? (await choosingEnvironment(own, request))
-  const engine = await createEngine(await registerSavedNetwork(own.facts.network, request.network ?? null), { deterministic: true })
+  const engine = await engineFor(own.facts, request.network)
   const ofOwn = { peer: own.checkpoint!.peer, name: kept.name, source: 'own' as const, ageSeconds: null, problem: null }
   // The folder of a peer that launched others with `--hosts` and only observed may still hold the untrained network, which is left out.
   const isUntrained = kept.isLauncher && own.facts.version === 0 && kept.peers.some(({ policies }) => policies.length > 0)
@@ -104,19 +103,18 @@ export async function playSwarm(
     return interruptible(() => evaluatePolicy(here(policy), engine, play))
   })
   const results = entries.map(({ policy, ...entry }) => {
-    const played = policy && here(policy)
     const evaluation = policy && evaluations[policies.findIndex((other) => areEqual(policy, other))]!
     const numbers = { version: policy?.facts.version ?? null, mean: evaluation?.mean ?? null, deviation: evaluation?.deviation ?? null }
     const row: PeerResult = { ...entry, ...numbers, ...policy?.searchCandidate, ...infoMetrics(evaluation ?? {}) }
-    return { policy, played, evaluation, row }
+    return { policy, evaluation, row }
   })
   // A tie goes to the policy that has learned more.
   const learned = ({ steps, version }: PeerResult) => steps ?? version ?? -1
   results.sort(({ row: a }, { row: b }) => rank(b) - rank(a) || learned(b) - learned(a))
-  const { policy, played, evaluation, row } = results[0]!
+  const { policy, evaluation, row } = results[0]!
   const from = `${row.member === undefined ? '' : `member ${row.member} of `}peer ${peerLabel({ id: row.peer, name: row.name ?? undefined })}`
   const best = { ...policy!, facts: { ...policy!.facts, returnMean: row.mean }, from }
-  return { policy: best, played: { ...played!, from }, evaluation: evaluation!, peers: results.map((result) => result.row) }
+  return { policy: best, played: { ...here(policy!), from }, evaluation: evaluation!, peers: results.map((result) => result.row) }
 }
 
 /** Of equal policies the first is played. It also wins their tie, because they have learned equally much. */

@@ -55,7 +55,7 @@ export class Channel {
   }
 
   take(line: string): void {
-    const { id, call, args = [], result, failure } = parsed(line)
+    const { id, call, args = [], result, failure }: Message = Object(parsedJson(line))
     if (call !== undefined) {
       void this.#answer(call, args).then((answer) => id === undefined || this.#send({ id, ...answer }))
       return
@@ -90,8 +90,4 @@ export class Channel {
 /** `cause` is printed after the host's name on one line, and should end with the fix. */
 export function hostFailure(cause: string): GrapevineError {
   return new GrapevineError('host_failed', 'network', cause)
-}
-
-function parsed(line: string): Message {
-  return Object(parsedJson(line))
 }

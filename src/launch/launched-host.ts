@@ -6,6 +6,7 @@
 
 import { createReadStream } from 'node:fs'
 import { posix, resolve } from 'node:path'
+import { followAttributes } from '../daemon/attributes.ts'
 import { POSIX_PYTHON } from '../envs/python/command.ts'
 import type { HostEvent } from '../observe/events.ts'
 import { compact, plural } from '../observe/format.ts'
@@ -16,10 +17,9 @@ import { MAX_NAME_LENGTH } from '../settings/limits.ts'
 import { coresOfEach, type Host, isLocal } from '../settings/machines/hosts.ts'
 import { loadDeadline } from '../store/deadline.ts'
 import { isLoopback, peerOf } from '../util/addresses/address.ts'
-import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
+import { inTime } from './asking/in-time.ts'
 import type { HostsWatch } from './asking/watch.ts'
-import { followAttributes } from './attributes.ts'
 import type { HostAgent, HostNews, Started } from './host/host.ts'
 import { type Admission, WAS_KILLED } from './host/process.ts'
 import { CHUNK_BYTES, HOST_STOP_MS, MEET_ATTEMPTS } from './limits.ts'
@@ -159,7 +159,8 @@ export class LaunchedHost {
       const { address, tunnelled } = await this.#wayToLauncher(link, joining.addresses)
       this.#leaving.signal.throwIfAborted()
       await record.add(host)
-      await this.#context.watch?.starting(host)
+      // Later commands must query the host, even if this launcher is killed.
+      await this.#context.watch?.update(host, { host, failure: null, isFinal: false })
       await this.#followAttributes(link, joining)
       const deadline = await loadDeadline(folderStorage(folder), joining.admission.run, systemClock)
       this.#leaving.signal.throwIfAborted()
@@ -225,14 +226,7 @@ export class LaunchedHost {
   async #stop(): Promise<void> {
     const { record } = this.#context
     this.#leaving.abort()
-    const stopping = async (link: Link) => {
-      let count: number | null = null
-      const answered = link.call('stop', record.ownerOn(this.host)).then((stopped) => {
-        count = stopped
-      })
-      await within(systemClock, HOST_STOP_MS, Promise.allSettled([answered]))
-      return count
-    }
+    const stopping = (link: Link) => inTime(link.call('stop', record.ownerOn(this.host)), HOST_STOP_MS).catch(() => null)
     const finish = async () => (this.#link === null ? undefined : this.#context.watch?.finish(this.host, this.#link))
     try {
       if (!record.hosts.some(({ name }) => name === this.host.name)) return await finish()

@@ -221,7 +221,7 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
       for (const warning of host.warnings) this.#emit({ event: 'warning', ...warning })
       if (isUsable && (await host.start(task, joining))) return true
       const failure = host.isConnected ? undefined : this.#failures.get(host.host.name)
-      if (failure !== undefined) await this.#watch.failed(host.host, failure)
+      if (failure !== undefined) await this.#watch.update(host.host, { failure })
       // The host cannot run the new run, but its peers of the old run must still be stopped.
       if (!isUsable && isNewRun && host.wasReached && this.#ownsPeers) await host.stop()
       return false

@@ -1,6 +1,6 @@
 /** What the library does with a trained policy: loading, evaluating and exporting it. Each job runs in the program's thread or the library's. */
+
 import { writeSettings } from '../daemon/search-result.ts'
-import { createEngine } from '../engines/create.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import { EVAL_ID_SUFFIX, namedSource } from '../envs/source.ts'
 import type { GameResults } from '../learn/evaluate/results.ts'
@@ -11,7 +11,7 @@ import type { InfoMetrics } from '../ports/info.ts'
 import type { BackendName } from '../ports/learner-settings.ts'
 import type { PolicyFile } from '../ports/policy.ts'
 import { chosenOpponent } from '../saved/chosen-opponent.ts'
-import { evaluatePolicy } from '../saved/evaluate-policy.ts'
+import { engineFor, evaluatePolicy } from '../saved/evaluate-policy.ts'
 import { type ExportFormat, exportPolicy, formatOf } from '../saved/export-policy.ts'
 import { type EnvironmentChoice, playedHere } from '../saved/played-environment.ts'
 import { type Assigned, ENVIRONMENT_PREFIX, earlyOptions, typedOptions } from '../settings/assignments.ts'
@@ -125,7 +125,7 @@ async function evaluated(
   }
   const environment = { id: env, options: optionsOf(set ?? {}) }
   const { played: policy, differences } = playedHere(await saved(), environment, true)
-  const engine = await createEngine(await registerSavedNetwork(policy.facts.network, network), { deterministic: true, backend })
+  const engine = await engineFor(policy.facts, network, backend)
   const load = (path: string, id: string): Promise<PolicyFile> => savedPolicy({ path, choice: { ...environment, id } })
   const opponent = named === undefined ? undefined : await chosenOpponent(String(named), policy.facts, load, deterministic)
   const play = { episodes, deterministic, seed, opponent, nEnvs }

@@ -15,7 +15,7 @@ import type { OpponentChoice } from '../learn/evaluate/opponents.ts'
 import type { PolicyFile } from '../ports/policy.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { seededRandom } from '../util/random.ts'
-import { replicaOf } from './acting-replica.ts'
+import { replicaOf } from './saved-statistics.ts'
 
 export interface PlayOptions {
   readonly deterministic: boolean

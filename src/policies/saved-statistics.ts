@@ -1,5 +1,9 @@
 /** Turns a saved policy's normalising stages back into the statistics of its wrappers. It is the inverse of `normalisations` in policy-facts.ts. */
-import type { ObservationStage } from '../ports/policy.ts'
+
+import { emptyNormalisers } from '../envs/wrappers/wrap.ts'
+import type { ActingReplica } from '../learn/evaluate/episode-runner.ts'
+import type { ObservationStage, PolicyFacts, PolicyFile } from '../ports/policy.ts'
+import type { Normaliser } from '../ports/replica.ts'
 
 /** The mean and variance of a wrapper's samples. For a table, those hold its number of rows and its columns' sums (envs/wrappers/columns.ts). */
 interface Statistics {
@@ -8,6 +12,21 @@ interface Statistics {
 }
 
 type Placed = Statistics & { readonly from: number }
+
+/** Evaluation reads only the mean and the variance of a normaliser, so a count of 1 is enough. */
+export function replicaOf({ facts, parameters }: PolicyFile): ActingReplica {
+  return { parameters, normalisers: savedNormalisers(facts, 1) }
+}
+
+/** The observation statistics, weighted as `count` samples. Those of rewards are empty: they affect neither the input nor raw returns. */
+export function savedNormalisers({ observe, wrappers }: PolicyFacts, count: number): Normaliser[] {
+  const saved = statisticsIn(observe)
+  return wrappers.flatMap(({ id }) => {
+    const own = id === 'normaliseObservations' ? saved.shift() : undefined
+    if (own === undefined) return emptyNormalisers(id)
+    return { count, mean: Float64Array.from(own.mean), m2: Float64Array.from(own.variance, (variance) => variance * count) }
+  })
+}
 
 /** One entry for each wrapper `normaliseObservations`, innermost first. */
 export function statisticsIn(observe: readonly ObservationStage[]): Statistics[] {

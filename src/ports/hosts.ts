@@ -59,7 +59,8 @@ export function hasEnded({ state }: Pick<HostRow, 'state'>): boolean {
   return state === 'stopped' || state === 'failed'
 }
 
-export interface FolderRun {
+/** The location of a run: a data folder, a checkpoint or an exported policy. */
+export interface RunAt {
   readonly path: string
   /** The first digits of the run's id, or empty for the most recently saved run. */
   readonly run: string
@@ -72,4 +73,4 @@ export interface FetchedHosts {
 }
 
 /** Fetches the results of a run's hosts into its data folder. */
-export type FetchHosts = (at: FolderRun) => Promise<FetchedHosts>
+export type FetchHosts = (at: RunAt) => Promise<FetchedHosts>

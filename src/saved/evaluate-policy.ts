@@ -1,5 +1,6 @@
 /** Evaluates a trained policy over whole episodes in its environment, outside of training. */
 
+import { createEngine } from '../engines/create.ts'
 import type { Engine } from '../engines/engine.ts'
 import { instancesWithin, withAllAgents } from '../learn/collect/instances.ts'
 import { type Evaluation, type EvaluationOptions, finished } from '../learn/evaluate/evaluate.ts'
@@ -8,11 +9,13 @@ import { withMoreRows } from '../learn/evaluate/more-rows.ts'
 import type { OpponentChoice } from '../learn/evaluate/opponents.ts'
 import { keptLimitWarnings, repeatsWarning } from '../learn/evaluate/warnings.ts'
 import { MAX_EVALUATION_ROWS } from '../learn/limits.ts'
+import { registerSavedNetwork } from '../platform/node/modules/own-network.ts'
 import { SavedEvaluator } from '../platform/node/saved-evaluator.ts'
-import { replicaOf } from '../policies/acting-replica.ts'
 import { Explainer } from '../policies/explain.ts'
+import { replicaOf } from '../policies/saved-statistics.ts'
+import type { BackendName } from '../ports/learner-settings.ts'
 import type { Importance } from '../ports/play.ts'
-import type { PolicyFile } from '../ports/policy.ts'
+import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 
 export interface PolicyPlay extends EvaluationOptions {
   /** The opponent in a two-player game. Defaults to the opponent of the policy's run. */
@@ -33,6 +36,11 @@ export interface PolicyEvaluation extends Evaluation {
   /** True if actions were sampled, false if they were greedy (the most probable action, or the highest Q value). */
   readonly sampled: boolean
   readonly nEnvs: number
+}
+
+/** The engine that plays a saved policy. `module` is the value of `--network`. Throws as `registerSavedNetwork` does. */
+export async function engineFor({ network }: PolicyFacts, module: string | null = null, backend?: BackendName): Promise<Engine> {
+  return createEngine(await registerSavedNetwork(network, module), { deterministic: true, backend })
 }
 
 function copiesFor({ facts }: PolicyFile, { episodes, nEnvs }: PolicyPlay): number {

@@ -48,7 +48,8 @@ export async function exportPolicy(
   { engine, played, episodes = MEAN_EPISODES, progress }: ExportOptions,
 ): Promise<ExportOutcome> {
   const { facts, lacking } = await describedFacts(policy.facts, format, engine)
-  const evaluation = played !== null && engine !== null ? await meanReturn(played, engine, { episodes, progress }) : null
+  const play = { episodes, progress, deterministic: true, seed: MEAN_SEED }
+  const evaluation = played && engine && evaluatePolicy(played, await createEngine(engine, { deterministic: true }), play)
   const evaluated = { ...policy, facts: evaluation === null ? facts : { ...facts, returnMean: evaluation.mean } }
   if (format === 'tfjs') {
     const { loadBackend } = await import('../engines/tfjs/backend.ts')
@@ -92,9 +93,4 @@ async function describedFacts(
 async function encoded(policy: PolicyFile, format: Exclude<ExportFormat, 'tfjs'>): Promise<Uint8Array> {
   if (format === 'safetensors') return sealTensors(policyTensors(policy, layout(policy.facts.network).slices))
   return (await import('../policies/exports/onnx.ts')).encodeOnnx(policy)
-}
-
-async function meanReturn(policy: PolicyFile, name: EngineName, how: Pick<PolicyPlay, 'episodes' | 'progress'>): Promise<PolicyEvaluation> {
-  const engine = await createEngine(name, { deterministic: true })
-  return evaluatePolicy(policy, engine, { ...how, deterministic: true, seed: MEAN_SEED })
 }

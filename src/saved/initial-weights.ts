@@ -8,13 +8,10 @@ import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { layout } from '../engines/layout/layout.ts'
 import { trainedEnvironment } from '../envs/fit/spaces.ts'
-import { emptyNormalisers } from '../envs/wrappers/wrap.ts'
 import { normalisersOf } from '../learn/state.ts'
 import { readTensorFile } from '../platform/node/bounded-file.ts'
 import { folderStorage } from '../platform/node/storage.ts'
-import { statisticsIn } from '../policies/saved-statistics.ts'
-import type { PolicyFacts } from '../ports/policy.ts'
-import type { Normaliser } from '../ports/replica.ts'
+import { savedNormalisers, statisticsIn } from '../policies/saved-statistics.ts'
 import type { InitialWeights } from '../ports/tensors.ts'
 import type { Checkpoint } from '../store/checkpoint-file.ts'
 import { decodeSafetensors } from '../store/formats/safetensors.ts'
@@ -42,7 +39,7 @@ export async function readInitialWeights(path: string, choose = lastIn): Promise
     const { network, wrappers } = facts
     return {
       tensors: Object.fromEntries(Object.entries(file.tensors).filter(([name]) => !name.startsWith(CRITICS_PREFIX))),
-      normalisers: exportedNormalisers(facts),
+      normalisers: statisticsIn(facts.observe).length > 0 && facts.steps > 0 ? savedNormalisers(facts, facts.steps) : [],
       environment: facts.environment && trainedEnvironment(facts),
       ...(Array.isArray(wrappers) && { architecture: { network, wrappers } }),
     }
@@ -58,15 +55,4 @@ function ofCheckpoint({ manifestBytes, state }: Checkpoint): InitialWeights {
   const { slices } = layout(network)
   const tensors = slices.map(({ name, shape, offset, length }) => [name, { shape, data: parameters.slice(offset, offset + length) }])
   return { tensors: Object.fromEntries(tensors), normalisers: normalisersOf(state), environment, architecture: { network, wrappers } }
-}
-
-/** An export holds observation statistics, which are weighted here by its step count. Reward statistics start empty. */
-function exportedNormalisers({ observe, wrappers, steps }: PolicyFacts): Normaliser[] {
-  const stages = statisticsIn(observe)
-  if (stages.length === 0 || !(steps > 0)) return []
-  return wrappers.flatMap(({ id }) => {
-    const stage = id === 'normaliseObservations' ? stages.shift() : undefined
-    if (stage === undefined) return emptyNormalisers(id)
-    return { count: steps, mean: Float64Array.from(stage.mean), m2: Float64Array.from(stage.variance, (variance) => variance * steps) }
-  })
 }

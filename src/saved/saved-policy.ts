@@ -17,11 +17,10 @@ import { folderStorage } from '../platform/node/storage.ts'
 import { policyFacts } from '../policies/policy-facts.ts'
 import { criticsOf } from '../policies/saved-critics.ts'
 import type { PolicyFile } from '../ports/policy.ts'
-import type { LearnerState } from '../ports/replica.ts'
 import type { Storage } from '../ports/storage.ts'
 import { type CandidatePolicy, candidatesIn } from '../store/candidate-policies.ts'
 import { type Checkpoint, decodeCheckpoint } from '../store/checkpoint-file.ts'
-import { listCheckpoints, loadCheckpoint } from '../store/checkpoints.ts'
+import { listCheckpoints, loadCheckpoint, readCheckpoint } from '../store/checkpoints.ts'
 import { decodeSafetensors } from '../store/formats/safetensors.ts'
 import { sealIn } from '../store/formats/seal.ts'
 import { fetchedName, launchedPeers } from '../store/hosts.ts'
@@ -182,22 +181,13 @@ export async function meanOf(storage: Storage, newest: Checkpoint): Promise<Chec
   const parameters: Float32Array[] = []
   for (const { name, run } of await listCheckpoints(storage)) {
     if (!newest.facts.run.startsWith(run)) continue
-    const bytes = await storage.read(name)
-    const state = bytes === null ? null : wholeState(bytes)
+    const state = (await readCheckpoint(storage, name, run)).checkpoint?.state
     if (state?.parameters instanceof Float32Array) parameters.push(state.parameters)
   }
   const mean = parameters[0]!.map((_, i) => parameters.reduce((sum, vector) => sum + vector[i]!, 0) / parameters.length)
   // The rest of the newest state, such as its critics' statistics, does not describe the mean.
   const state = { ...actingState(newest.state), parameters: mean }
   return { ...newest, facts: { ...newest.facts, returnMean: null, evaluation: null }, state }
-}
-
-function wholeState(bytes: Uint8Array): LearnerState | null {
-  try {
-    return decodeCheckpoint(bytes).state
-  } catch {
-    return null
-  }
 }
 
 export function fromCheckpoint({ facts, manifestBytes, state }: Checkpoint, from: string, choice: EnvironmentChoice): SavedPolicy {

@@ -13,6 +13,7 @@ export interface PeerFlags {
   readonly verbose: boolean
   readonly json: boolean
   readonly dryRun: boolean
+  /** If true, exit once the launched peers are training. */
   readonly detach?: boolean
   /** The settings of the daemon that were given, under the names of their flags. */
   readonly settings: Readonly<Record<string, unknown>>

@@ -70,19 +70,20 @@ async function resolveAndRun(
   const file = await readConfig(flags.config, { ...typed, registeredId: flags.registeredId }, note).catch(
     told(faults, ['env', 'algo'], typed),
   )
-  const hasHosts = (typed.hosts ?? valueIn(file?.values, 'hosts')) !== undefined
+  const inFile: PeerFlags['settings'] = Object(file?.values)
+  const hasHosts = (typed.hosts ?? inFile.hosts) !== undefined
   if (flags.detach && !hasHosts) faults.push({ code: 'usage', message: DETACH_NEEDS_HOSTS })
   // With --detach, this process starts peers on --hosts and then exits, so it only observes. If it trained, it could reach the goal of
   // --until and stop those peers before it detaches.
   const onLine: typeof typed = flags.detach && hasHosts ? { ...typed, observe: true } : typed
-  const env = onLine.env ?? valueIn(file?.values, 'env')
-  const options = earlyOptions([valueIn(file?.values, 'set'), onLine.set])
+  const env = onLine.env ?? inFile.env
+  const options = earlyOptions([inFile.set, onLine.set])
   if (typeof env === 'string' && namedSource(env) !== null) doing('Loading and checking the environment.')
   timeDescribedTasks()
   if (typeof env === 'string' && namedSource(env)?.inPython) startTemplate(options.python)
-  const creates = command === 'start' && (onLine.resume ?? valueIn(file?.values, 'resume') ?? false) === false
+  const creates = command === 'start' && (onLine.resume ?? inFile.resume ?? false) === false
   const own = await ownEnvironment(env, options, creates, { surveys: creates }).catch(told(faults, ['env']))
-  const network = onLine.network ?? valueIn(file?.values, 'network')
+  const network = onLine.network ?? inFile.network
   const networkModule = await readNetwork(network).catch(told(faults, ['network']))
   const program = await readProgram(onLine.program).catch(told(faults, ['program']))
   const withGraph = (await withPartnerGraph(onLine, note).catch(told(faults, ['partner']))) ?? onLine
@@ -90,9 +91,10 @@ async function resolveAndRun(
   const resolved = resolveSettings({
     command,
     addresses: flags.words,
-    flags: own === null ? given : withEnvironment(creates, given, own.id),
+    // A custom module's id replaces its path. A peer that joins or resumes names the module only to make it available.
+    flags: own === null ? given : { ...given, env: creates ? own.id : undefined },
     typed: { ...flags.settings, config: flags.config ?? undefined, env, network, detach: flags.detach || undefined },
-    file: own === null ? file : withoutEnvironment(file),
+    file: own !== null && file?.values === inFile ? { ...file, values: { ...inFile, env: undefined } } : file,
     // A plain Gymnasium id is not listed as a custom module, because other peers can create that environment from its id alone.
     modules: own === null || (creates && isKnownTask(own.module) && !needsTyping(options)) ? [] : [own.module],
     networkModule,
@@ -174,22 +176,4 @@ async function readNetwork(path: unknown): Promise<OwnModule | null> {
 async function readProgram(path: unknown): Promise<ProgramOffer | null> {
   if (typeof path !== 'string') return null
   return (await import('../platform/node/program/offer.ts')).readProgramOffer(path)
-}
-
-function valueIn(inFile: unknown, name: string): unknown {
-  return inFile !== null && typeof inFile === 'object' ? (inFile as Readonly<Record<string, unknown>>)[name] : undefined
-}
-
-/** The settings file without its `env`, which `withEnvironment` sets among the flags. */
-function withoutEnvironment<T extends { readonly values: unknown } | null>(file: T): T {
-  if (file === null || file.values === null || typeof file.values !== 'object') return file
-  return { ...file, values: { ...file.values, env: undefined } }
-}
-
-/**
- * Replaces a custom module's path in the flag `env` by its environment id. A peer that joins or resumes names the module only to make it
- * available; the run decides the environment, so the flag is removed.
- */
-function withEnvironment(creates: boolean, flags: Readonly<Record<string, unknown>>, id: string): Readonly<Record<string, unknown>> {
-  return { ...flags, env: creates ? id : undefined }
 }

@@ -19,24 +19,20 @@ import type { PeerSettings, Until } from '../settings/settings.ts'
 import { decodeInvitation } from '../wire/invitation.ts'
 import { detachedText } from './detached.ts'
 import { DONE, exitCodeOf, FAILURE, UNSOLVED } from './exit.ts'
+import type { PeerFlags } from './flags.ts'
 import type { Io } from './io.ts'
 import { launchedLog } from './launched-peer.ts'
 import { LEAVE_MS, SAME_SIGNAL_MS } from './limits.ts'
 import { jsonPresenter, type Presenter, textPresenter } from './presenter.ts'
 import { withProgram } from './program-words.ts'
 
-export interface RunOptions {
+export interface RunOptions extends Pick<PeerFlags, 'json' | 'quiet' | 'verbose' | 'detach'> {
   readonly command: 'start' | 'join'
-  readonly json: boolean
-  readonly quiet: boolean
-  readonly verbose: boolean
   readonly version: string
   /** The shell command that starts this program. */
   readonly program: string
   /** True if the caller itself chooses and exports the winner of a hyperparameter search (`--search`). */
   readonly concludes?: boolean | undefined
-  /** If true, exit once the launched peers are training. */
-  readonly detach?: boolean
   /** The data folder, if the caller has already opened it. `warnings` are those from opening it. */
   readonly folder?: DaemonOverrides['folder']
   readonly warnings?: readonly PeerEvent[]

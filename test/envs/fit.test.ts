@@ -159,13 +159,14 @@ test("an evaluation environment that inherits training's time limit is warned of
 test('a continued curriculum names the method whose earlier calls are lost', async () => {
   const path = join(scratchFolder(), 'attributes.json')
   writeFileSync(path, JSON.stringify({ level: [4, 2], 'once()': [1, null], 'next_level()': [3, null] }))
-  const said = await new Promise<string>((resolve) =>
-    new CurriculumWatch(
-      path,
-      async () => {},
-      (_, message) => resolve(message),
-    ).close(),
+  const { promise, resolve } = Promise.withResolvers<string>()
+  const watch = new CurriculumWatch(
+    path,
+    async () => {},
+    (_, message) => resolve(message),
   )
+  const said = await promise
+  watch.close()
   assert.match(said, /next_level\(\) 3 times with env_method/)
 })
 

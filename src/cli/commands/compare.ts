@@ -1,7 +1,6 @@
 /** `grapevine compare`: swarms that differ in their settings, simulated side by side, with a table and curves. */
 
 import { Option } from 'commander'
-import { DONE } from '../../session/exit.ts'
 import { commandLine, type Flags } from '../../util/shell/command.ts'
 import { type AddCommand, examples, givenFlags } from '../command.ts'
 import { addHelpAll, collected } from '../peer-options.ts'
@@ -75,7 +74,6 @@ export const addCompare: AddCommand = (program, { io }, finish) => {
     if (typeof cell === 'string') {
       const { runHere } = await import('../compare/task.ts')
       io.out.write(`${JSON.stringify(await runHere(JSON.parse(cell)))}\n`)
-      finish(DONE)
       return
     }
     const { compare } = await import('../compare/run.ts')

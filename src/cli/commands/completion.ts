@@ -1,6 +1,5 @@
 /** `grapevine completion SHELL`: a script that completes commands and flags in bash, zsh or fish, made from the commands themselves. */
 import { type Command, Option } from 'commander'
-import { DONE } from '../../session/exit.ts'
 import { FLAGS } from '../../settings/flag-table.ts'
 import { usageError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
@@ -41,7 +40,7 @@ interface Word {
   readonly about: string
 }
 
-export const addCompletion: AddCommand = (program, { io }, finish) => {
+export const addCompletion: AddCommand = (program, { io }) => {
   const command = program
     .command('completion')
     .description('Print a script that completes commands and flags: bash, zsh, fish.')
@@ -62,7 +61,6 @@ export const addCompletion: AddCommand = (program, { io }, finish) => {
       throw usageError(`There is no completion for ${shell}; ${hint}${close === undefined ? '.' : ''}`)
     }
     io.out.write(`${script(program, await knownValues(program))}\n`)
-    finish(DONE)
   })
 }
 

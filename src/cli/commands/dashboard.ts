@@ -1,10 +1,9 @@
 /** `grapevine dashboard [FOLDER]`: serves the dashboard of a run on loopback until Ctrl-C, whether or not the run is still training. */
 import { resolve } from 'node:path'
-import { DONE } from '../../session/exit.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 
-export const addDashboard: AddCommand = (program, { io }, finish) => {
+export const addDashboard: AddCommand = (program, { io }) => {
   const command = program
     .command('dashboard')
     .description("Open a run's dashboard, also after the run has ended.")
@@ -41,6 +40,5 @@ export const addDashboard: AddCommand = (program, { io }, finish) => {
       leaving.abort()
       release()
     }
-    finish(DONE)
   })
 }

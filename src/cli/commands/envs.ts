@@ -42,7 +42,6 @@ export const addEnvs: AddCommand = (program, { io }, finish) => {
       ? known.map((entry) => JSON.stringify(entry))
       : [...table([['ID', 'SOLVED AT', 'DESCRIPTION'], ...rows], [false, true, false]), '', ...optionLines(known)]
     io.out.write(`${lines.join('\n')}\n`)
-    finish(DONE)
   })
 }
 

@@ -12,7 +12,6 @@ import { interruptible } from '../../platform/node/interrupts.ts'
 import type { Importance } from '../../ports/play.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import type { PolicyPlay } from '../../saved/evaluate-policy.ts'
-import { DONE } from '../../session/exit.ts'
 import type { Output } from '../../session/io.ts'
 import { hinted, reportedPlay, warningsTo } from '../../session/results/hints.ts'
 import { withProgress } from '../../session/results/progress.ts'
@@ -38,7 +37,7 @@ interface Flags {
   readonly json?: boolean
 }
 
-export const addEval: AddCommand = (program, { io }, finish) => {
+export const addEval: AddCommand = (program, { io }) => {
   const command = addSavedArguments(program.command('eval'))
     .description('Evaluate a trained policy and report its episode returns.')
     .option('--episodes <n>', `number of episodes (${EVAL_EPISODES})`, String(EVAL_EPISODES))
@@ -80,20 +79,17 @@ export const addEval: AddCommand = (program, { io }, finish) => {
         : null
     const chosen = swarm === null ? await chosenReplica(of, request, io.err) : null
     const { played: policy, differences } = swarm ?? (await reportedPlay(await savedPolicy(chosen, request), choice, io.err))
-    const [{ createEngine }, { evaluatePolicy }, { registerSavedNetwork }] = await Promise.all([
-      import('../../engines/create.ts'),
-      import('../../saved/evaluate-policy.ts'),
-      import('../../platform/node/modules/own-network.ts'),
-    ])
+    const { engineFor, evaluatePolicy, explainPolicy } = await import('../../saved/evaluate-policy.ts')
     const play = await playOf(policy)
     await warnOfStatistics(policy, io.err)
-    const engine = await createEngine(await registerSavedNetwork(policy.facts.network, network ?? null), { deterministic: true })
+    const engine = await engineFor(policy.facts, network)
     const { returns, lengths, mean, deviation, sampled, games, nEnvs, warnings, ...metrics } =
       swarm?.evaluation ??
       (await withProgress(io.err, (progress) => hinted(() => interruptible(() => evaluatePolicy(policy, engine, { ...play, progress })))))
     const episodes = returns.length
     for (const { message } of warnings) io.err.write(`grapevine: ${message}\n`)
-    const parts = explain === true ? await withProgress(io.err, (progress) => explained(policy, engine, { ...play, progress })) : null
+    const explained = (progress: PolicyPlay['progress']) => interruptible(() => explainPolicy(policy, engine, { ...play, progress }))
+    const parts = explain === true ? await withProgress(io.err, explained) : null
     if (gif !== undefined) await writeGif(policy, engine, play, gif)
     const repeated = games && repeatedText(games, episodes)
     if (repeated) io.err.write(`grapevine: ${repeated}\n`)
@@ -124,7 +120,6 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     const text = [[result, ...successText(metrics)].join('; '), ...seats, ...infoTexts(metrics).map((line) => `  info/${line}`)].join('\n')
     const all = { ...report, returns: [...returns], lengths: [...lengths], ...(parts === null ? {} : { parts }) }
     io.out.write(json ? `${JSON.stringify(all)}\n` : `${swarm?.table ?? ''}${text}\n${parts === null ? '' : ranking(parts)}${lack.text}`)
-    finish(DONE)
   }
   command.action((path, flags) => evaluate(path, flags).finally(endTemplate))
 }
@@ -136,11 +131,6 @@ async function warnOfStatistics({ facts: { environment } }: PolicyFile, err: Pic
   ])
   for (const text of await hinted(() => unsavedTexts(findEnvironment(environment.id, environment.options))))
     err.write(`grapevine: ${text}\n`)
-}
-
-async function explained(policy: PolicyFile, engine: Engine, options: PolicyPlay): Promise<readonly Importance[]> {
-  const { explainPolicy } = await import('../../saved/evaluate-policy.ts')
-  return interruptible(() => explainPolicy(policy, engine, options))
 }
 
 function ranking(parts: readonly Importance[]): string {

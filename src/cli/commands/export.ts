@@ -3,7 +3,6 @@
 import { Option } from 'commander'
 import { PART_ORDER } from '../../envs/fit/order.ts'
 import { harmless, mean } from '../../observe/format.ts'
-import { DONE } from '../../session/exit.ts'
 import { programOf } from '../../session/program-words.ts'
 import { reportedPlay, warningsTo } from '../../session/results/hints.ts'
 import { withProgress } from '../../session/results/progress.ts'
@@ -32,7 +31,7 @@ function episodesOf(given: string | undefined, of: string): number | undefined {
   throw usageError('--episodes needs --of swarm or --of mean: other exports play only what a comparison needs.')
 }
 
-export const addExport: AddCommand = (program, { io }, finish) => {
+export const addExport: AddCommand = (program, { io }) => {
   const command = addSavedArguments(program.command('export'))
     .description('Export a trained policy as safetensors, ONNX or TensorFlow.js.')
     .option('--format <name>', 'safetensors, onnx or tfjs (by the ending of --out)')
@@ -92,7 +91,7 @@ export const addExport: AddCommand = (program, { io }, finish) => {
         )
         return null
       }))
-    if (policy === null) return finish(DONE)
+    if (policy === null) return
     const { facts } = policy
     const undescribed = facts.network.own !== undefined && facts.graph === undefined
     const needed = network !== undefined || of === 'mean' || chosen === 'tfjs' || (chosen === 'onnx' && undescribed)
@@ -140,6 +139,5 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     )
     if (found !== undefined && json !== true) io.out.write(search!.settingsLines(found, programOf(io)))
     if (json !== true) io.out.write(lack.text)
-    finish(DONE)
   })
 }

@@ -3,14 +3,13 @@ import { askDaemon } from '../../platform/node/control.ts'
 import { findDaemon } from '../../platform/node/data-folder.ts'
 import { lockHolder } from '../../platform/node/lock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
-import { DONE } from '../../session/exit.ts'
 import { storedRun } from '../../store/addresses.ts'
 import { loadRunSecret } from '../../store/run-secret.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { encodeInvitation } from '../../wire/invitation.ts'
 import { type AddCommand, examples } from '../command.ts'
 
-export const addInvite: AddCommand = (program, { io }, finish) => {
+export const addInvite: AddCommand = (program, { io }) => {
   const command = program
     .command('invite')
     .description('Print an invite token, with which trusted peers join.')
@@ -23,7 +22,6 @@ export const addInvite: AddCommand = (program, { io }, finish) => {
     const live = (await lockHolder(folder)) !== null
     const invitation = live ? await askDaemon(folder, 'invite', { withKey: withKey === true }) : await fromFolder(folder, withKey === true)
     io.out.write(json ? `${JSON.stringify({ invitation })}\n` : `${invitation}\n`)
-    finish(DONE)
   })
 }
 

@@ -1,7 +1,6 @@
 /** `grapevine keygen`: creates the key of a private swarm. Only peers that have the key file can connect to the swarm's peers. */
 import { systemRandom } from '../../platform/node/random.ts'
 import { writeNewFile } from '../../platform/node/system/new-file.ts'
-import { DONE } from '../../session/exit.ts'
 import { programOf, withProgram } from '../../session/program-words.ts'
 import { encodeSwarmKey } from '../../store/formats/swarm-key.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
@@ -9,7 +8,7 @@ import { commandLine } from '../../util/shell/command.ts'
 import { SWARM_KEY_BYTES } from '../../wire/limits.ts'
 import { type AddCommand, examples } from '../command.ts'
 
-export const addKeygen: AddCommand = (program, { io }, finish) => {
+export const addKeygen: AddCommand = (program, { io }) => {
   const command = program
     .command('keygen')
     .description('Generate the key of a private swarm, for --swarm-key.')
@@ -26,7 +25,6 @@ export const addKeygen: AddCommand = (program, { io }, finish) => {
     const start = withProgram(`then: ${commandLine(['start'], { lan: true, 'swarm-key': file })}`, programOf(io))
     const text = `wrote ${file}; copy it to every machine of the swarm, ${start}`
     io.out.write(json ? `${JSON.stringify({ file })}\n` : `${text}\n`)
-    finish(DONE)
   })
 }
 

@@ -1,10 +1,9 @@
 /** `grapevine meet`: introduces a running daemon to another peer of its run. */
 import { askDaemon } from '../../platform/node/control.ts'
 import { findDaemon } from '../../platform/node/data-folder.ts'
-import { DONE } from '../../session/exit.ts'
 import { type AddCommand, examples } from '../command.ts'
 
-export const addMeet: AddCommand = (program, { io }, finish) => {
+export const addMeet: AddCommand = (program, { io }) => {
   const command = program
     .command('meet')
     .description('Connect a running daemon to another peer of its run.')
@@ -15,6 +14,5 @@ export const addMeet: AddCommand = (program, { io }, finish) => {
   command.action(async (address: string, { dataDir, json }: { dataDir?: string; json?: boolean }) => {
     const result = (await askDaemon(await findDaemon(dataDir ?? null), 'meet', { address })) as { peer: string }
     io.out.write(json ? `${JSON.stringify(result)}\n` : `connected to peer ${result.peer}\n`)
-    finish(DONE)
   })
 }

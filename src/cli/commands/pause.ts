@@ -1,14 +1,13 @@
 /** `grapevine pause` and `grapevine resume`. A paused daemon does not train, but keeps averaging and serving other peers. */
 import { askDaemon } from '../../platform/node/control.ts'
 import { findDaemon } from '../../platform/node/data-folder.ts'
-import { DONE } from '../../session/exit.ts'
 import { type AddCommand, examples } from '../command.ts'
 
 export const addPause = switchCommand('pause', "Pause a daemon's training; it keeps averaging.", 'paused')
 export const addResume = switchCommand('resume', 'Resume the training of a paused daemon.', 'resumed')
 
 function switchCommand(name: 'pause' | 'resume', description: string, done: string): AddCommand {
-  return (program, { io }, finish) => {
+  return (program, { io }) => {
     const command = program
       .command(name)
       .description(description)
@@ -19,7 +18,6 @@ function switchCommand(name: 'pause' | 'resume', description: string, done: stri
       const folder = await findDaemon(dataDir ?? null)
       await askDaemon(folder, name)
       io.out.write(json ? `${JSON.stringify({ [done]: folder })}\n` : `${done} the daemon in ${folder}\n`)
-      finish(DONE)
     })
   }
 }

@@ -4,7 +4,6 @@ import { type PeerRow, peersText } from '../../observe/terminal/peers-text.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { findDaemon } from '../../platform/node/data-folder.ts'
-import { DONE } from '../../session/exit.ts'
 import { usageError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 
@@ -19,7 +18,7 @@ interface Flags {
 
 const UNIT_SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, d: 86_400 }
 
-export const addPeers: AddCommand = (program, { io }, finish) => {
+export const addPeers: AddCommand = (program, { io }) => {
   const command = program
     .command('peers')
     .description('List the peers that a daemon knows; ban or unban one.')
@@ -34,32 +33,23 @@ export const addPeers: AddCommand = (program, { io }, finish) => {
     checkFlags(flags)
     const seconds = flags.for === undefined ? null : readTime(flags.for)
     const folder = await findDaemon(flags.dataDir ?? null)
-    const changed = await change(folder, flags, seconds)
-    if (changed === null) {
-      const rows = (await askDaemon(folder, 'peers')) as readonly PeerRow[]
-      io.out.write(flags.json ? `${JSON.stringify({ peers: rows })}\n` : `${peersText(rows, systemClock.unixSeconds()).join('\n')}\n`)
-    } else io.out.write(flags.json ? `${JSON.stringify(changed.result)}\n` : `${changed.text}\n`)
-    finish(DONE)
+    const print = (result: object, text: string): void => io.out.write(`${flags.json ? JSON.stringify(result) : text}\n`)
+    if (flags.ban !== undefined) {
+      const result = (await askDaemon(folder, 'ban', { peer: flags.ban, seconds, why: flags.why ?? 'no cause given' })) as { peer: string }
+      print(result, `banned ${result.peer}${flags.for === undefined ? '' : ` for ${flags.for}`}`)
+    } else if (flags.unban !== undefined) {
+      const result = (await askDaemon(folder, 'unban', { peer: flags.unban })) as { peer: string }
+      print(result, `${result.peer} may come in again`)
+    } else {
+      const peers = (await askDaemon(folder, 'peers')) as readonly PeerRow[]
+      print({ peers }, peersText(peers, systemClock.unixSeconds()).join('\n'))
+    }
   })
 }
 
 function checkFlags({ ban, unban, for: time, why }: Flags): void {
   if (ban !== undefined && unban !== undefined) throw usageError('--ban and --unban contradict each other; give one of them.')
   if (ban === undefined && (time !== undefined || why !== undefined)) throw usageError('--for and --why belong to --ban PEER.')
-}
-
-async function change(
-  folder: string,
-  flags: Flags,
-  seconds: number | null,
-): Promise<{ readonly result: unknown; readonly text: string } | null> {
-  if (flags.ban !== undefined) {
-    const result = (await askDaemon(folder, 'ban', { peer: flags.ban, seconds, why: flags.why ?? 'no cause given' })) as { peer: string }
-    return { result, text: `banned ${result.peer}${flags.for === undefined ? '' : ` for ${flags.for}`}` }
-  }
-  if (flags.unban === undefined) return null
-  const result = (await askDaemon(folder, 'unban', { peer: flags.unban })) as { peer: string }
-  return { result, text: `${result.peer} may come in again` }
 }
 
 function readTime(text: string): number {

@@ -4,8 +4,8 @@ import { resolve } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { harmless, plural } from '../../observe/format.ts'
 import type { RunReport } from '../../observe/reports/run-report.ts'
-import { DONE } from '../../session/exit.ts'
-import { type Output, sshOptions } from '../../session/io.ts'
+import type { RunAt } from '../../ports/hosts.ts'
+import type { Output } from '../../session/io.ts'
 import { warningsTo } from '../../session/results/hints.ts'
 import { usageError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
@@ -14,7 +14,6 @@ import { cannotWrite, writePage } from '../pages/page-file.ts'
 import { pageParts } from '../pages/page-parts.ts'
 import { collected } from '../peer-options.ts'
 import { addEnvironmentOptions, environmentChoice, namedRuns, RUN_MEANS } from '../policies/saved.ts'
-import type { RunAt } from '../runs/choice.ts'
 
 const DEFAULT_OUT = 'report.html'
 /** The number of bytes at the start of an existing file that are searched for the report's generator tag. */
@@ -37,7 +36,7 @@ interface Made {
   readonly facts: object
 }
 
-export const addReport: AddCommand = (program, { io, version }, finish) => {
+export const addReport: AddCommand = (program, { io, version }) => {
   const command = program
     .command('report')
     .description('Write a self-contained HTML report of one or more runs.')
@@ -53,11 +52,8 @@ export const addReport: AddCommand = (program, { io, version }, finish) => {
     await requireReplaceable(out, REPORT_GENERATOR)
     if (others.length > 0 && (flags.env ?? flags.set ?? flags.network) !== undefined)
       io.err.write('grapevine: A report of several runs plays no policy, so --env, --set and --network have no effect.\n')
-    const [{ fetchHosts }, { lackOf, tellProblems }] = await Promise.all([
-      import('../../launch/asking/folder-hosts.ts'),
-      import('../hosts/whole-run.ts'),
-    ])
-    const hosts = (await Promise.all([first, ...others].map((at) => fetchHosts(at, sshOptions(io))))).flatMap((fetched) => fetched.hosts)
+    const { hostFetcher, lackOf, tellProblems } = await import('../hosts/whole-run.ts')
+    const hosts = (await Promise.all([first, ...others].map(hostFetcher(io)))).flatMap((fetched) => fetched.hosts)
     tellProblems(hosts, io)
     const lack = lackOf(hosts)
     const lacking = lack.text === '' ? [] : [lack.text.trimEnd()]
@@ -67,7 +63,6 @@ export const addReport: AddCommand = (program, { io, version }, finish) => {
     await writePage(out, '--out', page)
     const lines = [`wrote ${out}: ${made.about}, ${Math.ceil(page.length / 1_000)} kB`, ...made.notes, ...lacking]
     io.out.write(`${json ? JSON.stringify({ out, bytes: page.length, ...made.facts, ...lack.json }) : lines.map(harmless).join('\n')}\n`)
-    finish(DONE)
   })
 }
 

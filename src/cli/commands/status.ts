@@ -10,14 +10,13 @@ import { askDaemon } from '../../platform/node/control.ts'
 import { lockHolder } from '../../platform/node/lock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { Clock } from '../../ports/clock.ts'
-import { DONE } from '../../session/exit.ts'
 import type { Io } from '../../session/io.ts'
 import { programOf, withProgram } from '../../session/program-words.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { WATCH_PERIOD_MS } from '../limits.ts'
 
-export const addStatus: AddCommand = (program, { io }, finish) => {
+export const addStatus: AddCommand = (program, { io }) => {
   const command = program
     .command('status')
     .description('Show the status of a running daemon, or of its hosts.')
@@ -36,14 +35,13 @@ export const addStatus: AddCommand = (program, { io }, finish) => {
     if (hosts !== null && (live === null ? (await lockHolder(folder)) === null : again !== true)) {
       const { showWithDaemon, showWithoutDaemon } = await import('../hosts/status.ts')
       await (live === null ? showWithoutDaemon(hosts, folder, flags, io) : showWithDaemon(hosts, live, folder, flags, io))
-      return finish(DONE)
+      return
     }
     const ask = async () => (await askDaemon(folder, 'status')) as PeerStatus
-    const show = again === true ? watcher(io, json === true) : once(io, json === true)
+    const show = printer(io, json === true, again === true)
     if (json !== true && (await lockHolder(folder)) === null) await showLastSummary(folder, io)
     show(await ask())
     if (again === true) await keepAsking(ask, show, io, systemClock)
-    finish(DONE)
   })
 }
 
@@ -54,18 +52,15 @@ async function showLastSummary(folder: string, io: Io): Promise<void> {
   if (summary?.reason) io.out.write(`${withProgram(summary.lines.map(harmless).join('\n'), programOf(io))}\n`)
 }
 
-function once(io: Io, json: boolean): (status: PeerStatus) => void {
-  return (status) => io.out.write(json ? `${JSON.stringify(status)}\n` : `${statusText(status).join('\n')}\n`)
-}
-
 /** Moves the cursor to the top left and clears from there, so that the screen does not flicker. */
 const HOME = '\u001b[H\u001b[J'
 
-/** Returns a printer for `--watch`: a full screen on a terminal, and otherwise one line per status. */
-function watcher(io: Io, json: boolean): (status: PeerStatus) => void {
+/** With `--watch`, a status fills the screen of a terminal, and is one line elsewhere. */
+function printer(io: Io, json: boolean, isWatching: boolean): (status: PeerStatus) => void {
   const watch = new Watch()
   return (status) => {
     if (json) io.out.write(`${JSON.stringify(status)}\n`)
+    else if (!isWatching) io.out.write(`${statusText(status).join('\n')}\n`)
     else if (io.out.isTerminal) io.out.write(`${HOME}${watch.lines(status, io.out.columns).join('\n')}\n`)
     else io.out.write(`${plainLine(liveStatus(status))}\n`)
   }

@@ -6,7 +6,6 @@ import { Option } from 'commander'
 import type { HostEvent } from '../../observe/events.ts'
 import { harmless } from '../../observe/format.ts'
 import { stopDaemon } from '../../platform/node/control.ts'
-import { DONE } from '../../session/exit.ts'
 import { type Io, sshOptions } from '../../session/io.ts'
 import { programOf, withProgram } from '../../session/program-words.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -19,7 +18,7 @@ interface Flags {
   readonly json?: boolean
 }
 
-export const addStop: AddCommand = (program, { io }, finish) => {
+export const addStop: AddCommand = (program, { io }) => {
   const command = program
     .command('stop')
     .description('Stop a running daemon and wait until it has exited.')
@@ -30,7 +29,6 @@ export const addStop: AddCommand = (program, { io }, finish) => {
     .addHelpText('after', examples('grapevine stop', 'grapevine stop --all --data-dir ./run'))
   command.action(async ({ all, host, dataDir = null, json = false }: Flags) => {
     await (host !== undefined ? giveBack(host, dataDir, json, io) : (all ? stopEverywhere : stopHere)(dataDir, json, io))
-    finish(DONE)
   })
 }
 

@@ -8,12 +8,12 @@ import { ASK_PERIOD_MS, LOG_TAIL_BYTES } from '../../launch/asking/limits.ts'
 import { PeerLog } from '../../launch/asking/logs.ts'
 import type { Link } from '../../launch/ssh.ts'
 import { harmless } from '../../observe/format.ts'
+import type { RunAt } from '../../ports/hosts.ts'
 import { type HostPeer, hasEnded } from '../../ports/hosts.ts'
 import { DONE, FAILURE } from '../../session/exit.ts'
 import type { Io } from '../../session/io.ts'
 import { usageError } from '../../util/errors.ts'
 import { listed } from '../../util/listed.ts'
-import type { RunAt } from '../runs/choice.ts'
 import { hostsOf, lackOf, tellProblems } from './whole-run.ts'
 
 export interface LogsRequest {

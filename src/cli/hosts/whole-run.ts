@@ -9,12 +9,11 @@ import type { RunHosts } from '../../launch/asking/run-hosts.ts'
 import { harmless } from '../../observe/format.ts'
 import { missingLines, missingOf } from '../../observe/terminal/host-status.ts'
 import { defaultFolders, findDaemon } from '../../platform/node/data-folder.ts'
-import type { FetchHosts, HostStatus } from '../../ports/hosts.ts'
+import type { FetchHosts, HostStatus, RunAt } from '../../ports/hosts.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { type Io, sshOptions } from '../../session/io.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import type { RunAt } from '../runs/choice.ts'
 
 /** `openHosts` with the command's ssh. */
 export function hostsOf(at: RunAt, io: Io, signal?: AbortSignal, storage?: Storage): Promise<RunHosts | null> {

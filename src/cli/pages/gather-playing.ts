@@ -3,9 +3,9 @@
  * played as by `eval --gif`, so a custom environment runs only if the user has named it. Never rejects: an animation that cannot be made is
  * replaced by a sentence.
  */
+
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { createEngine } from '../../engines/create.ts'
 import type { Engine } from '../../engines/engine.ts'
 import { Curves } from '../../observe/dashboard/history.ts'
 import { encodeGif } from '../../observe/reports/gif.ts'
@@ -13,9 +13,10 @@ import type { Film, Playing } from '../../observe/reports/run-report.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { withTilde } from '../../platform/node/data-folder.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
-import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { playPictures } from '../../policies/play.ts'
+import type { RunAt } from '../../ports/hosts.ts'
+import { engineFor } from '../../saved/evaluate-policy.ts'
 import { type EnvironmentChoice, playedHere } from '../../saved/played-environment.ts'
 import { fromCheckpoint, loadSavedPolicy, type SavedPolicy } from '../../saved/saved-policy.ts'
 import { hinted } from '../../session/results/hints.ts'
@@ -35,7 +36,6 @@ import {
   MAX_FILM_PLAY_MS,
   MAX_FILM_STEPS,
 } from '../limits.ts'
-import type { RunAt } from '../runs/choice.ts'
 
 /** The earlier stages: each one's position as a share of the run's steps, and how far from that position a stored policy may be. */
 const EARLIER = [
@@ -59,7 +59,7 @@ export async function gatherPlaying(
   try {
     const last = await hinted(() => loadSavedPolicy(path, choice, run), path)
     const { played, differences } = await hinted(() => playedHere(last, choice, last.checkpoint !== null))
-    const engine = await createEngine(await registerSavedNetwork(last.facts.network, network), { deterministic: true })
+    const engine = await engineFor(last.facts, network)
     films.push(await hinted(() => interruptible(() => filmOf('End', played, engine))))
     const notes = differences.length === 0 ? [] : [withTilde(`The environment differs from training: ${differences.join('; ')}.`)]
     for (const { stage, policy } of (await stat(path)).isDirectory() ? await earlierPolicies(path, last, choice) : []) {

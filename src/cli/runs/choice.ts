@@ -1,6 +1,8 @@
 /** Resolves paths and `--run` values to runs. Fails with `usage`; for an unknown or ambiguous run, the message lists the candidates. */
+
 import { plural } from '../../observe/format.ts'
 import { withTilde } from '../../platform/node/data-folder.ts'
+import type { RunAt } from '../../ports/hosts.ts'
 import type { Output } from '../../session/io.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
@@ -8,13 +10,6 @@ import { commandLine } from '../../util/shell/command.ts'
 import { MAX_CANDIDATE_RUNS } from '../limits.ts'
 import { defaultPlace, type ListedRun, type Listing, listRuns } from './listing.ts'
 import { problemLine, runTable, shortRun } from './texts.ts'
-
-/** The location of a run: a data folder, a checkpoint or an exported policy. */
-export interface RunAt {
-  readonly path: string
-  /** The id of one of the data folder's runs. If empty, the most recently saved run is meant. */
-  readonly run: string
-}
 
 /**
  * Returns one run for each of `wanted`, found in `paths` or else in the default folders. Each of `paths` that holds none of them adds its

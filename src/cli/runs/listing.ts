@@ -121,7 +121,7 @@ async function runsIn(folder: string): Promise<(ListedRun | Problem)[]> {
     try {
       const listed = await summary(folder, run, names)
       const isRunning = held && run === saved[0]?.run
-      found.push(isRunning ? await whileRunning(listed, records.find((file) => file.run === run)?.name) : listed)
+      found.push(isRunning ? await whileRunning(listed) : listed)
     } catch (error) {
       found.push({ folder, run, problem: reasonOf(error) })
     }
@@ -170,15 +170,10 @@ async function headerAt(path: string, run: string): Promise<CheckpointHeader> {
  * Updates a running run from its record (the file of curves and events), which is at most two seconds old. Its last checkpoint may be a
  * minute old.
  */
-async function whileRunning(listed: ListedRun, record: string | undefined): Promise<ListedRun> {
-  const { RunRecord } = await import('../../observe/reports/run-record.ts')
-  const bytes =
-    record === undefined
-      ? null
-      : await folderStorage(listed.folder)
-          .read(record)
-          .catch(() => null)
-  const last = bytes === null ? undefined : RunRecord.decode(bytes).curves.points.at(-1)
+async function whileRunning(listed: ListedRun): Promise<ListedRun> {
+  const { recordedRun } = await import('../pages/recorded-run.ts')
+  const recorded = await recordedRun(folderStorage(listed.folder), listed.run).catch(() => null)
+  const last = recorded?.record.curves.points.at(-1)
   const returns = [listed.bestReturn, last?.returnMean].flatMap((value) => value ?? [])
   const bestReturn = returns.length === 0 ? null : Math.max(...returns)
   return { ...listed, running: true, steps: Math.max(listed.steps, last?.steps ?? 0), bestReturn }

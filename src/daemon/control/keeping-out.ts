@@ -19,39 +19,22 @@ export function listPeers({ peer, network, bans }: AccessControl): readonly Peer
   const connected = new Map(network.peers().map(({ id, addresses }) => [id, addresses]))
   const banned = new Map(bans.list().map(({ peer: id, ...ban }) => [id, ban]))
   const names = peer.names()
-  const known = peer.authors.values().map(
-    (author): PeerRow => ({
-      id: author.id,
-      name: names.get(author.id) ?? null,
-      trusted: peer.trusted.has(author.id) && !banned.has(author.id),
-      state: banned.has(author.id) ? 'banned' : author.state,
-      addresses: connected.get(author.id) ?? author.beacon?.addresses ?? [],
-      steps: author.beacon?.steps ?? null,
-      returnMean: author.beacon?.returnMean ?? null,
-      mixes: author.mixes,
-      refused: Object.fromEntries(author.refusals),
-      ban: banned.get(author.id) ?? null,
-    }),
-  )
-  const ids = new Set(known.map(({ id }) => id))
-  const strangers = [...banned].filter(([id]) => !ids.has(id))
-  return [
-    ...known,
-    ...strangers.map(
-      ([id, ban]): PeerRow => ({
-        id,
-        name: null,
-        trusted: false,
-        state: 'banned',
-        addresses: [],
-        steps: null,
-        returnMean: null,
-        mixes: 0,
-        refused: {},
-        ban,
-      }),
-    ),
-  ]
+  const authors = new Map(peer.authors.values().map((author) => [author.id, author]))
+  return [...new Set([...authors.keys(), ...banned.keys()])].map((id) => {
+    const author = authors.get(id)
+    return {
+      id,
+      name: (author && names.get(id)) ?? null,
+      trusted: peer.trusted.has(id) && !banned.has(id),
+      state: banned.has(id) ? 'banned' : author!.state,
+      addresses: (author && connected.get(id)) ?? author?.beacon?.addresses ?? [],
+      steps: author?.beacon?.steps ?? null,
+      returnMean: author?.beacon?.returnMean ?? null,
+      mixes: author?.mixes ?? 0,
+      refused: Object.fromEntries(author?.refusals ?? []),
+      ban: banned.get(id) ?? null,
+    }
+  })
 }
 
 /** Bans a peer and disconnects it. The unvalidated `request` has `peer` (an id or a suffix of one), `why`, and `seconds` (or null). */

@@ -19,10 +19,11 @@ export class Life {
   #starting: Promise<void> | null = null
   #stopping: Promise<void> | null = null
   /** The reason for stopping, or null before `stop` is called. */
-  #reason: string | null = null
+  reason: string | null = null
   /** Aborts a start that is in progress. */
   readonly #leaving = new AbortController()
-  #failure: { readonly error: unknown } | null = null
+  /** The first fatal error, with which `finished` will reject. */
+  failure: { readonly error: unknown } | null = null
 
   constructor(clock: Clock, log: Log) {
     this.#clock = clock
@@ -47,22 +48,9 @@ export class Life {
 
   /** `onStopped` is called when everything is closed, before `finished` settles. */
   stop(reason: string, onStopped: () => void): Promise<void> {
-    this.#reason ??= reason
+    this.reason ??= reason
     this.#stopping ??= this.#stop(reason, onStopped)
     return this.#stopping
-  }
-
-  /** Records a fatal error, with which `finished` will reject. Only the first one is kept. */
-  fail(error: unknown): void {
-    this.#failure ??= { error }
-  }
-
-  get failure(): { readonly error: unknown } | null {
-    return this.#failure
-  }
-
-  get reason(): string | null {
-    return this.#reason
   }
 
   async #start(signal: AbortSignal, open: (leaving: AbortSignal) => Promise<void>): Promise<void> {
@@ -91,12 +79,12 @@ export class Life {
 
   async #stop(reason: string, onStopped: () => void): Promise<void> {
     const deadlineMs = this.#clock.now() + STOP_TIMEOUT_MS
-    await this.#interrupt(this.#failure?.error ?? new GrapevineError('stopped', 'local', 'This peer was stopped.'))
+    await this.#interrupt(this.failure?.error ?? new GrapevineError('stopped', 'local', 'This peer was stopped.'))
     // Wait for the aborted start, which closes anything that it opened meanwhile.
     const started = this.#starting?.catch(() => undefined)
     if (started !== undefined) await within(this.#clock, deadlineMs - this.#clock.now(), started)
     onStopped()
-    if (this.#failure === null) this.#finish.resolve({ reason })
-    else this.#finish.reject(this.#failure.error)
+    if (this.failure === null) this.#finish.resolve({ reason })
+    else this.#finish.reject(this.failure.error)
   }
 }

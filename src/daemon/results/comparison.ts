@@ -2,8 +2,8 @@
  * Chooses the best of a run's saved policies by letting them play the same episodes with greedy actions. The latest one stays unless another
  * beats it beyond noise. A comparison that cannot be played is no error: the user is told which policy is taken instead, and why.
  */
+
 import { join } from 'node:path'
-import { createEngine } from '../../engines/create.ts'
 import { hasIndex } from '../../envs/indexed.ts'
 import { LOCAL_OPTIONS } from '../../envs/python/tasks/arguments.ts'
 import { sourceOf } from '../../envs/source.ts'
@@ -19,10 +19,10 @@ import { Referee } from '../../peer/evaluating/referee.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
 import { awaitingIfNeeded } from '../../platform/node/modules/own-module.ts'
-import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts'
 import { SavedEvaluator } from '../../platform/node/saved-evaluator.ts'
 import type { ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { PolicyFacts } from '../../ports/policy.ts'
+import { engineFor } from '../../saved/evaluate-policy.ts'
 import { type EnvironmentChoice, playedHere } from '../../saved/played-environment.ts'
 import type { RunCheckpoint } from '../../saved/run-checkpoints.ts'
 import { fromCheckpoint } from '../../saved/saved-policy.ts'
@@ -77,7 +77,7 @@ async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): A
   })
   let holder = players[0]!
   const facts = await playedFacts(holder.saved, how)
-  const engine = await createEngine(await registerSavedNetwork(facts.network, how.network ?? null), { deterministic: true })
+  const engine = await engineFor(facts, how.network)
   const copies = instancesWithin(MAX_EVALUATION_ROWS, facts)
   const evaluator = new SavedEvaluator(facts, engine, copies)
   const trained = holder.saved.checkpoint.facts

@@ -3,19 +3,14 @@
 import { resolve } from 'node:path'
 import type { PeerStatus } from '../../observe/events.ts'
 import { askDaemon } from '../../platform/node/control.ts'
-import type { FetchedHosts, FolderRun } from '../../ports/hosts.ts'
+import type { FetchedHosts, RunAt } from '../../ports/hosts.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { hasLaunched } from '../record.ts'
 import type { SshOptions } from '../ssh.ts'
 import type { RunHosts } from './run-hosts.ts'
 
 /** The run's hosts, or null if it has none. Their answers are saved in `storage` if that is given, and otherwise in the data folder. */
-export async function openHosts(
-  { path, run }: FolderRun,
-  ssh: SshOptions,
-  signal?: AbortSignal,
-  storage?: Storage,
-): Promise<RunHosts | null> {
+export async function openHosts({ path, run }: RunAt, ssh: SshOptions, signal?: AbortSignal, storage?: Storage): Promise<RunHosts | null> {
   if (!hasLaunched(path)) return null
   const [{ RunHosts }, { Ssh }] = await Promise.all([import('./run-hosts.ts'), import('../ssh.ts')])
   const found = await RunHosts.open(path, run, new Ssh(ssh), signal, storage)
@@ -23,7 +18,7 @@ export async function openHosts(
 }
 
 /** The status of the folder's daemon, or null if no daemon of this run answers. */
-export async function liveStatusOf({ path, run }: FolderRun): Promise<PeerStatus | null> {
+export async function liveStatusOf({ path, run }: RunAt): Promise<PeerStatus | null> {
   const status = (await askDaemon(resolve(path), 'status').catch(() => null)) as PeerStatus | null
   return status?.run.startsWith(run) ? status : null
 }
@@ -32,7 +27,7 @@ export async function liveStatusOf({ path, run }: FolderRun): Promise<PeerStatus
  * Fetches the hosts' results into the data folder. If the launcher is running and trains too, hosts whose peers are all connected to it are
  * skipped.
  */
-export async function fetchHosts(at: FolderRun, ssh: SshOptions = { command: process.env.GRAPEVINE_SSH }): Promise<FetchedHosts> {
+export async function fetchHosts(at: RunAt, ssh: SshOptions = { command: process.env.GRAPEVINE_SSH }): Promise<FetchedHosts> {
   const run = await openHosts(at, ssh)
   if (run === null) return { hosts: [], current: new Map() }
   const live = await liveStatusOf(at)

@@ -59,15 +59,6 @@ export class HostsWatch {
     return this.#hosts.get(name)?.asked
   }
 
-  /** Records that the host is about to start peers, so that later commands query it even if this launcher is killed. */
-  starting(host: Host): Promise<void> {
-    return this.#change(host, { host, failure: null, isFinal: false })
-  }
-
-  failed(host: Host, failure: string): Promise<void> {
-    return this.#change(host, { failure })
-  }
-
   /** Resolves after the first poll. Polling continues in the background until the host's peers have ended or the link is closed. */
   async follow(host: Host, link: Link, signal: AbortSignal): Promise<void> {
     let isOpen = true
@@ -89,19 +80,13 @@ export class HostsWatch {
 
   /** Warns, at the end of the run, about hosts whose peers made no steps. */
   warnOfIdle(): void {
-    const idle = [...this.#hosts].filter(
-      ([
-        ,
-        {
-          asked: { known },
-          stepsBefore,
-        },
-      ]) => known.isFinal && known.failure === null && stepsOf(known.peers) === stepsBefore,
-    )
+    const ended = [...this.#hosts].filter(([, { asked }]) => asked.known.isFinal && asked.known.failure === null)
+    const idle = ended.filter(([, { asked, stepsBefore }]) => stepsOf(asked.known.peers) === stepsBefore)
     if (idle.length > 0) this.#emit({ event: 'warning', code: 'host_idle', message: idleText(idle.map(([name]) => name)) })
   }
 
-  async #change(host: Host, news: Partial<AskedHost['known']>): Promise<void> {
+  /** Stores `news` of the host in the data folder. */
+  async update(host: Host, news: Partial<AskedHost['known']>): Promise<void> {
     const asked = this.of(host)
     if (asked === undefined) return
     asked.known = { ...asked.known, ...news }

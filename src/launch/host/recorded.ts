@@ -2,10 +2,12 @@
  * The latest figures in a peer's run record (observe/reports/run-record.ts), which are much more recent than its last checkpoint. Only the
  * last lines are parsed, so that the agent, which is sent at every login, needs no schema library.
  */
+
 import type { Point } from '../../observe/dashboard/history.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { listRecords } from '../../store/records.ts'
+import { parsedJson } from '../../util/json.ts'
 
 export interface LastRecorded {
   readonly point: Point | undefined
@@ -29,12 +31,7 @@ export async function lastRecorded(folder: string): Promise<LastRecorded> {
 }
 
 function firstOf<Line>(kind: string, lines: readonly string[]): Line | undefined {
-  for (const line of lines) {
-    try {
-      if (line.startsWith(`{"kind":"${kind}"`)) return JSON.parse(line)
-    } catch {
-      // A kill may have cut the line short.
-    }
-  }
-  return undefined
+  // A kill may have cut a line short.
+  const whole = lines.find((line) => line.startsWith(`{"kind":"${kind}"`) && parsedJson(line) !== undefined)
+  return whole && JSON.parse(whole)
 }

@@ -12,7 +12,7 @@ import { isLocal } from '../../settings/machines/hosts.ts'
 import { localOf } from '../../settings/printed.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { caller, flag } from '../../util/advice.ts'
-import { type GrapevineError, usageError } from '../../util/errors.ts'
+import { usageError } from '../../util/errors.ts'
 import { readRequirements } from '../setup/requirements.ts'
 import { versionsIn } from '../setup/versions.ts'
 import { inheritedFlags, type Task } from '../task.ts'
@@ -26,9 +26,9 @@ export async function scriptTask(settings: PeerSettings, script: ProgramScript):
   const nameOf = (path: string) => slashed(relative(root, path))
   const apart = files.find((path) => isAbsolute(relative(root, path)))
   if (apart !== undefined)
-    throw refusal(`${flag('hosts')} cannot copy ${apart} from another drive; keep the script's files on that of ${cwd}`)
+    throw usageError(`${flag('hosts')} cannot copy ${apart} from another drive; keep the script's files on that of ${cwd}.`)
   if (process.platform === 'win32' && hosts.some(isLocal))
-    throw refusal(`Windows cannot be a host of a script; leave localhost out of ${flag('hosts')}`)
+    throw usageError(`Windows cannot be a host of a script; leave localhost out of ${flag('hosts')}.`)
   // Rewrites an argument that names a copied file, also in the form `option=path`, to be relative to the working directory.
   const moved = (word: string) => {
     const [, option = '', path = ''] = /^([\w.-]+=)?(.*)$/s.exec(word)!
@@ -63,12 +63,8 @@ function filesOf({ sources, data }: ProgramScript, { include, exclude }: PeerSet
   const skipped = new SkippedFolders()
   const missing = include.find((path) => !existsSync(path))
   if (missing !== undefined)
-    throw refusal(`${flag('include')} names ${missing}, but there is nothing at ${resolve(missing)}; name a file or folder`)
+    throw usageError(`${flag('include')} names ${missing}, but there is nothing at ${resolve(missing)}; name a file or folder.`)
   const named = data.filter((path) => !skipped.hide(process.cwd(), slashed(relative('.', path))))
   const all = [...sources, ...named, ...include.flatMap((path) => skipped.filesAt(resolve(path)))]
   return all.filter((path) => !exclude.some((left) => join(path, sep).startsWith(join(resolve(left), sep))))
-}
-
-function refusal(message: string): GrapevineError {
-  return usageError(`${message}.`)
 }

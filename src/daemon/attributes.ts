@@ -1,7 +1,4 @@
-/**
- * The values that a callback sets on environments with `set_attr` are kept in a file in the local data folder. This module copies that file
- * to the other machines (hosts) on which the run's peers were launched.
- */
+/** Follows the file in a data folder that holds what a callback has set on the environments with `set_attr`. */
 import { unwatchFile, watchFile } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 
@@ -10,7 +7,7 @@ const LOOK_EVERY_MS = 100
 
 /**
  * Calls `send` with the file's text, or with null if there is no file. It does so once before resolving, and after each change until
- * `signal` aborts. A slow host gets only the newest text, not a queue of old ones. `onFailure` is called for the first failure only.
+ * `signal` aborts. A slow `send` gets only the newest text, not a queue of old ones. `onFailure` is called for the first failure only.
  */
 export function followAttributes(
   path: string,
