@@ -83,7 +83,7 @@ async function ofOne(
   const playing = await gatherPlaying({ path: at.path, run: report.replica.run }, await environmentChoice(env, set, err), network ?? null)
   const facts = factsOf(report)
   return {
-    html: reportPage({ ...report, missing: [...report.missing, ...lacking] }, playing, await pageParts('report-page')),
+    html: reportPage({ ...report, missing: [...report.missing, ...lacking] }, playing, await pageParts()),
     about: `${report.title}, ${plural(facts.points, 'point')} of curves`,
     notes: [...report.missing, ...(playing.advice === null ? [] : [playing.advice])],
     facts: { ...facts, animations: playing.films.length },
@@ -106,7 +106,7 @@ async function ofSeveral(runs: readonly RunAt[], version: string, lacking: reado
   }
   const missing = named.flatMap(({ label, missing: sentences }) => sentences.map((sentence) => `${label}: ${sentence}`))
   return {
-    html: comparisonPage(named, [...missing, ...lacking], await pageParts('report-page')),
+    html: comparisonPage(named, [...missing, ...lacking], await pageParts()),
     about: `${plural(named.length, 'run')} (${named.map(({ label }) => label).join(', ')})`,
     notes: missing,
     facts: { runs: named.map((report) => ({ label: report.label, ...factsOf(report) })), missing },

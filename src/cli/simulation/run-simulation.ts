@@ -4,7 +4,7 @@
  */
 
 import { plural } from '../../observe/format.ts'
-import { type SimulationReport, simulatedSearchPage, simulationPage } from '../../observe/reports/simulation-page.ts'
+import { type SimulationReport, simulationPage } from '../../observe/reports/simulation-page.ts'
 import { SearchHistory } from '../../observe/search/history.ts'
 import { type AttackersNoticed, simulationLine, simulationTable } from '../../observe/terminal/simulation-text.ts'
 import { paint } from '../../observe/terminal/terminal.ts'
@@ -76,7 +76,8 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
       const table = simulationTable(result.summary, result.curves, systemClock.now() - startedAtMs, noticed.soFar(), searches(settings))
       io.out.write(`${table.join('\n')}\n`)
     }
-    if (report !== null) await writePage(report, '--report', await pageText(described(settings, result, version), search))
+    if (report !== null)
+      await writePage(report, '--report', simulationPage(described(settings, result, version), search.all, await pageParts()))
     if (page !== null && !json && io.out.isTerminal && !leaving.signal.aborted) {
       io.out.write('The page stays until Ctrl-C.\n')
       await aborted(leaving.signal)
@@ -90,12 +91,6 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
 
 function searches({ peer }: SimulateSettings): boolean {
   return 'newRun' in peer.run && peer.run.newRun.search !== undefined
-}
-
-async function pageText(report: SimulationReport, { all }: SearchHistory): Promise<string> {
-  return all === null
-    ? simulationPage(report, await pageParts('simulation-page'))
-    : simulatedSearchPage(report, all, await pageParts('report-page'))
 }
 
 /** Parses `--http`. Returns null if it was not given or is invalid, and in the latter case adds to `faults`. */

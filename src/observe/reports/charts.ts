@@ -39,10 +39,20 @@ export interface ReportData {
   readonly groups: readonly { readonly title: string; readonly charts: readonly Chart[] }[]
   /** Whether a chart shows a legend even if it has only one line. */
   readonly namesLines: boolean
-  readonly restarts: readonly (readonly [seconds: number, steps: number])[]
-  /** The intervals in which other peers were present, in seconds up to `end`. */
-  readonly present: readonly { readonly label: string; readonly from: number; readonly to: number }[]
-  readonly end: number
+  /** True if the reader cannot switch to the other x axis. */
+  readonly hasOneAxis?: boolean
+  readonly restarts?: readonly (readonly [seconds: number, steps: number])[]
+  /** When other peers were present. */
+  readonly present?: Timeline
+  /** A simulation's injected faults, which are also shaded in its charts. */
+  readonly faults?: Timeline
+}
+
+/** Labelled intervals on an axis from `first` to `last`. */
+export interface Timeline extends Pick<Chart, 'title' | 'about'> {
+  readonly bars: readonly { readonly label: string; readonly from: number; readonly to: number }[]
+  readonly first: number
+  readonly last: number
 }
 
 /** A record, and the style of its lines. */
@@ -122,11 +132,14 @@ export function chartOf({ lines, ...chart }: Chart): Chart[] {
 
 /** A list with the chart thinned for small size, or an empty list if no line has two points. */
 export function smallChart({ lines, ...chart }: Chart): Chart[] {
-  const thinned = lines.map(({ points, ...line }) => {
-    const every = Math.ceil(points.length / MAX_SMALL_POINTS)
-    return { ...line, points: points.filter((_, i) => i % every === 0 || i === points.length - 1) }
-  })
-  return thinned.some(({ points }) => points.length > 1) ? chartOf({ ...chart, lines: thinned }) : []
+  const thin = lines.map((line) => ({ ...line, points: thinned(line.points, MAX_SMALL_POINTS) }))
+  return thin.some(({ points }) => points.length > 1) ? chartOf({ ...chart, lines: thin }) : []
+}
+
+/** About `most` evenly spaced points, always with the last one. */
+export function thinned<T>(points: readonly T[], most: number): T[] {
+  const every = Math.ceil(points.length / most)
+  return points.filter((_, i) => i % every === 0 || i === points.length - 1)
 }
 
 export function linesOf(drawn: readonly Drawn[], points: (record: RunRecord) => LinePoint[]): Line[] {

@@ -63,9 +63,6 @@ function comparisonData(settings: readonly Setting[]): ReportData | null {
       { title: 'Speed', charts: speedChart(drawn, 'Environment steps of one peer.') },
     ].map(({ title, charts }) => ({ title, charts: charts.map(withBands) })),
     namesLines: true,
-    restarts: [],
-    present: [],
-    end: 0,
   }
 }
 

@@ -15,6 +15,7 @@ import {
   speedChart,
   statisticGroups,
   successChart,
+  type Timeline,
 } from './charts.ts'
 import type { RecordedPoint, RunRecord } from './run-record.ts'
 import type { RunReport } from './run-report.ts'
@@ -29,6 +30,7 @@ export function reportData({ record, meanings }: Pick<RunReport, 'record' | 'mea
   const success = "Share of this peer's last 100 training episodes that ended with is_success."
   const greedy = evaluationLine(record, 'evaluation, greedy', '--text', ({ successRate }) => successRate)
   const episodes = [...returnChart(record, own), ...successChart(own, success, [greedy])]
+  const presence = 'Other peers while this one ran: a bar while each was reachable.'
   const scored = search !== null && search.scores.length > 0
   return {
     axis: 'time',
@@ -41,8 +43,7 @@ export function reportData({ record, meanings }: Pick<RunReport, 'record' | 'mea
     ],
     namesLines: false,
     restarts: record.lives.slice(1).map(({ seconds, steps }) => [seconds, steps]),
-    present: present(record),
-    end: record.seconds,
+    present: { title: 'Peer presence', about: presence, bars: present(record), first: 0, last: record.seconds },
   }
 }
 
@@ -125,7 +126,7 @@ function swarmCharts({ curves: { points } }: RunRecord): Chart[] {
 }
 
 /** The intervals in which each peer was present: from its `alive` event until its next change of state. */
-function present({ swarm, peers, seconds: end }: RunRecord): ReportData['present'] {
+function present({ swarm, peers, seconds: end }: RunRecord): Timeline['bars'] {
   const since = new Map<string, number>()
   const bars: { id: string; from: number; to: number }[] = []
   for (const { seconds, event } of swarm) {

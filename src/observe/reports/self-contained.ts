@@ -2,17 +2,10 @@
  * Builds a self-contained HTML page, which holds its styles, scripts and data and loads nothing. Pure functions only. Untrusted text must
  * go through `escaped`, or into `data`, which the script reads as JSON and shows as text.
  */
+/** The contents of the files that a page embeds, in order. */
 export interface PageParts {
-  /**
-   * The contents of the page's files. `style` and `script` are common to all pages, the `own` ones belong to this kind of page, and the
-   * `plot` ones are the plotting library's.
-   */
-  readonly style: string
-  readonly script: string
-  readonly ownStyle: string
-  readonly ownScript: string
-  readonly plotScript: string
-  readonly plotStyle: string
+  readonly styles: readonly string[]
+  readonly scripts: readonly string[]
 }
 
 export interface PageContent {
@@ -34,16 +27,12 @@ export function selfContainedPage({ title, generator, body, data }: PageContent,
 <meta name="generator" content="${escaped(generator)}">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; img-src data:">
 <title>${escaped(title)}</title>
-<style>${parts.plotStyle}</style>
-<style>${parts.style}</style>
-<style>${parts.ownStyle}</style>
+<style>${parts.styles.join('\n')}</style>
 </head>
 <body>
 ${body}
 <script type="application/json" id="data">${JSON.stringify(data).replaceAll('<', '\\u003c')}</script>
-<script>${parts.plotScript}</script>
-<script>${parts.script}</script>
-<script>${parts.ownScript}</script>
+${parts.scripts.map((script) => `<script>${script}</script>`).join('\n')}
 </body>
 </html>
 `

@@ -6,7 +6,7 @@ import { compact, count, distance, duration, mean, plural } from '../format.ts'
 import type { SearchNews } from '../search/history.ts'
 import { searchView } from '../search/view.ts'
 import type { SimulationCurves, SimulationOutcome } from '../terminal/simulation-text.ts'
-import type { ReportData } from './charts.ts'
+import { type Chart, chartOf, type Line, pointsOf, type ReportData, thinned } from './charts.ts'
 import { card, searchCards } from './report-tables.ts'
 import { escaped, type PageParts, selfContainedPage, tileList } from './self-contained.ts'
 import { number } from './table-markup.ts'
@@ -37,28 +37,24 @@ const MAX_POINTS = 2_000
 
 const DISTANCE = 'Consensus distance'
 
-export function simulationPage(report: SimulationReport, parts: PageParts): string {
-  return page(report, `${tileList(tiles(report))}\n<div id="plots"></div>`, data(report), parts)
-}
-
-/** The page for a simulated hyperparameter search. It is drawn like a run's report, so `parts` must be those of the report page. */
-export function simulatedSearchPage(report: SimulationReport, history: SearchNews, parts: PageParts): string {
+/** `history` is null unless a hyperparameter search was simulated. */
+export function simulationPage(report: SimulationReport, history: SearchNews | null, parts: PageParts): string {
+  if (history === null) return page(report, `${tileList(tiles(report))}\n<div id="results"></div>`, averagingData(report), parts)
   const search = searchView(history)
   const faults = report.faults.map((fault) => [number(duration(fault.seconds)), faultLabel(fault)])
   const main = `${tileList(tiles(report).filter(([name]) => name !== DISTANCE))}
 <div id="results"></div>
 ${searchCards(search)}
-${card('Injected faults', 'The steps of the scenario.', [number('Time'), 'What happened'], faults)}
-<div id="details"></div>`
+${card('Injected faults', 'The steps of the scenario.', [number('Time'), 'What happened'], faults)}`
   const groups = [{ title: 'Values of the candidates', charts: search.values }]
-  const charts: ReportData = { axis: 'steps', results: search.scores, groups, namesLines: true, restarts: [], present: [], end: 0 }
-  return page(report, main, charts, parts)
+  return page(report, main, { axis: 'steps', results: search.scores, groups, namesLines: true }, parts)
 }
 
-function page({ title, subtitle, summary, version }: SimulationReport, main: string, data: unknown, parts: PageParts): string {
+function page({ title, subtitle, summary, version }: SimulationReport, main: string, data: ReportData, parts: PageParts): string {
   const body = `<header><h1>${escaped(title)}</h1><p>${escaped(subtitle)}</p></header>
 <main>
 ${main}
+<div id="details"></div>
 </main>
 <footer>Grapevine ${escaped(version)}, digest of all replicas <code>${escaped(summary.digest)}</code></footer>`
   return selfContainedPage({ title: `Simulation: ${title}`, generator: 'Grapevine simulation', body, data }, parts)
@@ -77,26 +73,41 @@ function tiles({ summary, curves }: SimulationReport): [string, string][] {
   ]
 }
 
-function data({ curves, faults, axis }: SimulationReport) {
-  const length = curves.consensusDistance.length
-  const step = Math.max(1, Math.ceil(length / MAX_POINTS))
-  const thin = <T>(values: readonly T[]) => values.filter((_, i) => i % step === 0 || i === length - 1)
-  const seconds = thin(curves.virtualSeconds)
-  const end = seconds.at(-1)!
-  const learned = curves.returnMean.some((value) => value !== null)
+function averagingData({ curves, faults, axis }: SimulationReport): ReportData {
+  const all = curves.virtualSeconds.map((seconds, round) => ({ seconds, round, steps: axis === 'rounds' ? round : seconds }))
+  const line = (label: string, stroke: string, values: readonly (number | null)[]): Line => {
+    return { label, stroke, points: pointsOf(thinned(all, MAX_POINTS), ({ round }) => values[round]) }
+  }
+  const returns = chartOf({
+    title: 'Mean return',
+    about: 'Last 100 episodes of each peer: the mean over peers, and from the lowest to the highest.',
+    lines: [
+      line('mean', '--accent', curves.returnMean),
+      { ...line('lowest', '--accent', curves.returnLow), part: 'low' },
+      { ...line('highest', '--accent', curves.returnHigh), part: 'high' },
+    ],
+  })
+  const deviation = 'Root mean square deviation of the parameters from their mean over the swarm.'
+  const charts: Chart[] = [
+    { title: DISTANCE, about: deviation, log: true, lines: [line('distance', '--second', curves.consensusDistance)] },
+    { title: 'Bytes sent', about: 'Total over all peers, so far.', lines: [line('bytes', '--good', curves.bytes)] },
+  ]
+  const { seconds: end, steps: last } = all.at(-1)!
+  const bars = faults
+    .filter((fault) => fault.seconds <= end)
+    .map((fault) => ({
+      label: faultLabel(fault),
+      from: fault.seconds,
+      to: Math.min(end, fault.untilSeconds ?? (isMoment(fault.do) ? fault.seconds : end)),
+    }))
+  const about = 'Each bar is a step of the scenario; the same times are shaded in the plots.'
   return {
-    xLabel: axis === 'rounds' ? 'round' : 'virtual seconds',
-    x: axis === 'rounds' ? thin(curves.consensusDistance.map((_, round) => round)) : seconds,
-    distance: thin(curves.consensusDistance),
-    bytes: thin(curves.bytes),
-    returns: learned ? { mean: thin(curves.returnMean), low: thin(curves.returnLow), high: thin(curves.returnHigh) } : null,
-    faults: faults
-      .filter((fault) => fault.seconds <= end)
-      .map((fault) => ({
-        label: faultLabel(fault),
-        from: fault.seconds,
-        to: Math.min(end, fault.untilSeconds ?? (isMoment(fault.do) ? fault.seconds : end)),
-      })),
+    axis: 'steps',
+    stepsLabel: axis === 'rounds' ? 'round' : 'virtual seconds',
+    hasOneAxis: true,
+    namesLines: true,
+    ...(returns.length === 0 ? { results: charts, groups: [] } : { results: returns, groups: [{ title: 'Averaging', charts }] }),
+    faults: { title: 'Injected faults', about, bars, first: all[0]!.steps, last },
   }
 }
 

@@ -12,13 +12,14 @@ import { reportPage } from '../../../src/observe/reports/report-page.ts'
 import { RunRecord } from '../../../src/observe/reports/run-record.ts'
 import type { Playing, RunReport } from '../../../src/observe/reports/run-report.ts'
 import { labelled } from '../../../src/observe/reports/seeds.ts'
+import { type SimulationReport, simulationPage } from '../../../src/observe/reports/simulation-page.ts'
 import { status } from '../../cli/fake.ts'
 import { launchBrowser, skipWithoutBrowser } from '../../support/browser.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 import { searching } from '../../support/searching.ts'
 
 const EVIL = `</script><img src=x onerror="alert('evil')">`
-const parts = await pageParts('report-page')
+const parts = await pageParts()
 const UNPLAYED: Playing = { films: [], notes: [`It does not render. ${EVIL}`] }
 const gif = encodeGif([new Uint8Array(12)], 2, 2, 40)
 const PLAYED: Playing = {
@@ -107,6 +108,16 @@ function reportOf(record: RunRecord | null, changes: Partial<RunReport> = {}): R
   }
 }
 
+const SIMULATED: SimulationReport = {
+  ...{ title: EVIL, subtitle: '', axis: 'seconds', version: '0.1.0' },
+  summary: { nodes: 2, rounds: 2, seed: 0, meanDrift: null, returns: [3, 5], digest: 'ab' },
+  curves: {
+    ...{ virtualSeconds: [0, 1, 2], steps: [0, 10, 20], consensusDistance: [0, 0.1, 0.01], bytes: [0, 100, 200] },
+    ...{ returnMean: [null, 2, 4], returnLow: [null, 1, 3], returnHigh: [null, 3, 5] },
+  },
+  faults: [{ do: 'kill', seconds: 1, untilSeconds: null, peers: [1] }],
+}
+
 /** Texts between tags. */
 const textOf = (html: string) => html.replace(/<script[\s\S]*?<\/script>|<style[\s\S]*?<\/style>/g, '').replace(/<[^>]*>/g, '\n')
 
@@ -179,6 +190,8 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
     const searched = recordOf(EVIL)
     for (const selections of [1, 2, 3, 4]) searched.takeSearch(searching(status, selections, EVIL), 20 * selections)
     writeFileSync(search, reportPage(reportOf(RunRecord.parse(searched.lines())), UNPLAYED, parts))
+    const simulation = join(folder, 'simulation.html')
+    writeFileSync(simulation, simulationPage(SIMULATED, null, parts))
     const others = ['Mean return', 'Success rate', 'KL divergence', `info/${EVIL}`, 'train/value_loss']
     for (const options of [{ width: 1200 }, { width: 390, dark: true }]) {
       const browser = await launchBrowser(options)
@@ -219,8 +232,18 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
           [],
         )
       }
+      await page.goto(`file://${simulation}`)
+      await page.waitForSelector('.uplot canvas')
+      assert.deepEqual(await page.locator('section h2').allTextContents(), [
+        'Injected faults',
+        'Mean return',
+        'Consensus distance',
+        'Bytes sent',
+      ])
+      assert.deepEqual(await page.locator('#results .u-label:visible').allTextContents(), ['virtual seconds', 'mean', 'lowest', 'highest'])
+      assert.equal(await page.getAttribute('.track i', 'title'), 'kill: peer 1, from 1 to 2')
       assert.deepEqual(complaints, [])
-      assert.deepEqual(requests, [`file://${file}`, `file://${several}`, `file://${search}`])
+      assert.deepEqual(requests, [`file://${file}`, `file://${several}`, `file://${search}`, `file://${simulation}`])
     }
   })
 })

@@ -51,7 +51,17 @@ test('every route answers, and says that nothing foreign may be loaded', async (
   const observed = fakeObserved(3)
   const { url } = await served(context, observed)
   observed.tick()
-  for (const path of ['/', '/main.js', '/style.css', '/uplot.js', '/uplot.css', '/icon.svg', '/api/invitation.svg', '/metrics']) {
+  for (const path of [
+    '/',
+    '/main.js',
+    '/theme.css',
+    '/style.css',
+    '/uplot.js',
+    '/uplot.css',
+    '/icon.svg',
+    '/api/invitation.svg',
+    '/metrics',
+  ]) {
     const { status, headers } = await ask(url, path)
     assert.equal(status, 200, path)
     assert.match(String(headers['content-security-policy']), /^default-src 'none'; script-src 'self';/)

@@ -15,7 +15,7 @@
   }
   const TIME_MARKS = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_200, 1_800, 3_600, 7_200, 14_400, 43_200, 86_400, 604_800]
 
-  /** [x, y] of a line, x rising. Steps go back where a peer resumed from its last checkpoint: what it did again stands for both. */
+  /** [x, y] of a line, x rising. Steps go back where a peer resumed from its last checkpoint: the later points then replace the earlier ones. */
   function columns(points) {
     const [xs, ys] = [[], []]
     for (const [seconds, steps, value] of points.toReversed()) {
@@ -30,12 +30,13 @@
   function draw(chart, parent, height) {
     const lines = chart.lines.filter((line) => (line.axis ?? axis) === axis)
     const [values, ...joined] = uPlot.join(lines.map(({ points }) => columns(points)))
+    const restarts = (data.restarts ?? []).map(([seconds, steps]) => (axis === 'time' ? seconds : steps))
     plots.draw({
       ...chart,
       parent,
       height,
       legend: lines.length > 1 || data.namesLines,
-      spans: data.restarts.map(([seconds, steps]) => (axis === 'time' ? { from: seconds, to: seconds } : { from: steps, to: steps })),
+      spans: data.faults?.bars ?? restarts.map((x) => ({ from: x, to: x })),
       x: axis === 'time' ? { label: 'time', values, show: clock, marks: TIME_MARKS } : { label: data.stepsLabel ?? 'steps', values },
       series: lines.map(({ points, dots, ...line }, i) => ({ ...line, dots: dots || points.length === 1, values: joined[i] })),
     })
@@ -69,24 +70,14 @@
 
   const again = plots.page(results, () => {
     details.replaceChildren()
-    chooser(results)
+    if (!data.hasOneAxis) chooser(results)
+    if (data.faults) plots.timeline(data.faults, plots.short, results, false)
     grid(data.results, results, 'pair', 280)
     for (const { title, charts } of data.groups) {
       if (charts.length === 0) continue
       plots.element('h2', title, details, 'group')
       grid(charts, details, 'grid', 170)
     }
-    if (data.present.length > 0) {
-      plots.timeline({
-        title: 'Peer presence',
-        about: 'Other peers while this one ran: a bar while each was reachable.',
-        bars: data.present,
-        first: 0,
-        last: data.end,
-        show: clock,
-        parent: details,
-        good: true,
-      })
-    }
+    if (data.present) plots.timeline(data.present, clock, details, true)
   })
 })()

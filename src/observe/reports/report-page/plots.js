@@ -1,4 +1,4 @@
-/* Plots for pages that stand alone, over uPlot, in the colours of their style sheet. Defines `plots` for the page's own script. */
+/* Draws a report's charts with uPlot, in the colours of its style sheet. Defines `plots` for page.js. */
 globalThis.plots = (() => {
   const made = []
 
@@ -77,7 +77,7 @@ globalThis.plots = (() => {
   }
 
   /**
-   * Draws `series` ({ label, stroke, values, width, dots, dash, part }) over `x` ({ label, values, show }) into a new card of `parent`.
+   * Draws `series` ({ label, stroke, values, dots, dash, part }) over `x` ({ label, values, show }) into a new card of `parent`.
    * A `part` is thin; from a `low` to the `high` after it is a band. `legend` false: the last value stands beside the title instead;
    * a legend shows the values under the pointer, or the last ones. `isShare`: the values are from 0 to 1. `isSetting`: each holds until the next.
    */
@@ -102,11 +102,12 @@ globalThis.plots = (() => {
       scales: { x: { time: false }, y: log ? { distr: 3 } : { range: isShare ? [-0.02, 1.02] : around } },
       series: [
         { label: x.label, value: (_, value) => (value === null ? show(x.values.at(-1)) : show(value)) },
-        ...series.map(({ label, stroke, width, dots, dash, part, values }) => ({
+        ...series.map(({ label, stroke, dots, dash, part, values }, i) => ({
           label,
-          class: part && 'part',
+          // The legend hides a part that has no label of its own.
+          class: part && label === series[i - 1].label ? 'part' : undefined,
           stroke: colour(stroke),
-          width: width ?? (part === undefined ? 2 : part === 'seed' ? 0.75 : 0),
+          width: part === undefined ? 2 : part === 'seed' ? 0.75 : 0,
           ...(isSetting ? { paths: uPlot.paths.stepped({ align: 1 }) } : {}),
           ...(dots ? { paths: () => null } : {}),
           spanGaps: true,
@@ -120,7 +121,7 @@ globalThis.plots = (() => {
         { ...axis, ...named, incrs: x.marks, space: 60, values: (_, ticks) => ticks.map((tick) => show(tick)) },
         { ...axis, size: 56, values: (_, ticks) => ticks.map((tick) => (tick === null ? '' : isShare ? percent(tick) : short(tick, 5))) },
       ],
-      hooks: { drawClear: [shaded(spans ?? [])] },
+      hooks: { drawClear: [shaded(spans)] },
     }
     const values = series.map(({ values }) => (log ? values.map((value) => (value > 0 ? value : null)) : values))
     made.push({ plot: new uPlot(options, [x.values, ...values], target), target, height })
@@ -136,8 +137,9 @@ globalThis.plots = (() => {
     return `width: 18px; height: 0; border-top: 3px ${line.dash ?? 'solid'} var(${line.stroke})`
   }
 
-  /** A row for each label with its bars: `bars` are { label, from, to }, from `first` to `last`; `good`: of something welcome. */
-  function timeline({ title, about, bars, first, last, show, parent, good }) {
+  /** Draws a `Timeline` of charts.ts, with a row for each label. `show` formats a time. `good` makes the bars green. */
+  function timeline({ title, about, bars, first, last }, show, parent, good) {
+    if (bars.length === 0) return
     const grid = element('div', null, card(title, about, parent), good ? 'timeline good' : 'timeline')
     const width = Math.max(last - first, 1e-9)
     const place = (value) => Math.min(100, Math.max(0, ((value - first) / width) * 100))
@@ -158,7 +160,7 @@ globalThis.plots = (() => {
     const again = () => {
       main.replaceChildren()
       made.length = 0
-      build(main)
+      build()
     }
     again()
     matchMedia('(prefers-color-scheme: dark)').addEventListener('change', again)
@@ -168,5 +170,5 @@ globalThis.plots = (() => {
     return again
   }
 
-  return { card, draw, element, page, short, timeline }
+  return { draw, element, page, short, timeline }
 })()
