@@ -1,7 +1,6 @@
-/** Records one peer's curves, events and metrics for the dashboard, and streams updates to the pages that are open. */
+/** Records one peer's curves and events for the dashboard, and streams updates to the pages that are open. */
 import type { PeerStatus } from '../events.ts'
 import { STATUS_EVERY_PERIODS, STREAM_PERIOD_MS } from '../limits.ts'
-import { createMetrics, type Metrics } from '../metrics/metrics.ts'
 import { Curves, Journal, MixMeans, type Point, pointOf, Returns, type TimedEvent } from './history.ts'
 import type { Link, Observed } from './source.ts'
 import type { Streams } from './streams.ts'
@@ -12,10 +11,17 @@ export interface LinkedStatus extends PeerStatus {
 }
 
 export class Recorder {
-  readonly curves = new Curves()
-  readonly returns: Returns
-  readonly journal = new Journal()
-  readonly metrics: Metrics
+  /** The JSON routes that a daemon and a browser tab answer alike. They throw a GrapevineError if they need a peer that is not running. */
+  readonly routes: Readonly<Record<string, () => unknown>> = {
+    '/api/status': () => this.#linkedStatus(),
+    '/api/run': () => this.#observed.facts,
+    '/api/curves': () => this.#curves.points,
+    '/api/returns': () => this.#returns.points(),
+    '/api/events': () => this.#journal.latest(),
+  }
+  readonly #curves = new Curves()
+  readonly #returns: Returns
+  readonly #journal = new Journal()
   readonly #observed: Observed
   readonly #streams: Pick<Streams, 'size' | 'send'>
   readonly #mixes = new MixMeans()
@@ -29,20 +35,18 @@ export class Recorder {
   constructor(observed: Observed, streams: Pick<Streams, 'size' | 'send'>) {
     this.#observed = observed
     this.#streams = streams
-    this.returns = new Returns(observed.past?.returns)
-    for (const point of observed.past?.points ?? []) this.curves.add(point)
-    this.metrics = createMetrics(observed)
+    this.#returns = new Returns(observed.past?.returns)
+    for (const point of observed.past?.points ?? []) this.#curves.add(point)
     this.#unsubscribe = observed.on((event) => {
-      this.metrics.count(event)
       const seconds = (observed.past?.seconds ?? 0) + (performance.now() - this.#startedAtMs) / 1_000
       if (event.event === 'mix') this.#mixes.add(event)
       if (event.event === 'stats') {
         const point = pointOf(event, seconds, this.#mixes.take(), observed.statistics())
-        this.curves.add(point)
+        this.#curves.add(point)
         if (streams.size > 0) this.#points.push(point)
-        this.returns.add(observed.status(), seconds)
+        this.#returns.add(observed.status(), seconds)
       }
-      const timed = this.journal.add(event, seconds)
+      const timed = this.#journal.add(event, seconds)
       if (timed !== null && streams.size > 0) this.#events.push(timed)
     })
     this.#timer = setInterval(() => this.#tell(), STREAM_PERIOD_MS)
@@ -51,7 +55,7 @@ export class Recorder {
   }
 
   /** The current status with its connections. Throws a GrapevineError if the peer is not running. */
-  linkedStatus(): LinkedStatus {
+  #linkedStatus(): LinkedStatus {
     const status = this.#observed.status()
     const own = status.peers.filter((peer) => peer.connected).map((peer) => ({ a: status.peer, b: peer.id }))
     return { ...status, links: this.#observed.links?.() ?? own }
@@ -60,7 +64,6 @@ export class Recorder {
   close(): void {
     clearInterval(this.#timer)
     this.#unsubscribe()
-    this.metrics.close()
   }
 
   #tell(): void {
@@ -76,7 +79,7 @@ export class Recorder {
 
   #sendStatus(): void {
     try {
-      this.#streams.send('status', this.linkedStatus())
+      this.#streams.send('status', this.#linkedStatus())
     } catch {
       // The peer is stopping, and the stream is about to close.
     }

@@ -4,7 +4,8 @@
  * ends all connections.
  */
 
-import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import { once } from 'node:events'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createRequire } from 'node:module'
 import { isIPv6 } from 'node:net'
 import { renderSVG } from 'uqr'
@@ -12,6 +13,7 @@ import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { parsedJson } from '../../util/json.ts'
 import { MAX_BODY_BYTES, MAX_HEADER_BYTES, MAX_HTTP_CONNECTIONS, REQUEST_ARRIVAL_MS } from '../limits.ts'
+import { createMetrics, type Metrics } from '../metrics/metrics.ts'
 import { type PageFile, readPage } from './files.ts'
 import { type Door, judge } from './guard.ts'
 import { Recorder } from './recorder.ts'
@@ -57,7 +59,11 @@ export async function serveDashboard(observed: Observed, address: HttpAddress, t
     headersTimeout: REQUEST_ARRIVAL_MS,
   })
   server.maxConnections = MAX_HTTP_CONNECTIONS
-  await listen(server, address)
+  await once(server.listen({ host: address.host, port: address.port }), 'listening').catch((error) => {
+    throw cannotServe(error, address)
+  })
+  // A failed accept (no file handles left) must not end the daemon.
+  server.on('error', () => undefined)
   const bound = server.address()
   const port = bound !== null && typeof bound === 'object' ? bound.port : address.port
   const host = address.host === '0.0.0.0' || address.host === '::' ? '127.0.0.1' : address.host
@@ -83,6 +89,7 @@ class Routes {
   readonly #door: Door
   readonly #streams = new Streams()
   readonly #recorder: Recorder
+  readonly #metrics: Metrics
   readonly #search: SearchRecorder
   readonly #players: Streams
   #stopPlay: (() => void) | null = null
@@ -92,6 +99,7 @@ class Routes {
     this.#files = files
     this.#door = door
     this.#recorder = new Recorder(observed, this.#streams)
+    this.#metrics = createMetrics(observed)
     this.#search = new SearchRecorder(observed)
     this.#players = new Streams((watchers) => this.#playFor(watchers))
   }
@@ -132,31 +140,23 @@ class Routes {
     this.#players.close()
     this.#playFor(0)
     this.#recorder.close()
+    this.#metrics.close()
     this.#search.close()
   }
 
   async #read(path: string, query: URLSearchParams, response: ServerResponse): Promise<void> {
     const observed = this.#observed
+    const { routes } = this.#recorder
+    if (Object.hasOwn(routes, path)) return json(response, 200, routes[path]!())
     switch (path) {
       case '/metrics': {
-        const { metrics } = this.#recorder
-        const text = await metrics.text()
-        response.setHeader('content-type', metrics.contentType)
+        const text = await this.#metrics.text()
+        response.setHeader('content-type', this.#metrics.contentType)
         response.end(text)
         return
       }
-      case '/api/status':
-        return json(response, 200, this.#recorder.linkedStatus())
-      case '/api/run':
-        return json(response, 200, observed.facts)
-      case '/api/curves':
-        return json(response, 200, this.#recorder.curves.points)
-      case '/api/returns':
-        return json(response, 200, this.#recorder.returns.points())
       case '/api/search':
         return json(response, 200, this.#search.view())
-      case '/api/events':
-        return json(response, 200, this.#recorder.journal.latest())
       case '/api/invitation': {
         const offers = { commands: this.#commands(), plays: observed.watch !== null, board: Boolean(observed.board) }
         return json(response, 200, { invitation: observed.invitation(), ...offers })
@@ -250,18 +250,6 @@ export function cannotServe(error: NodeJS.ErrnoException, { host, port }: HttpAd
   const why = error.code === 'EADDRINUSE' ? 'another program listens there' : error.message
   const message = `Cannot serve the dashboard on ${authority(host, port)}: ${why}; choose another address with ${flag('http', 'ADDR:PORT')}, or ${flag('no-http', true)}.`
   return new GrapevineError('http_address', 'local', message)
-}
-
-function listen(server: Server, { host, port }: HttpAddress): Promise<void> {
-  return new Promise((done, fail) => {
-    server.once('error', (error) => fail(cannotServe(error, { host, port })))
-    server.listen({ host, port }, () => {
-      server.removeAllListeners('error')
-      // A failed accept (no file handles left) must not end the daemon.
-      server.on('error', () => undefined)
-      done()
-    })
-  })
 }
 
 function isLoopback(host: string): boolean {

@@ -6,7 +6,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import type { Observed } from '../dashboard/source.ts'
-import { isSnapshotMix, type PeerEvent, type PeerState } from '../events.ts'
+import { isSnapshotMix, type PeerState } from '../events.ts'
 import { latestScore } from '../search/text.ts'
 import { statusOf } from '../status.ts'
 import { METRICS, type MetricName, type MetricSpec } from './metric-specs.ts'
@@ -14,7 +14,6 @@ import { METRICS, type MetricName, type MetricSpec } from './metric-specs.ts'
 export interface Metrics {
   readonly contentType: string
   text(): Promise<string>
-  count(event: PeerEvent): void
   close(): void
 }
 
@@ -117,24 +116,26 @@ export function createMetrics(observed: Observed): Metrics {
     delay.reset()
   }
 
+  const unsubscribe = observed.on((event) => {
+    if (event.event === 'refused') counters.get('grapevine_refused_total')?.inc({ code: event.code })
+    if (event.event === 'copy') counters.get('grapevine_search_copies_total')?.inc({ reason: event.reason })
+    if (event.event !== 'mix') return
+    counters.get('grapevine_mixes_total')?.inc({ strategy: event.strategy })
+    if (!isSnapshotMix(event)) return
+    counters.get('grapevine_mix_received_bytes_total')?.inc(event.bytes)
+    if (event.distance !== null) histograms.get('grapevine_mix_distance_ratio')?.observe(event.distance)
+    if (event.staleness !== null) histograms.get('grapevine_mix_staleness_updates')?.observe(event.staleness)
+    if (event.stalenessMs !== null) histograms.get('grapevine_mix_staleness_seconds')?.observe(event.stalenessMs / 1_000)
+  })
+
   return {
     contentType: registry.contentType,
     text() {
       collect()
       return registry.metrics()
     },
-    count(event) {
-      if (event.event === 'refused') counters.get('grapevine_refused_total')?.inc({ code: event.code })
-      if (event.event === 'copy') counters.get('grapevine_search_copies_total')?.inc({ reason: event.reason })
-      if (event.event !== 'mix') return
-      counters.get('grapevine_mixes_total')?.inc({ strategy: event.strategy })
-      if (!isSnapshotMix(event)) return
-      counters.get('grapevine_mix_received_bytes_total')?.inc(event.bytes)
-      if (event.distance !== null) histograms.get('grapevine_mix_distance_ratio')?.observe(event.distance)
-      if (event.staleness !== null) histograms.get('grapevine_mix_staleness_updates')?.observe(event.staleness)
-      if (event.stalenessMs !== null) histograms.get('grapevine_mix_staleness_seconds')?.observe(event.stalenessMs / 1_000)
-    },
     close() {
+      unsubscribe()
       delay.disable()
       registry.clear()
     },

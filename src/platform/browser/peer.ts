@@ -175,11 +175,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   const page = { size: 0, send: (name: string, data: unknown) => tell({ stream: 'peer', name, data }) }
   const recorder = new Recorder(observed, page)
   const reads: Readonly<Record<string, () => unknown>> = {
-    '/api/status': () => recorder.linkedStatus(),
-    '/api/curves': () => recorder.curves.points,
-    '/api/returns': () => recorder.returns.points(),
-    '/api/events': () => recorder.journal.latest(),
-    '/api/run': () => observed.facts,
+    ...recorder.routes,
     '/api/invitation': () => ({ invitation: null, commands: [...Object.keys(observed.commands), 'export'], plays: true }),
   }
   const commands: Readonly<Record<string, (peer: string) => unknown>> = { ...observed.commands, export: policy }
