@@ -44,8 +44,8 @@ function stateOfHeard({ state, connected }: PeerStatus['peers'][number], onHost:
 }
 
 /**
- * Whether a run on hosts ended because its peers failed or were killed. Hosts that were given back say nothing about that. `launcher` is
- * the launcher's last status: if it trained and outlived its hosts, the run ended as the launcher did.
+ * Whether a run on hosts ended because its peers failed or were killed. A peer that stopped because the user released its host
+ * (`givenBack`) is not counted. `launcher` is the launcher's last status: a launcher that trained and outlived its hosts decides alone.
  */
 export function hasRunFailed(peers: readonly Pick<HostRow, 'state' | 'givenBack'>[], launcher?: PeerStatus): boolean {
   if (launcher?.summary?.reason && !launcher.observing && launcher.launched?.every(hasEnded)) return launcher.summary.reason === 'failed'
