@@ -3,6 +3,8 @@
  * does not lengthen its own wait. Times are monotonic milliseconds. [ITU-T I.371, annex A; the Ethereum client Lodestar limits requests in
  * the same way]
  */
+import { setLatest } from './latest.ts'
+
 export interface Rate {
   /** The sustained rate, in units per second. */
   readonly perSecond: number
@@ -65,22 +67,14 @@ export class KeyedGcra {
   }
 
   take(key: string, nowMs: number, units = 1): number {
-    let limit = this.#byKey.get(key)
-    if (limit === undefined) {
-      if (this.#byKey.size >= this.#maxKeys) this.#prune(nowMs)
-      limit = new Gcra(this.#rate)
-    } else this.#byKey.delete(key)
-    this.#byKey.set(key, limit)
+    const limit = this.#byKey.get(key) ?? new Gcra(this.#rate)
+    if (!this.#byKey.has(key) && this.#byKey.size >= this.#maxKeys)
+      for (const [other, its] of this.#byKey) if (its.isIdle(nowMs)) this.#byKey.delete(other)
+    setLatest(this.#byKey, key, limit, this.#maxKeys)
     return limit.take(nowMs, units)
   }
 
   get size(): number {
     return this.#byKey.size
-  }
-
-  #prune(nowMs: number): void {
-    for (const [key, limit] of this.#byKey) if (limit.isIdle(nowMs)) this.#byKey.delete(key)
-    const [oldest] = this.#byKey.keys()
-    if (this.#byKey.size >= this.#maxKeys && oldest !== undefined) this.#byKey.delete(oldest)
   }
 }
