@@ -210,13 +210,16 @@ class Rows:
     def render(self, row):
         """Width, height and RGB bytes; 0, 0 and the reason where there is no picture."""
         try:
-            picture = self.worlds[row // self.agents].env.render()
+            picture = self.picture(row)
         except Exception as error:
             return 0, 0, reason_of(error).encode()
         picture = numpy.asarray(picture[-1] if isinstance(picture, list) and picture else picture)
         if picture.ndim != 3 or picture.shape[2] not in (3, 4) or picture.size == 0:
             return 0, 0, f"rendered an array of shape {list(picture.shape)}, which is not an RGB image".encode()
         return picture.shape[1], picture.shape[0], picture[:, :, :3].astype(numpy.uint8).tobytes()
+
+    def picture(self, row):
+        return self.worlds[row // self.agents].env.render()
 
     def goal_rewards(self, payload):
         # An instance that computes rewards never steps, so no reset would bring it new attributes.
@@ -319,25 +322,32 @@ class Rows:
 
     def begin(self, at, seed, options):
         """Until an episode has begun; a world that fails is made anew with another seed."""
-        if seed is not None:
-            self.faults[at].seed = seed
         self.forget_infos(at)
         while True:
-            instances.turn(at)
-            if seed is not None:
-                seed_globals(seed)
+            self.take_turn(at, seed)
             try:
-                self.attributes.give(at, self.worlds[at].env)
-                observations, infos = self.worlds[at].reset(seed, options)
-                self.see(at, observations, infos)
-                self.require_numbers(at)
-                self.admit(at)
-                return
+                return self.reset_world(at, seed, options)
             except TooManyRows:
                 raise
             except Exception as error:
                 self.replace(at, reason_of(error))
                 seed = self.faults[at].seed
+
+    def take_turn(self, at, seed):
+        instances.turn(at)
+        if seed is not None:
+            self.faults[at].seed = seed
+            seed_globals(seed)
+
+    def reset_world(self, at, seed, options):
+        self.attributes.give(at, self.worlds[at].env)
+        self.see(at, *self.worlds[at].reset(seed, options))
+        self.require_numbers(at)
+        self.admit(at)
+
+    def count_fault(self, at, reason):
+        self.faults[at].add(self.steps, reason)
+        self.notices.append({"row": at * self.agents, "reason": reason})
 
     def lose(self, at, reason):
         """Ends the episode of a world that failed."""
@@ -362,8 +372,7 @@ class Rows:
     def replace(self, at, reason):
         """Makes a world anew. Raises Refusal for one that does nothing but fail."""
         while True:
-            self.faults[at].add(self.steps, reason)
-            self.notices.append({"row": at * self.agents, "reason": reason})
+            self.count_fault(at, reason)
             try:
                 instances.close(self.worlds[at].env)
             except Exception:

@@ -6,8 +6,6 @@ copied as often as the rows need.
 
 from __future__ import annotations
 
-import contextlib
-import types
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -16,33 +14,30 @@ import numpy
 from .. import rows as single
 from ..caller import note_attributes
 from ..infos import numbers_of
-from ..life.chance import seed_globals
 from ..life.instances import instances
 from ..refusal import Refusal, reason_of
 from ..rows import LOST
-from ..sequences import TooManyRows
 from .batch import Batch, action_type
 from .description import vector_world
 
+ROW_CUT = "the episode of that row was cut"
+
 
 class Rows(single.Rows):
-    """`at` is always the first row of a vector environment."""
+    """`at` is always the first row of a vector environment. Only those rows have an entry in `worlds`; the others have None."""
 
     def __init__(self, task: Any, request: Mapping[str, Any], header: int) -> None:
         self._size: int = task.vector_size or request["count"]
-        self._world: Any = None
         super().__init__(task, request, header)  # type: ignore[no-untyped-call]
-        self._batches = {at: self._batch_of(at, self.worlds[at]) for at in range(0, self.count, self._size)}
-        # The entries serve only `render` from here on, and must not keep a replaced vector alive.
-        self.worlds = [self._drawn(row) for row in range(self.count)]
+        self._batches = {at: self._batch_of(at) for at in range(0, self.count, self._size)}
         self._notes_attributes = request.get("attributes") is not None
         self._action_type = action_type(self.form)
 
     def made(self, at: int) -> Any:
-        if at % self._size == 0:
-            instances.turn(at)
-            self._world = vector_world(self.task, {**self.arguments, **self.indexed[at]}, self._size)
-        return self._world
+        if at % self._size != 0:
+            return None
+        instances.turn(at)
+        return vector_world(self.task, {**self.arguments, **self.indexed[at]}, self._size)
 
     def reset(self, flags: bytes, seeds: Sequence[int | None], options: Any) -> int:
         self.rewards[:] = self.flags[:] = 0
@@ -55,8 +50,12 @@ class Rows(single.Rows):
                     self._report(at + row, numbers_of(batch.driver.info_of(batch.infos, row)))
             # Without autoreset, the batch has begun the episode that is asked for now.
             has_begun = not self.autoreset and self.ended and seeds[at] is None and options is None
-            if chosen.any() and not has_begun:
-                self._begin(at, seeds[at], options, None if chosen.all() else chosen)
+            if chosen.all() and not has_begun:
+                self.begin(at, seeds[at], options)
+            elif chosen.any() and not has_begun:
+                # An exception ends this process, because the answer to a reset cannot say that the other rows lost their episodes.
+                self.take_turn(at, seeds[at])
+                self._with_attributes(at).restart(chosen)
             self._show(at)
         self.ended = False
         return 0
@@ -74,8 +73,7 @@ class Rows(single.Rows):
             rows = slice(at, at + batch.used)
             instances.turn(at)
             try:
-                self.attributes.give(at, batch.driver, batch.driver.set_attr)
-                is_eventful = batch.step(actions[rows])
+                is_eventful = self._with_attributes(at).step(actions[rows])
             except Refusal:
                 raise
             except Exception as error:  # noqa: BLE001
@@ -123,35 +121,22 @@ class Rows(single.Rows):
         self.observations[rows][idle], self.masks[rows][idle] = 0, 1
         for row, reason in batch.false_starts.items():
             if row < batch.used:
-                self._count_fault(at + row, reason)
+                self.count_fault(at + row, reason, ROW_CUT)
         batch.false_starts.clear()
 
-    def _begin(self, at: int, seed: int | None, options: Any, chosen: Any = None) -> None:
-        """Resets the `chosen` rows, by default all. A vector that fails is created again with another seed."""
-        if seed is not None:
-            self.faults[at].seed = seed
-        while True:
-            batch = self._batches[at]
-            instances.turn(at)
-            if seed is not None:
-                seed_globals(seed)
-            try:
-                self.attributes.give(at, batch.driver, batch.driver.set_attr)
-                return batch.reset(seed, options) if chosen is None else batch.restart(chosen)
-            except TooManyRows:
-                raise
-            except Exception as error:
-                # The answer to a reset cannot say that the other rows lost their episodes, but the end of this process does.
-                if chosen is not None:
-                    raise
-                self._replace(at, reason_of(error))
-                seed = self.faults[at].seed
+    def reset_world(self, at: int, seed: int | None, options: Any) -> None:
+        self._with_attributes(at).reset(seed, options)
+
+    def _with_attributes(self, at: int) -> Batch:
+        batch = self._batches[at]
+        self.attributes.give(at, batch.driver, batch.driver.set_attr)
+        return batch
 
     def _lose(self, row: int, reason: str) -> None:
-        """By the rules of `lose`."""
+        """Ends the episode of one row after a bad value, with the penalty that `lose` gives a single environment."""
         faults = self.faults[row]
         faults.count_episode(1)
-        self._count_fault(row, reason)
+        self.count_fault(row, reason, ROW_CUT)
         self.rewards[row] = min(0, faults.lowest - self.returns[row]) if faults.of_task else 0
         self.terminated[row], self.truncated[row] = (LOST, 0) if faults.terminates else (0, LOST)
 
@@ -161,33 +146,22 @@ class Rows(single.Rows):
         rows = slice(at, at + used)
         self.rewards[rows] = self.returns[rows] = 0
         self.truncated[rows], self.over[rows] = LOST, self.present[rows]
-        self._replace(at, reason)
-        self._begin(at, self.faults[at].seed, None)
+        self.replace(at, reason)
+        self.begin(at, self.faults[at].seed, None)
         self._show(at)
         return used
 
-    def _replace(self, at: int, reason: str) -> None:
-        """Raises Refusal for a vector that does nothing but fail."""
-        while True:
-            self._count_fault(at, reason, "it was recreated and all its episodes were cut")
-            with contextlib.suppress(Exception):
-                instances.close(self._batches[at].driver)
-            try:
-                self._batches[at] = self._batch_of(at, self.made(at))
-                return
-            except Refusal as refusal:
-                if refusal.json["code"] != "make":
-                    raise
-                reason = refusal.json["reason"]
+    def replace(self, at: int, reason: str) -> None:
+        super().replace(at, reason)  # type: ignore[no-untyped-call]
+        self._batches[at] = self._batch_of(at)
 
-    def _batch_of(self, at: int, world: Any) -> Batch:
-        return Batch(world.env, self.form, min(self._size, self.count - at), self.limit)
+    def _batch_of(self, at: int) -> Batch:
+        return Batch(self.worlds[at].env, self.form, min(self._size, self.count - at), self.limit)
 
-    def _drawn(self, row: int) -> Any:
-        own = row % self._size
-        return types.SimpleNamespace(env=types.SimpleNamespace(render=lambda: self._batches[row - own].driver.picture(own)))
+    def picture(self, row: int) -> Any:
+        return self._batches[row - row % self._size].driver.picture(row % self._size)
 
-    def _count_fault(self, row: int, reason: str, outcome: str = "the episode of that row was cut") -> None:
+    def count_fault(self, row: int, reason: str, outcome: str = "it was recreated and all its episodes were cut") -> None:
         self.faults[row].add(self.steps, reason)
         self.notices.append({"row": row, "reason": f"{reason}; {outcome}"})
 
