@@ -29,9 +29,9 @@ from stable_baselines3.common.vec_env import VecEnv, VecNormalize, unwrap_vec_no
 from . import _swarm
 from ._loop import idle as _idle
 from ._loop import launched as _launched
-from ._loop.episodes import numbers_of
 from ._loop.essential import digests
 from ._parameters import Parameters, log
+from ._training.values import bridge
 
 # The callback whose `learn` runs in each thread. One that was interrupted, as a notebook's cell is, is told by nobody: the next one ends it.
 _training: dict[int, Swarm] = {}
@@ -125,7 +125,7 @@ class Swarm(BaseCallback):
         for info in self.locals.get("infos", ()):
             if "episode" in info:
                 self._returns.append(float(info["episode"]["r"]))
-                self._infos.append(numbers_of({key: value for key, value in info.items() if key not in _ADDED_BY_VEC_ENV}))
+                self._infos.append(bridge("infos").numbers_of({key: value for key, value in info.items() if key not in _ADDED_BY_VEC_ENV}))
         return True
 
     def _on_rollout_start(self) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from typing import Any
 
 import numpy
@@ -14,6 +14,7 @@ from numpy.typing import NDArray
 from .actions import mask_layout
 from .mask_sources import MASK, has_mask
 from .masks import BadMask
+from .vectors.batched import taken
 
 # As MAX_FILE_BYTES in learn/demonstrations/limits.ts.
 BYTES_MAX = 512 * 2**20
@@ -21,7 +22,7 @@ TOO_LARGE = f"the episodes take more than the limit of {BYTES_MAX >> 20} MiB; us
 
 
 class Arrays:
-    """Each grows by rows."""
+    """Named arrays to which rows are appended, up to BYTES_MAX in all."""
 
     def __init__(self) -> None:
         self._rows: dict[str, list[NDArray[Any]]] = defaultdict(list)
@@ -88,13 +89,7 @@ def of_minari(dataset: Any) -> Arrays:
         masks = (episode.observations if has_mask(seen, layout) else episode.infos or {}).get(MASK)
         for step in range(0 if masks is None else steps + 1):
             try:
-                arrays.add("action_masks", [layout.allowed(_row(masks, step), step == steps)])
+                arrays.add("action_masks", [layout.allowed(taken(masks, step), step == steps)])
             except (BadMask, IndexError):
                 raise ValueError(f"in episode {number}, step {step}, the action mask is missing or does not fit {done}") from None
     return arrays
-
-
-def _row(rows: Any, i: int) -> Any:
-    if isinstance(rows, Mapping):
-        return {key: _row(part, i) for key, part in rows.items()}
-    return tuple(_row(part, i) for part in rows) if isinstance(rows, tuple) else rows[i]

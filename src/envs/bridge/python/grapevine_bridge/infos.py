@@ -1,4 +1,4 @@
-"""The numbers and booleans of an `info`. Whatever else it holds costs nothing but those keys: nothing here raises."""
+"""The numbers and booleans of an `info`. Other entries are skipped, and nothing here raises. Training loops use this without Gymnasium."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from .observations import NUMBER_MAX
+from .rewards import NUMBER_MAX
 
 SUCCESS = "is_success"
 #: Always sent too, since it may stand in for `is_success`: envs/infos/read.ts.
@@ -46,7 +46,7 @@ def mean_of(infos: Iterable[Any]) -> dict[str, float]:
 
 
 def _number(value: Any) -> float | None:
-    """Also of a list, an array or a tensor with one element."""
+    """The number in a value, which may be a list, an array or a tensor with one element."""
     try:
         if isinstance(value, (list, tuple)):
             (value,) = value

@@ -11,13 +11,13 @@ import numpy
 from gymnasium import spaces
 
 from .refusal import Refusal, Trouble
+from .rewards import NUMBER_MAX
 from .sequences import SequencePart, unset_rows
 
-# As OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN and NUMBER_MAX in envs/limits.ts, which say why.
+# As OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX and PICTURE_SIDE_MIN in envs/limits.ts, which say why.
 NUMBERS_MAX = 4_194_304
 ONE_HOT_MAX = 65_536
 PICTURE_SIDE_MIN = 8
-NUMBER_MAX = 9e18
 # Bounds that differ from element to element are told for this many elements at most (3 MB of text); beyond it the widest two stand for all.
 BOUNDS_MAX = 32_768
 # Elements beyond which NumPy takes threads for a product, which would be in each other's way.

@@ -14,8 +14,8 @@ from gymnasium import spaces
 from .actions import CHOICES_MAX
 from .life.instances import instances
 from .mask_sources import MASK
-from .observations import NUMBER_MAX
 from .refusal import Refusal, reason_of
+from .rewards import NUMBER_MAX
 
 # Gymnasium's step returns this many values, and that of the older Gym one fewer.
 STEP_VALUES = 5

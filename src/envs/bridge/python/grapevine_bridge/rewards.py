@@ -7,8 +7,10 @@ from typing import Any
 
 import numpy
 
-from .observations import NUMBER_MAX
 from .refusal import Trouble
+
+# The largest magnitude of a reward, an observation or a metric. envs/limits.ts has the same constant, and says why.
+NUMBER_MAX = 9e18
 
 
 def reward_of(reward: Any) -> float:

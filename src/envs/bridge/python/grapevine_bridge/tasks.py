@@ -133,7 +133,7 @@ def from_file(gymnasium, path, module, before):
     if len(new) > 1:
         raise Refusal("several", names=new, module=os.path.splitext(name)[0])
     classes = [value for value in vars(module).values() if inspect.isclass(value) and value.__module__ == module.__name__ and not zoo.is_in_turns(value)]
-    classes = [one for one in classes if issubclass(one, gymnasium.Env) or {"possible_agents", "step"} <= set(dir(one)) or is_parallel(one)]
+    classes = [one for one in classes if issubclass(one, gymnasium.Env) or {"possible_agents", "step"} <= set(dir(one)) or has_base(one, "ParallelEnv")]
     last = [one for one in classes if not any(one in other.__mro__[1:] for other in classes)]
     if not last and any(map(is_old_gym, vars(module).values())):
         raise Refusal("kind", kind="old gym")
@@ -165,10 +165,6 @@ def old_gym_ids():
     registry = getattr(sys.modules.get("gym.envs.registration"), "registry", {})
     ids = list(getattr(registry, "env_specs", registry))
     return ids + [re.sub(r"-v\d+$", "", one) for one in ids]
-
-
-def is_parallel(one):
-    return any(base.__name__ == "ParallelEnv" for base in one.__mro__)
 
 
 def limited(gymnasium, env, limit):

@@ -5,7 +5,7 @@ The other side has an observation as a flat row, and wants the action as one. Th
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 import numpy
@@ -13,6 +13,7 @@ from gymnasium import spaces
 from numpy.typing import NDArray
 
 from ..actions import Numbers
+from ..demonstrations import leaves
 from ..mask_sources import MASK
 from ..refusal import Trouble, reason_of
 from .roles import Role
@@ -59,21 +60,13 @@ def _observation(role: Role, row: NDArray[numpy.float32], flags: NDArray[numpy.i
 
 
 def _columns(role: Role, action: Any) -> tuple[list[float], list[float]]:
-    """Its choices, counted from 0, and its numbers."""
+    """The discrete parts of an action, counted from 0, and its continuous parts."""
     choices: list[float] = []
     numbers: list[float] = []
-    for leaf, value in zip(role.actions.leaves, _leaves(role.actions.space, action)):
+    for leaf, (*_, value) in zip(role.actions.leaves, leaves("action", role.actions.space, action)):
         is_numbers = isinstance(leaf, Numbers)
         flat = numpy.array(value, float).reshape(leaf.size if is_numbers else len(leaf.counts))
         if not numpy.isfinite(flat).all():
             raise ValueError
         (numbers if is_numbers else choices).extend((flat if is_numbers else flat - leaf.start).tolist())
     return choices, numbers
-
-
-def _leaves(space: Any, value: Any) -> Iterator[Any]:
-    if not isinstance(space, (spaces.Dict, spaces.Tuple)):
-        yield value
-        return
-    for key, inner in space.items() if isinstance(space, spaces.Dict) else enumerate(space):
-        yield from _leaves(inner, value[key])

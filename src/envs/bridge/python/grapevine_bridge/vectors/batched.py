@@ -13,8 +13,9 @@ from gymnasium import spaces
 from numpy.typing import NDArray
 
 from ..masks import BadMask, MaskLayout
-from ..observations import NUMBER_MAX, rows_without, surely_numbers, wrong
+from ..observations import rows_without, surely_numbers, wrong
 from ..refusal import Trouble
+from ..rewards import NUMBER_MAX
 from ..sequences import SequencePart
 
 Array = NDArray[Any]
