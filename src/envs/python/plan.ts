@@ -6,8 +6,10 @@
  * one that the caller writes to a Python process itself (direct-steps.ts). The process then writes its result to a shared answer file, and
  * announces it with a receipt on a pipe.
  */
+
 import type { MessagePort } from 'node:worker_threads'
 import { GrapevineError } from '../../util/errors.ts'
+import { sharedWords } from '../../util/threads/shared.ts'
 import type { Picture } from '../picture.ts'
 import { padded, type RowsLayout, rowsLayout } from './frames.ts'
 import { SHARED_BYTES_MAX, TEXT_BYTES_MAX } from './limits.ts'
@@ -188,8 +190,4 @@ export function firstRowInPeer({ options, description }: BridgePlan): number {
 /** `parts` nearly equal whole numbers that add up to `total`. */
 function divided(total: number, parts: number): number[] {
   return Array.from({ length: parts }, (_, i) => Math.floor(((i + 1) * total) / parts) - Math.floor((i * total) / parts))
-}
-
-function sharedWords(count: number): Int32Array {
-  return new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT * count))
 }

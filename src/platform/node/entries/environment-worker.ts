@@ -2,83 +2,78 @@
  * Entry point of an environment thread (see modules/threaded). It creates its share of a custom module's instances, and sleeps between
  * requests.
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { receiveMessageOnPort, workerData } from 'node:worker_threads'
+import { type MessagePort, receiveMessageOnPort, workerData } from 'node:worker_threads'
+import { allocateActions, allocateBuffers } from '../../../envs/buffers.ts'
 import { readInfo } from '../../../envs/infos/read.ts'
 import { closeAtExit, watchCalls } from '../../../envs/python/life/instances.ts'
 import { vectorOfInstances } from '../../../envs/registry.ts'
 import type { FaultTeller } from '../../../envs/types.ts'
 import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
 import { passPrintsOn } from '../../../util/prints.ts'
+import { withSharedArrays } from '../../../util/threads/shared.ts'
 import { LEARNER_NICENESS } from '../limits.ts'
 import { registerOwnModule } from '../modules/own-module.ts'
+import type { Created, FinalInfos, WorkerCalls, WorkerJob } from '../modules/threaded/protocol.ts'
 import {
-  ANSWERED,
   ASKED,
   CALLS,
-  type Created,
+  type Call,
   ENDED,
-  type FinalInfos,
-  LIFE,
-  type Notice,
-  type Request,
+  failure,
+  type Link,
+  OPENING,
+  type Reply,
   RUNNING,
-  type SharedRows,
+  respond,
   STEPS,
-  type WorkerData,
-} from '../modules/threaded/protocol.ts'
+  setLife,
+} from '../modules/transport/protocol.ts'
 import { lowerPriority } from '../priority.ts'
-import { plainError } from '../threads/thread-errors.ts'
 
-const { module, masked, options, first, words, pulse, port } = workerData as WorkerData
+const link = workerData as WorkerJob & Link
+const { module, masked, options, first, words, port } = link
+/** The id of the call in progress, or else of the next one. */
+let id = OPENING
 
-const say = (notice: Notice) => port.postMessage(notice)
-const fail = (error: unknown) => say({ kind: 'failed', error: plainError(error) })
-
-function publish(place: number, value: number): void {
-  Atomics.store(words, place, value)
-  Atomics.notify(words, ANSWERED)
-  Atomics.add(pulse, 0, 1)
-  Atomics.notify(pulse, 0)
-}
+const say = (reply: Reply) => port.postMessage(reply)
 
 closeAtExit()
-process.on('uncaughtExceptionMonitor', fail)
-process.on('exit', () => publish(LIFE, ENDED))
-publish(LIFE, RUNNING)
-passPrintsOn((text) => say({ kind: 'printed', text }))
+process.on('uncaughtExceptionMonitor', (error) => say(failure(id, error)))
+process.on('exit', () => setLife(link, ENDED))
+setLife(link, RUNNING)
+passPrintsOn((printed) => say({ printed }))
 watchCalls(() => Atomics.add(words, CALLS, 1))
 lowerPriority(LEARNER_NICENESS)
 
 const faults: FaultTeller | undefined =
-  first === null ? undefined : { first, tell: (message) => say({ kind: 'fault', message }), stepped: () => Atomics.add(words, STEPS, 1) }
+  first === null ? undefined : { first, tell: (fault) => say({ fault }), stepped: () => Atomics.add(words, STEPS, 1) }
 const vector = vectorOfInstances(await registerOwnModule(module), options, () => masked, faults)
 const { observationSpace, actionSpace, actionMasks, team, movers } = vector
-let rows: SharedRows
+const rows = {
+  ...withSharedArrays({ ...allocateBuffers(vector), actions: allocateActions(actionSpace, vector.count) }),
+  masks: actionMasks && withSharedArrays(actionMasks),
+  team: team && withSharedArrays(team),
+  movers: movers && withSharedArrays(movers),
+}
 
-function serve(request: Request | undefined): unknown {
-  switch (request?.kind) {
-    case undefined:
-      vector.step(rows.actions, rows)
-      return finalInfos((row) => team?.over[row] ?? rows.terminated[row]! | rows.truncated[row]!)
-    case 'share':
-      rows = request.rows
-      return undefined
-    case 'reset':
-      return vector.reset(request.seed, rows.observations)
-    case 'restart':
-      vector.restart!(request.flags, rows.observations)
-      return finalInfos((row) => request.flags[row]!)
-    case 'save':
-      return vector.saveState!()
-    case 'restore':
-      return vector.restoreState!(request.bytes)
-    case 'render':
-      return vector.render!(request.row)
-    case 'close':
-      // The exit closes every instance, and ends the processes that they started.
-      return process.exit()
-  }
+const calls: WorkerCalls = {
+  reset: (seed) => vector.reset(seed, rows.observations),
+  restart(flags) {
+    vector.restart!(flags, rows.observations)
+    return finalInfos((row) => flags[row]!)
+  },
+  saveState: () => vector.saveState!(),
+  restoreState: (bytes) => vector.restoreState!(bytes),
+  render: (row) => vector.render!(row),
+  // The exit closes every instance, and ends the processes that they started.
+  close: () => process.exit(),
+}
+
+function step(): FinalInfos | undefined {
+  vector.step(rows.actions, rows)
+  return finalInfos((row) => team?.over[row] ?? rows.terminated[row]! | rows.truncated[row]!)
 }
 
 /**
@@ -106,10 +101,10 @@ function shareFlags(): void {
 }
 
 const [saves, draws] = [vector.saveState !== undefined, vector.render !== undefined]
-const players = movers === undefined ? 1 : 2
-say({ kind: 'answer', value: { observationSpace, actionSpace, agents: team?.agents ?? 1, players, saves, draws } satisfies Created })
-for (let answered = 1, turnedAtMs = 0; ; answered = (answered + 1) | 0) {
-  publish(ANSWERED, answered)
+respond(link, { id, value: { observationSpace, actionSpace, rows, saves, draws } satisfies Created })
+for (let turnedAtMs = 0; ; ) {
+  const answered = id
+  id = (id + 1) | 0
   // Yield to the event loop as often as the learner thread does, so that the module's timers and callbacks run.
   if (performance.now() - turnedAtMs >= PROGRESS_INTERVAL_MS) {
     await nextTurn()
@@ -117,10 +112,11 @@ for (let answered = 1, turnedAtMs = 0; ; answered = (answered + 1) | 0) {
   }
   while (Atomics.load(words, ASKED) === answered) Atomics.wait(words, ASKED, answered)
   try {
-    const value = serve(receiveMessageOnPort(port)?.message)
+    const call: Call | undefined = receiveMessageOnPort(port as MessagePort)?.message[0]
+    const value = call === undefined ? step() : Reflect.get(calls, call.method)(...call.args)
     shareFlags()
-    if (value !== undefined) say({ kind: 'answer', value })
+    respond(link, value === undefined ? undefined : { id, value })
   } catch (error) {
-    fail(error)
+    respond(link, failure(id, error))
   }
 }

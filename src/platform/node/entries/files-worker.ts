@@ -2,6 +2,7 @@
  * Entry point of the thread that finds the files that a custom environment module uses. The thread imports the module, creates and resets
  * one instance, and reports which files were imported and read.
  */
+
 import { realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { workerData } from 'node:worker_threads'
@@ -19,14 +20,12 @@ import { withoutTrials } from '../../../envs/trials/option.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { watchOpened } from '../modules/opened.ts'
 import { importOwn, isGrapevines, modulesOf } from '../modules/sources.ts'
+import { ENDED, type Link, OPENING, respond, setLife } from '../modules/transport/protocol.ts'
 import type { FilesJob } from '../modules/used-files.ts'
 
-const { file, options, isRemote, port, ended } = workerData as FilesJob
+const { file, options, isRemote, ...link } = workerData as FilesJob & Link
 
-process.on('exit', () => {
-  Atomics.store(ended, 0, 1)
-  Atomics.notify(ended, 0)
-})
+process.on('exit', () => setLife(link, ENDED))
 
 // Math.random is seeded, so that an environment that picks its first level at random opens the same file on every peer.
 const random = seededRandom(0, 'files')
@@ -39,7 +38,8 @@ const id = registerModule(file, exported, '1', false)
 for (let attempt = 0; attempt < TRACKING_ATTEMPTS; attempt++) if (await (isRemote ? beginsLater(attempt) : begins(attempt))) break
 const named = realpathSync(file)
 const read = opened().filter((path) => !isGrapevines(path))
-port.postMessage({ named, folder: dirname(named), modules: modulesOf(file).map((path) => ({ path })), opened: read } satisfies UsedFiles)
+const value: UsedFiles = { named, folder: dirname(named), modules: modulesOf(file).map((path) => ({ path })), opened: read }
+respond(link, { id: OPENING, value })
 // An environment may have left timers behind.
 process.exit()
 

@@ -1,4 +1,5 @@
 /** Entry point of the thread that owns the instances of an asynchronous module for the thread that started it (modules/remote). */
+
 import { workerData } from 'node:worker_threads'
 import { asProgram, keepOpen } from '../../../envs/python/life/instances.ts'
 import { ENDING_POLL_MS } from '../../../envs/python/life/limits.ts'
@@ -7,18 +8,17 @@ import { messageOf } from '../../../util/errors.ts'
 import { passPrintsOn, showPrinted } from '../../../util/prints.ts'
 import { importedModule } from '../modules/own-module.ts'
 import { InstanceOwner } from '../modules/remote/owner.ts'
-import { ENDED, type OwnerData, type Reply } from '../modules/remote/protocol.ts'
-import { plainError } from '../threads/thread-errors.ts'
+import { ENDED, failure, type Link, OPENING, type Reply, respond, setLife } from '../modules/transport/protocol.ts'
 
-const { file, port, words } = workerData as OwnerData
+const { file, ...link } = workerData as Link & { readonly file: string }
 
-passPrintsOn((printed) => port.postMessage({ printed } satisfies Reply))
+passPrintsOn((printed) => link.port.postMessage({ printed } satisfies Reply))
 // A callback of a socket or a timer may throw, and nothing can catch that. Its instance then fails or hangs in a later call.
 process.on('uncaughtException', (error) =>
   showPrinted(`grapevine: The environment threw outside a call: ${error?.stack ?? messageOf(error)}\n`),
 )
 // This thread counts as open until it exits, so that the client waits for its instances to close.
-keepOpen(() => Atomics.store(words, ENDED, 1))
+keepOpen(() => setLife(link, ENDED))
 
 let owner: InstanceOwner | undefined
 const watch = setInterval(async () => {
@@ -31,10 +31,9 @@ const watch = setInterval(async () => {
 try {
   owner = new InstanceOwner({ name: file, ...(await importedModule(file)) })
 } catch (error) {
-  // The client's first call asks for the description.
-  port.postMessage({ id: 1, error: { ...plainError(error), stack: undefined } } satisfies Reply)
+  respond(link, failure(OPENING, error))
   process.exit()
 }
-owner.serve(port, words)
+owner.serve(link)
 // All further code of this thread is the module's, so that each process that it starts ends with the thread.
 void asProgram(file, () => new Promise(() => undefined))

@@ -8,9 +8,10 @@
  * Each field has its own memory, which is reallocated only if the field outgrows it. The writer announces new memory in a message before it
  * counts the state as complete, and the reader checks for messages after it has read that counter.
  */
+
 import type { Room } from '../../../learn/state.ts'
 import type { LearnerState, StateArray } from '../../../ports/replica.ts'
-import { sharedWords } from '../modules/threaded/protocol.ts'
+import { sharedWords } from '../../../util/threads/shared.ts'
 
 const BEGUN = 0
 const DONE = 1

@@ -27,7 +27,7 @@ import { watchingDraws } from './import-draws.ts'
 import { keepPrintsApart } from './prints.ts'
 import { remoteModule } from './remote/instance.ts'
 import { importFault, importOwn } from './sources.ts'
-import { threadedVector } from './threaded/transport.ts'
+import { threadedVector } from './threaded/vector.ts'
 import { usedFilesOf } from './used-files.ts'
 
 /** The modules that `loadOwnModule` has imported in this thread, and those that turned out to be asynchronous. */

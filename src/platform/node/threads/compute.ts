@@ -3,6 +3,7 @@
  * one helper thread. The helper starts with the first large array and does not keep the process alive. If it crashes, its pending calls
  * reject and the next call starts a new helper.
  */
+
 import type { Replica } from '../../../ports/replica.ts'
 import type { TensorFile } from '../../../ports/tensors.ts'
 import type { Compute, FrozenReplica, Pass } from '../../../ports/workers.ts'
@@ -11,6 +12,7 @@ import { GrapevineError } from '../../../util/errors.ts'
 import { arrayBytes, Garbage, markSeldom } from '../../../util/garbage.ts'
 import { takeMadeBytes } from '../../../util/memory.ts'
 import { parameterDigest } from '../../../util/sha256.ts'
+import { shared } from '../../../util/threads/shared.ts'
 import { chunkDigests, freezeReplica } from '../../../wire/frozen.ts'
 import type { ComputeCalls } from '../entries/compute-worker.ts'
 import { INLINE_PASS_BYTES, PASSED_GARBAGE_BYTES } from '../limits.ts'
@@ -84,12 +86,4 @@ export class ThreadCompute implements Compute {
 function lost(failure: ThreadFailure): GrapevineError<'helper_lost'> {
   const reason = failure.kind === 'threw' ? failure.message : failure.kind === 'ended' ? 'this peer is stopping' : 'it ended by itself'
   return new GrapevineError('helper_lost', 'local', `The helper thread did not finish its work because ${reason}.`, { reason })
-}
-
-/** Returns the array in shared memory, so that a message can pass it without a copy. It is copied only if it is not shared yet. */
-function shared<T extends Float32Array | Uint8Array>(array: T): T {
-  if (array.buffer instanceof SharedArrayBuffer) return array
-  const bytes = new Uint8Array(new SharedArrayBuffer(array.byteLength))
-  bytes.set(new Uint8Array(array.buffer, array.byteOffset, array.byteLength))
-  return (array instanceof Float32Array ? new Float32Array(bytes.buffer) : bytes) as T
 }

@@ -1,8 +1,9 @@
 /** The thread of a preflight. Its errors say in which call of the user's code it crashed or hung. */
+
 import { GrapevineError } from '../../../util/errors.ts'
+import { sharedWords } from '../../../util/threads/shared.ts'
 import { closeOnSignals } from '../interrupts.ts'
 import { LEARNER_STOP_MS } from '../limits.ts'
-import { sharedWords } from '../modules/threaded/protocol.ts'
 import { CalledThread } from './called-thread.ts'
 import { CALLS, PREFLIGHT_WORDS, STAGE, STAGES, type Stage } from './preflight-protocol.ts'
 import type { Calls, ResultOf } from './serve-calls.ts'

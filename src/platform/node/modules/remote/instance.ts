@@ -1,4 +1,5 @@
 /** Stands in for a module whose instances live in an owner (protocol.ts), so that the rest of the code sees a synchronous environment. */
+
 import { isDeepStrictEqual } from 'node:util'
 import { isMakingCopy } from '../../../../envs/module/instance.ts'
 import { AHEAD } from '../../../../envs/module/members.ts'
@@ -6,17 +7,20 @@ import type { Exported } from '../../../../envs/module/module.ts'
 import { isLeaving } from '../../../../envs/python/life/threads.ts'
 import type { Ahead, Opponent } from '../../../../envs/types.ts'
 import { portable } from '../attributes.ts'
-import { type Connection, connectionTo } from './connection.ts'
-import { type InstanceFacts, MODULE, type ModuleFacts } from './protocol.ts'
+import type { Connection } from '../transport/connection.ts'
+import { HOST } from '../transport/protocol.ts'
+import { ownerOf } from './connect.ts'
+import type { InstanceFacts, ModuleFacts } from './protocol.ts'
 
 /** Blocks until the owner has loaded the module, and throws what that threw. */
 export function remoteModule(file: string): Pick<ModuleFacts, 'exported' | 'files' | 'version'> {
-  const connection = connectionTo(file)
-  const { exported, opponents, ...source } = connection.call(MODULE, 'describe') as ModuleFacts
+  const { connection, exported, opponents, ...source } = ownerOf(file)
   const opponent =
     (name: string): Opponent =>
-    (observation, mask, random) =>
-      connection.call(MODULE, 'opponent', name, observation, mask, random.uint32()) as ReturnType<Opponent>
+    (observation, mask, random) => {
+      const id = connection.begin({ instance: HOST, method: 'opponent', args: [name, observation, mask, random.uint32()] })
+      return connection.result(id, 'opponent') as ReturnType<Opponent>
+    }
   let last: { readonly options: Exported; readonly facts: InstanceFacts } | undefined
   // Most instances outside training are made only for their spaces. If those are known, an instance is not created before it is used.
   const make = (options: Exported): unknown => {
@@ -30,9 +34,11 @@ export function remoteModule(file: string): Pick<ModuleFacts, 'exported' | 'file
   return { ...source, exported: { ...exported, make, opponents: played } }
 }
 
+let instances = HOST
+
 class RemoteInstance {
   readonly #connection: Connection
-  readonly #number: number
+  readonly #number = ++instances
   /** The options of `make`, until that call has begun. `#making` is its id, until its result has been taken. */
   #unmade: Exported | null
   #making: number | null = null
@@ -41,7 +47,6 @@ class RemoteInstance {
 
   constructor(connection: Connection, options: Exported) {
     this.#connection = connection
-    this.#number = connection.newInstance()
     this.#unmade = portable(options)
   }
 
@@ -71,13 +76,13 @@ class RemoteInstance {
   }
 
   #beginMake(): void {
-    if (this.#unmade !== null) this.#making = this.#connection.begin(this.#number, 'make', [this.#unmade])
+    if (this.#unmade !== null) this.#making = this.#connection.begin({ instance: this.#number, method: 'make', args: [this.#unmade] })
     this.#unmade = null
   }
 
   #begin(method: string, args: readonly unknown[]): void {
     this.#beginMake()
-    this.#begun = { method, id: this.#connection.begin(this.#number, method, args) }
+    this.#begun = { method, id: this.#connection.begin({ instance: this.#number, method, args }) }
   }
 
   /** The id of the call, which begins now unless it has begun ahead. */

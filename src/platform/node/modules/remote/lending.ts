@@ -2,7 +2,7 @@
 import { BroadcastChannel, threadId } from 'node:worker_threads'
 import { lentFile } from '../../../../envs/source.ts'
 import { InstanceOwner, type Source, type Watching } from './owner.ts'
-import { type Greeting, PULSE } from './protocol.ts'
+import type { Greeting } from './protocol.ts'
 
 export interface Loan {
   /** What other threads of this process give as `--env`. */
@@ -20,9 +20,7 @@ export function lend(source: Source, watching: Watching): Loan {
   const lobby = new BroadcastChannel(file)
   lobby.addEventListener('message', (event) => {
     const { channel, words } = (event as MessageEvent<Greeting>).data
-    owner.serve(new BroadcastChannel(channel), words)
-    Atomics.add(words, PULSE, 1)
-    Atomics.notify(words, PULSE)
+    owner.serve({ port: new BroadcastChannel(channel), words })
   })
   const closeAtExit = (): void => void owner.close()
   process.on('exit', closeAtExit)

@@ -1,4 +1,5 @@
 /** The owner's side of remote instances (protocol.ts): it creates and calls the instances of one environment for any number of clients. */
+
 import { DATA_MEMBERS, methodsOf } from '../../../../envs/module/members.ts'
 import { type Exported, moduleParts } from '../../../../envs/module/module.ts'
 import { isPromise, refuseUnawaited } from '../../../../envs/module/promises.ts'
@@ -12,10 +13,10 @@ import { showPrinted } from '../../../../util/prints.ts'
 import { seededRandom } from '../../../../util/random.ts'
 import { systemClock } from '../../clock.ts'
 import { LEARNER_HANG_MS } from '../../limits.ts'
-import { plainError } from '../../threads/thread-errors.ts'
 import { followingAttributes } from '../attributes.ts'
+import { type Answer, type Call, ENDED, failure, HOST, LIFE, type Link, OPENING, RUNNING, respond, setLife } from '../transport/protocol.ts'
 import { plain } from './plain.ts'
-import { type Call, ENDED, type InstanceFacts, MODULE, type ModuleFacts, type Port, PULSE, type Reply } from './protocol.ts'
+import type { InstanceFacts, ModuleFacts } from './protocol.ts'
 
 /** The milliseconds that a call in progress may delay `close`. A step that never settles must not keep its instance open. */
 const SETTLING_MS = 1_000
@@ -46,9 +47,7 @@ interface Instance {
   calledAtMs: number
 }
 
-interface Client {
-  readonly port: Port
-  readonly words: Int32Array
+interface Client extends Link {
   readonly instances: Map<number, Instance>
 }
 
@@ -68,7 +67,7 @@ export class InstanceOwner {
     this.#onThrown = onThrown
   }
 
-  serve(port: Port, words: Int32Array): void {
+  serve({ port, words }: Link): void {
     // The new client may replace one that hung, and need the ports of its instances.
     for (const client of this.#clients) if (isAbandoned(client)) void this.#closeInstances(client)
     const client: Client = { port, words, instances: new Map() }
@@ -76,6 +75,8 @@ export class InstanceOwner {
     port.addEventListener('message', (event) => {
       for (const call of (event as MessageEvent<readonly Call[]>).data) this.#take(client, call)
     })
+    setLife(client, RUNNING)
+    respond(client, { id: OPENING, value: plain(this.#facts) })
   }
 
   /** Closes all instances side by side, and then the ports. An instance that is idle gets its `close` before this function returns. */
@@ -83,9 +84,9 @@ export class InstanceOwner {
     const clients = [...this.#clients]
     this.#clients.clear()
     await Promise.all(clients.map((client) => this.#closeInstances(client)))
-    for (const { port, words } of clients) {
-      Atomics.store(words, ENDED, 1)
-      port.close()
+    for (const client of clients) {
+      setLife(client, ENDED)
+      client.port.close()
     }
   }
 
@@ -107,13 +108,10 @@ export class InstanceOwner {
   }
 
   /** Returns a promise only if the call did, because a synchronous environment may overwrite its result in the next call. */
-  #answer({ port, words }: Client, instance: Instance, call: Call): Promise<void> | undefined {
+  #answer(client: Client, instance: Instance, call: Call): Promise<void> | undefined {
     const { id } = call
-    const send = (reply: Reply): void => {
-      if (Atomics.load(words, ENDED) === 1) return
-      port.postMessage(reply)
-      Atomics.add(words, PULSE, 1)
-      Atomics.notify(words, PULSE)
+    const send = (reply: Answer): void => {
+      if (Atomics.load(client.words, LIFE) !== ENDED) respond(client, reply)
     }
     const succeed = (value: unknown): void => {
       // A promise within a result would reach the client as an empty object.
@@ -122,10 +120,10 @@ export class InstanceOwner {
     }
     const fail = (error: unknown): void => {
       if (!(error instanceof GrapevineError)) this.#onThrown?.(error)
-      send({ id, error: { ...plainError(error), stack: error instanceof Error ? error.stack : undefined } })
+      send(failure(id, error))
     }
     try {
-      const returned = call.instance === MODULE || call.method === 'make' ? this.#callModule(call) : callInstance(instance, call)
+      const returned = call.instance === HOST || call.method === 'make' ? this.#callModule(call) : callInstance(instance, call)
       if (isPromise(returned)) return Promise.resolve(returned).then(succeed).catch(fail)
       succeed(returned)
     } catch (error) {
@@ -136,7 +134,6 @@ export class InstanceOwner {
 
   #callModule({ method, args }: Call): unknown {
     if (method === 'make') return this.#make(args[0] as Exported)
-    if (method === 'describe') return this.#facts
     const [opponent, observation, mask, seed] = args as [string, Float32Array, Uint8Array, number]
     return this.#opponents![opponent]!(observation, mask, seededRandom(seed, 'opponent'))
   }

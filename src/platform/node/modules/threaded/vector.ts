@@ -1,12 +1,14 @@
 /**
- * The transport to worker threads, each of which imports an environment module and steps its share of the instances in order. Steps, faults
+ * A vector over worker threads, each of which imports an environment module and steps its share of the instances in order. Steps, faults
  * and saved states equal those of a single thread bit for bit, unless instances share state through the module. The threads end on `close`,
  * or when the process exits.
  */
+
+import type { Worker } from 'node:worker_threads'
 import { besideOthers, hasIndex, withIndex, withRole } from '../../../../envs/indexed.ts'
 import type { Picture } from '../../../../envs/picture.ts'
 import { keepOpen } from '../../../../envs/python/life/instances.ts'
-import { claimIndex, releaseIndex } from '../../../../envs/python/life/threads.ts'
+import { awaitThreads, claimIndex, releaseIndex } from '../../../../envs/python/life/threads.ts'
 import { LEAVE_WATCH_MS } from '../../../../envs/python/limits.ts'
 import { packStates, unpackStates } from '../../../../envs/singles/states.ts'
 import type { BoxSpace, Space, ThreadedJob, VectorEnvironment } from '../../../../envs/types.ts'
@@ -14,10 +16,13 @@ import { closedError, type Transport } from '../../../../envs/workers/transport.
 import { WorkerVector } from '../../../../envs/workers/vector.ts'
 import type { EpisodeInfo } from '../../../../ports/info.ts'
 import type { OwnModule } from '../../../../ports/learner-settings.ts'
-import { GrapevineError } from '../../../../util/errors.ts'
+import { flag } from '../../../../util/advice.ts'
+import { GrapevineError, messageOf } from '../../../../util/errors.ts'
+import { sharedWords } from '../../../../util/threads/shared.ts'
 import { portable } from '../attributes.ts'
-import { type Created, type FinalInfos, type Request, type SharedRows, sharedRows, sharedWords } from './protocol.ts'
-import { EnvironmentWorker } from './worker.ts'
+import { Connection, type GiveUp, startHost } from '../transport/connection.ts'
+import { ENDED, HOST, STARTING } from '../transport/protocol.ts'
+import type { Created, FinalInfos, WorkerCalls, WorkerJob } from './protocol.ts'
 
 /**
  * Milliseconds in one call after which a worker is suspected of hanging. This is longer than most simulators take to reset, and a third of
@@ -25,9 +30,12 @@ import { EnvironmentWorker } from './worker.ts'
  */
 const OVERDUE_MS = 10_000
 
+/** The time that a worker has to start, in milliseconds. It normally takes 0.2 s, but far longer if dozens start at once on busy cores. */
+const START_TIMEOUT_MS = 120_000
+
 /** A worker and the instances that it steps: from `from` up to but excluding `to`. */
 interface Share {
-  readonly worker: EnvironmentWorker
+  readonly worker: Connection
   readonly from: number
   readonly to: number
 }
@@ -36,7 +44,7 @@ interface Lane extends Share {
   /** The worker's rows in the vector run from `first` up to but excluding `end`. */
   readonly first: number
   readonly end: number
-  readonly rows: SharedRows
+  readonly rows: Created['rows']
 }
 
 /** Blocks until all instances are created. If one fails, closes the others and throws what a single thread would. */
@@ -44,8 +52,15 @@ export function threadedVector(module: OwnModule, { id, count, options, masked, 
   const pulse = sharedWords(1)
   const indices: number[] = []
   const shares: Share[] = []
+  const threads: Worker[] = []
   const close = keepOpen(() => {
-    EnvironmentWorker.closeAll(shares.map(({ worker }) => worker))
+    const listen = () => {
+      for (const { worker } of shares) worker.listen()
+    }
+    send(shares, 'close', () => [])
+    awaitThreads(listen, threads)
+    listen()
+    for (const thread of threads) void thread.terminate()
     for (const index of indices) releaseIndex(index)
   })
   try {
@@ -56,21 +71,35 @@ export function threadedVector(module: OwnModule, { id, count, options, masked, 
       const [from, to] = [Math.floor((i * count) / workers), Math.floor(((i + 1) * count) / workers)]
       const own = Array.from({ length: to - from }, (_, k) => withIndex(portable(withRole(options)), indices[from + k] ?? 0))
       const first = faults === undefined ? null : faults.first + from
-      shares.push({ worker: new EnvironmentWorker({ module, masked, options: own, first }, pulse, faults), from, to })
+      const host = startHost('environment-worker', { module, masked, options: own, first, pulse } satisfies WorkerJob, {
+        name: 'environments',
+      })
+      threads.push(host.thread)
+      shares.push({ worker: new Connection(host, givingUp(module), faults), from, to })
     }
-    return new WorkerVector(new Threads(id, shares, created(id, shares), masked, pulse, close))
+    return new WorkerVector(new Threads(id, shares, created(id, shares), pulse, close))
   } catch (error) {
     close()
     throw error
   }
 }
 
-function created(id: string, shares: readonly Share[]): Created {
-  const outcomes = shares.map(({ worker }) => worker.outcome())
-  const made = outcomes.flatMap((outcome) => ('value' in outcome ? [outcome.value as Created] : []))
-  const error = outcomes.find((outcome) => 'error' in outcome)?.error
-  if (error === undefined) return made[0]!
-  throw made.length === 0 || error instanceof GrapevineError ? error : besideOthers(id, `threw "${error.message}"`)
+function givingUp({ file }: OwnModule): GiveUp {
+  const lost = (how: string) => new GrapevineError('environment_failed', 'local', `The module ${file} ${how}.`, { file })
+  return (life, waitedMs) => {
+    if (life === ENDED) throw lost('ended its thread; leave out process.exit()')
+    if (life === STARTING && waitedMs >= START_TIMEOUT_MS)
+      throw lost(`got no thread within ${START_TIMEOUT_MS / 1_000} s; free some memory, or use fewer with ${flag('cores')}`)
+  }
+}
+
+function created(id: string, shares: readonly Share[]): Created[] {
+  const made: Created[] = []
+  try {
+    return answersOf(shares, made)
+  } catch (error) {
+    throw made.length === 0 || error instanceof GrapevineError ? error : besideOthers(id, `threw "${messageOf(error)}"`)
+  }
 }
 
 class Threads implements Transport {
@@ -89,47 +118,46 @@ class Threads implements Transport {
   readonly #close: () => void
   #closed = false
 
-  constructor(id: string, shares: readonly Share[], facts: Created, masked: boolean, pulse: Int32Array, close: () => void) {
+  constructor(id: string, shares: readonly Share[], made: readonly Created[], pulse: Int32Array, close: () => void) {
+    const facts = made[0]!
+    const agents = facts.rows.team?.agents ?? 1
     this.observationSpace = facts.observationSpace
     this.actionSpace = facts.actionSpace
     this.lanes = shares.length
     this.#id = id
     this.#pulse = pulse
     this.#close = close
-    this.#lanes = shares.map((share) => {
-      const [first, end] = [share.from * facts.agents, share.to * facts.agents]
-      return { ...share, first, end, rows: sharedRows(end - first, facts, masked) }
-    })
+    this.#lanes = shares.map((share, i) => ({ ...share, first: share.from * agents, end: share.to * agents, rows: made[i]!.rows }))
     this.infos = Array(this.#lanes.at(-1)!.end).fill(undefined)
     this.goalInfos = Array(this.infos.length).fill(undefined)
     if (facts.saves) this.saveState = () => this.#save()
     if (facts.saves) this.restoreState = (bytes) => this.#restore(bytes)
     if (facts.draws) this.render = (row) => this.#render(row)
-    ask(this.#lanes, ({ rows }) => ({ kind: 'share', rows }))
   }
 
-  rows(lane: number): SharedRows {
+  rows(lane: number): Created['rows'] {
     return this.#lanes[lane]!.rows
   }
 
   reset(seed: number | null, flags: Uint8Array | null): void {
-    const answers = ask(this.#lanes, ({ from, first, end }) =>
-      flags === null ? { kind: 'reset', seed: seed === null ? null : seed + from } : { kind: 'restart', flags: flags.slice(first, end) },
-    )
-    this.#keepInfos(this.#lanes, answers)
+    if (flags === null) send(this.#lanes, 'reset', ({ from }) => [seed === null ? null : seed + from])
+    else send(this.#lanes, 'restart', ({ first, end }) => [flags.slice(first, end)])
+    this.#awaitInfos(this.#lanes)
   }
 
   begin(lane: number, actions: Int32Array | Float32Array): void {
     if (this.#closed) throw closedError(this.#id)
-    this.rows(lane).actions.set(actions)
-    this.#lanes[lane]!.worker.ask()
+    const { rows, worker } = this.#lanes[lane]!
+    rows.actions.set(actions)
+    worker.begin()
+    worker.flush()
   }
 
   finish(indices: readonly number[]): void {
     if (this.#closed) throw closedError(this.#id)
     const lanes = indices.map((index) => this.#lanes[index]!)
     for (const { first, end } of lanes) this.infos.fill(undefined, first, end)
-    this.#keepInfos(lanes, answersOf(lanes))
+    this.#awaitInfos(lanes)
   }
 
   isDone(lane: number): boolean {
@@ -141,7 +169,7 @@ class Threads implements Transport {
    * other workers make progress.
    */
   isOverdue(lane: number): boolean {
-    return this.#lanes[lane]!.worker.look() >= OVERDUE_MS
+    return this.#lanes[lane]!.worker.look() + OVERDUE_MS <= performance.now()
   }
 
   pulse(): number {
@@ -158,24 +186,25 @@ class Threads implements Transport {
   }
 
   #save(): Uint8Array {
-    const saved = ask(this.#lanes, () => ({ kind: 'save' })) as Uint8Array[]
+    const saved = answersOf<Uint8Array>(send(this.#lanes, 'saveState', () => []))
     return packStates(this.#lanes.flatMap(({ from, to }, i) => unpackStates(saved[i]!, to - from)))
   }
 
   #restore(bytes: Uint8Array): void {
     const parts = unpackStates(bytes, this.#lanes.at(-1)!.to)
-    ask(this.#lanes, ({ from, to }) => ({ kind: 'restore', bytes: packStates(parts.slice(from, to)) }))
+    answersOf(send(this.#lanes, 'restoreState', ({ from, to }) => [packStates(parts.slice(from, to))]))
   }
 
   #render(row: number): Picture {
     const owner = this.#lanes.filter(({ first, end }) => row >= first && row < end)
-    return ask(owner, ({ first }) => ({ kind: 'render', row: row - first }))[0] as Picture
+    return answersOf<Picture>(send(owner, 'render', ({ first }) => [row - first]))[0]!
   }
 
-  #keepInfos(lanes: readonly Lane[], answers: readonly unknown[]): void {
+  #awaitInfos(lanes: readonly Lane[]): void {
+    const answers = answersOf<FinalInfos | undefined>(lanes)
     for (const [i, { first, end }] of lanes.entries()) {
       this.goalInfos.fill(undefined, first, end)
-      for (const [row, info, goalInfo] of (answers[i] ?? []) as FinalInfos) {
+      for (const [row, info, goalInfo] of answers[i] ?? []) {
         if (info !== undefined) this.infos[first + row] = info
         this.goalInfos[first + row] = goalInfo
       }
@@ -183,17 +212,25 @@ class Threads implements Transport {
   }
 }
 
-function ask(lanes: readonly Lane[], requestFor: (lane: Lane) => Request): unknown[] {
-  for (const lane of lanes) lane.worker.ask(requestFor(lane))
-  return answersOf(lanes)
+/** Calls `method` in the worker of each share without waiting, and returns `shares`. */
+function send<S extends Share, M extends keyof WorkerCalls>(shares: readonly S[], method: M, args: (of: S) => Parameters<WorkerCalls[M]>) {
+  for (const share of shares) {
+    share.worker.begin({ instance: HOST, method, args: args(share) })
+    share.worker.flush()
+  }
+  return shares
 }
 
-/** Waits for all workers before it throws the first error, so that none is still busy afterwards. */
-function answersOf(lanes: readonly Lane[]): unknown[] {
-  return lanes
-    .map(({ worker }) => worker.outcome())
-    .map((outcome) => {
-      if ('error' in outcome) throw outcome.error
-      return outcome.value
-    })
+/** Appends the workers' results to `answers`. Waits for all workers before it throws the first error, so that none is still busy afterwards. */
+function answersOf<T>(shares: readonly Share[], answers: T[] = []): T[] {
+  let first: unknown
+  for (const { worker } of shares) {
+    try {
+      answers.push(worker.result() as T)
+    } catch (error) {
+      first ??= error
+    }
+  }
+  if (first !== undefined) throw first
+  return answers
 }

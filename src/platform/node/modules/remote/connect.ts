@@ -1,0 +1,48 @@
+/** Connects this thread to the owner of a module's remote instances (protocol.ts), once for each module. */
+import { BroadcastChannel, threadId } from 'node:worker_threads'
+import { lentName } from '../../../../envs/source.ts'
+import { GrapevineError } from '../../../../util/errors.ts'
+import { sharedWords } from '../../../../util/threads/shared.ts'
+import { LEARNER_HANG_MS } from '../../limits.ts'
+import { Connection, type GiveUp, startHost } from '../transport/connection.ts'
+import { ENDED, type Link, OPENING, STARTING, WORDS } from '../transport/protocol.ts'
+import type { Greeting, ModuleFacts } from './protocol.ts'
+
+/** The milliseconds after which a call counts as hung in a thread that no watchdog guards. The margin lets a watchdog act first. */
+const CALL_TIMEOUT_MS = LEARNER_HANG_MS + 5_000
+
+const owners = new Map<string, ModuleFacts & { readonly connection: Connection }>()
+
+/** `file` is a module's path, whose owner is a new thread, or the name under which the user's program lends an environment. */
+export function ownerOf(file: string): ModuleFacts & { readonly connection: Connection } {
+  if (!owners.has(file)) {
+    const connection = new Connection(lentName(file) === null ? startHost('owner-worker', { file }) : toProgram(file), givingUp(file))
+    connection.listenToEvents()
+    owners.set(file, { ...(connection.result(OPENING, 'describe') as ModuleFacts), connection })
+  }
+  return owners.get(file)!
+}
+
+let greetings = 0
+
+/** A BroadcastChannel reaches the program from any thread, but keeps no messages, so calls must wait for the opening answer. */
+function toProgram(lent: string): Link {
+  const greeting: Greeting = { channel: `${lent} ${threadId}.${++greetings}`, words: sharedWords(WORDS) }
+  const [lobby, port] = [new BroadcastChannel(lent), new BroadcastChannel(greeting.channel)]
+  lobby.postMessage(greeting)
+  lobby.close()
+  return { port, words: greeting.words }
+}
+
+function givingUp(file: string): GiveUp {
+  const [lent, limit] = [lentName(file), `${CALL_TIMEOUT_MS / 1_000} s`]
+  const lost = (code: string, what: string) =>
+    new GrapevineError(code, 'local', `The environment ${lent ?? file} ${what}.`, { isFinal: true })
+  return (life, waitedMs, method) => {
+    if (life === ENDED) throw lost('environment_failed', 'ended its thread; catch its errors, and leave out process.exit()')
+    if (waitedMs < CALL_TIMEOUT_MS) return
+    throw life === STARTING && lent !== null
+      ? lost('environment_hung', `lives in the program's thread, which has not answered for ${limit}; let its event loop run`)
+      : lost('environment_hung', `did not come back from ${method}() for ${limit}; let its promise settle`)
+  }
+}
