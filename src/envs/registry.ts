@@ -22,8 +22,8 @@ import { pettingZooMeant } from './pettingzoo-names.ts'
 import { gymEnvironment } from './python/gym.ts'
 import { vectorOfSingles } from './singles/from-singles.ts'
 import { mendedVector } from './singles/mended-vector.ts'
-import { mended } from './singles/mending.ts'
-import { limitTime } from './singles/time-limit.ts'
+import { Mended } from './singles/mending.ts'
+import { TimeLimited } from './singles/time-limit.ts'
 import { type Traits, traitsOf } from './singles/traits.ts'
 import { hasRanges, varied } from './singles/varying.ts'
 import { gymnasiumId, markCustom, sourceOf } from './source.ts'
@@ -134,7 +134,7 @@ export function makeEnv(id: string, options: Options = {}): Environment {
   const make = (drawn: Options) => spec.make(drawn)
   const made = hasRanges(rest) ? varied(make, rest, (name) => wholeOption(spec, name), hasTrials(options)) : make(rest)
   const environment = keeping === null ? made : keepingVariant(made, keeping)
-  return limit === null ? environment : limitTime(environment, limit)
+  return limit === null ? environment : new TimeLimited(environment, limit)
 }
 
 /**
@@ -216,7 +216,7 @@ export function vectorOfInstances(
 ): VectorEnvironment {
   const makeRow = (row: number): Environment => {
     const make = () => makeEnv(id, options[row])
-    return faults === undefined ? make() : mended(make, id, faults.first + row, faults)
+    return faults === undefined ? make() : new Mended(make, `Environment ${faults.first + row} of ${id}`, faults)
   }
   const singles = allInstances(id, options.length, makeRow, !hasRanges(options[0]!) && !keepsByReset(id, options[0]!))
   return vectorOfSingles(singles, () => isMasked(singles[0]!))

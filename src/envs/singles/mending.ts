@@ -12,29 +12,15 @@
  */
 import { BROKEN_MEMORY_EPISODES, BROKEN_SHARE_OF_TASK } from '../limits.ts'
 import { withoutResets } from '../module/members.ts'
-import type { Picture } from '../picture.ts'
 import { sizeOf } from '../spaces.ts'
 import type { Ahead, Environment, FaultTeller, ResetOptions, StepResult } from '../types.ts'
 import { closeBroken, Patience } from './patience.ts'
 import { Wrapper } from './wrapper.ts'
 
-/**
- * Wraps the environment from `make`, which is called again after each fault. Messages call it environment `number` of `id`. Offers saving
- * state and rendering if the wrapped environment does.
- */
-export function mended(make: () => Environment, id: string, number: number, teller: FaultTeller): Environment {
-  const first = make()
-  const mending = new Mended(make, first, `Environment ${number} of ${id}`, teller)
-  return Object.assign(
-    mending,
-    first.saveState !== undefined && first.restoreState !== undefined
-      ? { saveState: () => mending.inner.saveState!(), restoreState: (bytes: Uint8Array) => mending.restore(bytes) }
-      : {},
-    first.render === undefined ? {} : { render: (): Picture => mending.inner.render!() },
-  )
-}
-
-class Mended extends Wrapper implements Environment {
+/** Wraps the environment from `make`, which is called again after each fault. Offers saving state if that environment does. */
+export class Mended extends Wrapper implements Environment {
+  declare readonly saveState?: () => Uint8Array
+  declare readonly restoreState?: (bytes: Uint8Array) => void
   readonly #make: () => Environment
   readonly #patience: Patience
   readonly #teller: FaultTeller
@@ -55,12 +41,18 @@ class Mended extends Wrapper implements Environment {
   /** Whether `inner` was made after a fault and never reset. */
   #unseeded = false
 
-  constructor(make: () => Environment, first: Environment, name: string, teller: FaultTeller) {
-    super(first)
+  constructor(make: () => Environment, name: string, teller: FaultTeller) {
+    super(make())
     this.#make = make
     this.#patience = new Patience(name)
     this.#teller = teller
-    this.#seen = new Float32Array(this.agents * sizeOf(first.observationSpace))
+    this.#seen = new Float32Array(this.agents * sizeOf(this.observationSpace))
+    if (this.inner.saveState === undefined || this.inner.restoreState === undefined) return
+    this.saveState = () => this.inner.saveState!()
+    this.restoreState = (bytes) => {
+      this.inner.restoreState!(bytes)
+      this.#unseeded = false
+    }
   }
 
   get ahead(): Ahead | undefined {
@@ -106,11 +98,6 @@ class Mended extends Wrapper implements Environment {
       const info = { ...(this.#mask !== undefined && { actionMask: this.#mask }), ...(this.players === 2 && { player: this.#player }) }
       return { observation: this.#seen, reward, terminated, truncated: !terminated, info }
     }
-  }
-
-  restore(bytes: Uint8Array): void {
-    this.inner.restoreState!(bytes)
-    this.#unseeded = false
   }
 
   #see({ observation, info }: Pick<StepResult, 'observation' | 'info'>): void {

@@ -3,36 +3,26 @@
 import { joined } from '../../util/bytes.ts'
 import { episodeOver } from '../builtin/rows.ts'
 import { checkStateLength, packArrays } from '../memory.ts'
-import type { Picture } from '../picture.ts'
 import type { Ahead, Environment, ResetOptions, StepResult } from '../types.ts'
 import { Wrapper } from './wrapper.ts'
 
 const COUNTER_BYTES = 4
 
-/** Wraps `environment` so that episodes last at most `maxEpisodeSteps` steps. Offers saving state and rendering if `environment` does. */
-export function limitTime(environment: Environment, maxEpisodeSteps: number): Environment {
-  const limited = new TimeLimited(environment, maxEpisodeSteps)
-  const { saveState, restoreState, render, computeRewards } = environment
-  return Object.assign(
-    limited,
-    saveState !== undefined && restoreState !== undefined
-      ? {
-          saveState: () => limited.save(saveState.call(environment)),
-          restoreState: (bytes: Uint8Array) => restoreState.call(environment, limited.restore(bytes)),
-        }
-      : {},
-    render === undefined ? {} : { render: (): Picture => render.call(environment) },
-    computeRewards && { computeRewards },
-  )
-}
-
-class TimeLimited extends Wrapper implements Environment {
+/** Episodes last at most `limit` steps. Offers saving state if `inner` does. */
+export class TimeLimited extends Wrapper implements Environment {
+  declare readonly saveState?: () => Uint8Array
+  declare readonly restoreState?: (bytes: Uint8Array) => void
+  declare readonly computeRewards: Environment['computeRewards']
   readonly #limit: number
   #elapsed = 0
 
   constructor(inner: Environment, limit: number) {
     super(inner)
     this.#limit = limit
+    if (inner.computeRewards) this.computeRewards = inner.computeRewards
+    if (inner.saveState === undefined || inner.restoreState === undefined) return
+    this.saveState = () => joined([packArrays([Uint32Array.of(this.#elapsed)]), inner.saveState!()])
+    this.restoreState = (bytes) => inner.restoreState!(this.#restore(bytes))
   }
 
   get ahead(): Ahead | undefined {
@@ -51,12 +41,8 @@ class TimeLimited extends Wrapper implements Environment {
     return this.#elapsed >= this.#limit ? { ...result, truncated: true } : result
   }
 
-  save(inner: Uint8Array): Uint8Array {
-    return joined([packArrays([Uint32Array.of(this.#elapsed)]), inner])
-  }
-
   /** Restores the step counter from `bytes`, and returns the remaining bytes, which are the inner environment's state. */
-  restore(bytes: Uint8Array): Uint8Array {
+  #restore(bytes: Uint8Array): Uint8Array {
     if (bytes.length < COUNTER_BYTES) checkStateLength(bytes, COUNTER_BYTES)
     this.#elapsed = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0, true)
     return bytes.subarray(COUNTER_BYTES)

@@ -7,7 +7,6 @@ import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { withoutResets } from '../module/members.ts'
 import type { Options } from '../options.ts'
-import type { Picture } from '../picture.ts'
 import { sizeOf } from '../spaces.ts'
 import type { Ahead, Environment, ResetOptions, Space, StepResult } from '../types.ts'
 import { Wrapper } from './wrapper.ts'
@@ -82,7 +81,6 @@ export function varied(
   const varying = new Varied((random) => make(drawn(() => random.uniform())), first, keeps)
   return Object.assign(
     varying,
-    first.render === undefined ? {} : { render: (): Picture => varying.inner.render!() },
     first.computeRewards && {
       computeRewards: (pairs: Float32Array, infos: readonly Uint8Array[]) => varying.inner.computeRewards!(pairs, infos),
     },

@@ -1,4 +1,5 @@
 /** The base of a single environment that wraps another. Its spaces stay those of the first `inner`, which may be replaced later. */
+import type { Picture } from '../picture.ts'
 import type { BoxSpace, Environment, Space } from '../types.ts'
 
 export class Wrapper {
@@ -6,6 +7,8 @@ export class Wrapper {
   readonly actionSpace: Space
   readonly agents: number
   readonly players: 1 | 2
+  /** Offered if `inner` renders. */
+  declare readonly render?: () => Picture
   inner: Environment
 
   constructor(inner: Environment) {
@@ -14,6 +17,7 @@ export class Wrapper {
     this.agents = inner.agents ?? 1
     this.players = inner.players ?? 1
     this.inner = inner
+    if (inner.render) this.render = () => this.inner.render!()
   }
 
   close(): void {
