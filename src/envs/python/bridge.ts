@@ -28,6 +28,7 @@ import { claimIndex, moved, openInProcess, releaseIndex } from './life/threads.t
 import { LEAVE_WATCH_MS, THREAD_START_TIMEOUT_MS, WORKER_GRACE_MS } from './limits.ts'
 import {
   ANSWERED,
+  type BridgeAnswer,
   type BridgeMessage,
   type BridgeNotice,
   type BridgePlan,
@@ -76,9 +77,7 @@ export class Bridge implements Transport {
   #wasReset = false
   /** The number of notices that the bridge thread had posted (the shared counter NOTICES) when its port was last read. */
   #notices = 0
-  #drawn: Drawn | null = null
-  #moved: Moved | null = null
-  #rewards: Uint8Array | null = null
+  #answer: BridgeAnswer | null = null
   /** Once the bridge has closed or failed, the error that every further request throws. */
   #over: GrapevineError | null = null
 
@@ -114,7 +113,7 @@ export class Bridge implements Transport {
     if (flags !== null && !this.#wasReset) throw episodeOver(true)
     if (seed !== null && (!Number.isSafeInteger(seed) || seed < 0 || !Number.isSafeInteger(seed + this.#plan.count)))
       throw new GrapevineError('seed', 'local', `A seed must be an integer from 0 to 2^53 - 1, but it is ${seed}.`, { seed })
-    this.#askAll({ seed: seed ?? (this.#wasReset ? null : 0), flags, options })
+    this.#ask({ seed: seed ?? (this.#wasReset ? null : 0), flags, options })
     this.#wasReset = true
   }
 
@@ -180,8 +179,7 @@ export class Bridge implements Transport {
 
   /** Asks a game's scripted opponent for its move. The bridge must have a single lane, and must have been reset. */
   move(move: Move): Moved {
-    this.#askAll({ move })
-    return this.#moved!
+    return this.#ask({ move }) as Moved
   }
 
   /** Each instance has CLOSE_TIMEOUT_MS to close. */
@@ -200,8 +198,7 @@ export class Bridge implements Transport {
   }
 
   #render(row: number): Picture {
-    this.#askAll({ render: row })
-    const drawn = this.#drawn!
+    const drawn = this.#ask({ render: row }) as Drawn
     if ('picture' in drawn) return drawn.picture
     const { id } = this.#plan
     throw new GrapevineError('no_picture', 'local', `${id} renders no frame: it ${drawn.reason}.`, { id })
@@ -209,14 +206,13 @@ export class Bridge implements Transport {
 
   #computeRewards(pairs: Float32Array, infos: readonly Uint8Array[]): GoalRewards {
     const count = infos.length
-    this.#send({ lane: 0, request: { goals: goalsFrame(pairs, infos) } })
-    this.finish([0])
-    if (this.#rewards === null) {
+    const payload = this.#ask({ goals: goalsFrame(pairs, infos) }, [0]) as Uint8Array | null
+    if (payload === null) {
       // The process was lost. A step normally restarts it, but an instance that only computes rewards is never stepped, so reset it.
       this.reset(null, null)
       return { rewards: new Float32Array(count).fill(Number.NaN), terminated: null }
     }
-    const answer = decodeRewards(this.#rewards, count)
+    const answer = decodeRewards(payload, count)
     if (typeof answer === 'string') throw rewardFailure(answer)
     return answer
   }
@@ -224,17 +220,18 @@ export class Bridge implements Transport {
   #tryClose(): void {
     this.#closing = true
     try {
-      this.#askAll('close')
+      this.#ask('close')
     } catch (error) {
       // A process that failed to close is ended together with the thread.
       if (!(error instanceof GrapevineError)) throw error
     }
   }
 
-  #askAll(request: BridgeRequest): void {
-    const lanes = [...this.#plan.lanes.keys()]
+  #ask(request: BridgeRequest, lanes = [...this.#plan.lanes.keys()]): BridgeAnswer | null {
+    this.#answer = null
     for (const lane of lanes) this.#send({ lane, request })
     this.finish(lanes)
+    return this.#answer
   }
 
   #send(message: BridgeMessage): void {
@@ -269,9 +266,7 @@ export class Bridge implements Transport {
     for (let packet = receiveMessageOnPort(port); packet !== undefined; packet = receiveMessageOnPort(port)) {
       const notice = packet.message as BridgeNotice
       if (notice.kind === 'failed') return new GrapevineError(notice.code, 'local', notice.message, notice.data)
-      if (notice.kind === 'drawn') this.#drawn = notice.drawn
-      else if (notice.kind === 'moved') this.#moved = notice.moved
-      else if (notice.kind === 'rewards') this.#rewards = notice.payload
+      if (notice.kind === 'answer') this.#answer = notice.value
       else if (notice.kind === 'row') this.#note(notice.lane, notice.notice)
       else this.#report(notice.message)
     }

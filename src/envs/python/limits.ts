@@ -26,7 +26,7 @@ export const INTERRUPT_AFTER_MS = 250
  */
 export const CLOSE_BEGIN_MS = 1_000
 
-/** How often a thread that waits for Python checks whether it has been asked to exit. */
+/** How often a thread that waits for Python checks whether it has been asked to exit, and whether a step is late. */
 export const LEAVE_WATCH_MS = 100
 
 /** The time for the bridge thread to start. It takes a tenth of a second, and longer if every core is busy. */
@@ -72,12 +72,6 @@ export const FILE_ARGUMENT_BYTES_MAX = 268_435_456
 
 /** The largest rendered image. One of 3840 x 2160 pixels takes 24 MiB. */
 export const PICTURE_BYTES_MAX = 33_554_432
-
-/**
- * How often the bridge thread checks the deadline of a step that the stepping thread wrote to a child itself (direct-steps.ts). A quarter
- * of the deadline is used if that is shorter.
- */
-export const STEP_WATCH_MS = 100
 
 /** How much of the end of a child's error output is kept: enough for the end of a traceback. */
 export const LAST_WORDS_CHARACTERS = 2_000

@@ -74,10 +74,10 @@ export type BridgeNotice =
   | { readonly kind: 'failed'; readonly code: string; readonly message: string; readonly data: Readonly<Record<string, unknown>> }
   | { readonly kind: 'lost'; readonly message: string }
   | { readonly kind: 'row'; readonly lane: number; readonly notice: RowNotice }
-  | { readonly kind: 'drawn'; readonly drawn: Drawn }
-  | { readonly kind: 'moved'; readonly moved: Moved }
-  /** `payload` is null if the process was lost. */
-  | { readonly kind: 'rewards'; readonly payload: Uint8Array | null }
+  | { readonly kind: 'answer'; readonly value: BridgeAnswer }
+
+/** The result of a request to render, to move, or to compute rewards. */
+export type BridgeAnswer = Drawn | Moved | Uint8Array
 
 /**
  * A report about one row: its episode was lost and its environment recreated (`reason` continues "it ..."), or its episode ended with an

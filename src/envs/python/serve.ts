@@ -3,11 +3,12 @@
  * (`close` at any time), and wakes the calling thread when they are done. A request concerns one lane: the environments of one worker. The
  * caller writes most steps to the workers itself (direct-steps.ts); a timer here only watches the deadline of those direct steps.
  */
-import { GrapevineError } from '../../util/errors.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { AnswerFile } from './answer-file.ts'
-import { LEAVE_WATCH_MS, STEP_WATCH_MS } from './limits.ts'
+import { LEAVE_WATCH_MS } from './limits.ts'
 import {
   ANSWERED,
+  type BridgeAnswer,
   type BridgeMessage,
   type BridgeNotice,
   type BridgeRequest,
@@ -28,7 +29,7 @@ export function serveBridge(data: BridgeThreadData): void {
     for (const server of servers) server.watch()
     answerFile?.wake()
   }
-  setInterval(watch, Math.min(LEAVE_WATCH_MS, STEP_WATCH_MS, plan.options.stepTimeoutMs / 4)).unref()
+  setInterval(watch, Math.min(LEAVE_WATCH_MS, plan.options.stepTimeoutMs / 4)).unref()
   let open = plan.lanes.length
   port.on('message', async ({ lane, request }: BridgeMessage) => {
     await servers[lane]!.answer(request)
@@ -89,7 +90,7 @@ class Server {
     this.#closing ||= request === 'close'
     try {
       const answer = await perform(this.#supervisor, request)
-      if (answer !== null) this.#notify(answer)
+      if (answer !== null) this.#notify({ kind: 'answer', value: answer })
     } catch (error) {
       // A request that `close` interrupted is not a failure.
       if (!this.#closing) this.#notify(failed(error))
@@ -106,23 +107,18 @@ class Server {
 }
 
 /** Runs one request. Resolves with its result (a move, rewards, or the picture of a row in this lane), or with null if it has none. */
-async function perform(supervisor: Supervisor, request: BridgeRequest): Promise<BridgeNotice | null> {
+async function perform(supervisor: Supervisor, request: BridgeRequest): Promise<BridgeAnswer | null> {
   if (request === 'step') await supervisor.step()
   else if (request === 'close') await supervisor.close()
   else if ('invalid' in request) await supervisor.step(request.invalid)
-  else if ('move' in request) return { kind: 'moved', moved: await supervisor.move(request.move) }
-  else if ('goals' in request) return { kind: 'rewards', payload: await supervisor.rewards(request.goals) }
-  else if ('render' in request) return supervisor.render(request.render).then((drawn) => drawn && { kind: 'drawn', drawn })
+  else if ('move' in request) return supervisor.move(request.move)
+  else if ('goals' in request) return supervisor.rewards(request.goals)
+  else if ('render' in request) return supervisor.render(request.render)
   else await supervisor.reset(request.seed, request.flags, request.options)
   return null
 }
 
 function failed(error: unknown): BridgeNotice {
   if (error instanceof GrapevineError) return { kind: 'failed', code: error.code, message: error.message, data: error.data }
-  return {
-    kind: 'failed',
-    code: 'bridge_lost',
-    message: `The Python bridge failed: ${error instanceof Error ? error.message : error}.`,
-    data: {},
-  }
+  return { kind: 'failed', code: 'bridge_lost', message: `The Python bridge failed: ${messageOf(error)}.`, data: {} }
 }

@@ -8,6 +8,7 @@
 import { getEnvironmentData, setEnvironmentData, threadId, type Worker } from 'node:worker_threads'
 import { assignment } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
+import { sharedWords } from '../../../util/threads/shared.ts'
 import { CLOSE_TIMEOUT_MS, ENDING_POLL_MS, INDICES_MAX, LEFTOVER_GRACE_MS } from './limits.ts'
 
 const LEAVE = 0
@@ -27,8 +28,6 @@ interface Shared {
   /** For each index, 1 + the id of the thread that holds it, or 0 if the index is free. */
   readonly owners: Int32Array
 }
-
-const sharedWords = (count: number) => new Int32Array(new SharedArrayBuffer(count * Int32Array.BYTES_PER_ELEMENT))
 
 const shared = (getEnvironmentData(KEY) as Shared | undefined) ?? { chain: [sharedWords(WORDS)], owners: sharedWords(INDICES_MAX) }
 const own = shared.chain[0]!
