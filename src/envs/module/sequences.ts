@@ -15,7 +15,7 @@ export interface Piece {
   readonly size: number
   readonly low: Float32Array
   readonly high: Float32Array
-  /** Writes the leaf's value into `out`, which is all zeros there, from `at` on. `beyond` is that of `ObservationForm.row`. */
+  /** Writes the leaf's value over the zeros of `out` from `at` on. A sequence appends the rows that do not fit to `beyond`, if given. */
   readonly write: (value: unknown, out: Float32Array, at: number, beyond?: number[][]) => void
   /** True if `write` would copy a Float32Array of `size` values unchanged. */
   readonly asItIs: boolean

@@ -1,7 +1,7 @@
 /** Locates the parts of a flat observation, for wrappers that treat images and vectors differently. */
 import type { BoxSpace } from '../types.ts'
 
-/** The shape of a table whose columns have the statistics. */
+/** The shape of a table that is normalised by column: all rows share one mean and variance for each column. */
 export interface Rows {
   /** The rows of a Box, or the most rows of a Sequence. */
   readonly most: number
