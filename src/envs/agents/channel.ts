@@ -3,9 +3,11 @@
  * ends can receive without returning to their event loop, because the program's loop may never yield, and the learner blocks in the middle
  * of a step.
  */
-import { BroadcastChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
+
+import { BroadcastChannel } from 'node:worker_threads'
 import type { EpisodeInfo } from '../../ports/info.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
+import { drain } from '../../util/threads/shared.ts'
 
 /**
  * Indices of the shared Int32 words: the steps that the program has sent, the steps that the learner has taken, and a flag that is 1 while
@@ -57,7 +59,7 @@ export class Channel<Message> {
     this.#channel = new BroadcastChannel(name)
     this.#take = take
     this.#channel.onmessage = (event) => take((event as unknown as { readonly data: Message }).data)
-    this.#port.unref()
+    this.#channel.unref()
   }
 
   send(message: Message): void {
@@ -65,16 +67,10 @@ export class Channel<Message> {
   }
 
   look(): void {
-    for (let packet = receiveMessageOnPort(this.#port); packet !== undefined; packet = receiveMessageOnPort(this.#port))
-      this.#take(packet.message)
+    drain(this.#channel, this.#take)
   }
 
   close(): void {
     this.#channel.close()
-  }
-
-  /** Node accepts a BroadcastChannel in place of a MessagePort, but its type declarations do not. */
-  get #port(): MessagePort {
-    return this.#channel as unknown as MessagePort
   }
 }

@@ -218,14 +218,10 @@ function requestOf(line: string): ControlRequest | null {
 }
 
 function parseAnswer(line: string): Answer | null {
-  try {
-    const value = JSON.parse(line) as { ok?: unknown; error?: { code?: unknown; message?: unknown } } | null
-    if (value?.ok === true) return value as Answer
-    const fine = value?.ok === false && typeof value.error?.code === 'string' && typeof value.error.message === 'string'
-    return fine ? (value as Answer) : null
-  } catch {
-    return null
-  }
+  const value = parsedJson(line) as { ok?: unknown; error?: { code?: unknown; message?: unknown } } | null | undefined
+  if (value?.ok === true) return value as Answer
+  const fine = value?.ok === false && typeof value.error?.code === 'string' && typeof value.error.message === 'string'
+  return fine ? (value as Answer) : null
 }
 
 /** Calls `take` with each complete line. Closes the socket if an unfinished line exceeds `maxBytes`. */

@@ -1,5 +1,7 @@
 /** The processes below this one and what they use, from Linux's /proc. On other systems there seem to be none. */
-import { readdirSync, readFileSync } from 'node:fs'
+
+import { readdirSync } from 'node:fs'
+import { readText } from './cgroups.ts'
 
 /** The unit of the times in /proc/PID/stat. */
 const TICK_MS = 10
@@ -36,9 +38,5 @@ function ofThreads(pid: string, file: string): string[] {
 
 /** Empty if the process has ended. */
 function read(path: string): string {
-  try {
-    return readFileSync(`/proc/${path}`, 'latin1')
-  } catch {
-    return ''
-  }
+  return readText(`/proc/${path}`) ?? ''
 }

@@ -24,6 +24,7 @@ import { WorkTime } from '../../../learn/work-time.ts'
 import type { GroupAnswer, GroupOrder } from '../../../ports/group.ts'
 import type { Progress } from '../../../ports/learner.ts'
 import type { LearnerState } from '../../../ports/replica.ts'
+import { drain } from '../../../util/threads/shared.ts'
 import { type LearningSide, learningSide } from '../agents/learning-side.ts'
 import { actorThreads } from '../learner/actor-threads.ts'
 import {
@@ -183,11 +184,10 @@ class LearnerThread {
     // from its group.
     if (Atomics.exchange(mailbox, REDUCED, 0) === 1)
       this.#orderStage(this.#reducing!.id, { kind: 'continue', total: readPart(this.#reducing!.buffer) })
-    for (let packet = receiveMessageOnPort(port); packet !== undefined; packet = receiveMessageOnPort(port)) {
-      const message = packet.message as Exclude<LearnerMessage, { kind: 'build' }>
+    drain(port, (message: Exclude<LearnerMessage, { kind: 'build' }>) => {
       if (message.kind === 'call') this.#answer(message.id, message.call)
       else this.#stopping = true
-    }
+    })
     this.#postAnswers()
     if (this.#stopping) this.#core.dispose()
     else this.#settleWaiters(this.#holding ? Number.POSITIVE_INFINITY : this.#core.updates)

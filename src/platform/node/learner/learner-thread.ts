@@ -47,7 +47,7 @@ export async function startLearnerThread(
     await unlessAborted(learner.built, signal)
     return learner
   } catch (error) {
-    await learner.discard()
+    await learner.leave(0)
     throw error
   }
 }
@@ -159,16 +159,8 @@ class ThreadLearner extends CalledByName implements Learner {
   }
 
   stop(): Promise<void> {
-    this.#stopping ??= this.#stop()
+    this.#stopping ??= this.leave(LEARNER_STOP_MS)
     return this.#stopping
-  }
-
-  /** Ends a learner whose start failed or was aborted. */
-  async discard(): Promise<void> {
-    this.#end(new GrapevineError('stopped', 'local', 'The learner was stopped before it was built.'))
-    // The thread may have finished building meanwhile. It then sleeps until a message comes, with its environments open.
-    this.#thread.post({ kind: 'stop' })
-    await this.#thread.leave(0)
   }
 
   protected override async call<Name extends CallName>(name: Name, args: CallArguments<Name>): Promise<CallAnswer<Name>> {
@@ -184,11 +176,12 @@ class ThreadLearner extends CalledByName implements Learner {
     if (name === 'setRateFactor' || name === 'setShrink' || name === 'setDivision') this.#settingCalls.set(name, call)
   }
 
-  async #stop(): Promise<void> {
+  async leave(graceMs: number): Promise<void> {
     this.#end(new GrapevineError('stopped', 'local', 'The learner was stopped and takes no more calls.'))
     this.#listeners.clear()
+    // Even after an aborted start, the thread may have finished building. It then sleeps until a message comes, with its environments open.
     this.#thread.post({ kind: 'stop' })
-    await this.#thread.leave(LEARNER_STOP_MS)
+    await this.#thread.leave(graceMs)
   }
 
   #begin(raised: RaisedThread, lastFault: string | null): ShardThreads {

@@ -3,13 +3,14 @@
  * it crashes or exits by itself, and is hung if one environment step lasts `hangMs`. The owner is notified once, and never after `leave`.
  */
 
-import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
+import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads'
 import { endThread } from '../../../envs/python/life/threads.ts'
 import { knownDescriptions } from '../../../envs/python/tasks/description.ts'
 import type { Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { GrapevineError } from '../../../util/errors.ts'
 import { asError } from '../../../util/errors.ts'
+import { drain, sharedWords } from '../../../util/threads/shared.ts'
 import { startWorker } from '../entries/start-worker.ts'
 import { LEARNER_WATCH_MS } from '../limits.ts'
 import type { ShardData } from '../shards/protocol.ts'
@@ -81,7 +82,7 @@ export function raiseLearnerThread(): RaisedThread {
 
 function startThread(): RaisedThread {
   const channel = new MessageChannel()
-  const mailbox = new Int32Array(new SharedArrayBuffer(MAILBOX_WORDS * Int32Array.BYTES_PER_ELEMENT))
+  const mailbox = sharedWords(MAILBOX_WORDS)
   const data: LearnerThreadData = { port: channel.port2, mailbox }
   shareKernelRanking()
   const worker = startWorker('learner-worker', { workerData: data, transferList: [channel.port2], name: 'learner' })
@@ -161,8 +162,7 @@ export class WatchedThread {
 
   /** Synchronously handles all messages that the thread has sent so far. */
   catchUp(): void {
-    const { port } = this.#thread
-    for (let packet = receiveMessageOnPort(port); packet !== undefined; packet = receiveMessageOnPort(port)) this.#take(packet.message)
+    drain(this.#thread.port, this.#take)
   }
 
   /** Terminates a hung thread at once, because it cannot close its environments anyway. */

@@ -81,6 +81,7 @@ export type Said =
   | { begin: Begin }
   | { answer: Answer }
   | { hold: boolean }
+  | { event: object }
   | { stopped: string }
 
 /** The part of the connection that the learner uses. */
@@ -133,23 +134,19 @@ export class ProgramLink implements ProgramLine {
   }
 
   say(said: Said): void {
-    this.#write(said)
+    if (this.#socket.writable) this.#socket.write(`${JSON.stringify(said)}\n`)
   }
 
   /** Sends an event, as --json prints it. Events are dropped while the program is too far behind in reading. */
   tell(event: object): void {
-    if (this.#socket.writableLength < MAX_UNREAD_BYTES) this.#write({ event })
+    if (this.#socket.writableLength < MAX_UNREAD_BYTES) this.say({ event })
   }
 
   /** `reason` says why the daemon is exiting. It is null if the daemon never had a run. */
   close(reason: string | null): void {
-    if (reason !== null) this.#write({ stopped: reason })
+    if (reason !== null) this.say({ stopped: reason })
     this.#socket.end()
     this.#socket.unref()
     this.memory.close()
-  }
-
-  #write(value: object): void {
-    if (this.#socket.writable) this.#socket.write(`${JSON.stringify(value)}\n`)
   }
 }

@@ -2,10 +2,11 @@
  * The life of a shard's thread that follows the leader. It takes its orders from the leader, and from the main thread only a saved state.
  * It publishes the state of its environments after each rollout, for checkpoints. The thread exits when the main thread asks it to.
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { receiveMessageOnPort } from 'node:worker_threads'
 import type { LearnerCore } from '../../../learn/learner.ts'
 import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
+import { drain } from '../../../util/threads/shared.ts'
 import type { LearnerMessage, LearnerReply, LearnerThreadData } from '../learner/learner-protocol.ts'
 import type { RolloutWatch } from '../learner/rollout-watch.ts'
 import { SharedStateWriter } from '../learner/shared-state.ts'
@@ -15,10 +16,9 @@ export async function follow(core: LearnerCore, link: SharedLink, watch: Rollout
   const published = new SharedStateWriter((shared) => port.postMessage({ kind: 'shared', shared } satisfies LearnerReply))
   watch.onProgress = () => core.member!.shard!.show()
   link.onOrder = () => {
-    for (let packet = receiveMessageOnPort(port); packet !== undefined; packet = receiveMessageOnPort(port)) {
-      const message = packet.message as LearnerMessage
+    drain(port, (message: LearnerMessage) => {
       if (message.kind === 'call' && message.call.name === 'restoreState') core.restoreShard(...message.call.args)
-    }
+    })
     watch.begun(performance.now())
   }
   link.onRollout = () => {

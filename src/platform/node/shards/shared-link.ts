@@ -5,6 +5,7 @@
  * A shard waits only for the work of other shards, whose steps have deadlines. If one of them hangs or fails, the main thread asks all to
  * exit (shard-threads.ts), which a waiting shard notices within LOOK_MS.
  */
+
 import { receiveMessageOnPort } from 'node:worker_threads'
 import { beforeCall } from '../../../envs/python/life/instances.ts'
 import { sumOf } from '../../../learn/algorithms/reducing.ts'
@@ -13,6 +14,7 @@ import type { ShardLink, ShardReport } from '../../../learn/shards/link.ts'
 import { type StateFields, saveFields } from '../../../learn/state.ts'
 import type { Part } from '../../../ports/group.ts'
 import type { LearnerState } from '../../../ports/replica.ts'
+import { drain } from '../../../util/threads/shared.ts'
 import { type SharedState, SharedStateWriter, viewSharedState } from '../learner/shared-state.ts'
 import { threadCpuMs } from '../threads/thread-cpu.ts'
 import { ARRIVED, CALLS, CPU, OPENED, SHARDS, type ShardData, wordOf } from './protocol.ts'
@@ -184,11 +186,10 @@ export class SharedLink implements ShardLink {
 
   #readNotices(): void {
     const port = this.#data.ports[0]!
-    for (let packet = receiveMessageOnPort(port); packet !== undefined; packet = receiveMessageOnPort(port)) {
-      const notice = packet.message as Notice
+    drain(port, (notice: Notice) => {
       if ('state' in notice) this.#state = notice.state
       else this.#slots = notice.slots
-    }
+    })
   }
 
   #callFollowers(): void {

@@ -1,5 +1,5 @@
 /** CPU time of the calling thread. */
-import { readFileSync } from 'node:fs'
+import { readText } from '../cgroups.ts'
 
 /** Newer versions of Node have this function, but their type declarations lack it. */
 const { threadCpuUsage } = process as { threadCpuUsage?: () => { readonly user: number; readonly system: number } }
@@ -25,9 +25,6 @@ export function threadQueuedMs(): number {
  * the file has nanoseconds.
  */
 function scheduledMs(field: 0 | 1): number | null {
-  try {
-    return Number(readFileSync('/proc/thread-self/schedstat', 'latin1').split(' ')[field]) / 1e6
-  } catch {
-    return null
-  }
+  const text = readText('/proc/thread-self/schedstat')
+  return text === null ? null : Number(text.split(' ')[field]) / 1e6
 }
