@@ -175,7 +175,7 @@ function switchedLearner(learner: Learner, gossip: { readonly on: boolean }): Le
     setOthersSteps: (others) => learner.setOthersSteps(others),
     setRateFactor: (factor) => learner.setRateFactor(factor),
     setDivision: (division) => learner.setDivision(division),
-    setShrink: (times, batchTimes) => learner.setShrink(times, batchTimes),
+    setShrink: (times) => learner.setShrink(times),
     offerExperience: (most) => learner.offerExperience(most),
     takeExperience: (author, experience) => learner.takeExperience(author, experience),
     search: async () => null,

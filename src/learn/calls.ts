@@ -108,7 +108,7 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
     shortenSchedules: (share) => core.shortenSchedules?.(share),
     transitions: () => core.transitions(),
     restartEpisodeWindow: () => core.restartEpisodeWindow?.(),
-    setShrink: (times, batchTimes) => core.setShrink?.(times, batchTimes),
+    setShrink: (times) => core.setShrink?.(times),
     setDivision: (division) => core.setDivision?.(division),
     offerExperience: (most) => core.offerExperience?.(most) ?? null,
     takeExperience: (author, experience) => core.takeExperience?.(author, experience) ?? false,

@@ -400,9 +400,9 @@ export class LearnerCore {
     this.#rateFactor = factor
   }
 
-  /** Shrinks rollouts and batches by these factors. Does nothing if the algorithm cannot shrink. */
-  setShrink(times: number, batchTimes = times): void {
-    this.#algorithm.shrink?.(times, batchTimes)
+  /** Shrinks rollouts and batches by this factor. Does nothing if the algorithm cannot shrink. */
+  setShrink(times: number): void {
+    this.#algorithm.shrink?.(times, times)
   }
 
   setDivision(division: Division): void {

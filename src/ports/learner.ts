@@ -151,11 +151,8 @@ export interface LearnerCalls {
   transitions(): Promise<Transitions | null>
   /** Empties the window of recent episodes, because the environment has changed. Episodes that began before the change do not enter it. */
   restartEpisodeWindow(): Promise<void>
-  /**
-   * From the next rollout on, divides the run's rollout size by `times` and its batch size by `batchTimes` (by default also `times`). A
-   * value of 1 restores the run's own size.
-   */
-  setShrink(times: number, batchTimes?: number): Promise<void>
+  /** From the next rollout on, divides the run's rollout size and batch size by `times`. A value of 1 restores the run's own sizes. */
+  setShrink(times: number): Promise<void>
   /** From the next rollout on, collects this peer's part of a rollout that gossip peers divide. Checkpoints do not save the division. */
   setDivision(division: Division): Promise<void>
   /**

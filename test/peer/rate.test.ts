@@ -12,7 +12,7 @@ function fixture() {
   const told: number[] = []
   const shrunk: number[] = []
   const gone = new Set<string>()
-  const swarm = { together: true }
+  const swarm = { together: true, period: 1 }
   let rounds = 0
   const scaler = new Scaler({
     manifest,
@@ -26,8 +26,8 @@ function fixture() {
     },
     rounds: () => rounds,
     isThere: (author) => !gone.has(author),
-    present: () => 3,
-    measure: () => ({ replicasAgree: swarm.together, collectsAlone: false, period: 1 }),
+    consensus: swarm,
+    collectsAlone: () => false,
   })
   const round = (authors: readonly string[], within = false) => {
     if (!within) rounds++
@@ -58,7 +58,7 @@ test('rollouts and batches shrink as peers come, by powers of two, and grow agai
   await round([], true)
   assert.deepEqual(shrunk, [4, 1])
   const joined = fixture()
-  await joined.scaler.begin()
+  await joined.scaler.begin(3)
   assert.deepEqual(joined.shrunk, [2])
 })
 

@@ -1,61 +1,71 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Measurements, scaling } from '../../src/peer/averaging/scaling.ts'
+import { Scaler } from '../../src/peer/averaging/scaler.ts'
 import type { RateRule } from '../../src/wire/manifest.ts'
 
 const rule: RateRule = { rule: 'sqrt', from: 1, cap: 3 }
 
 const PLAIN = { strategy: 'broadcast', period: 4, codec: 'f32', partner: 'all', robust: 'clip' }
-const SCALED = { ...PLAIN, rate: rule, shrink: 8, stretch: 8, outer: { learningRate: 1.5, momentum: 0.5 } }
-const STEADY: Measurements = { replicasAgree: true, collectsAlone: false, period: 4, rateFactor: 3 }
-const WHOLE = { shrink: 1 }
-const PEERS = { present: 12, mixed: 4 }
+const SCALED = { ...PLAIN, rate: rule, shrink: 8 }
+
+type Manifest = ConstructorParameters<typeof Scaler>[0]['manifest']
+
+/** The rate factor, the shrink factor and the period after a round with each of these numbers of peers. */
+function scaled(manifest: Manifest, peers: readonly number[], { together = true, collectsAlone = false } = {}): number[][] {
+  let [rateFactor, shrink, present] = [1, 1, 1]
+  const scaler = new Scaler({
+    manifest,
+    learner: {
+      async setRateFactor(factor) {
+        rateFactor = factor
+      },
+      async setShrink(times) {
+        shrink = times
+      },
+    },
+    consensus: { together, period: 4 },
+    rounds: () => 0,
+    isThere: (id) => Number(id) < present - 1,
+    collectsAlone: () => collectsAlone,
+  })
+  return peers.map((count) => {
+    present = count
+    void scaler.mixed(Array.from({ length: count - 1 }, (_, i) => String(i)))
+    return [rateFactor, shrink, scaler.period]
+  })
+}
+
+/** Enough rounds of four peers for the rate factor to settle. */
+const FOUR = [4, 4, 4, 4]
 
 test('a manifest without rules scales nothing', () => {
-  assert.deepEqual(scaling({ averaging: PLAIN }, PEERS, STEADY), { ...WHOLE, rateFactor: 1, period: 4, stretch: 1, stepFactor: 1 })
+  assert.deepEqual(scaled({ averaging: PLAIN }, FOUR).at(-1), [1, 1, 4])
 })
 
-test('rate and rollouts follow the peers that were mixed, rounds those that are there', () => {
-  // sqrt(4 / 1) = 2, and 12 / 8 = 1.5.
-  const expected = { ...WHOLE, rateFactor: 2, shrink: 4, period: 4, stretch: 1.5, stepFactor: 1.5 }
-  assert.deepEqual(scaling({ averaging: SCALED }, PEERS, STEADY), expected)
-  assert.deepEqual(scaling({ averaging: SCALED, experience: { share: 0.2 } }, PEERS, STEADY), expected)
-  assert.deepEqual(scaling({ averaging: SCALED }, { present: 5, mixed: 4 }, STEADY), { ...expected, stretch: 1 })
-  assert.deepEqual(scaling({ averaging: SCALED }, PEERS, { ...STEADY, replicasAgree: false }), { ...expected, ...WHOLE, rateFactor: 1 })
+test('rate and rollouts follow the peers that were mixed, while their replicas agree', () => {
+  assert.deepEqual(scaled({ averaging: SCALED }, FOUR).at(-1), [2, 4, 4])
+  assert.deepEqual(scaled({ averaging: SCALED, experience: { share: 0.2 } }, FOUR).at(-1), [2, 4, 4])
+  assert.deepEqual(scaled({ averaging: SCALED }, FOUR, { together: false }).at(-1), [1, 1, 4])
 })
 
 test('rollouts shrink by powers of two, up to the cap', () => {
   assert.deepEqual(
-    [1, 2, 3, 4, 5, 8, 16, 17, 100].map((mixed) => scaling({ averaging: SCALED }, { present: mixed, mixed }, STEADY).shrink),
+    scaled({ averaging: SCALED }, [1, 2, 3, 4, 5, 8, 16, 17, 100]).map(([, shrink]) => shrink),
     [1, 2, 2, 4, 4, 8, 8, 8, 8],
   )
 })
 
 test('peers that share their replay for now learn as one and average ten times as seldom; on-policy peers never share', () => {
-  const of = (auto: true | undefined, collectsAlone: boolean, id = 'sac') => {
-    const algorithm = { id, horizonSteps: 1, hyperparameters: {} }
-    const { rateFactor, shrink, period } = scaling({ averaging: SCALED, algorithm, experience: { share: 1, auto } }, PEERS, {
-      ...STEADY,
-      collectsAlone,
-    })
-    return [rateFactor, shrink, period]
-  }
-  assert.deepEqual(of(true, false), [1, 1, 40])
-  assert.deepEqual(of(true, true), [2, 4, 4])
-  assert.deepEqual(of(true, false, 'ppo'), [2, 4, 4])
+  const of = (id: string, collectsAlone: boolean) =>
+    scaled({ averaging: SCALED, algorithm: { id }, experience: { share: 1, auto: true } }, FOUR, { collectsAlone }).at(-1)
+  assert.deepEqual(of('sac', false), [1, 1, 40])
+  assert.deepEqual(of('sac', true), [2, 4, 4])
+  assert.deepEqual(of('ppo', false), [2, 4, 4])
 })
 
 /** The rate factor after each of these numbers of peers. */
 function after(peers: readonly number[], chosen: RateRule | null = rule): number[] {
-  let factor = 1
-  return peers.map((count) => {
-    factor = scaling(
-      { averaging: { ...PLAIN, rate: chosen ?? undefined } },
-      { present: count, mixed: count },
-      { ...STEADY, rateFactor: factor },
-    ).rateFactor
-    return factor
-  })
+  return scaled({ averaging: { ...PLAIN, rate: chosen ?? undefined } }, peers).map(([factor]) => factor!)
 }
 
 test('the rate factor rises by a quarter at a time to the root of the peers, and stays', () => {

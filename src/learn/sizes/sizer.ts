@@ -3,7 +3,7 @@ import { hasIndex } from '../../envs/indexed.ts'
 import type { Growing } from '../../ports/group.ts'
 import type { Division } from '../../ports/learner.ts'
 import type { Horizon, LearnerSettings } from '../../ports/learner-settings.ts'
-import type { StateFields } from '../state.ts'
+import { numberField, type StateFields } from '../state.ts'
 import {
   batchRoom,
   type Demand,
@@ -12,11 +12,9 @@ import {
   type IterationSizes,
   type Layout,
   type RunSizes,
-  type Shrink,
   sizesAlone,
   sizesInGossip,
   sizesInGroup,
-  WHOLE,
 } from './sizes.ts'
 
 /** More steps than any run makes. */
@@ -25,8 +23,8 @@ const ENDLESS_STEPS = Number.MAX_SAFE_INTEGER
 export class Sizer {
   /** The steps that the replica has learned from, the schedules' position, and this peer's steps. The learner replaces this function. */
   position = (): readonly [steps: number, scheduleAt: number, ownSteps: number] => [0, 0, 0]
-  /** Applies from the next iteration on. */
-  shrink: Shrink = WHOLE
+  /** The factor by which peers that average parameters divide the rollout and the minibatch, from the next iteration on. */
+  shrink = 1
   /** Null unless gossip peers divide the rollout. */
   division: Division | null = null
   /** The group's demand in its last iteration, which is equal on all members. */
@@ -94,17 +92,6 @@ export class Sizer {
   }
 
   state(fields: StateFields): void {
-    const [rollouts, batches] = this.shrink
-    // If rollouts and batches shrink by the same factor, it is saved as `shrink`, the field that earlier releases use. Two different
-    // factors are saved as `shrinks`.
-    const name = (fields.restoring ? fields.has('shrink') : rollouts === batches) ? 'shrink' : 'shrinks'
-    if (fields.restoring ? !fields.has(name) : rollouts === 1 && batches === 1) return
-    fields.numbers(
-      name,
-      () => (name === 'shrink' ? [rollouts] : [rollouts, batches]),
-      ([times, batchTimes = times]) => {
-        this.shrink = [times!, batchTimes!]
-      },
-    )
+    if (fields.restoring ? fields.has('shrink') : this.shrink !== 1) this.shrink = numberField(fields, 'shrink', this.shrink)
   }
 }

@@ -80,10 +80,6 @@ export interface Layout {
   readonly shards: number
 }
 
-/** The factors by which peers that average parameters divide the rollout and the minibatch. */
-export type Shrink = readonly [rollout: number, minibatch: number]
-export const WHOLE: Shrink = [1, 1]
-
 /** The environments that a member's hardware can keep busy, and the fewest that it can step. A group adds up those of its members. */
 export type Demand = readonly [wanted: number, least: number]
 
@@ -159,7 +155,7 @@ export function environmentsOf(layout: Layout, shards: number): number {
 }
 
 /** The sizes of a peer that is in no group, in a run of `steps` steps. */
-export function sizesAlone(run: RunSizes, layout: Layout, steps: number, [times, batchTimes]: Shrink = WHOLE): IterationSizes {
+export function sizesAlone(run: RunSizes, layout: Layout, steps: number, shrink = 1): IterationSizes {
   const base = baseSizes(run, steps)
   const shardsOf = (environments: number): number => (environments * layout.shards) / layout.environments
   const usable = run.rule === null ? layout.shards : Math.floor(shardsOf(mostEnvironments(run, steps)))
@@ -168,8 +164,8 @@ export function sizesAlone(run: RunSizes, layout: Layout, steps: number, [times,
   const usualFragment = Math.max(fragmentFloor(run, base), Math.floor((run.environments * base.fragment) / environments))
   // Shrink factors are chosen for the manifest's fragment, so a fragment that is already shorter needs a limit.
   const shortest = usualFragment < run.fragment ? Math.min(usualFragment, LEAST.fragment) : 1
-  const fragment = Math.max(shortest, Math.round(usualFragment / times))
-  const minibatch = Math.max(1, Math.round(base.minibatch / Math.min(batchTimes, usualFragment / shortest)))
+  const fragment = Math.max(shortest, Math.round(usualFragment / shrink))
+  const minibatch = Math.max(1, Math.round(base.minibatch / Math.min(shrink, usualFragment / shortest)))
   const dealt = dealing(run, environments * fragment, { fragment, minibatch })
   return { shards, fragment, usualFragment, shortFragment: 0, leastFragment: 1, ...dealt }
 }

@@ -50,7 +50,7 @@ interface AveragingOptions extends PeerContext, Pick<GateOptions, 'strictQuotas'
 }
 
 export class Averaging {
-  readonly scaler: Scaler
+  readonly #scaler: Scaler
   readonly #options: AveragingOptions
   readonly #context: FrameContext
   readonly #clip: SelfCentredClip | null
@@ -83,15 +83,12 @@ export class Averaging {
     })
     this.#frames = new OwnFrames(this.#context)
     this.#gate = new Gate({ ...options, ...this.#context, ownNorm: () => this.#frames.norm })
-    const { averaging } = run.manifest
-    const stretch = averaging.stretch ?? (strategy === broadcast.name ? options.stretch : undefined)
-    this.scaler = new Scaler({
-      manifest: { ...run.manifest, averaging: { ...averaging, stretch } },
-      learner,
+    this.#scaler = new Scaler({
+      ...options,
+      manifest: run.manifest,
+      consensus: this.#consensus,
       rounds: () => this.count,
-      present: () => this.view().length,
       isThere: (id) => this.#isThere(id),
-      measure: () => ({ replicasAgree: this.#consensus.together, collectsAlone: options.collectsAlone(), period: this.#consensus.period }),
     })
   }
 
@@ -100,7 +97,7 @@ export class Averaging {
     if (this.#options.observing) return
     const { run, network, authors, keepDeltas, driven, refuse, onFailure, beside } = this.#options
     const { averaging } = run.manifest
-    const [frames, consensus, gate, scaler] = [this.#frames, this.#consensus, this.#gate, this.scaler]
+    const [frames, consensus, gate, scaler] = [this.#frames, this.#consensus, this.#gate, this.#scaler]
     const mixing = new Mixing({ ...this.#context, consensus, scaler, peers: () => this.view().length, beside })
     const otherMembers = () => beside()?.otherMembers() ?? []
     this.#strategy = strategyNamed(averaging.strategy).start({
@@ -128,13 +125,14 @@ export class Averaging {
     })
     if (this.#strategy === null) return
     this.#boost()
-    scaler.begin().catch(onFailure)
+    scaler.begin(this.view().length).catch(onFailure)
+    const stretch = averaging.stretch ?? (averaging.strategy === broadcast.name ? this.#options.stretch : undefined)
     this.#rounds = new Rounds({
       ...this.#options,
       strategy: this.#strategy,
       boosted: () => this.#boost(),
-      period: () => scaler.now().period,
-      stretch: () => scaler.now().stretch,
+      period: () => scaler.period,
+      stretch: () => (stretch === undefined ? 1 : Math.max(1, this.view().length / stretch)),
       patienceMs: run.manifest.program && averaging.strategy === broadcast.name ? PROGRAM_ROUND_MS : undefined,
       inCompany: () => this.view().length > 1,
       isCovered: () => {
@@ -157,7 +155,7 @@ export class Averaging {
     const applies = manifest.program ? boostsLoop(manifest) && learner.describe().iterates : manifest.averaging.boost
     if (this.#boosted !== null || !applies) return this.#boosted
     learner.setRateFactor(1).catch(onFailure)
-    const parts = { clip: this.#clip ?? NO_CLIP, consensus: this.#consensus, scaler: this.scaler }
+    const parts = { clip: this.#clip ?? NO_CLIP, consensus: this.#consensus, scaler: this.#scaler }
     this.#boosted = new Boosted({ ...this.#options, ...this.#context, ...parts })
     this.onAlive()
     return this.#boosted
@@ -198,7 +196,7 @@ export class Averaging {
       roundsFailed: this.#rounds?.failed ?? 0,
       ...this.#strategy?.counters(),
       clipped: this.#clip?.clipped ?? 0,
-      period: this.scaler.now().period,
+      period: this.#scaler.period,
     }
   }
 

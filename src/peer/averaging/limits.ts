@@ -41,7 +41,7 @@ export const MOMENT_REACH = 10
 
 /**
  * For this many rounds after averaging with a peer, that peer counts towards the number of peers by which the learning rate is raised
- * (scaling.ts). Randomly chosen partners recur within that time.
+ * (scaler.ts). Randomly chosen partners recur within that time.
  */
 export const RATE_MEMORY_ROUNDS = 10
 

@@ -102,8 +102,8 @@ export class Mixing {
    * older than one that has already been averaged is returned unchanged.
    */
   async #withOuterStep(delta: Float32Array, own: TakenSnapshot): Promise<Float32Array> {
-    const { moves, compute, run, scaler } = this.#options
-    const outer = { ...(run.manifest.averaging.outer ?? NO_OUTER_STEP), learningRate: scaler.now().stepFactor }
+    const { moves, compute, run } = this.#options
+    const outer = run.manifest.averaging.outer ?? NO_OUTER_STEP
     if (isPlainAveraging(outer)) return delta
     const before = await moves.before(own)
     if (before === null) return delta

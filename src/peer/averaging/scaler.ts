@@ -1,65 +1,58 @@
 /**
- * Adapts a running peer's learning rate and rollout size to the number of peers, by the rules in scaling.ts. It counts the peers that were
- * averaged with in the last RATE_MEMORY_ROUNDS rounds and are still present. When the learning-rate multiplier or the rollout size changes,
- * it tells the learner, which applies the change from its next update.
+ * Adapts a running peer to the number of peers that it averaged with in the last RATE_MEMORY_ROUNDS rounds and that are still present.
+ * Boosted gossip (boosted.ts) uses only that count.
+ *
+ * - Learning-rate multiplier: averaging N updates keeps the expected step but reduces its noise, so more peers allow a higher rate. It is
+ *   sqrt(peers / from), between 1 and the manifest's cap. It falls immediately and rises slowly, so that neither churn nor fake peers
+ *   destabilise it.
+ * - Rollout size: learn/sizes divides it by up to the manifest's `shrink`.
+ *
+ * Other peers count only while the replicas agree, and not while a run shares its replay only because that is faster.
  */
-import { hasMarker } from '../../cooperation/manifest.ts'
+
+import { RATE_RISE } from '../../average/limits.ts'
+import { hasMarker, pooling } from '../../cooperation/manifest.ts'
+import { shrinkFor } from '../../learn/sizes/sizes.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
+import { SHARING_PERIOD_TIMES } from '../../settings/limits.ts'
+import type { Consensus } from './consensus.ts'
 import { RATE_MEMORY_ROUNDS } from './limits.ts'
-import { type Measurements, type ScaledManifest, type Scaling, scaling } from './scaling.ts'
 
 interface ScalerOptions {
-  readonly manifest: ScaledManifest
+  readonly manifest: Parameters<typeof pooling>[0]
   readonly learner: Pick<Learner, 'setRateFactor' | 'setShrink'>
+  readonly consensus: Pick<Consensus, 'together' | 'period'>
   /** The number of rounds that this peer has made. */
   readonly rounds: () => number
-  /** The number of peers that take part in rounds, including this one. */
-  readonly present: () => number
   /** False if that peer has left, gone silent or been muted. */
   readonly isThere: (author: PeerId) => boolean
-  readonly measure: () => Omit<Measurements, 'rateFactor'>
+  /** True if this peer currently uses only its own transitions, in a run that shares them while that is faster. */
+  readonly collectsAlone: () => boolean
 }
-
-/** The values last sent to the learner. */
-type Told = Pick<Scaling, 'rateFactor' | 'shrink'>
 
 export class Scaler {
   readonly #options: ScalerOptions
   /** For each sender, the last round in which this peer averaged with it. */
   readonly #lastMixed = new Map<PeerId, number>()
-  #told: Told = { rateFactor: 1, shrink: 1 }
+  /** The values last sent to the learner. */
+  #told = { rateFactor: 1, shrink: 1 }
 
   constructor(options: ScalerOptions) {
     this.#options = options
   }
 
-  /** What `scaling` gives at this moment. */
-  now(mixed = 1 + this.#lastMixed.size): Scaling {
-    const { manifest, present, measure } = this.#options
-    return scaling(manifest, { present: present(), mixed }, { ...measure(), rateFactor: this.#told.rateFactor })
+  /** The updates between two rounds. */
+  get period(): number {
+    return this.#options.consensus.period * (this.#sharesForNow ? SHARING_PERIOD_TIMES : 1)
   }
 
-  /**
-   * Sets the initial rollout size. All present peers count as already averaged with, so that the first rollout is no longer than later
-   * ones.
-   */
-  async begin(): Promise<void> {
-    const { manifest, learner, present } = this.#options
-    const { shrink } = this.now(present())
-    this.#told = { ...this.#told, shrink }
+  /** Sets the initial rollout size. All `present` peers count, this one included, so that the first rollout is no longer than later ones. */
+  async begin(present: number): Promise<void> {
+    const { manifest, learner } = this.#options
+    this.#told.shrink = shrinkFor(this.#counted(present), manifest.averaging.shrink ?? 1)
     // Sent even if it is 1, because a restored checkpoint may come from a time with more peers.
-    if (manifest.averaging.shrink !== undefined || hasMarker(manifest)) await learner.setShrink(shrink)
-  }
-
-  async #tell({ rateFactor, shrink }: Told): Promise<void> {
-    const { learner } = this.#options
-    const last = this.#told
-    this.#told = { rateFactor, shrink }
-    await Promise.all([
-      shrink !== last.shrink && learner.setShrink(shrink),
-      rateFactor !== last.rateFactor && learner.setRateFactor(rateFactor),
-    ])
+    if (manifest.averaging.shrink !== undefined || hasMarker(manifest)) await learner.setShrink(this.#told.shrink)
   }
 
   /** Records an averaging step with these senders, and returns all peers that count as being averaged. */
@@ -78,9 +71,29 @@ export class Scaler {
    * factors can fall but not rise.
    */
   async mixed(authors: readonly PeerId[], within = false): Promise<void> {
-    this.averaged(authors)
-    const next = this.now()
-    const allowed = (name: 'shrink' | 'rateFactor') => (within ? Math.min(next[name], this.#told[name]) : next[name])
-    await this.#tell({ shrink: allowed('shrink'), rateFactor: allowed('rateFactor') })
+    const { manifest, learner } = this.#options
+    const { rate, shrink: mostShrink = 1 } = manifest.averaging
+    const last = this.#told
+    const peers = this.#counted(1 + this.averaged(authors).length)
+    const wanted = rate === undefined ? 1 : Math.min(rate.cap, Math.max(1, Math.sqrt(peers / rate.from)))
+    const rateFactor = Math.min(wanted, last.rateFactor * (within ? 1 : RATE_RISE))
+    const shrink = shrinkFor(peers, within ? last.shrink : mostShrink)
+    this.#told = { rateFactor, shrink }
+    await Promise.all([
+      shrink !== last.shrink && learner.setShrink(shrink),
+      rateFactor !== last.rateFactor && learner.setRateFactor(rateFactor),
+    ])
+  }
+
+  #counted(peers: number): number {
+    return this.#options.consensus.together && !this.#sharesForNow ? peers : 1
+  }
+
+  /**
+   * The averaging settings of a run that shares its replay only while that is faster are meant for peers that do not share. While peers do
+   * share, all make the same updates, and averaging only corrects drift.
+   */
+  get #sharesForNow(): boolean {
+    return pooling(this.#options.manifest) === 'adaptive' && !this.#options.collectsAlone()
   }
 }

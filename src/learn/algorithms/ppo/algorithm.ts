@@ -193,8 +193,8 @@ export class PPO implements Algorithm {
     Object.assign(this.#coefficients, { valueClipRange, valueCoefficient })
   }
 
-  shrink(times: number, batchTimes: number): void {
-    this.#sizer.shrink = [times, batchTimes]
+  shrink(times: number): void {
+    this.#sizer.shrink = times
   }
 
   state(fields: StateFields): void {
