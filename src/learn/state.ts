@@ -36,7 +36,7 @@ export type Room = (name: string, like: StateArray, length: number) => StateArra
 /** Copies all fields that `describe` names into new arrays, or into those that `room` provides. */
 export function saveFields(describe: (fields: StateFields) => void, room: Room = newArray): LearnerState {
   const saved: Record<string, StateArray> = {}
-  describe(new SavingFields(saved, '', room))
+  describe(new Fields(saved, '', room))
   return saved
 }
 
@@ -47,102 +47,66 @@ function newArray(_: string, like: StateArray, length: number): StateArray {
 
 /** Fills everything that `describe` names from `saved`. After an error some fields are restored and others not. */
 export function restoreFields(saved: LearnerState, describe: (fields: StateFields) => void): void {
-  describe(new RestoringFields(saved, ''))
+  describe(new Fields(saved, '', null))
 }
 
-class SavingFields implements StateFields {
-  readonly restoring = false
+class Fields implements StateFields {
+  readonly restoring: boolean
   readonly #saved: Record<string, StateArray>
   readonly #prefix: string
-  readonly #room: Room
+  /** Null while restoring. */
+  readonly #room: Room | null
 
-  constructor(saved: Record<string, StateArray>, prefix: string, room: Room) {
+  constructor(saved: Record<string, StateArray>, prefix: string, room: Room | null) {
+    this.restoring = room === null
     this.#saved = saved
     this.#prefix = prefix
     this.#room = room
   }
 
-  has(): boolean {
-    return false
-  }
-
-  array(name: string, array: StateArray): void {
-    this.#roomFor(name, array, array.length).set(array)
-  }
-
-  floats(name: string, length: number, read: (into: Float32Array) => void): void {
-    read(this.#roomFor(name, FLOATS, length) as Float32Array)
-  }
-
-  numbers(name: string, read: () => readonly number[]): void {
-    const values = read()
-    this.#roomFor(name, NUMBERS, values.length).set(values)
-  }
-
-  bytes(name: string, read: () => Uint8Array): void {
-    this.array(name, read())
-  }
-
-  under(name: string): StateFields {
-    return new SavingFields(this.#saved, `${this.#prefix}${name}/`, this.#room)
-  }
-
-  #roomFor(name: string, like: StateArray, length: number): StateArray {
-    const full = this.#prefix + name
-    const room = this.#room(full, like, length)
-    this.#saved[full] = room
-    return room
-  }
-}
-
-class RestoringFields implements StateFields {
-  readonly restoring = true
-  readonly #saved: LearnerState
-  readonly #prefix: string
-
-  constructor(saved: LearnerState, prefix: string) {
-    this.#saved = saved
-    this.#prefix = prefix
-  }
-
   has(name: string, length?: number): boolean {
     const saved = this.#saved[this.#prefix + name]
-    return saved !== undefined && saved.length === (length ?? saved.length)
+    return this.restoring && saved !== undefined && saved.length === (length ?? saved.length)
   }
 
   array(name: string, array: StateArray): void {
-    array.set(this.#findAll(name, array, array.length))
+    const field = this.#field(name, array, array.length)
+    if (this.restoring) array.set(field)
+    else field.set(array)
   }
 
-  floats(name: string, length: number, _: (into: Float32Array) => void, write: (values: Float32Array) => void): void {
-    write(this.#findAll(name, FLOATS, length))
+  floats(name: string, length: number, read: (into: Float32Array) => void, write: (values: Float32Array) => void): void {
+    const copy = this.restoring ? write : read
+    copy(this.#field(name, FLOATS, length))
   }
 
   numbers(name: string, read: () => readonly number[], write: (values: readonly number[]) => void): void {
-    const expected = read().length
-    const saved = this.#find(name, NUMBERS)
-    if (saved.length !== expected) throw misfit(this.#prefix + name, `has ${saved.length} numbers where ${expected} are needed`)
-    write([...saved])
+    const values = read()
+    const field = this.#field(name, NUMBERS, values.length, 'numbers')
+    if (this.restoring) write([...field])
+    else field.set(values)
   }
 
-  bytes(name: string, _: () => Uint8Array, write: (bytes: Uint8Array) => void): void {
-    write(this.#find(name, BYTES))
+  bytes(name: string, read: () => Uint8Array, write: (bytes: Uint8Array) => void): void {
+    if (this.restoring) write(this.#field(name, BYTES, this.#saved[this.#prefix + name]?.length ?? 0))
+    else this.array(name, read())
   }
 
   under(name: string): StateFields {
-    return new RestoringFields(this.#saved, `${this.#prefix}${name}/`)
+    return new Fields(this.#saved, `${this.#prefix}${name}/`, this.#room)
   }
 
-  #findAll<T extends StateArray>(name: string, like: T, length: number): T {
-    const saved = this.#find(name, like)
-    if (saved.length !== length) throw misfit(this.#prefix + name, `has ${saved.length} elements where ${length} are needed`)
-    return saved
-  }
-
-  #find<T extends StateArray>(name: string, like: T): T {
-    const saved = this.#saved[this.#prefix + name]
-    if (saved === undefined) throw misfit(this.#prefix + name, 'is missing')
-    if (saved.constructor !== like.constructor) throw misfit(this.#prefix + name, `is a ${saved.constructor.name}`)
+  /** The array that holds a field: the saved one while restoring, and one from `room` while saving. */
+  #field<T extends StateArray>(name: string, like: T, length: number, unit = 'elements'): T {
+    const full = this.#prefix + name
+    if (this.#room !== null) {
+      this.#saved[full] = this.#room(full, like, length)
+      return this.#saved[full] as T
+    }
+    const saved = this.#saved[full]
+    if (saved === undefined) throw misfit(full, 'is missing')
+    if (saved.constructor !== like.constructor) throw misfit(full, `is a ${saved.constructor.name}`)
+    if (saved.length !== length) throw misfit(full, `has ${saved.length} ${unit} where ${length} are needed`)
     return saved as T
   }
 }

@@ -5,9 +5,10 @@
  */
 import type { Space } from '../../envs/types.ts'
 import type { RolloutFormat, SharedExperience, SharedRollout } from '../../ports/experience.ts'
+import { setLatest } from '../../util/latest.ts'
 import { Experience, type ExperienceShape } from '../collect/experience.ts'
-import { MAX_AUTHOR_SHARE, MAX_FOREIGN_SHARE } from '../limits.ts'
-import { arePlausible, fill, forgetOldest, formatOf, largestReward, type Sharing, sharedRollout } from './sharing.ts'
+import { MAX_AUTHOR_SHARE, MAX_FOREIGN_AUTHORS, MAX_FOREIGN_SHARE } from '../limits.ts'
+import { arePlausible, fill, formatOf, type Sharing, sharedRollout } from './sharing.ts'
 
 interface ForeignRolloutsOptions {
   readonly shape: ExperienceShape
@@ -52,7 +53,7 @@ export class ForeignRollouts implements Sharing {
 
   /** Reports one of this peer's own rollouts, which was or will be used for an update. */
   saw(experience: Experience): void {
-    this.#largestReward = largestReward(experience.rewards, this.#largestReward)
+    for (const reward of experience.rewards) this.#largestReward = Math.max(this.#largestReward, Math.abs(reward))
     fill(this.#own, experience)
     this.#isNew = true
   }
@@ -75,10 +76,8 @@ export class ForeignRollouts implements Sharing {
       if (next - (this.#lastOf.get(author) ?? Number.NEGATIVE_INFINITY) < this.#authorSpacing) continue
       this.#waiting.delete(author)
       this.#last = next
-      this.#lastOf.delete(author)
-      this.#lastOf.set(author, next)
+      setLatest(this.#lastOf, author, next, MAX_FOREIGN_AUTHORS)
       this.#taken++
-      forgetOldest(this.#lastOf)
       return experience
     }
     return null
@@ -98,7 +97,7 @@ export class ForeignRollouts implements Sharing {
     // An author keeps its position in the queue, but its rollout is replaced by the newest.
     const since = this.#updates
     this.#waiting.set(author, { experience, since })
-    forgetOldest(this.#waiting)
+    if (this.#waiting.size > MAX_FOREIGN_AUTHORS) this.#waiting.delete(this.#waiting.keys().next().value!)
     return true
   }
 

@@ -95,7 +95,8 @@ export class SharedReplay implements Sharing {
   }
 }
 
-/** The source of an off-policy algorithm's batches, chosen by the share that may come from other peers. */
-export function replaySharing({ share, ...options }: ForeignReplayOptions): ForeignReplay | SharedReplay {
+/** The source of an off-policy algorithm's batches, chosen by the share that may come from other peers. Null if that share is 0. */
+export function replaySharing({ share, ...options }: ForeignReplayOptions): ForeignReplay | SharedReplay | null {
+  if (share === 0) return null
   return sharesAll(share) ? new SharedReplay(options) : new ForeignReplay({ ...options, share })
 }

@@ -10,7 +10,7 @@ import type { ExperienceFormat, RolloutFormat, SharedExperience, SharedRollout }
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Experience, ExperienceShape } from '../collect/experience.ts'
-import { MAX_AUTHOR_SHARE, MAX_FOREIGN_AUTHORS, MAX_FOREIGN_SHARE, MAX_REWARD_RATIO } from '../limits.ts'
+import { MAX_AUTHOR_SHARE, MAX_FOREIGN_SHARE, MAX_REWARD_RATIO } from '../limits.ts'
 
 export interface Sharing {
   readonly format: ExperienceFormat
@@ -65,22 +65,10 @@ export function fill(into: Experience, from: SharedRollout | Experience): void {
   into.finalObservations.set(from.finalObservations)
 }
 
-/** The maximum of `largest` and the magnitudes of `rewards`. */
-export function largestReward(rewards: Float32Array, largest: number): number {
-  return rewards.reduce((most, reward) => Math.max(most, Math.abs(reward)), largest)
-}
-
 /** Whether another peer's `rewards` are plausible, given that this peer's largest reward magnitude is `largestOwn`. */
 export function arePlausible(rewards: Float32Array, largestOwn: number): boolean {
   const bound = MAX_REWARD_RATIO * Math.max(1, largestOwn)
   return rewards.every((reward) => Math.abs(reward) <= bound)
-}
-
-/** Drops the entry that was inserted first, if the map has more than MAX_FOREIGN_AUTHORS peers. */
-export function forgetOldest<Author>(byAuthor: Map<Author, unknown>): void {
-  if (byAuthor.size <= MAX_FOREIGN_AUTHORS) return
-  const [oldest] = byAuthor.keys()
-  if (oldest !== undefined) byAuthor.delete(oldest)
 }
 
 /** Whether this experience share means that all peers learn from all experience. */

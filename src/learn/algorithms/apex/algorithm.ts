@@ -10,8 +10,6 @@
 
 import { type Arena, copyArena, type EngineNetwork } from '../../../engines/engine.ts'
 import type { Scaling } from '../../../envs/wrappers/layer.ts'
-import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
-import type { TransitionFormat } from '../../../ports/experience.ts'
 import type { Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import { meanOf } from '../../../util/numbers.ts'
@@ -34,7 +32,6 @@ import { type GoalSource, goalSource } from '../../replay/goal-source.ts'
 import { Intake, requireCapacity, unfinished } from '../../replay/intake.ts'
 import { PrioritisedReplay, type ReplayBatch, replayBatch } from '../../replay/replay.ts'
 import { deferScaling, RewardUnits, storedGamma } from '../../replay/units.ts'
-import type { ForeignReplayOptions } from '../../sharing/foreign-replay.ts'
 import { replaySharing } from '../../sharing/shared-replay.ts'
 import { requireSharedScale } from '../../sharing/sharing.ts'
 import type { StateFields } from '../../state.ts'
@@ -57,7 +54,7 @@ export class ApeX implements Algorithm {
   readonly #gradient: Arena
   readonly #goals: GoalSource | undefined
   readonly #replay: PrioritisedReplay
-  readonly sharing: ReturnType<typeof replaySharing> | null
+  readonly sharing: ReturnType<typeof replaySharing>
   readonly #draws: SeededRandom
   readonly #source: ExperienceSource
   readonly #intake: Intake
@@ -159,7 +156,16 @@ export class ApeX implements Algorithm {
     this.#demonstrated = DemonstratedRows.of(settings, batch, { ...own, gamma, countsSteps: units.countsSteps })
     this.#replayed = this.#demonstrated?.rest ?? batch
     if (settings.experienceShare && !storesRaw) requireSharedScale(environment.moments)
-    this.sharing = foreignReplay(settings.experienceShare ?? 0, own, environment, {
+    this.sharing = replaySharing({
+      share: settings.experienceShare ?? 0,
+      format: {
+        kind: 'transitions',
+        observationSize,
+        bytes: own.byteObservations,
+        actions,
+        ...(environment.actionMasks && { masked: true }),
+      },
+      alpha: own.priorityExponent,
       own: this.#replay,
       batch: this.#replayed,
       open: unfinished(all, own.nStep),
@@ -292,23 +298,4 @@ function isStoredRaw({ normaliseBatches }: Hyperparameters, wrappers: LearnerSet
   return wrappers.every(({ id, options }) =>
     id === 'normaliseRewards' ? normaliseBatches && options.deferred === true : id !== 'normaliseObservations' || normaliseBatches,
   )
-}
-
-/** Returns null if no experience is shared. */
-function foreignReplay(
-  share: number,
-  own: Hyperparameters,
-  { actionMasks, actionSpace, observationSpace }: WrappedVector,
-  parts: Pick<ForeignReplayOptions, 'own' | 'batch' | 'open'>,
-): ApeX['sharing'] {
-  if (share === 0) return null
-  const { byteObservations: bytes, priorityExponent: alpha } = own
-  const format: TransitionFormat = {
-    kind: 'transitions',
-    observationSize: observationSpace.low.length,
-    bytes,
-    actions: requireDiscrete(actionSpace),
-    ...(actionMasks === undefined ? {} : { masked: true }),
-  }
-  return replaySharing({ ...parts, format, alpha, share })
 }

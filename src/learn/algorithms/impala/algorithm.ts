@@ -10,15 +10,13 @@
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { Space } from '../../../envs/types.ts'
-import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
 import type { Progress } from '../../../ports/learner.ts'
-import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import { exp } from '../../../util/maths.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { requireNoMoments, requireShared } from '../../collect/actors.ts'
 import { Collector, experienceShape } from '../../collect/collector.ts'
 import { Episodes } from '../../collect/episodes.ts'
-import type { Experience, ExperienceShape, ExperienceSource } from '../../collect/experience.ts'
+import type { Experience, ExperienceSource } from '../../collect/experience.ts'
 import { InlineActors } from '../../collect/inline-actors.ts'
 import { LagWindow } from '../../collect/policy-lag.ts'
 import { samplingPolicy } from '../../collect/sampling-policy.ts'
@@ -70,10 +68,13 @@ export class Impala implements Algorithm {
     const rows = shape.steps * shape.environments
     this.#settings = own
     this.#actionSpace = environment.actionSpace
-    this.sharing = othersRollouts(settings, own, environment, shape)
+    const { experienceShare: share = 0, actorSeed: seed } = settings
+    if (share !== 0) requireSharedScale(environment.moments)
+    this.sharing = share === 0 ? null : new ForeignRollouts({ shape, actionSpace: this.#actionSpace, share, maxLag: own.maxPolicyLag })
     if (threads === null) {
       this.network = engine.build(settings.network, rows)
-      this.#source = inlineActors(own, settings, environment, this.network)
+      const collector = new Collector({ environment, network: this.network, random: seededRandom(seed, 'actions'), seed }, samplingPolicy)
+      this.#source = new InlineActors(collector, shape, { lag: own.inlineLag, network: this.network })
     } else {
       // This instance was needed only for its spaces and wrappers. The threads create their own environments.
       environment.close()
@@ -253,27 +254,4 @@ export class Impala implements Algorithm {
     // The low-variance estimate of KL(behaviour policy, current policy). [Schulman, "Approximating KL divergence"]
     this.#last.approximateKl = divergence / Math.max(1, present)
   }
-}
-
-/** Returns null if no experience is shared. */
-function othersRollouts(
-  { experienceShare: share = 0 }: LearnerSettings,
-  own: Hyperparameters,
-  { actionSpace, moments }: WrappedVector,
-  shape: ExperienceShape,
-): ForeignRollouts | null {
-  if (share === 0) return null
-  requireSharedScale(moments)
-  return new ForeignRollouts({ shape, actionSpace, share, maxLag: own.maxPolicyLag })
-}
-
-function inlineActors(
-  { inlineLag, rolloutLength }: Hyperparameters,
-  settings: LearnerSettings,
-  environment: WrappedVector,
-  network: EngineNetwork,
-): ExperienceSource {
-  const random = seededRandom(settings.actorSeed, 'actions')
-  const collector = new Collector({ environment, network, random, seed: settings.actorSeed }, samplingPolicy)
-  return new InlineActors(collector, experienceShape(environment, rolloutLength, settings.network), { lag: inlineLag, network })
 }

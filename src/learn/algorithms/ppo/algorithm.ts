@@ -77,7 +77,7 @@ export class PPO implements Algorithm {
   /** Null if the policy has the same learning rate as the critic. */
   readonly #policyRate: PolicyRate | null
   readonly #advantages: Advantages
-  readonly #sums = new Sums()
+  #sums = new Sums()
 
   constructor({ settings, engine, makeEnvironments, remaking, makeUpdateStep, overlap, sizer }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
@@ -254,7 +254,7 @@ export class PPO implements Algorithm {
 
   *#learn(portion: Portion | null): Reducing<void> {
     const { minibatches, normalise } = this.#at
-    this.#sums.clear()
+    this.#sums = new Sums()
     for (let epoch = 0; epoch < this.#settings.epochs; epoch++) {
       this.#sums.beginEpoch()
       this.actor?.keepUp()

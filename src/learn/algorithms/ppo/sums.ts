@@ -18,18 +18,6 @@ export class Sums {
   /** The approximate KL before the first update. It is above 0 if other policies collected the samples. */
   firstKl: number | null = null
 
-  clear(): void {
-    this.firstKl = null
-    this.epochs = 0
-    this.updates = 0
-    this.loss = 0
-    this.policyLoss = 0
-    this.valueLoss = 0
-    this.entropy = 0
-    this.clipFraction = 0
-    this.gradientNorm = 0
-  }
-
   beginEpoch(): void {
     this.epochs++
     this.approximateKl = 0

@@ -10,7 +10,6 @@
 
 import type { Arena, Critics, EngineNetwork } from '../../../engines/engine.ts'
 import type { Scaling } from '../../../envs/wrappers/layer.ts'
-import type { TransitionFormat } from '../../../ports/experience.ts'
 import { exp } from '../../../util/maths.ts'
 import { type SeededRandom, seededRandom } from '../../../util/random.ts'
 import { Collector, experienceShape } from '../../collect/collector.ts'
@@ -43,7 +42,7 @@ export class SAC implements Algorithm {
   readonly target: Arena
   readonly update: UpdateStep
   readonly episodes: Episodes
-  readonly sharing: ReturnType<typeof replaySharing> | null
+  readonly sharing: ReturnType<typeof replaySharing>
   readonly #settings: Hyperparameters
   #targetEntropy: number
   /** Normalises the replay buffer's raw observations when a batch is drawn. Null if observations are not normalised. */
@@ -130,7 +129,14 @@ export class SAC implements Algorithm {
     }
     this.#demonstrated = DemonstratedRows.of(settings, this.#batch, { ...own, nStep: 1, gamma })
     this.#replayed = this.#demonstrated?.rest ?? this.#batch
-    this.sharing = this.#foreignReplay(settings.experienceShare ?? 0, count, { observationSize, actions: null, actionWidth: width })
+    this.sharing = replaySharing({
+      share: settings.experienceShare ?? 0,
+      format: { kind: 'transitions', bytes: own.byteObservations, observationSize, actions: null, actionWidth: width },
+      alpha: 0,
+      own: this.#replay,
+      batch: this.#replayed,
+      open: unfinished(count, 1),
+    })
     this.#noise = new Float32Array(rows * width)
     this.#acted = new Float32Array(rows * width)
     this.#logProbs = new Float32Array(rows)
@@ -187,19 +193,6 @@ export class SAC implements Algorithm {
     this.#source.stop()
     this.#goals?.close()
     this.network.dispose()
-  }
-
-  /** Returns null if no experience is shared. `rows` is the number of environments. */
-  #foreignReplay(
-    share: number,
-    rows: number,
-    actions: Pick<TransitionFormat, 'observationSize' | 'actions' | 'actionWidth'>,
-  ): SAC['sharing'] {
-    if (share === 0) return null
-    return replaySharing({
-      ...{ own: this.#replay, batch: this.#replayed, alpha: 0, share, open: unfinished(rows, 1) },
-      format: { kind: 'transitions', bytes: this.#settings.byteObservations, ...actions },
-    })
   }
 
   /** Makes one update. With `criticsOnly`, the actor and the temperature get no gradient. */
