@@ -143,7 +143,7 @@ class Daemon implements PeerDaemon {
   stop(reason = 'stopped'): Promise<void> {
     // Emit a last `stats` event, so that even a short run records its figures.
     if (this.#life.reason === null && this.#peer !== null) {
-      this.#peer.tellStats()
+      this.#peer.stats.tell()
       const summary = this.#summariser?.of(this.status(), this.#life.failure === null ? reason : 'failed')
       if (summary?.reason) this.#emit({ event: 'summary', ...summary })
     }
@@ -256,7 +256,7 @@ class Daemon implements PeerDaemon {
       settings,
       incarnation,
       evaluates: evaluation !== null,
-      addresses: () => peer.addressBook(),
+      addresses: () => peer.membership.addressBook(),
       othersSteps: () => peer.swarmSteps.byPeer(),
       runClock: peer.runClock,
       pathOf: (name) => join(folder, name),

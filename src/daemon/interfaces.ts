@@ -23,8 +23,8 @@ export async function openControl(running: Running, keys: Keys, policies: Policy
   const { peer, ports, keeper, settings, status, end } = running
   const control = await serveControl(running.dataDir, {
     status,
-    pause: () => peer.pause(),
-    resume: () => peer.resume(),
+    pause: () => peer.training.pause(),
+    resume: () => peer.training.resume(),
     meet: ({ address }) => meet(peer.run, ports, address),
     invite: ({ withKey }) => invitation(running, withKey === true, keys.swarmKey, keys.secret),
     peers: () => listPeers(running),

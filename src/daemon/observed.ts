@@ -45,8 +45,8 @@ export function observedPeer(running: Running): Observed {
     links: null,
     on,
     commands: {
-      pause: () => peer.pause(),
-      resume: () => peer.resume(),
+      pause: () => peer.training.pause(),
+      resume: () => peer.training.resume(),
       stop: () => end('asked to stop', false),
       checkpoint: () => keeper.checkpoint(),
       ban: async (id) => void (await banPeer(running, { peer: id, why: BANNED_HERE, seconds: null })),

@@ -8,7 +8,7 @@
 import { chooseCooperation } from '../cooperation/choose.ts'
 import type { Cooperation } from '../cooperation/types.ts'
 import { evaluationWorkers } from '../learn/evaluate/workers.ts'
-import type { PeerEvent, SwarmTotals } from '../observe/events.ts'
+import type { PeerEvent } from '../observe/events.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { PeerId } from '../ports/network.ts'
 import type { Snapshot } from '../ports/replica.ts'
@@ -17,9 +17,7 @@ import { within } from '../util/deadline.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { Gcra } from '../util/gcra.ts'
 import { Averaging } from './averaging/averaging.ts'
-import type { LedgerEntry } from './averaging/exchange/ledger.ts'
 import { TOLD_REFUSALS } from './averaging/gate/limits.ts'
-import type { Mass } from './averaging/strategies/push-sum-mass.ts'
 import type { RoundOptions } from './averaging/strategies/strategy.ts'
 import { EvaluationBudget } from './evaluating/budget.ts'
 import type { Allowance } from './evaluating/limits.ts'
@@ -128,12 +126,12 @@ export class Peer {
   readonly evaluations: Evaluations | null
   readonly #context: PeerContext
   readonly #options: PeerOptions
-  readonly #membership: Membership
-  readonly #averaging: Averaging
+  readonly membership: Membership
+  readonly averaging: Averaging
   readonly #observer: Observer | null
   readonly #stateServer: StateServer
-  readonly #training: Training
-  readonly #stats: Stats
+  readonly training: Training
+  readonly stats: Stats
   readonly #stopping = new AbortController()
   readonly #refusalEvents = new Gcra(TOLD_REFUSALS)
   #loops: Promise<unknown>[] = []
@@ -174,21 +172,21 @@ export class Peer {
     this.swarmSteps = new SwarmSteps(context, options.knownSteps)
     this.solved = new Solved(context, options.threshold)
     this.runClock = run.manifest.algorithm?.horizonSeconds === undefined ? null : new RunClock(context)
-    this.#membership = new Membership({
+    this.membership = new Membership({
       ...context,
       knownAddresses: options.knownAddresses,
       credential: options.credential,
-      epoch: () => this.#averaging.epoch,
-      ownRounds: () => this.#averaging.count,
+      epoch: () => this.averaging.epoch,
+      ownRounds: () => this.averaging.count,
       // Errors from `begin` are ignored, because a failed learner reports its own failure.
       onAlive: () => {
         for (const way of this.ways) way.onAlive?.()
-        this.#training.begin().catch(() => undefined)
+        this.training.begin().catch(() => undefined)
       },
       onDisconnected: (peer) => this.#stateServer.forget(peer),
       onUsurped: () => options.onUsurped?.(),
     })
-    this.#averaging = new Averaging({
+    this.averaging = new Averaging({
       ...context,
       minPeriodMs,
       stretch: options.stretch,
@@ -198,22 +196,22 @@ export class Peer {
       view: options.view,
       collectsAlone: () => run.cooperation.way === 'rollouts' && this.cooperation().way !== 'rollouts',
       beside: () => this.way(GradientAveraging) ?? null,
-      onHeard: (author) => this.#membership.met(author),
-      onUnreached: (id) => this.#membership.unreached(id),
+      onHeard: (author) => this.membership.met(author),
+      onUnreached: (id) => this.membership.unreached(id),
     })
     const shared: WayContext = {
       ...context,
       minPeriodMs,
       driven,
       averagesGradients: options.averageGradients !== false,
-      membership: this.#membership,
-      view: () => this.#averaging.view(),
-      admits: (id) => this.#averaging.admits(id),
+      membership: this.membership,
+      view: () => this.averaging.view(),
+      admits: (id) => this.averaging.admits(id),
     }
-    this.ways = [this.#averaging, ...WAYS.flatMap((create) => create(shared) ?? [])]
-    this.#training = new Training({ ...context, isReady: () => this.alive >= options.waitForPeers, onLearning: options.onLearning })
+    this.ways = [this.averaging, ...WAYS.flatMap((create) => create(shared) ?? [])]
+    this.training = new Training({ ...context, isReady: () => this.alive >= options.waitForPeers, onLearning: options.onLearning })
     this.#observer = observing ? new Observer(context) : null
-    this.#stateServer = new StateServer({ ...context, order: () => ({ epoch: this.#averaging.epoch, sequence: this.#averaging.sequence }) })
+    this.#stateServer = new StateServer({ ...context, order: () => ({ epoch: this.averaging.epoch, sequence: this.averaging.sequence }) })
     this.evaluations =
       evaluation == null
         ? null
@@ -236,21 +234,21 @@ export class Peer {
             }),
           })
     const othersSteps = () => this.swarmSteps.byPeer()
-    this.#stats = new Stats({ ...context, othersSteps, peers: () => this.alive, consensusDistance: () => this.consensusDistance() })
+    this.stats = new Stats({ ...context, othersSteps, peers: () => this.alive, consensusDistance: () => this.consensusDistance() })
   }
 
   async start(): Promise<void> {
     const driven = this.#options.pace === 'driven'
     for (const way of this.ways) way.start?.()
     this.#stateServer.serve()
-    this.#releases = [this.#membership.watch(), this.#training.watch(this.solved), this.solved.watch()]
+    this.#releases = [this.membership.watch(), this.training.watch(this.solved), this.solved.watch()]
     if (this.evaluations !== null) this.#releases.push(this.evaluations.watch())
-    this.#loops = [...this.#membership.run(), this.#stats.run()]
+    this.#loops = [...this.membership.run(), this.stats.run()]
     if (!driven) this.#loops.push(...this.ways.flatMap((way) => way.run?.() ?? []))
     if (!driven && this.#observer !== null) this.#loops.push(this.#observer.run())
     if (this.#options.knownSteps) this.#loops.push(this.swarmSteps.exchange())
     for (const loop of this.#loops) loop.catch((error: unknown) => this.#loopFailed(error))
-    this.#averaging.begin((await this.#context.snapshots.take()).parameters)
+    this.averaging.begin((await this.#context.snapshots.take()).parameters)
     this.#arrive()
     const { manifest } = this.run
     if (this.#options.endsAtTotal || manifest.algorithm?.horizonCounts !== undefined)
@@ -260,7 +258,7 @@ export class Peer {
       this.#loops.push(this.runClock.run().catch(this.#context.onFailure))
     }
     await Promise.all(this.ways.flatMap((way) => way.arrive?.(this.#options.adopted?.source.from) ?? []))
-    await this.#training.begin()
+    await this.training.begin()
   }
 
   /**
@@ -270,7 +268,7 @@ export class Peer {
   #arrive(): void {
     const { adopted, emit } = this.#options
     if (adopted == null) return
-    for (const [author, bytes] of adopted.heard) this.#membership.hear(author, bytes)
+    for (const [author, bytes] of adopted.heard) this.membership.hear(author, bytes)
     if (adopted.source.judged || this.run.manifest.search !== undefined) return
     this.#releases.push(compareLater(adopted.source, this.run.initial, this.authors, this.#context.clock, emit))
   }
@@ -278,21 +276,11 @@ export class Peer {
   /** Stops the peer. It is idempotent. The learner and the network must be stopped by their owner. */
   async stop(): Promise<void> {
     if (this.#stopping.signal.aborted) return
-    await this.#membership.leave().catch(() => undefined)
+    await this.membership.beacons.leave().catch(() => undefined)
     this.#stopping.abort()
     for (const release of this.#releases) release()
     // The wait is limited, because a loop that waits for a long update ends only when the learner is stopped.
     await within(this.#context.clock, LOOPS_END_MS, Promise.allSettled(this.#loops))
-  }
-
-  /** Emits an extra `stats` event now. */
-  tellStats(): void {
-    this.#stats.tell()
-  }
-
-  /** Bans a peer and drops what it sent. */
-  shutOut(id: PeerId): void {
-    this.#membership.shutOut(id)
   }
 
   /**
@@ -321,7 +309,7 @@ export class Peer {
         'This peer makes its rounds at its own pace; start it with pace: driven to drive them.',
       )
     }
-    await this.#averaging.once(options)
+    await this.averaging.once(options)
   }
 
   /** This peer's way of cooperating of the given class, for a caller that drives or inspects it. */
@@ -332,19 +320,6 @@ export class Peer {
   /** How this peer currently cooperates, and why. */
   cooperation(): Cooperation {
     return chooseCooperation(this.run.cooperation, Object.assign({}, ...this.ways.map((way) => way.facts?.())))
-  }
-
-  /**
-   * The pairwise exchanges that are not yet known to have been applied by both sides, or never were. Empty if the strategy makes no
-   * exchanges.
-   */
-  ledger(): readonly LedgerEntry[] {
-    return this.#averaging.ledger()
-  }
-
-  /** The state of the weight that this peer holds in push-sum averaging, or null with other strategies. */
-  mass(): Mass | null {
-    return this.#averaging.mass()
   }
 
   get authors(): Authors {
@@ -364,50 +339,16 @@ export class Peer {
     return this.#observer !== null
   }
 
-  /** Whether every connected peer is reached through a relay. */
-  get relayedOnly(): boolean {
-    return this.#membership.relayedOnly
-  }
-
-  get paused(): boolean {
-    return this.#training.paused
-  }
-
-  /** Pauses training at the next update boundary. Averaging continues. */
-  pause(): Promise<void> {
-    return this.#training.pause()
-  }
-
-  resume(): Promise<void> {
-    return this.#training.resume()
-  }
-
   /** A snapshot that is at most `maxAgeMs` old; the arrays are read only. */
   recentSnapshot(maxAgeMs: number): Promise<Snapshot> {
     return this.#context.snapshots.recent(maxAgeMs)
   }
 
-  get stepsPerSecond(): number | null {
-    return this.#stats.stepsPerSecond
-  }
-
-  swarm(): SwarmTotals {
-    return this.#stats.swarm()
-  }
-
-  /** The unique display names of this peer and the trusted peers. */
-  names(): ReadonlyMap<PeerId, string> {
-    return this.#membership.names()
-  }
-
   consensusDistance(): number | null {
     // The candidates of a search are meant to differ, so their distance is not reported.
-    return this.run.manifest.search === undefined ? this.#membership.consensusDistance(this.way(GradientAveraging)?.otherMembers()) : null
-  }
-
-  /** The addresses worth dialling: those that other peers announce, followed by those that this peer was given. */
-  addressBook(): readonly string[] {
-    return this.#membership.addressBook()
+    return this.run.manifest.search === undefined
+      ? this.membership.beacons.consensusDistance(this.way(GradientAveraging)?.otherMembers())
+      : null
   }
 
   counters(): Readonly<Record<string, number>> {

@@ -19,7 +19,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
   const progress = learner.progress()
   const nowMs = ports.clock.now()
   const connected = new Map(ports.network.peers().map((other) => [other.id, other]))
-  const names = peer.names()
+  const names = peer.membership.names()
   const peerName = names.get(ports.network.id)
   const peers = peer.authors.values().map((author) => ({
     id: author.id,
@@ -55,18 +55,18 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     ...(machine && { machine }),
     steps: progress.steps,
     updates: progress.updates,
-    stepsPerSecond: peer.stepsPerSecond,
+    stepsPerSecond: peer.stats.stepsPerSecond,
     returnMean: progress.returnMean,
     ...infoMetrics(progress),
     episodes: progress.episodes,
-    swarm: peer.swarm(),
+    swarm: peer.stats.swarm(),
     ...(progress.totalSteps === undefined ? {} : { totalSteps: progress.totalSteps }),
     trusts: peer.trusted.scope,
     ...cooperationStatus(peer),
-    paused: peer.paused,
+    paused: peer.training.paused,
     observing: peer.observing,
     consensusDistance: peer.consensusDistance(),
-    relayedOnly: peer.relayedOnly,
+    relayedOnly: peer.membership.relayed.isAlone,
     reachable: ports.network.reachable?.() ?? null,
     peers,
     counters: peer.counters(),

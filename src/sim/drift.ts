@@ -17,7 +17,7 @@ export interface Account {
 /** Returns null if the mean is unknown, because push-sum weight was lost in a crash. */
 export function accountOf(nodes: readonly SimulatedNode[]): Account | null {
   const count = nodes[0]!.core!.description.parameterCount
-  const masses = nodes.map(({ peer }) => peer?.mass() ?? null)
+  const masses = nodes.map(({ peer }) => peer?.averaging.mass() ?? null)
   const byWeight = masses.some((mass) => mass !== null)
   if (byWeight && (masses.includes(null) || nodes.some(({ taken }) => taken !== null))) return null
   const counted = byWeight ? nodes : nodes.filter(({ honest }) => honest)
@@ -30,7 +30,7 @@ export function accountOf(nodes: readonly SimulatedNode[]): Account | null {
 
 /** Everything that carries push-sum weight: the replicas, received messages that wait to be averaged, and messages in transit. */
 function pushes(nodes: readonly SimulatedNode[]): readonly { readonly weight: number; readonly values: Float32Array }[] {
-  const masses = nodes.map(({ peer }) => peer!.mass()!)
+  const masses = nodes.map(({ peer }) => peer!.averaging.mass()!)
   return nodes.flatMap((node, i) => {
     const { weight, arrived, sent } = masses[i]!
     const values = node.replica(new Float32Array(node.core!.description.parameterCount))

@@ -126,7 +126,7 @@ export class SimulatedNode {
 
   /** The node's unsettled exchanges, including those from before any crash, with the parameter changes that they made. */
   get ledger(): readonly LedgerEntry[] {
-    return [...this.#ledgerBefore, ...(this.#life?.peer.ledger() ?? [])]
+    return [...this.#ledgerBefore, ...(this.#life?.peer.averaging.ledger() ?? [])]
   }
 
   /**
@@ -243,7 +243,7 @@ export class SimulatedNode {
     // Copy the parameters now, because stopping the workers below frees their memory.
     this.#lost = this.replica(new Float32Array(life.run.parameterCount))
     this.#bytesBefore += network.counters().bytesOut
-    this.#ledgerBefore.push(...life.peer.ledger())
+    this.#ledgerBefore.push(...life.peer.averaging.ledger())
     await network.stop()
     await life.peer.stop()
     await workers.stop()

@@ -60,7 +60,7 @@ describe('pairwise', () => {
     assert.equal(a.peer.counters().exchanges, 1)
     await swarm.clock.run(10_000)
     assert.equal(b.peer.counters().outcomesKept, 0)
-    assert.deepEqual([...a.peer.ledger(), ...b.peer.ledger()], [])
+    assert.deepEqual([...a.peer.averaging.ledger(), ...b.peer.averaging.ledger()], [])
     await end()
   })
 
@@ -98,7 +98,7 @@ describe('pairwise', () => {
     await swarm.during(strict.peer.round({ partner: last.network.id }))
     assert.ok(mixedWith().has(last.network.id))
     await swarm.clock.run(10_000)
-    assert.deepEqual([...strict.peer.ledger(), ...last.peer.ledger()], [])
+    assert.deepEqual([...strict.peer.averaging.ledger(), ...last.peer.averaging.ledger()], [])
     await end()
   })
 

@@ -8,7 +8,7 @@ const parametersOf = async ({ peer }: VirtualPeer) => (await peer.run.learner.sn
 
 /** Sum of w and of w x over the swarm, of what is on its way, and of what waits. */
 async function sums(peers: readonly VirtualPeer[]) {
-  const masses = peers.map(({ peer }) => peer.mass()!)
+  const masses = peers.map(({ peer }) => peer.averaging.mass()!)
   const parts: { weight: number; values: Float32Array }[] = []
   for (const [i, mass] of masses.entries()) {
     parts.push({ weight: mass.weight, values: await parametersOf(peers[i]!) }, ...mass.arrived)
@@ -42,7 +42,7 @@ test('push-sum: whatever is on its way, no weight and no parameter is lost; all 
     // A message takes 5 ms to its receiver: two rounds or three.
     await swarm.clock.run(2)
     const now = await sums(peers)
-    onTheirWay = Math.max(onTheirWay, 5 - peers.reduce((sum, { peer }) => sum + peer.mass()!.weight, 0))
+    onTheirWay = Math.max(onTheirWay, 5 - peers.reduce((sum, { peer }) => sum + peer.averaging.mass()!.weight, 0))
     assert.ok(Math.abs(now.weight - 5) < 1e-9, `${now.weight} in round ${round}`)
     const drift = Math.hypot(...now.total.map((value, i) => value - before.total[i]!))
     assert.ok(drift < 1e-5 * norm, `${drift} in round ${round}`)

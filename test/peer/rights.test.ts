@@ -107,8 +107,8 @@ const TABLE: Record<Exclude<MessageKind, `${string}replica`> | 'open', readonly 
   totals: [['gives', 'timed', givesSteps]],
   time: [['gives', 'timed', movesClock]],
   name: [
-    ['gives', 'sampled', (owner, other) => owner.peer.names().has(other.network.id)],
-    ['gets', 'sampled', (owner, other) => other.peer.names().has(owner.network.id)],
+    ['gives', 'sampled', (owner, other) => owner.peer.membership.names().has(other.network.id)],
+    ['gets', 'sampled', (owner, other) => other.peer.membership.names().has(owner.network.id)],
   ],
 }
 

@@ -81,7 +81,7 @@ test("a total leaves out a guest's steps, and keeps those of a trusted peer acro
   const resumed = await swarm.add({ ...PACE, storage, credential, resume: { as: 1 }, flags: { until: 'total=1300' } })
   await wait(() => progressOf(resumed).steps > steps && progressOf(resumed).holding)
   assert.ok(Math.abs(progressOf(resumed).steps - steps - 300) < 80)
-  assert.equal(resumed.peer.swarm().steps, progressOf(resumed).totalSteps)
+  assert.equal(resumed.peer.stats.swarm().steps, progressOf(resumed).totalSteps)
   await resumed.leave()
 })
 
@@ -94,7 +94,8 @@ test('after a member crashed and lost steps, the swarm shows the total at which 
   const running = [first, peers[1]!, resumed]
   await wait(() => running.every((peer) => progressOf(peer).holding))
   assert.ok(running.reduce((sum, peer) => sum + progressOf(peer).steps, 0) < 2_800, 'steps were lost')
-  for (const { peer } of running) assert.ok(peer.swarm().steps >= 3_000 && peer.swarm().steps < 3_100, `${peer.swarm().steps}`)
+  for (const { peer } of running)
+    assert.ok(peer.stats.swarm().steps >= 3_000 && peer.stats.swarm().steps < 3_100, `${peer.stats.swarm().steps}`)
   for (const peer of running) await peer.leave()
 })
 

@@ -81,7 +81,7 @@ test('a peer that dies loses only its own trial, and resumes with its own member
   const storage = new MemoryStorage()
   const [creator, joiner] = (await together(swarm, [{ storage }])) as [VirtualPeer, VirtualPeer]
   await swarm.until(() => stepsOf(joiner) >= 700, 60_000, 'some turns')
-  await swarm.during(Promise.all([joiner.peer.pause(), joiner.keeper.checkpoint()]))
+  await swarm.during(Promise.all([joiner.peer.training.pause(), joiner.keeper.checkpoint()]))
   const [before, kept] = [membersOf(joiner), membersOf(creator).map(({ member }) => member)]
   const { parameters } = await joiner.peer.recentSnapshot(0)
   assert.deepEqual([before.length, kept.length], [2, 2])
@@ -113,7 +113,7 @@ test('a slow peer with good values is not replaced, and a late one tries its own
     fast.some((peer) => peer.of('copy').some(({ fromPeer, steps, fromSteps }) => fromPeer === slow.network.id && fromSteps < steps)),
   )
 
-  for (const peer of fast) await peer.peer.pause()
+  for (const peer of fast) await peer.peer.training.pause()
   const late = await swarm.add({ ...PACE, join })
   const [first] = membersOf(late)
   assert.ok(first!.steps >= 1_700, 'it begins with the weights of its source peer')

@@ -76,7 +76,7 @@ test('a far partner costs the others no rounds, and the mean stays as it was', a
   assert.ok(long.length <= 2 * others.length, `${long.length} of ${tookMs.length} rounds were waited for`)
   await swarm.clock.run(30_000)
   assert.deepEqual(
-    peers.flatMap(({ peer }) => peer.ledger()),
+    peers.flatMap(({ peer }) => peer.averaging.ledger()),
     [],
   )
   const after = await replicas()

@@ -56,7 +56,7 @@ test('policies are fetched early, every minute and when either peer stops, among
   assert.deepEqual([await a.keptOf(guest), await guest.keptOf(a)], [null, null])
 
   await swarm.clock.run(10_000)
-  await swarm.during(Promise.all([a.peer.pause(), b.peer.pause()]))
+  await swarm.during(Promise.all([a.peer.training.pause(), b.peer.training.pause()]))
   await swarm.during(Promise.all([b.policies.stop(), b.peer.stop()]))
   const [ofA, ofB] = await swarm.during(Promise.all([a.peer.run.learner.snapshot(), b.peer.run.learner.snapshot()]))
   assert.ok(ofB.version > early.facts.version)
@@ -71,7 +71,7 @@ test('a peer serves its last policy beside its best one, until the two have been
   const { swarm, a, b } = await three()
   const early = await swarm.during(b.peer.run.learner.snapshot())
   await swarm.clock.run(10_000)
-  await swarm.during(Promise.all([a.peer.pause(), b.peer.pause()]))
+  await swarm.during(Promise.all([a.peer.training.pause(), b.peer.training.pause()]))
   const { version } = await swarm.during(b.peer.run.learner.snapshot())
   assert.ok(version > early.version)
   const served = async (lastVersion?: number) => {

@@ -74,7 +74,7 @@ test('peers with the secret share transitions; a bare address, a wrong secret an
 
   await b.leave()
   await swarm.clock.run(100)
-  assert.deepEqual([a.peer.cooperation().reason, a.peer.swarm().steps >= status.swarm!.steps], ['untrusted', true])
+  assert.deepEqual([a.peer.cooperation().reason, a.peer.stats.swarm().steps >= status.swarm!.steps], ['untrusted', true])
   for (const peer of [a, ...guests]) await peer.leave()
 })
 
@@ -86,7 +86,7 @@ test('trust and names pass through an untrusted peer between two that have no co
   const b = await swarm.add({ join: between.network.addresses(), waitForPeers: 9, credential: { secret, name: 'b' } })
   await swarm.clock.run(3_000)
   assert.deepEqual([a.peer.trusted.nameOf(b.network.id), b.peer.trusted.nameOf(a.network.id)], ['b', 'a'])
-  assert.deepEqual([a.peer.trusted.alive(), [...between.peer.names().values()]], [idsOf(b), ['guest']])
+  assert.deepEqual([a.peer.trusted.alive(), [...between.peer.membership.names().values()]], [idsOf(b), ['guest']])
   for (const peer of [a, between, b]) await peer.leave()
 })
 

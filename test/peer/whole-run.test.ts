@@ -59,10 +59,10 @@ for (const [way, flags] of Object.entries(WAYS)) {
       const total = sumOf(all, 'steps')
       assert.ok(total >= 3_000 && total < 3_200, `${total}`)
       const shares = all.map((peer) => progressOf(peer).steps).sort((a, b) => b - a)
-      for (const peer of [second, late]) assert.deepEqual([peer.peer.swarm().steps, summaryOf(peer).peerSteps], [total, shares])
+      for (const peer of [second, late]) assert.deepEqual([peer.peer.stats.swarm().steps, summaryOf(peer).peerSteps], [total, shares])
       await leave(second, late)
       const resumed = await swarm.add({ ...TRUSTED, storage, resume: { as: 3 }, flags: { resume: true } })
-      assert.equal(resumed.peer.swarm().steps, sumOf([first, second, resumed], 'steps'))
+      assert.equal(resumed.peer.stats.swarm().steps, sumOf([first, second, resumed], 'steps'))
       await leave(resumed)
     })
   }

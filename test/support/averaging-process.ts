@@ -98,7 +98,7 @@ await adopt(0)
 async function delivered(): Promise<void> {
   const untilMs = systemClock.now() + 5_000
   const arrived = () => {
-    const mass = peer.mass()
+    const mass = peer.averaging.mass()
     if (mass !== null) return mass.sent.length === 0
     return peer.authors.values().filter((author) => author.pending !== null).length >= view.length - 1
   }

@@ -145,7 +145,7 @@ export class VirtualSwarm {
       ports,
       settings,
       incarnation,
-      addresses: () => peer.addressBook(),
+      addresses: () => peer.membership.addressBook(),
       othersSteps: () => peer.swarmSteps.byPeer(),
       runClock: peer.runClock,
       pathOf: (name) => name,

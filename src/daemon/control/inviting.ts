@@ -24,7 +24,7 @@ export function invitation(
 ): string {
   if (withKey && swarmKey === null) throw new GrapevineError('no_swarm_key', 'local', 'This swarm has no key: leave out --with-key.')
   // List only trusted peers, because a joiner takes its first parameters from whichever peer answers first.
-  const others = peer.addressBook().filter((address) => peer.trusted.may(peerOf(address) ?? '', 'give', 'requested replica'))
+  const others = peer.membership.addressBook().filter((address) => peer.trusted.may(peerOf(address) ?? '', 'give', 'requested replica'))
   const addresses = inviting(network.addresses(), others)
   return encodeInvitation({ run: peer.run.id, addresses, swarmKey: withKey ? swarmKey : null, secret: secret ?? undefined })
 }

@@ -18,7 +18,7 @@ export interface AccessControl {
 export function listPeers({ peer, network, bans }: AccessControl): readonly PeerRow[] {
   const connected = new Map(network.peers().map(({ id, addresses }) => [id, addresses]))
   const banned = new Map(bans.list().map(({ peer: id, ...ban }) => [id, ban]))
-  const names = peer.names()
+  const names = peer.membership.names()
   const authors = new Map(peer.authors.values().map((author) => [author.id, author]))
   return [...new Set([...authors.keys(), ...banned.keys()])].map((id) => {
     const author = authors.get(id)
@@ -47,7 +47,7 @@ export async function banPeer(door: AccessControl, request: Readonly<Record<stri
     throw usageError(`--for is a time of at most ${MAX_BAN_SECONDS / 86_400} days; leave it out for a ban without an end.`)
   }
   await door.bans.ban(id, why, seconds)
-  door.peer.shutOut(id)
+  door.peer.membership.shutOut(id)
   await door.network.hangUp(id)
   return { peer: id }
 }

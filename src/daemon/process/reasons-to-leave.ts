@@ -101,7 +101,7 @@ export function watchUntil(
   if (until.kind === 'success') {
     const stopAtGoal = (reason: string) => {
       // Record the rate that met the goal. The learner still finishes its iteration, whose episodes can lower the rate again.
-      peer.tellStats()
+      peer.stats.tell()
       void stop(reason)
     }
     ends.push(learner.onProgress(successWatch(until.rate, learner.progress(), { stop: stopAtGoal, ...others })))

@@ -31,8 +31,8 @@ interface MembershipOptions extends PeerContext, Pick<BeaconsOptions, 'epoch' | 
 
 export class Membership {
   readonly #options: MembershipOptions
-  readonly #beacons: Beacons
-  readonly #relayed: Relayed
+  readonly beacons: Beacons
+  readonly relayed: Relayed
   readonly #credentials: Credentials | null
   /**
    * Handles missing-peer notices in runs with the partner rule `groups`, which is meant for large swarms. Null in other runs, where peers
@@ -48,22 +48,22 @@ export class Membership {
     this.#missing = isLarge
       ? new Missing({
           ...options,
-          onMissing: (author) => this.#beacons.setState(author, 'silent'),
-          onAccused: () => this.#beacons.greet(),
+          onMissing: (author) => this.beacons.setState(author, 'silent'),
+          onAccused: () => this.beacons.greet(),
         })
       : null
-    this.#beacons = new Beacons({
+    this.beacons = new Beacons({
       ...options,
       isCalm: isLarge,
       sketcher: new Sketcher(options.run.id, options.run.initial),
       onState: (author, state) => this.#onState(author, state),
       onPublished: (bytes) => {
-        this.#relayed.published(bytes)
+        this.relayed.published(bytes)
         this.#credentials?.afterBeacon()
       },
     })
     this.#credentials = options.credential === undefined ? null : new Credentials(options, options.credential)
-    this.#relayed = new Relayed({ ...options, receive: (author, bytes) => void this.#receive(author, bytes, true) })
+    this.relayed = new Relayed({ ...options, receive: (author, bytes) => void this.#receive(author, bytes, true) })
   }
 
   /**
@@ -73,7 +73,7 @@ export class Membership {
   watch(): () => void {
     const { run, network } = this.#options
     network.subscribe(beaconTopic(run.id), MAX_BEACON_BYTES, (author, bytes) => this.#receive(author, bytes))
-    this.#relayed.serve()
+    this.relayed.serve()
     this.#credentials?.subscribe()
     const release = network.onPeer((change) => this.#onConnection(change))
     for (const { id } of network.peers()) this.#onConnection({ id, state: 'connected' })
@@ -83,7 +83,7 @@ export class Membership {
   /** Starts the heartbeat and redial loops, which run until the peer stops. */
   run(): readonly Promise<void>[] {
     const redialler = new Redialler({ ...this.#options, addresses: () => this.addressBook() })
-    return [this.#beacons.run(), redialler.run()]
+    return [this.beacons.run(), redialler.run()]
   }
 
   /** Processes a heartbeat that arrived while this peer was still joining. */
@@ -95,15 +95,10 @@ export class Membership {
     await this.#credentials?.exchange(peer)
   }
 
-  /** Announces to all peers that this one is leaving. */
-  leave(): Promise<void> {
-    return this.#beacons.leave()
-  }
-
   /** Marks `author` as alive because it sent a valid message of this run, even if its first heartbeat has not arrived yet. */
   met(author: Author): void {
     this.#missing?.heard(author)
-    this.#beacons.setState(author, 'alive')
+    this.beacons.setState(author, 'alive')
   }
 
   /** Reports that a partner did not respond or could not be connected to. */
@@ -117,17 +112,7 @@ export class Membership {
     if (author === undefined) return
     author.pending = null
     author.normalisers = null
-    this.#beacons.setState(author, 'banned')
-  }
-
-  /** True if this peer is connected to other peers of the run, but only through relays. */
-  get relayedOnly(): boolean {
-    return this.#relayed.isAlone
-  }
-
-  /** How far the peers' weights are from their mean, as estimated from heartbeats, or null while it is unknown. */
-  consensusDistance(identical?: readonly PeerId[]): number | null {
-    return this.#beacons.consensusDistance(identical)
+    this.beacons.setState(author, 'banned')
   }
 
   names(): ReadonlyMap<PeerId, string> {
@@ -149,14 +134,14 @@ export class Membership {
       onDisconnected(id)
       // This peer never took part: it only read the manifest, or failed to join. A peer that did take part keeps its state, because gossip
       // may still reach it.
-      if (known?.state === 'connecting') this.#beacons.setState(known, 'left')
+      if (known?.state === 'connecting') this.beacons.setState(known, 'left')
       return
     }
     if (known?.state !== 'alive') {
       authors.change(authors.hear(id, clock.now()), { state: 'connecting' })
       emit({ event: 'peer', id, state: 'connecting' })
     }
-    if (this.#missing === null) this.#beacons.greet()
+    if (this.#missing === null) this.beacons.greet()
     else this.#greet(id)
   }
 
@@ -172,15 +157,15 @@ export class Membership {
       await clock.sleep(GREETING_DELAY_MS, signal)
       const greeted = this.#greeted
       this.#greeted = new Set()
-      if (!this.#beacons.isHeard) this.#beacons.greet()
-      this.#relayed.hand(await this.#beacons.next(), greeted)
+      if (!this.beacons.isHeard) this.beacons.greet()
+      this.relayed.hand(await this.beacons.next(), greeted)
     }
     greet().catch(onFailure)
   }
 
   #receive(id: PeerId, bytes: Uint8Array, overRelay = false): Verdict {
     if (this.#missing !== null && isMissing(bytes)) return this.#missing.receive(id, bytes)
-    const verdict = this.#beacons.receive(id, bytes, overRelay)
+    const verdict = this.beacons.receive(id, bytes, overRelay)
     if (verdict === 'accept') this.#missing?.heard(this.#options.authors.get(id)!)
     return verdict
   }

@@ -158,8 +158,8 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
       return () => listeners.delete(listener)
     },
     commands: {
-      pause: () => peer.pause(),
-      resume: () => peer.resume(),
+      pause: () => peer.training.pause(),
+      resume: () => peer.training.resume(),
       stop: () => leave('You have left the swarm; reload the page to come back.'),
     },
     watch: null,
@@ -210,7 +210,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   await peer.start()
   for (const event of early) emit(event)
   if (adopted !== null) emit({ event: 'joined', run: run.id, from: adopted.from, version: adopted.version, digest: adopted.digest })
-  const addresses = () => peer.addressBook()
+  const addresses = () => peer.membership.addressBook()
   keeper = new Keeper({ run, ports, settings, incarnation, addresses, runClock: peer.runClock, pathOf: () => 'kept in this browser', emit })
   keeper.start()
   // Loaded late so that training does not wait for it. The page asks for the policy to play only after `joined`.

@@ -17,7 +17,7 @@ for (const strategy of ['broadcast', 'pairwise', 'push-sum']) {
     const a = await swarm.add({ flags: { strategy }, updateMs: 20 })
     const b = await swarm.add({ join: a.network.addresses(), updateMs: 20 })
     await swarm.until(() => a.of('mix').length > 2 && b.of('mix').length > 2, 20_000, 'they mix')
-    assert.equal(a.peer.relayedOnly, false)
+    assert.equal(a.peer.membership.relayed.isAlone, false)
     swarm.hub.relay(a.network.id, b.network.id, true)
     await swarm.clock.run(1_000)
     const mixes = () => a.of('mix').length + b.of('mix').length
@@ -33,7 +33,7 @@ for (const strategy of ['broadcast', 'pairwise', 'push-sum']) {
     assert.equal(mixes(), before)
     assert.ok(a.peer.run.learner.progress().steps > steps)
     for (const peer of [a, b]) {
-      assert.equal(peer.peer.relayedOnly, true)
+      assert.equal(peer.peer.membership.relayed.isAlone, true)
       assert.deepEqual(
         told(peer).map(({ message }) => message),
         [
@@ -44,7 +44,7 @@ for (const strategy of ['broadcast', 'pairwise', 'push-sum']) {
     }
     swarm.hub.relay(a.network.id, b.network.id, false)
     await swarm.until(() => mixes() > before, 20_000, 'they mix again')
-    assert.equal(a.peer.relayedOnly, false)
+    assert.equal(a.peer.membership.relayed.isAlone, false)
     await swarm.clock.run(3_000)
     // It is told again when it begins anew, and not before it has lasted a while.
     swarm.hub.relay(a.network.id, b.network.id, true)
@@ -65,7 +65,7 @@ test('with a third peer that both reach directly nobody is alone', async () => {
   swarm.hub.relay(a.network.id, other.network.id, true)
   await swarm.clock.run(30_000)
   for (const peer of [a, other, third]) {
-    assert.equal(peer.peer.relayedOnly, false)
+    assert.equal(peer.peer.membership.relayed.isAlone, false)
     assert.deepEqual(told(peer), [])
   }
   // Gossip goes the long way round.

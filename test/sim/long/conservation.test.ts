@@ -61,13 +61,13 @@ test('without crashes everything settles: no ledger has anything left, and the m
   const sum = (name: string) => peers.reduce((total, { peer }) => total + (peer.counters()[name] ?? 0), 0)
   assert.ok(sum('exchanges') > 50 && sum('exchangesLost') > 5, `${sum('exchanges')} exchanges, ${sum('exchangesLost')} answers lost`)
   assert.ok(
-    peers.some(({ peer }) => peer.ledger().length > 0),
+    peers.some(({ peer }) => peer.averaging.ledger().length > 0),
     'something was open',
   )
   // Losses go on; only rounds do not.
   await swarm.clock.run(600_000)
   assert.deepEqual(
-    peers.flatMap(({ peer }) => peer.ledger()),
+    peers.flatMap(({ peer }) => peer.averaging.ledger()),
     [],
   )
   assert.equal(sum('exchangesNeverSettled') + sum('exchangesUnsettled') + sum('outcomesKept'), 0)

@@ -74,8 +74,8 @@ test('a founder that waits for partners does not begin for an observer, and one 
   await swarm.clock.run(5_000, () => false)
   assert.equal(founder.peer.run.learner.progress().holding, true)
   assert.equal(founder.peer.counters().rounds, 0)
-  await observer.peer.pause()
-  await swarm.during(observer.peer.resume())
+  await observer.peer.training.pause()
+  await swarm.during(observer.peer.training.resume())
   assert.equal(observer.peer.run.learner.progress().holding, true, 'an observer that is resumed does not learn')
   await observer.leave()
   await founder.leave()
@@ -91,7 +91,7 @@ test('a snapshot that stands far from where all others say is not followed', asy
   // One of them goes astray.
   const { parameters, version, steps } = await swarm.during(others[0]!.peer.run.learner.snapshot())
   const stray = parameters.map((value) => value + 50)
-  for (const each of [first, ...others]) await each.peer.pause()
+  for (const each of [first, ...others]) await each.peer.training.pause()
   await swarm.during(others[0]!.peer.run.learner.adopt({ parameters: stray, target: null, version, steps, normalisers: [] }))
   await swarm.clock.run(10_000, () => false)
   const before = observer.of('mix').length
