@@ -18,6 +18,7 @@ import { MAX_CHECKPOINT_BYTES } from '../store/limits.ts'
 import { type StepsByPeer, saveSteps } from '../store/steps.ts'
 import { resuming } from '../util/advice.ts'
 import { messageOf } from '../util/errors.ts'
+import { turns } from '../util/turns.ts'
 import type { RunManifest } from '../wire/manifest.ts'
 import type { BestStore } from './evaluating/best.ts'
 import type { Policy } from './evaluating/referee.ts'
@@ -51,7 +52,7 @@ export class Keeper implements BestStore {
   #known = ''
   /** The update and step counts of the last checkpoint. */
   #saved = { version: -1, steps: -1 }
-  #turn: Promise<void> = Promise.resolve()
+  readonly #inTurn = turns()
   /** True while a final checkpoint is due, and has been neither written nor reported as missing. */
   #owesLast = false
   #learnerFailed = false
@@ -72,7 +73,7 @@ export class Keeper implements BestStore {
 
   /** Saves a checkpoint after any save in progress. It never rejects; a failure is reported as a warning. */
   checkpoint(): Promise<void> {
-    return this.#checkpoint(false)
+    return this.#inTurn(() => this.#save(false))
   }
 
   /** Saves a checkpoint now if checkpoints include a replay buffer, because `end` does not have time to copy a large one. */
@@ -80,11 +81,6 @@ export class Keeper implements BestStore {
     const { run, settings } = this.#options
     if (settings.checkpointReplay && run.learner.progress().statistics['replay/size'] && !this.#ending.signal.aborted)
       await this.checkpoint()
-  }
-
-  #checkpoint(isLast: boolean): Promise<void> {
-    this.#turn = this.#turn.then(() => this.#save(isLast))
-    return this.#turn
   }
 
   /** The stored best policy, or null if there is none that can be read. */
@@ -125,7 +121,7 @@ export class Keeper implements BestStore {
     if (this.#loop === null) return
     this.#owesLast = save
     await this.#loop
-    if (save) await Promise.all([this.#checkpoint(true), this.#saveAddresses()])
+    if (save) await Promise.all([this.#inTurn(() => this.#save(true)), this.#saveAddresses()])
     this.#owesLast = false
   }
 

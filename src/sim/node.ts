@@ -266,7 +266,8 @@ export class SimulatedNode {
           : Array.from({ length: FIRST_CONNECTIONS }, () => all[Math.floor(ports.random.uniform() * all.length)]!)
       try {
         const warn = (code: string, message: string) => emit(this.index, { event: 'warning', code, message })
-        const { run, from, version, digest } = await joinRun(known, settings, ports, NEVER, warn)
+        const { run, joined } = await joinRun(known, settings, ports, NEVER, warn)
+        const { from, version, digest } = joined
         if (turn !== this.#turns) break
         this.begin({ ...run, learner: this.#disguised(run.learner) }, ports, known)
         emit(this.index, { event: 'joined', run: run.id, from, version, digest })

@@ -107,14 +107,12 @@ export class VirtualSwarm {
     const signal = new AbortController().signal
     const warn = (code: string, message: string) => emit({ event: 'warning', code, message })
     const resumed = options.resume === undefined ? null : await resumeRun(settings, ports, '/data', signal, warn)
-    const caughtUp = resumed?.caughtUp ?? null
-    if (caughtUp !== null)
-      emit({ event: 'joined', run: resumed!.run.id, from: caughtUp.from, version: caughtUp.version, digest: caughtUp.digest })
-    const joined = 'join' in settings.run ? await joinRun(settings.run.join, settings, ports, signal, warn) : null
-    if (joined !== null) emit({ event: 'joined', run: joined.run.id, from: joined.from, version: joined.version, digest: joined.digest })
-    const run = resumed?.run ?? joined?.run ?? (await this.#found(settings, ports, options.wrappers))
+    const joining = 'join' in settings.run ? await joinRun(settings.run.join, settings, ports, signal, warn) : null
+    const run = (resumed ?? joining)?.run ?? (await this.#found(settings, ports, options.wrappers))
+    const adopted = (joining ?? resumed)?.joined ?? null
+    if (adopted !== null) emit({ event: 'joined', run: run.id, from: adopted.from, version: adopted.version, digest: adopted.digest })
     if (options.credential?.secret) await saveRunSecret(ports.storage, run.id, options.credential.secret)
-    if (options.credential) await rememberAccess(settings, run.id, ports.storage, joined?.from)
+    if (options.credential) await rememberAccess(settings, run.id, ports.storage, joining?.joined.from)
     const incarnation = await nextIncarnation(ports.storage, clock.unixSeconds())
     const peer = new Peer(run, ports, {
       incarnation,
@@ -136,7 +134,7 @@ export class VirtualSwarm {
       ...(options.pace === undefined ? {} : { pace: options.pace }),
       ...(options.view === undefined ? {} : { view: options.view }),
       keepDeltas: options.keepDeltas === true,
-      adopted: joined ?? caughtUp,
+      adopted,
       emit,
     })
     await peer.start()

@@ -37,13 +37,15 @@ import {
   NO_RUN_RETRY_MS,
 } from './limits.ts'
 import { replicaRule } from './own-trust.ts'
-import { programRun } from './program-run.ts'
+import { cannotJoin, programRun } from './program-run.ts'
 import { isAnswer, retryJoin } from './retry.ts'
 import { invitedSecret } from './secret.ts'
 import { FAR_SOURCE, farSource, SourceCheck } from './source-check.ts'
 
-export interface JoinedRun extends Adopted {
+export interface ObtainedRun {
   readonly run: Run
+  /** The snapshot that was copied from another peer, or null if none was. */
+  readonly joined: Adopted | null
 }
 
 /** If `settings.run.runId` is set, peers of other runs are skipped. `warn` reports a source peer whose weights are far from the swarm's. */
@@ -53,13 +55,12 @@ export async function joinRun(
   ports: PeerPorts,
   signal: AbortSignal,
   warn: Warn,
-): Promise<JoinedRun> {
+): Promise<ObtainedRun & { readonly joined: Adopted }> {
   const wanted = 'join' in settings.run ? (settings.run.runId ?? null) : null
   const { peer: first, manifestBytes } = await findRun(addresses, wanted, ports, signal)
   const run = await buildRun(manifestBytes, settings, ports)
   const mayGive = replicaRule(run, ports, settings.trust, invitedSecret(settings.run)?.secret ?? null)
-  const adopted = await adoptFrom(first, addresses, run, ports, signal, warn, mayGive)
-  return { run, ...adopted }
+  return { run, joined: await adoptFrom(first, addresses, run, ports, signal, warn, mayGive) }
 }
 
 /**
@@ -295,7 +296,7 @@ function checkFits(manifest: Manifest, settings: PeerSettings, { workers }: Peer
   const misfit = settings.observe ? null : whyTooLarge(manifest, settings, workers.memoryBytes)
   if (misfit === null) return
   const advice = misfit.isOfPeer ? `; raise ${flag('max-memory')}, or join from a machine with more memory` : ''
-  throw new GrapevineError('cannot_join', 'local', `Cannot take part in this run: it ${misfit.reason}${advice}.`, { field: 'algorithm' })
+  throw cannotJoin('algorithm', `it ${misfit.reason}${advice}`)
 }
 
 export function checkGoal({ until, threshold }: PeerSettings, environment: EnvironmentSpec | null): void {
@@ -308,12 +309,8 @@ export function checkGoal({ until, threshold }: PeerSettings, environment: Envir
 async function checkInitial(manifest: Manifest, initial: Float32Array, ports: PeerPorts): Promise<void> {
   const digest = encodeText(await ports.workers.compute.digest(initial), 'base16')
   if (digest === manifest.initialDigest) return
-  throw new GrapevineError(
-    'cannot_join',
-    'local',
-    `Cannot take part in this run: the initial weights have digest ${manifest.initialDigest.slice(0, 12)} there and ${digest.slice(0, 12)} here, so the two builds differ.`,
-    {
-      field: 'initialDigest',
-    },
+  throw cannotJoin(
+    'initialDigest',
+    `the initial weights have digest ${manifest.initialDigest.slice(0, 12)} there and ${digest.slice(0, 12)} here, so the two builds differ`,
   )
 }

@@ -18,10 +18,9 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, runId, taskOf } from '../../wire/manifest.ts'
 import type { Granted } from '../membership/trusted.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
-import type { Adopted } from './adopt.ts'
 import { checkCompatible } from './compatible.ts'
 import { createRun, initialiseFrom } from './create.ts'
-import { awaitManifest, joinRun } from './join.ts'
+import { awaitManifest, joinRun, type ObtainedRun } from './join.ts'
 import { memoryWarning } from './memory-need.ts'
 import { grantedTrust, rememberAccess } from './own-trust.ts'
 import { createProgramRun } from './program-run.ts'
@@ -42,10 +41,7 @@ interface Obtaining {
   readonly warn: (code: string, message: string) => void
 }
 
-interface Obtained {
-  readonly run: Run
-  /** The snapshot that was copied from another peer, or null if none was. */
-  readonly joined: Adopted | null
+interface Obtained extends ObtainedRun {
   readonly isNew?: true
 }
 
@@ -64,8 +60,7 @@ export async function obtainRun(obtaining: Obtaining): Promise<Obtained & { read
 async function obtain({ settings, ports, folder, readWeights, timeTask, signal, warn }: Obtaining): Promise<Obtained> {
   const stored = 'resume' in settings.run ? null : await storedCheckpoint(ports.storage, folder, settings, settings.program?.run)
   if ('resume' in settings.run || (stored !== null && isContinued(stored, settings))) {
-    const { run, caughtUp } = await resumeRun(settings, ports, folder, signal, warn)
-    return { run, joined: caughtUp }
+    return resumeRun(settings, ports, folder, signal, warn)
   }
   const choice = settings.run
   const created = async (run: Run): Promise<Obtained> => {
@@ -122,31 +117,24 @@ async function joinProposed(
   proposed: ProposedRun,
   stored: Checkpoint | null,
   { settings, ports, folder, signal, warn }: Context,
-): Promise<{ run: Run; joined: Adopted | null }> {
+): Promise<ObtainedRun> {
   const manifestBytes = await awaitManifest(addresses, ports, signal)
   requireProposed(decodeManifest(manifestBytes), proposed, settings)
   const id = runId(manifestBytes)
   // Python is allowed, because this machine's user named the same environment in their own command.
   const own = { ...settings, allowPython: true, run: { join: addresses, runId: id } }
-  if (stored?.facts.run === id) {
-    const { run, caughtUp } = await resumeRun(own, ports, folder, signal, warn)
-    return { run, joined: caughtUp }
-  }
-  const { run, ...joined } = await joinRun(addresses, own, ports, signal, warn)
-  return { run, joined }
+  if (stored?.facts.run === id) return resumeRun(own, ports, folder, signal, warn)
+  return joinRun(addresses, own, ports, signal, warn)
 }
 
 async function joinOrGoOn(
   choice: Extract<RunChoice, { readonly join: unknown }>,
   { settings, ports, folder, signal, warn }: Context,
-): Promise<{ run: Run; joined: Adopted | null }> {
-  const resume = async ({ facts }: Checkpoint) => {
-    const { run, caughtUp } = await resumeRun({ ...settings, run: { resume: true, runDigits: facts.run } }, ports, folder, signal, warn)
-    return { run, joined: caughtUp }
-  }
+): Promise<ObtainedRun> {
+  const resume = ({ facts }: Checkpoint) =>
+    resumeRun({ ...settings, run: { resume: true, runDigits: facts.run } }, ports, folder, signal, warn)
   try {
-    const { run, ...joined } = await joinRun(choice.join, settings, ports, signal, warn)
-    return { run, joined }
+    return await joinRun(choice.join, settings, ports, signal, warn)
   } catch (error) {
     signal.throwIfAborted()
     // The address leads back to this peer, so it is probably one that this peer printed before a restart. Resume the stored run in that
@@ -167,8 +155,7 @@ async function joinOrGoOn(
     const kept = trustsAll ? null : await storedCheckpoint(ports.storage, folder, settings, known.run)
     if (kept !== null) return resume(kept)
     const again = { ...settings, run: { ...choice, join: known.addresses, runId: known.run } }
-    const { run, ...joined } = await joinRun(known.addresses, again, ports, signal, warn)
-    return { run, joined }
+    return joinRun(known.addresses, again, ports, signal, warn)
   }
 }
 

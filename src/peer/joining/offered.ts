@@ -4,7 +4,7 @@
  */
 
 import type { Replica } from '../../ports/replica.ts'
-import type { Compute } from '../../ports/workers.ts'
+import type { Compute, FrozenReplica } from '../../ports/workers.ts'
 import { equalBytes } from '../../util/bytes.ts'
 import { bodyDigest, chunkBytes, type Offer, type StateRefusal, type StateRequest, type StateResponse } from '../../wire/state.ts'
 
@@ -21,8 +21,11 @@ export async function offered(
 ): Promise<Offered> {
   const parameterDigest = await compute.digest(parameters)
   const chunks = await compute.chunkDigests(body, chunkBytes(body.length))
-  const named = { body: bodyDigest(body.length, chunks), bodyBytes: body.length, chunks, parameterDigest }
-  return { offer: { ...named, version, steps, epoch: 0, sequence: 0 }, body }
+  return offerOf({ body, chunks, parameterDigest }, { version, steps, epoch: 0, sequence: 0 })
+}
+
+export function offerOf({ body, ...digests }: FrozenReplica, numbers: Pick<Offer, 'version' | 'steps' | 'epoch' | 'sequence'>): Offered {
+  return { offer: { body: bodyDigest(body.length, digests.chunks), bodyBytes: body.length, ...digests, ...numbers }, body }
 }
 
 /**

@@ -15,17 +15,10 @@ import { loadAddresses } from '../../store/addresses.ts'
 import { loadCheckpoint } from '../../store/checkpoints.ts'
 import { leadingFetched } from '../../store/hosts.ts'
 import { loadRunAccess } from '../../store/run-access.ts'
-import type { PeerPorts, Run } from '../run/run.ts'
-import type { Adopted } from './adopt.ts'
-import { buildRun, catchUp } from './join.ts'
+import type { PeerPorts } from '../run/run.ts'
+import { buildRun, catchUp, type ObtainedRun } from './join.ts'
 import { grantedTrust, replicaRule } from './own-trust.ts'
 import { knownSecret } from './secret.ts'
-
-export interface ResumedRun {
-  readonly run: Run
-  /** The newer snapshot that was copied from another peer, or null if no peer was ahead. */
-  readonly caughtUp: Adopted | null
-}
 
 /**
  * `folder` is the data folder's path, for messages. `warn` reports each damaged checkpoint that was skipped. `link` holds the addresses
@@ -38,7 +31,7 @@ export async function resumeRun(
   signal: AbortSignal,
   warn: (code: string, message: string) => void,
   link: readonly string[] = [],
-): Promise<ResumedRun> {
+): Promise<ObtainedRun> {
   const runDigits = 'resume' in settings.run ? settings.run.runDigits : settings.program?.run
   const { name, damaged, state, facts, manifestBytes } = await loadCheckpoint(ports.storage, folder, runDigits)
   for (const { name: bad, problem } of damaged) {
@@ -52,7 +45,7 @@ export async function resumeRun(
   signal.throwIfAborted()
   await run.learner.restoreState(state)
   // In a hyperparameter search, a peer keeps its own candidates, however far ahead other peers are.
-  if ('search' in run.manifest) return { run, caughtUp: null }
+  if ('search' in run.manifest) return { run, joined: null }
   const given = 'join' in settings.run ? settings.run.join : link
   const { storage } = ports
   // The peers of `--hosts` may have trained further and finished, so that no peer responds. Use the newest checkpoint fetched from them.
@@ -65,6 +58,6 @@ export async function resumeRun(
   const resumedAtMs = Math.max(savedRunMs(state), savedRunMs(fetched?.state ?? {}))
   return {
     run: { ...run, resumedAtMs },
-    caughtUp: await catchUp(addresses, (fetched?.facts ?? facts).version, run, ports, signal, warn, mayGive),
+    joined: await catchUp(addresses, (fetched?.facts ?? facts).version, run, ports, signal, warn, mayGive),
   }
 }

@@ -10,10 +10,10 @@ import { equalBytes } from '../../util/bytes.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { MAX_REQUEST_BYTES } from '../../wire/limits.ts'
 import { STATE_PROTOCOL } from '../../wire/protocol.ts'
-import { bodyDigest, decodeStateRequest, encodeStateResponse, type Offer, type StateRequest, type StateResponse } from '../../wire/state.ts'
+import { decodeStateRequest, encodeStateResponse, type Offer, type StateRequest, type StateResponse } from '../../wire/state.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { FROZEN_SNAPSHOT_MS, MAX_DOWNLOADS_SERVED } from './limits.ts'
-import { answerDownload, type Offered, refusal } from './offered.ts'
+import { answerDownload, type Offered, offerOf, refusal } from './offered.ts'
 
 interface StateServerOptions extends PeerContext {
   /** This peer's current averaging round, and the number of snapshots that it has encoded for averaging. */
@@ -97,22 +97,11 @@ export class StateServer {
     if (this.#freezing.has(peer) || this.#frozen.size + this.#freezing.size >= MAX_DOWNLOADS_SERVED) return refusal('busy')
     this.#freezing.add(peer)
     try {
-      const { body, chunks, parameterDigest, version, steps } = await snapshots.lend(async (replica) => ({
-        ...(await compute.freeze(replica)),
-        version: replica.version,
-        steps: replica.steps,
-      }))
-      const offer: Offer = {
-        body: bodyDigest(body.length, chunks),
-        bodyBytes: body.length,
-        chunks,
-        parameterDigest,
-        version,
-        steps,
-        ...order(),
-      }
+      const { offer, body } = await snapshots.lend(async (replica) =>
+        offerOf(await compute.freeze(replica), { version: replica.version, steps: replica.steps, ...order() }),
+      )
       this.#frozen.set(peer, { offer, body, askedAtMs: clock.now() })
-      log.debug('offered a snapshot', { peer, version, digest: encodeText(parameterDigest, 'base16') })
+      log.debug('offered a snapshot', { peer, version: offer.version, digest: encodeText(offer.parameterDigest, 'base16') })
       return { kind: 'offer', offer }
     } finally {
       this.#freezing.delete(peer)

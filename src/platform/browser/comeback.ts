@@ -1,5 +1,7 @@
 /** Resumes the run of a tab that was reloaded or reopened, in the same way that a daemon resumes from its data folder. */
-import { type ResumedRun, resumeRun } from '../../peer/joining/resume.ts'
+
+import type { ObtainedRun } from '../../peer/joining/join.ts'
+import { resumeRun } from '../../peer/joining/resume.ts'
 import type { PeerPorts } from '../../peer/run/run.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { saveAddresses } from '../../store/addresses.ts'
@@ -18,7 +20,7 @@ export async function comeBack(
   ports: PeerPorts,
   signal: AbortSignal,
   warn: (code: string, message: string) => void,
-): Promise<ResumedRun | null> {
+): Promise<ObtainedRun | null> {
   const runDigits = digitsOf(run)
   if (!(await listCheckpoints(ports.storage)).some((checkpoint) => checkpoint.run === runDigits)) return null
   await saveAddresses(ports.storage, run, addresses)

@@ -112,14 +112,9 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     workers: inlineWorkers(clock, pace, makeCore),
   }
   await network.start(signal)
-  const obtain = async () => {
-    const kept = (await storage.list(CHECKPOINTS)).length > 0
-    const back = kept ? await comeBack(invited, settings, ports, signal, warn) : null
-    if (back !== null) return { run: back.run, adopted: back.caughtUp }
-    const { run, ...adopted } = await joinRun(invited.addresses, settings, ports, signal, warn)
-    return { run, adopted }
-  }
-  const { run, adopted } = await obtain()
+  const kept = (await storage.list(CHECKPOINTS)).length > 0
+  const back = kept ? await comeBack(invited, settings, ports, signal, warn) : null
+  const { run, joined: adopted } = back ?? (await joinRun(invited.addresses, settings, ports, signal, warn))
   const incarnation = await nextIncarnation(storage, clock.unixSeconds())
   const peer = new Peer(run, ports, {
     incarnation,
