@@ -26,13 +26,6 @@ export function sumOfSquares(values: Vector): number {
   return sum
 }
 
-/** ||a - b|| / ||b||, both [n]; null when b is all zero. Throws `shape` (fault local). */
-export function relativeDistance(a: Float32Array, b: Float32Array): number | null {
-  const difference = squaredDistance(a, b)
-  const norm = sumOfSquares(b)
-  return norm === 0 ? null : Math.sqrt(difference / norm)
-}
-
 /** Coordinate-wise mean of at least one replica, each [n], as float64 [n]. */
 export function meanOf(replicas: readonly Vector[]): Float64Array {
   const mean = new Float64Array(replicas[0]!.length)

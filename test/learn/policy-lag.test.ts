@@ -28,7 +28,7 @@ const SPEC = presetNetwork('ppo', { torso: [], head: [hidden] }, 'CartPole-v1', 
 const RECURRENT = { ...SPEC, torso: [hidden], memory: 8 }
 const MACHINE = machineOf({ environments: 4 })
 const RUN = { environments: 4, agents: 1, fragment: 16, minibatch: 16, traceSteps: 20, isRecurrent: false, rule: null }
-const shrunk = (times: number) => sizesAlone(RUN, MACHINE, 0, [times, 1])
+const shrunk = (times: number) => sizesAlone(RUN, MACHINE, 0, times)
 const WRAPPERS = [
   { id: 'normaliseValues', options: { popArt: true } },
   { id: 'normaliseObservations', options: {} },

@@ -67,7 +67,7 @@ test('a rollout is divided down to its floor, as far as workers, shards and the 
   )
   assert.equal(sizesInGossip({ ...run, rule: null }, { environments: 8, shards: 1 }, 1e6, { peers: 64, leastSteps: 0 }, 1).rollout, 256)
   // With `shrink`, a rollout that is at its floor keeps its minibatches.
-  assert.equal(sizesAlone(run, { environments: 8, shards: 1 }, 0, [8, 8]).minibatch, 64)
+  assert.equal(sizesAlone(run, { environments: 8, shards: 1 }, 0, 8).minibatch, 64)
 })
 
 test('environments that wait side by side all stay in use, because fewer would be slower', async () => {

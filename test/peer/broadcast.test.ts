@@ -122,14 +122,14 @@ test('a snapshot that waited is compared with where we were when it came', async
   assert.deepEqual(await mixed([5, 10], 175, last), Float32Array.of(-1.25, -2.5))
 })
 
-test('one of after our own snapshot, as in lock step, or before our first mix, as it is', async () => {
+test('a snapshot is not extrapolated if it arrived after ours was taken, as in lock step, or before our first averaging step', async () => {
   const last = { parameters: Float32Array.of(0, 0), takenAtMs: 100 }
   assert.deepEqual(await mixed([7, 10], 202, last), Float32Array.of(-1.5, -5))
   assert.deepEqual(await mixed([7, 10], 150, null), Float32Array.of(-1.5, -5))
   assert.deepEqual(await mixed([7, 10], 150, { ...last, takenAtMs: Number.NEGATIVE_INFINITY }), Float32Array.of(-1.5, -5))
 })
 
-test('and so is one where rounds do not come evenly, or too few have come to tell', async () => {
+test('a snapshot is not extrapolated if rounds are uneven or too few, or if the codec sends a subset', async () => {
   const last = { parameters: Float32Array.of(0, 0), takenAtMs: 100 }
   assert.deepEqual(await mixed([7, 10], 150, last, [-50, 50, 100]), Float32Array.of(1, 0))
   assert.deepEqual(await mixed([7, 10], 150, last, [-51, 59, 100]), Float32Array.of(-1.5, -5))

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { exactConsensusDistance, relativeDistance } from '../../src/average/distance.ts'
+import { exactConsensusDistance } from '../../src/average/distance.ts'
 import { Consensus, type ConsensusOptions } from '../../src/peer/averaging/consensus.ts'
 import { seededRandom } from '../../src/util/random.ts'
+import { relativeDistance } from '../support/distance.ts'
 import { VirtualSwarm } from '../support/virtual-swarm.ts'
 
 function consensus(changes: Partial<ConsensusOptions> = {}) {
@@ -44,7 +45,7 @@ describe('consensus as one peer sees it', () => {
         for (let mix = 0; mix < 5; mix++) {
           const heard = Array.from({ length: authors }, (_, i) => replicas[1 + ((mix * authors + i) % (n - 1))]!)
           seen.mixed(
-            heard.map((theirs) => relativeDistance(theirs, replicas[0]!)!),
+            heard.map((theirs) => relativeDistance(theirs, replicas[0]!)),
             n,
           )
         }
@@ -141,8 +142,8 @@ describe('a swarm with consensus control', () => {
       return replicas
     }
     const [a, b] = await learned('nesterov')
-    assert.ok(relativeDistance(a!, b!)! < 0.5)
+    assert.ok(relativeDistance(a!, b!) < 0.5)
     const [plain] = await learned('none')
-    assert.ok(relativeDistance(a!, plain!)! > 0.01)
+    assert.ok(relativeDistance(a!, plain!) > 0.01)
   })
 })

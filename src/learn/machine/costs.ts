@@ -46,9 +46,8 @@ const SHARD = { bytes: 60 * 1_048_576, copies: 10 }
 
 export interface NetworkCost {
   readonly parameters: number
-  /** The floats of one sample's observation, and of its activations. */
+  /** The floats of one sample's observation. */
   readonly inputs: number
-  readonly activations: number
   readonly forwardMs: number
 }
 
@@ -83,7 +82,7 @@ export function networkCostOf(network: NetworkLayout): NetworkCost {
     (sum, layer) => sum + (layer.kind === 'conv' ? layer.kernel.length * (layer.output[0] * layer.output[1] - 1) : 0),
     ofRows.reduce((sum, { layer, rows }) => sum + layer.kernel.length * (rows - 1), parameters),
   )
-  return { parameters, inputs, activations, forwardMs: multiplyAdds * FORWARD_MS.multiplyAdd + (inputs + activations) * FORWARD_MS.value }
+  return { parameters, inputs, forwardMs: multiplyAdds * FORWARD_MS.multiplyAdd + (inputs + activations) * FORWARD_MS.value }
 }
 
 /** The sizes of an iteration in a run of `steps` steps. With a replay buffer, more environments change no other size. */

@@ -62,7 +62,7 @@ function layerGraph(network: NetworkSpec): Graph {
     let { value, flat } = from
     for (const layer of chained) {
       if (layer.kind === 'dense' && !flat) value = flattened(value, layer.inputs)
-      value = add(described(layer, value))
+      value = add(graphLayer(layer, value))
       flat ||= layer.kind === 'dense'
     }
     return { value, flat }
@@ -81,7 +81,7 @@ function layerGraph(network: NetworkSpec): Graph {
   const start =
     memory === null
       ? seen
-      : { value: add(remembering(memory, seen.flat ? seen.value : flattened(seen.value, memory.input.inputs))), flat: true }
+      : { value: add(gruLayer(memory, seen.flat ? seen.value : flattened(seen.value, memory.input.inputs))), flat: true }
   const outputOf = ({ name, layers: own, rows }: Head) => {
     const hidden = chain(own.slice(0, -1), start)
     const context = memory === null ? hidden.value : seen.value
@@ -95,12 +95,12 @@ function layerGraph(network: NetworkSpec): Graph {
   return { layers, outputs: heads.map(outputOf) }
 }
 
-function remembering({ input, state }: MemoryCell, value: number): GraphLayer {
+function gruLayer({ input, state }: MemoryCell, value: number): GraphLayer {
   const weights = { kernel: input.kernel.name, bias: input.bias.name, stateKernel: state.kernel.name, stateBias: state.bias.name }
   return { name: 'memory', inputs: [value], kind: 'memory', ...weights }
 }
 
-function described(layer: Layer, value: number): GraphLayer {
+function graphLayer(layer: Layer, value: number): GraphLayer {
   const common = { name: layer.name, inputs: [value], bias: layer.bias.name }
   if (layer.kind === 'layerNorm') return { ...common, kind: 'layerNorm', gain: layer.gain.name, epsilon: LAYER_NORM_EPSILON }
   const { activation } = layer
@@ -110,7 +110,7 @@ function described(layer: Layer, value: number): GraphLayer {
 
 /** `input` is the observation's shape, and `slices` are the network's parameter slices. All outputs must be flat. */
 export function resolveGraph({ layers, outputs }: Graph, input: Shape, slices: readonly Slice[]): readonly ResolvedLayer[] {
-  if (!Array.isArray(layers) || !Array.isArray(outputs)) throw bad('its description is no list of layers and outputs')
+  if (!Array.isArray(layers) || !Array.isArray(outputs)) throw networkError('its description is no list of layers and outputs')
   const shapes: Shape[] = [input]
   const weights = new Map(slices.map((slice) => [slice.name, slice]))
   let floats = 0
@@ -118,23 +118,24 @@ export function resolveGraph({ layers, outputs }: Graph, input: Shape, slices: r
     const from = valuesAt(layer, shapes)
     const made = resolveLayer(layer, from, weights)
     floats += product(made.shape) + (layer.kind === POOLED_ROWS ? layer.table.rows * layer.table.units : 0)
-    if (floats > MAX_GRAPH_FLOATS) throw bad(`its layers make more than ${MAX_GRAPH_FLOATS} values of one observation up to ${layer.name}`)
+    if (floats > MAX_GRAPH_FLOATS)
+      throw networkError(`its layers make more than ${MAX_GRAPH_FLOATS} values of one observation up to ${layer.name}`)
     shapes.push(made.shape)
     return { ...made, from }
   })
   for (const { name, value } of outputs) {
-    if (shapes[value]?.length !== 1) throw bad(`its output ${name} is no flat value of its layers`)
+    if (shapes[value]?.length !== 1) throw networkError(`its output ${name} is no flat value of its layers`)
   }
   return resolved
 }
 
 function valuesAt(layer: GraphLayer | TableLayer, shapes: readonly Shape[]): readonly Shape[] {
-  if (typeof layer !== 'object' || layer === null) throw bad('one of its layers is none')
+  if (typeof layer !== 'object' || layer === null) throw networkError('one of its layers is none')
   const { name, inputs, kind } = layer
   const many = kind === 'concatenate' || kind === 'add' || kind === POOLED_ROWS || kind === ROW_OUTPUTS
   const found = Array.isArray(inputs) ? inputs.map((value: number) => shapes[value]) : []
   if (found.length === 0 || (!many && found.length > 1) || found.includes(undefined)) {
-    throw bad(`its layer ${name} does not say which values before it are its inputs`)
+    throw networkError(`its layer ${name} does not say which values before it are its inputs`)
   }
   return found as Shape[]
 }
@@ -144,46 +145,48 @@ function resolveLayer(
   from: readonly Shape[],
   weights: ReadonlyMap<string, Slice>,
 ): Omit<ResolvedLayer, 'from'> {
-  const amiss = (what: string) => bad(`its layer ${layer.name} ${what}`)
+  const layerError = (what: string) => networkError(`its layer ${layer.name} ${what}`)
   const x = from[0]!
   const last = x.at(-1)!
   const weight = (name: string, rank: number): Slice => {
     const found = weights.get(name)
-    if (found?.shape.length !== rank) throw amiss(`needs a weight of ${rank} dimensions where ${name} is named`)
+    if (found?.shape.length !== rank) throw layerError(`needs a weight of ${rank} dimensions where ${name} is named`)
     return found
   }
   const vector = (name: string | null, length: number): Slice | null => {
     const found = name === null ? null : weight(name, 1)
-    if (found !== null && found.length !== length) throw amiss(`needs ${length} values where ${name} has ${found.length}`)
+    if (found !== null && found.length !== length) throw layerError(`needs ${length} values where ${name} has ${found.length}`)
     return found
   }
-  if ('activation' in layer && !GRAPH_ACTIVATIONS.includes(layer.activation)) throw amiss(`has the unknown activation ${layer.activation}`)
+  if ('activation' in layer && !GRAPH_ACTIVATIONS.includes(layer.activation))
+    throw layerError(`has the unknown activation ${layer.activation}`)
   switch (layer.kind) {
     case 'dense': {
       const kernel = weight(layer.kernel, 2)
       const [inputs, units] = kernel.shape as [number, number]
-      if (inputs !== last) throw amiss(`takes ${inputs} values and gets ${last}`)
+      if (inputs !== last) throw layerError(`takes ${inputs} values and gets ${last}`)
       return { layer: { ...layer, kernel, bias: vector(layer.bias, units) }, shape: [...x.slice(0, -1), units] }
     }
     case 'conv': {
       const kernel = weight(layer.kernel, 4)
       const [height, width, channels, filters] = kernel.shape as [number, number, number, number]
-      if (channels !== last) throw amiss(`takes ${channels} channels and gets ${last}`)
-      const shape = [...places(layer, x, [height, width], amiss), filters]
+      if (channels !== last) throw layerError(`takes ${channels} channels and gets ${last}`)
+      const shape = [...outputSize(layer, x, [height, width], layerError), filters]
       return { layer: { ...layer, kernel, bias: vector(layer.bias, filters) }, shape }
     }
     case 'pool':
-      if (layer.of !== 'max' && layer.of !== 'average') throw amiss(`pools by the unknown rule ${layer.of}`)
-      return { layer, shape: [...places(layer, x, layer.size, amiss), last] }
+      if (layer.of !== 'max' && layer.of !== 'average') throw layerError(`pools by the unknown rule ${layer.of}`)
+      return { layer, shape: [...outputSize(layer, x, layer.size, layerError), last] }
     case 'layerNorm':
-      if (!(layer.epsilon > 0)) throw amiss(`has the epsilon ${layer.epsilon}, which must be above 0`)
+      if (!(layer.epsilon > 0)) throw layerError(`has the epsilon ${layer.epsilon}, which must be above 0`)
       return { layer: { ...layer, gain: vector(layer.gain, last), bias: vector(layer.bias, last) }, shape: x }
     case 'memory': {
       const [kernel, stateKernel] = [weight(layer.kernel, 2), weight(layer.stateKernel, 2)]
       const [inputs, gates] = kernel.shape as [number, number]
       const units = gates / 3
-      if (x.length !== 1 || inputs !== last) throw amiss(`takes ${inputs} values and gets ${spoken(x)}`)
-      if (String(stateKernel.shape) !== String([units, gates])) throw amiss(`has weights of ${spoken(stateKernel.shape)} for its state`)
+      if (x.length !== 1 || inputs !== last) throw layerError(`takes ${inputs} values and gets ${shapeText(x)}`)
+      if (String(stateKernel.shape) !== String([units, gates]))
+        throw layerError(`has weights of ${shapeText(stateKernel.shape)} for its state`)
       const [bias, stateBias] = [vector(layer.bias, gates)!, vector(layer.stateBias, gates)!]
       return { layer: { ...layer, kernel, bias, stateKernel, stateBias }, shape: [units] }
     }
@@ -191,12 +194,12 @@ function resolveLayer(
       return { layer, shape: x }
     case 'reshape':
       if (!Array.isArray(layer.shape) || !layer.shape.every(isSize) || product(layer.shape) !== product(x))
-        throw amiss(`cannot make ${layer.shape} of ${spoken(x)}`)
+        throw layerError(`cannot make ${layer.shape} of ${shapeText(x)}`)
       return { layer, shape: layer.shape }
     case 'slice': {
       const { start, size } = layer
       if (x.length !== 1 || !isSize(size) || !Number.isSafeInteger(start) || start < 0 || start + size > last)
-        throw amiss(`cannot take ${size} values from ${start} on of ${spoken(x)}`)
+        throw layerError(`cannot take ${size} values from ${start} on of ${shapeText(x)}`)
       return { layer, shape: [size] }
     }
     case 'concatenate': {
@@ -207,18 +210,18 @@ function resolveLayer(
         x[axis] === undefined ||
         from.some((shape) => shape.length !== x.length || rest(shape) !== rest(x))
       )
-        throw amiss(`cannot put ${from.map(spoken).join(' and ')} together along axis ${axis}`)
+        throw layerError(`cannot put ${from.map(shapeText).join(' and ')} together along axis ${axis}`)
       return { layer, shape: x.map((size, i) => (i === axis ? from.reduce((sum, shape) => sum + shape[axis]!, 0) : size)) }
     }
     case 'add':
-      if (from.some((shape) => String(shape) !== String(x))) throw amiss(`cannot add ${from.map(spoken).join(' and ')}`)
+      if (from.some((shape) => String(shape) !== String(x))) throw layerError(`cannot add ${from.map(shapeText).join(' and ')}`)
       return { layer, shape: x }
     case POOLED_ROWS:
       return { layer, shape: [layer.table.pooledSize] }
     case ROW_OUTPUTS:
       return { layer, shape: from[2]! }
     default:
-      throw amiss(`is of the kind ${(layer as GraphLayer).kind}, which is not known here`)
+      throw layerError(`is of the kind ${(layer as GraphLayer).kind}, which is not known here`)
   }
 }
 
@@ -226,13 +229,13 @@ export const GRAPH_ACTIVATIONS: readonly GraphActivation[] = ['linear', 'relu', 
 
 export type WindowedLayer = Extract<GraphLayer<unknown>, { kind: 'conv' | 'pool' }>
 
-function places({ strides, padding }: WindowedLayer, x: Shape, size: Shape, amiss: (what: string) => Error): readonly number[] {
-  if (x.length !== 3) throw amiss(`takes images [height, width, channels] and gets ${spoken(x)}`)
-  if (padding !== 'valid' && padding !== 'same') throw amiss(`has the unknown padding ${padding}`)
+function outputSize({ strides, padding }: WindowedLayer, x: Shape, size: Shape, layerError: (what: string) => Error): readonly number[] {
+  if (x.length !== 3) throw layerError(`takes images [height, width, channels] and gets ${shapeText(x)}`)
+  if (padding !== 'valid' && padding !== 'same') throw layerError(`has the unknown padding ${padding}`)
   for (const pair of [size, strides]) {
-    if (!Array.isArray(pair) || pair.length !== 2 || !pair.every(isSize)) throw amiss(`has the size or strides ${pair}`)
+    if (!Array.isArray(pair) || pair.length !== 2 || !pair.every(isSize)) throw layerError(`has the size or strides ${pair}`)
   }
-  if (padding === 'valid' && (size[0]! > x[0]! || size[1]! > x[1]!)) throw amiss(`is larger than its input of ${spoken(x)}`)
+  if (padding === 'valid' && (size[0]! > x[0]! || size[1]! > x[1]!)) throw layerError(`is larger than its input of ${shapeText(x)}`)
   return [0, 1].map((axis) => span(x[axis]!, size[axis]!, strides[axis]!, padding).places)
 }
 
@@ -249,10 +252,10 @@ function isSize(value: unknown): boolean {
   return Number.isSafeInteger(value) && (value as number) >= 1
 }
 
-function spoken(shape: Shape): string {
+function shapeText(shape: Shape): string {
   return `[${shape.join(', ')}]`
 }
 
-function bad(what: string): GrapevineError<'bad_network'> {
+function networkError(what: string): GrapevineError<'bad_network'> {
   return new GrapevineError('bad_network', 'local', `The network of this policy cannot be run here: ${what}.`)
 }

@@ -1,9 +1,9 @@
 /** An observer follows a run, and the run does not notice: on virtual time, with the core that the daemon runs. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { relativeDistance } from '../../../src/average/distance.ts'
 import { peerStatus } from '../../../src/peer/status.ts'
 import { sha256Hex } from '../../../src/util/sha256.ts'
+import { relativeDistance } from '../../support/distance.ts'
 import { type VirtualPeer, VirtualSwarm } from '../../support/virtual-swarm.ts'
 
 const parametersOf = async ({ peer }: VirtualPeer) => (await peer.run.learner.snapshot()).parameters.slice()
@@ -39,7 +39,7 @@ for (const strategy of ['broadcast', 'pairwise', 'push-sum', 'server', 'none']) 
     )
     const watching = observer!
     const followed = await swarm.during(parametersOf(watching))
-    const distances = replicas.map((replica) => relativeDistance(followed, replica)!)
+    const distances = replicas.map((replica) => relativeDistance(followed, replica))
     assert.ok(Math.min(...distances) < 1e-6, `${distances}: it holds what one of them holds`)
 
     const { steps, updates, returnMean } = watching.peer.run.learner.progress()

@@ -34,9 +34,9 @@ export const pushSum: Strategy = {
   },
 }
 
-interface Arrived extends Push, Omit<PendingFrame, 'parameters'> {
+interface Arrived extends Push {
   /** Null for one of our own messages that was refused and taken back. */
-  readonly author: Author | null
+  readonly from: (Omit<PendingFrame, 'parameters'> & { readonly author: Author }) | null
 }
 
 class PushSum implements RunningStrategy {
@@ -132,20 +132,7 @@ class PushSum implements RunningStrategy {
   #takeBack(name: string, weight: number, own: OwnFrame): void {
     this.#sent.delete(name)
     this.#counts.pushesRefused++
-    const receivedAtMs = this.#context.clock.now()
-    const { version } = own.snapshot
-    this.#arrived.push({
-      name,
-      weight,
-      values: own.mine,
-      author: null,
-      moments: null,
-      epoch: own.epoch,
-      normalisers: [],
-      version,
-      bytes: 0,
-      receivedAtMs,
-    })
+    this.#arrived.push({ name, weight, values: own.mine, from: null })
   }
 
   async #mix(own: OwnFrame): Promise<void> {
@@ -160,9 +147,11 @@ class PushSum implements RunningStrategy {
       const input = { theirs: push.values, mine: parameters, weight: push.weight / after }
       const { difference: delta, norm } = await compute.pass(differencePass, input, parameters.byteLength)
       const distance = own.norm === 0 ? null : norm / own.norm
-      const { author, normalisers, version, bytes, receivedAtMs, moments, epoch } = push
-      const mixed = { normalisers, version, bytes, receivedAtMs, distance, ...weighted(moments, epoch, push.weight / after) }
-      await this.#context.apply(delta, own, author === null ? [] : [{ ...mixed, author }])
+      if (push.from === null) await this.#context.apply(delta, own, [])
+      else {
+        const { moments, epoch, ...sender } = push.from
+        await this.#context.apply(delta, own, [{ ...sender, distance, ...weighted(moments, epoch, push.weight / after) }])
+      }
     }
   }
 
@@ -194,19 +183,8 @@ class PushSum implements RunningStrategy {
     if (!received.ok) return this.#error('refused')
     const { author, frame, parameters, moments } = received
     const { normalisers, version, epoch } = frame
-    const receivedAtMs = this.#context.clock.now()
-    this.#arrived.push({
-      name,
-      weight,
-      values: parameters,
-      author,
-      moments,
-      epoch,
-      normalisers,
-      version,
-      bytes: bytes.length,
-      receivedAtMs,
-    })
+    const from = { author, moments, epoch, normalisers, version, bytes: bytes.length, receivedAtMs: this.#context.clock.now() }
+    this.#arrived.push({ name, weight, values: parameters, from })
     this.#taken.add(name)
     this.#counts.pushesTaken++
     if (this.#taken.size > MAX_PUSHES_REMEMBERED) for (const oldest of [...this.#taken].slice(0, 1)) this.#taken.delete(oldest)
