@@ -7,7 +7,7 @@ import type { PeerId } from '../ports/network.ts'
 import type { Random } from '../ports/random.ts'
 import { seededRandom } from '../util/random.ts'
 import { FAR_SHIFT } from './limits.ts'
-import { graphNamed, matchedAlong } from './partners/graph.ts'
+import { graphNamed, matchedAlong, type RoundView } from './partners/graph.ts'
 import type { Graph } from './partners/graph-text.ts'
 import { groupPartner } from './partners/groups.ts'
 
@@ -24,13 +24,7 @@ export function pairRuleNamed(name: string): PairRule {
   return graphNamed(name) ?? PAIR_RULES.find((rule) => rule === name) ?? 'random'
 }
 
-export interface PartnerContext {
-  readonly self: PeerId
-  /** The known peers, including `self`, sorted and without duplicates. */
-  readonly view: readonly PeerId[]
-  /** Run id. */
-  readonly run: string
-  readonly epoch: number
+export interface PartnerContext extends RoundView {
   readonly random: Random
 }
 

@@ -32,7 +32,7 @@ import { runSizesOf } from './machine/run-sizes.ts'
 import { openPosition, schedulePosition } from './maths/schedules.ts'
 import { initialParameters } from './networks/initialise.ts'
 import { mixMoments, readMoments } from './networks/moments.ts'
-import { type Population, populationOf } from './search/population.ts'
+import { Population } from './search/population.ts'
 import type { ShardLink } from './shards/link.ts'
 import { shardSettings } from './shards/settings.ts'
 import { Shard } from './shards/shard.ts'
@@ -580,7 +580,7 @@ export async function createLearner(
   if (link && link.rank > 0) return core
   const parts = { settings, core, algorithm, engine: used, environments, watch, tell }
   core.selfPlay = game?.begin(parts) ?? null
-  core.population = populationOf(parts)
+  core.population = settings.search === undefined ? null : new Population(parts)
   return core
 }
 

@@ -217,11 +217,9 @@ export class Peer {
         ? null
         : new Evaluations({
             ...context,
+            ...evaluation,
             evaluator: ports.workers.evaluator(evaluation.settings),
-            everySteps: evaluation.everySteps,
             seed: evaluation.settings.actorSeed,
-            obstacle: evaluation.obstacle,
-            playsBaselines: evaluation.playsBaselines,
             inEvalEnv: evaluation.settings.inEvalEnv,
             ...(evaluation.allowance && {
               budget: new EvaluationBudget(

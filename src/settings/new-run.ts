@@ -109,7 +109,7 @@ export function proposeRun(asked: Asked, randomSeed: number, faults: Faults): { 
   const given = entryFlags(asked.given, sets)
   const environment = given.env ?? DEFAULT_ENVIRONMENT
   const options = newRunOptions(environment, environmentOptions(Object.assign({}, ...sets), sourceOf(environment).inPython))
-  const propose = (into: Faults, forGoals?: string) => proposeFor(asked, { given, environment, options, randomSeed, forGoals }, into).newRun
+  const propose = (into: Faults, forGoals?: string) => proposeFor(asked, { given, environment, options, randomSeed, forGoals }, into)
   return { newRun: withHindsight({ given, sets }, faults, propose, environment, options) }
 }
 
@@ -122,11 +122,7 @@ interface Proposal {
   readonly forGoals: string | undefined
 }
 
-function proposeFor(
-  asked: Asked,
-  { given: typed, environment, options, randomSeed, forGoals }: Proposal,
-  faults: Faults,
-): { readonly newRun: NewRun } {
+function proposeFor(asked: Asked, { given: typed, environment, options, randomSeed, forGoals }: Proposal, faults: Faults): NewRun {
   const { sets } = asked
   const hindsight = forGoals !== undefined
   const faultsBefore = faults.count
@@ -249,15 +245,13 @@ function proposeFor(
       `${assignedName('shrink')} is for ${listed(algorithmsWith(({ shrinks }) => shrinks))}; ${algorithm} learns from short rollouts anyway`,
     )
   return {
-    newRun: {
-      ...task,
-      ...{ asked, reason, ...(base?.adapts && { adapts: true }) },
-      ...averaging,
-      ...('shrink' in assigned ? {} : { presetShrink: base?.swarm?.shrink }),
-      ...horizon,
-      ...(opponent === DEFAULT_OPPONENT ? {} : { opponent }),
-      ...(search === undefined ? {} : { search }),
-    },
+    ...task,
+    ...{ asked, reason, ...(base?.adapts && { adapts: true }) },
+    ...averaging,
+    ...('shrink' in assigned ? {} : { presetShrink: base?.swarm?.shrink }),
+    ...horizon,
+    ...(opponent === DEFAULT_OPPONENT ? {} : { opponent }),
+    ...(search === undefined ? {} : { search }),
   }
 }
 

@@ -13,6 +13,16 @@ export const GRAPH_RULE = 'graph:FILE'
 
 const PREFIX = 'graph:'
 
+/** What peers must agree on to compute the same pairs, and the peer that asks. */
+export interface RoundView {
+  readonly self: PeerId
+  /** The known peers, including `self`, sorted and without duplicates. */
+  readonly view: readonly PeerId[]
+  /** Run id. */
+  readonly run: string
+  readonly epoch: number
+}
+
 export function isGraph(rule: unknown): rule is string {
   return typeof rule === 'string' && rule.startsWith(PREFIX)
 }
@@ -40,10 +50,7 @@ export function graphNeighbours({ peers, edges }: Graph, view: readonly PeerId[]
  * The partner of `self` in this epoch's matching, or null if it has none. The matching visits the edges in a seeded random order, and takes
  * each edge whose two peers are present and still unmatched.
  */
-export function matchedAlong(
-  { edges }: Graph,
-  { view, run, epoch, self }: { readonly view: readonly PeerId[]; readonly run: string; readonly epoch: number; readonly self: PeerId },
-): PeerId | null {
+export function matchedAlong({ edges }: Graph, { view, run, epoch, self }: RoundView): PeerId | null {
   const random = seededRandom('graph', run, epoch)
   const rank = view.indexOf(self)
   const order = edges.map((edge) => ({ edge, place: random.uniform() })).sort((a, b) => a.place - b.place)

@@ -13,6 +13,7 @@
 import type { PeerId } from '../../ports/network.ts'
 import { hash32, seededRandom } from '../../util/random.ts'
 import { ROUNDS_OF_GROUP } from '../limits.ts'
+import type { RoundView } from './graph.ts'
 
 type Group = readonly PeerId[]
 
@@ -88,17 +89,7 @@ function drawnOnce(view: readonly PeerId[], run: string, epoch: number): readonl
 }
 
 /** The partner of `self` in this round. With an odd number of peers, one peer gets null until the sets are formed again. */
-export function groupPartner({
-  view,
-  self,
-  run,
-  epoch,
-}: {
-  readonly view: readonly PeerId[]
-  readonly self: PeerId
-  readonly run: string
-  readonly epoch: number
-}): PeerId | null {
+export function groupPartner({ view, self, run, epoch }: RoundView): PeerId | null {
   const group = drawnOnce(view, run, epoch).find((members) => members.includes(self))
   if (group === undefined || group.length === 1) return null
   const round = (epoch + ROUNDS_OF_GROUP - 1) % ROUNDS_OF_GROUP

@@ -141,12 +141,11 @@ export class ThreadedActors implements ExperienceSource {
  * network is built only once.
  */
 export function actOn(
-  planOf: (settings: LearnerSettings) => ActorPlan,
+  plan: ActorPlan,
   { settings, addresses, buffers, mailboxes }: ActorJob,
   engine: WasmEngine,
   life: ActorLife,
 ): () => void {
-  const plan = planOf(settings)
   const [policies, arrivals, ...rings] = buffers
   let network: WasmNetwork | null = null
   let begun = 0

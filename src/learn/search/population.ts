@@ -20,11 +20,6 @@ import { drawValues, perturbValues, withinSpace } from './space.ts'
 import { Trainee } from './trainee.ts'
 import { nextValues, placed, spreadValues } from './tuning.ts'
 
-/** Returns null unless the run is a search. */
-export function populationOf(parts: LearnerParts): Population | null {
-  return parts.settings.search === undefined ? null : new Population(parts)
-}
-
 /**
  * The run's creator has one candidate with the user's hyperparameters, and three that draw their learning rate at these indices of
  * RATE_PLACES. When a second peer joins early, only the first of the three remains. It has index 1, which leaves index 0 to that peer.

@@ -55,7 +55,8 @@ export async function programRun(manifestBytes: Uint8Array, manifest: ProgramMan
 export function checkProgram({ program: theirs }: ProgramManifest, offer: ProgramOffer | null): void {
   if (offer === null) throw noProgram(theirs.task)
   const ours = asInRun(offer, theirs)
-  if (theirs.task !== ours.task) throw cannotJoin('task', `its task is ${quoted(theirs.task)} there and ${quoted(ours.task)} here`)
+  if (theirs.task !== ours.task)
+    throw cannotJoin('task', `its task is ${JSON.stringify(theirs.task)} there and ${JSON.stringify(ours.task)} here`)
   const difference = describeDifference(programSlices(ours), programSlices(theirs))
   if (difference !== null) throw cannotJoin('parameters', difference)
   for (const [i, { name, type }] of theirs.parameters.entries()) {
@@ -84,10 +85,6 @@ function noProgram(task: string): GrapevineError {
     'program',
     `a custom training loop trains it (${task}), and this peer has none; in Python, give the address to grapevine.Swarm(..., join=ADDRESS)`,
   )
-}
-
-function quoted(task: string): string {
-  return JSON.stringify(task)
 }
 
 export function cannotJoin(field: string, reason: string): GrapevineError {

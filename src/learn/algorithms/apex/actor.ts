@@ -9,8 +9,7 @@ import { deferScaling } from '../../replay/units.ts'
 import { withDefaults } from '../rules.ts'
 import { HYPERPARAMETERS } from './hyperparameters.ts'
 
-export const act: ActorLoop = (job, engine, life) =>
-  actOn((settings) => plan(settings, new Float64Array(job.exploration!)), job, engine, life)
+export const act: ActorLoop = (job, engine, life) => actOn(plan(job.settings, new Float64Array(job.exploration!)), job, engine, life)
 
 /** Each actor explores with its own slice of `epsilons`. */
 function plan(settings: LearnerSettings, epsilons: Float64Array): ActorPlan {

@@ -7,7 +7,7 @@ import { type ActorPlan, actOn } from '../../collect/threaded-actors.ts'
 import { withDefaults } from '../rules.ts'
 import { HYPERPARAMETERS } from './hyperparameters.ts'
 
-export const act: ActorLoop = (job, engine, life) => actOn(plan, job, engine, life)
+export const act: ActorLoop = (job, engine, life) => actOn(plan(job.settings), job, engine, life)
 
 function plan({ algorithm, network }: LearnerSettings): ActorPlan {
   const { environments, rolloutLength } = withDefaults(HYPERPARAMETERS, algorithm.hyperparameters)

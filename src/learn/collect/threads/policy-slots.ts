@@ -29,14 +29,13 @@ export function policySlotBuffer(actors: number): SharedArrayBuffer {
 export interface HeldPolicy {
   readonly arena: Arena
   /** The learner's update count for this policy. */
-  version: number
+  readonly version: number
 }
 
 export class PolicySlots {
   readonly #arenas: readonly Arena[]
   readonly #words: Int32Array
   readonly #versions: Float64Array
-  readonly #held: readonly HeldPolicy[]
 
   /** `arenas` has `policySlotCount` entries, which must be the same in every thread. */
   constructor(arenas: readonly Arena[], buffer: SharedArrayBuffer) {
@@ -44,7 +43,6 @@ export class PolicySlots {
     this.#arenas = arenas
     this.#words = new Int32Array(buffer, 0, HELD + actors)
     this.#versions = new Float64Array(buffer, versionsOffset(actors), arenas.length)
-    this.#held = arenas.map((arena) => ({ arena, version: 0 }))
   }
 
   /** For the learner: copies `parameters` into a free slot, and makes that slot current. */
@@ -69,9 +67,7 @@ export class PolicySlots {
       Atomics.store(this.#words, HELD + actor, slot)
       // If the slot is no longer current, the learner may already be overwriting it, so try again.
       if (Atomics.load(this.#words, CURRENT) !== slot) continue
-      const held = this.#held[slot]!
-      held.version = this.#versions[slot]!
-      return held
+      return { arena: this.#arenas[slot]!, version: this.#versions[slot]! }
     }
   }
 
