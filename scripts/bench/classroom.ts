@@ -117,7 +117,7 @@ async function openTab(invitation: Invitation): Promise<Tab> {
       if (tries === 1) throw error
       return join(tries - 1)
     })
-  const { run, ...adopted } = await join(JOIN_TRIES)
+  const { run, joined: adopted } = await join(JOIN_TRIES)
   const mixes = { count: 0 }
   const peer = new Peer(run, ports, {
     ...tabPace,

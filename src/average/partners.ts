@@ -24,7 +24,7 @@ export function pairRuleNamed(name: string): PairRule {
   return graphNamed(name) ?? PAIR_RULES.find((rule) => rule === name) ?? 'random'
 }
 
-export interface PartnerContext extends RoundView {
+interface PartnerContext extends RoundView {
   readonly random: Random
 }
 

@@ -13,7 +13,7 @@ const general = { environments: 8, agents: 1, fragment: 256, minibatch: 1_024, t
 const usual: Workload = {
   ...{ cores: 16, kernelCores: 1, members: 1, memoryBytes: 65_536 * MIB, openFiles: Infinity, mostShards: 256, mostWorkersEach: Infinity },
   ...{ run: general, step: computing(0.1), updates: { epochs: 4 }, budget: { steps: 30e6 }, given: {} },
-  network: { parameters: 11_000, inputs: 17, activations: 520, forwardMs: 0.001 },
+  network: { parameters: 11_000, inputs: 17, forwardMs: 0.001 },
   ...{ inPython: true, keepsEnvironments: false, wholeVectors: false, collectsAhead: false, spareThreads: Infinity, workerThreads: 2 },
 }
 const KINDS = {
@@ -21,7 +21,7 @@ const KINDS = {
   gru: { run: { ...general, isRecurrent: true } },
   camera: {
     run: { ...general, rule: { ...rule, perRoot: 0.8, most: { fragment: 99, minibatch: 396 } } },
-    network: { parameters: 1.7e6, inputs: 84_672, activations: 22_000, forwardMs: 0.9 },
+    network: { parameters: 1.7e6, inputs: 84_672, forwardMs: 0.9 },
   },
   preset: { run: { ...general, fragment: 128, minibatch: 64, traceSteps: 16.8, rule: null } },
   replay: { run: { ...general, environments: 1, fragment: 1, minibatch: 128, rule: null }, updates: { perStep: 1 }, mostShards: 1 },
