@@ -365,6 +365,8 @@ export interface EnvironmentSpec {
   readonly id: string
   /** Changes whenever the environment's behaviour does. All peers of a run must have the same version. */
   readonly version: string
+  /** The version that release 0.4.0 gave a class or function, which depended on the loader. */
+  readonly earlierVersion?: string | undefined
   /** One line for `grapevine envs`: task, reward, end of an episode. */
   readonly description: string
   /** The mean return over 100 episodes that counts as solved, or null if there is no agreed value. */

@@ -12,6 +12,7 @@ import type { Source } from '../platform/node/modules/remote/owner.ts'
 import { earlyAssignments } from '../settings/assignments.ts'
 import { usageError } from '../util/errors.ts'
 import { sha256Hex } from '../util/sha256.ts'
+import { writtenSource } from './written-source.ts'
 
 /**
  * A class, a function that creates an instance, or an object with such a `make`. Each may be asynchronous, and gets the environment's
@@ -52,10 +53,10 @@ export function named(env: unknown, kwargs: Kwargs = {}, keyword = 'envKwargs'):
     throw usageError(`${keyword} must be an object with the environment's options, such as { size: 10 }.`)
   const given = Object.entries(kwargs).filter(([, value]) => value !== undefined)
   if (livesHere(env)) {
-    const { name, exported, version } = sourceOf(env)
+    const { name, exported, ...versions } = sourceOf(env)
     const bound = Object.fromEntries(given.filter((option) => !travels(option)))
     const { make, ...parts } = moduleParts(name, exported)
-    const lent = { name, version, files: [], exported: { ...parts, make: (options: Exported) => make({ ...options, ...bound }) } }
+    const lent = { name, ...versions, files: [], exported: { ...parts, make: (options: Exported) => make({ ...options, ...bound }) } }
     return { name: name.replace(/[:/]/g, '-'), lent, options: given.filter(travels).map(written) }
   }
   const text = env instanceof URL || String(env).startsWith('file:') ? fileURLToPath(env as URL | string) : String(env)
@@ -80,7 +81,7 @@ export function travels(option: readonly [string, unknown]): boolean {
   return isDeepStrictEqual(readArguments(earlyAssignments([[`env.${written(option)}`]]), false), { [`env.${option[0]}`]: option[1] })
 }
 
-function sourceOf(env: unknown): Pick<Source, 'name' | 'exported'> & { readonly version: string } {
+function sourceOf(env: unknown): Omit<Source, 'files'> {
   if (typeof env === 'string') {
     const { version = '1', ...entry } = registeredEntry(env)!
     return { name: env, version, exported: { ...entry, id: env } }
@@ -95,8 +96,12 @@ function sourceOf(env: unknown): Pick<Source, 'name' | 'exported'> & { readonly 
   // With the ending, a class that is named like a built-in environment does not get its preset.
   const members = typeof env === 'function' ? Object.assign({}, ...ancestry(env).reverse(), { default: env }) : (env as Exported)
   const exported = { ...members, id: id ?? `${name}-env-v0` }
-  const code = [env, make].flatMap(ancestry).join('\n').replaceAll('\r\n', '\n')
-  return { name, exported, version: sha256Hex(new TextEncoder().encode(code)).slice(0, 12) }
+  const code = [env, make].flatMap(ancestry)
+  return { name, exported, version: versionOf(code.map(writtenSource)), earlierVersion: versionOf(code.map(String)) }
+}
+
+function versionOf(texts: readonly string[]): string {
+  return sha256Hex(new TextEncoder().encode(texts.join('\n').replaceAll('\r\n', '\n'))).slice(0, 12)
 }
 
 /** A function, or a class and those that it extends. */

@@ -4,7 +4,7 @@
  */
 import type { PeerDaemon } from '../daemon/contract.ts'
 import { BACKEND_NAMES } from '../engines/capabilities.ts'
-import { returnsPromises } from '../envs/module/promises.ts'
+import { refusedPromises, returnsPromises } from '../envs/module/promises.ts'
 import { CLOSE_TIMEOUT_MS } from '../envs/python/life/limits.ts'
 import { makeEnv } from '../envs/registry.ts'
 import { firstAction } from '../envs/singles/traits.ts'
@@ -100,10 +100,12 @@ function isPlain(env: unknown): boolean {
 }
 
 function unlessPromised(create: () => PeerDaemon): PeerDaemon | null {
+  // The settings merge all faults into one error, so the count shows whether a refused promise is among them.
+  const before = refusedPromises()
   try {
     return create()
   } catch (error) {
-    if (error instanceof GrapevineError && error.message.includes('returned a promise')) return null
+    if (refusedPromises() > before) return null
     throw error
   }
 }

@@ -11,6 +11,13 @@ const PARTS = ['observation', 'reward', 'terminated', 'truncated', 'done']
 /** For each `returnsPromises` in progress: what its work has left running. */
 const watches = new Set<Promise<unknown>[]>()
 
+let refusals = 0
+
+/** How often `refusePromise` has thrown in this thread. */
+export function refusedPromises(): number {
+  return refusals
+}
+
 export function isPromise(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function'
 }
@@ -25,6 +32,7 @@ export function notePromise(promise: PromiseLike<unknown>): void {
 export function refusePromise(returned: unknown, method: string): void {
   if (!isPromise(returned)) return
   notePromise(returned)
+  refusals++
   const message = `${method} returned a promise, which cannot be awaited here. Training awaits an environment that returns promises from its first calls on; if this one does so only sometimes, declare ${method} async.`
   throw new GrapevineError('environment', 'local', message, { isPromise: true })
 }

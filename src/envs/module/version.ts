@@ -23,6 +23,7 @@ export function isSameVersion(theirs: string, here: string): boolean {
  * Like `isSameVersion`, for a manifest or policy without a file list, which an earlier release may have written. Those releases hashed raw
  * bytes, so the same file with other line endings is accepted too.
  */
-export function hasVersion({ version, files }: Pick<EnvironmentSpec, 'version' | 'files'>, theirs: string): boolean {
-  return isSameVersion(theirs, version) || (files?.earlierVersions() ?? []).some((earlier) => isSameVersion(theirs, earlier))
+export function hasVersion(here: Pick<EnvironmentSpec, 'version' | 'earlierVersion' | 'files'>, theirs: string): boolean {
+  if (isSameVersion(theirs, here.version) || theirs === here.earlierVersion) return true
+  return (here.files?.earlierVersions() ?? []).some((earlier) => isSameVersion(theirs, earlier))
 }

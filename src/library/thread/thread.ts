@@ -7,15 +7,21 @@ import { rmSync } from 'node:fs'
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import { LENT_FILE } from '../../envs/source.ts'
 import { type Loan, lend } from '../../platform/node/modules/remote/lending.ts'
-import { MAX_EXCEPTIONS, NOTES_VARIABLE, tracebackFor } from '../../platform/node/notes.ts'
+import { lastThrown, NOTES_VARIABLE, tracebackFor } from '../../platform/node/notes.ts'
 import { CalledThread, type ThreadFailure } from '../../platform/node/threads/called-thread.ts'
 import type { ResultOf } from '../../platform/node/threads/serve-calls.ts'
 import { CALLER_VARIABLE, type NamedCaller } from '../../util/advice.ts'
-import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { GrapevineError } from '../../util/errors.ts'
 import { temporaryFolder } from '../../util/temporary-folder.ts'
 import type { Named } from '../environments.ts'
 import type { LibraryCalls } from './entry.ts'
 import type { Notice } from './protocol.ts'
+
+/** The codes of the errors and warnings that report the environment's latest fault. */
+const OF_FAULTS = ['environment_failed', 'environment_module', 'actor_restarted']
+
+/** The number of errors that are kept. All instances of a run may throw in one step, before the first error is reported. */
+const KEPT_ERRORS = 1_024
 
 export class LibraryThread {
   /** A folder that lasts as long as the thread. The environment's threads and processes leave their tracebacks there. */
@@ -24,8 +30,9 @@ export class LibraryThread {
   readonly #port: MessagePort
   readonly #listener: (notice: Notice) => void
   readonly #loans: Loan[] = []
-  /** The latest errors of the lent environments, as they were thrown. */
-  #thrown: readonly unknown[] = []
+  /** The latest errors of the lent environments, by their `thrownId`. */
+  readonly #thrown = new Map<number, unknown>()
+  #thrownCount = 0
   readonly #removeNotes = (): void => rmSync(this.notes, { recursive: true, force: true })
 
   /** Messages give their advice in the syntax of `caller`. */
@@ -42,8 +49,9 @@ export class LibraryThread {
   /** The value of `--env` under which the thread finds the environment. */
   flagOf(environment: Named): string {
     if ('flag' in environment) return environment.flag
-    const onThrown = (error: unknown): void => {
-      this.#thrown = [error, ...this.#thrown.filter((other) => messageOf(other) !== messageOf(error))].slice(0, MAX_EXCEPTIONS)
+    const onThrown = (error: unknown): number => {
+      this.#thrown.set(++this.#thrownCount, error).delete(this.#thrownCount - KEPT_ERRORS)
+      return this.#thrownCount
     }
     const loan = lend(environment.lent, { notes: this.notes, onThrown })
     this.#loans.push(loan)
@@ -61,17 +69,18 @@ export class LibraryThread {
     }
   }
 
-  /** The error in the program's terms, with the environment's own error as its cause if it mentions one. */
+  /** The error in the program's terms, with the environment's own error as its cause if there is one. */
   #explained({ code, fault, message, data }: GrapevineError): GrapevineError {
-    const cause = this.causeOf(message)
+    const cause = this.causeOf(code, message)
     return Object.assign(new GrapevineError(code, fault, withNames(message), data), cause === undefined ? {} : { cause })
   }
 
-  /** The environment's error that `message` mentions: the object itself if it was thrown in this thread, and otherwise a copy. */
-  causeOf(message: string): unknown {
-    const own = this.#thrown.find((error) => message.includes(messageOf(error).replace(/\.$/, '')))
-    const stack = own === undefined ? tracebackFor(this.notes, message) : null
-    return stack === null ? own : errorOf(stack)
+  /** The environment's error behind an error or warning: the object itself if it was thrown in this thread, and otherwise a copy. */
+  causeOf(code: string, message: string): unknown {
+    const last = lastThrown(this.notes)
+    if (last === undefined) return pythonError(tracebackFor(this.notes, message))
+    if (last === null || !OF_FAULTS.includes(code)) return undefined
+    return this.#thrown.get(last.thrownId ?? 0) ?? errorOf(last)
   }
 
   /** Resolves when the thread and all instances are gone. */
@@ -89,12 +98,15 @@ export function withNames(message: string): string {
   return message.replace(new RegExp(`(?:[Tt]he module )?${LENT_FILE.source}`, 'g'), '$1')
 }
 
-/** JavaScript's stack begins with the error's name and message, and Python's traceback ends with them. */
-function errorOf(stack: string): Error {
-  const head = stack.startsWith('Traceback')
-    ? stack.split('\n').findLast((line) => /^[\w.]+(: |$)/.test(line))
-    : stack.split('\n    at ')[0]
-  const [, name = 'Error', message = head] = /^([\w.]+)(?: \[\w+\])?: (.*)/s.exec(head ?? '') ?? []
+/** Python's traceback ends with the exception's name and message. */
+function pythonError(stack: string | null): Error | undefined {
+  if (stack === null) return undefined
+  const head = stack.split('\n').findLast((line) => /^[\w.]+(: |$)/.test(line)) ?? ''
+  const [, name = 'Error', message = head] = /^([\w.]+): (.*)/.exec(head) ?? []
+  return errorOf({ name, message, stack })
+}
+
+function errorOf({ name, message, stack }: Error): Error {
   return Object.defineProperties(new Error(message), { name: { value: name }, stack: { value: stack } })
 }
 

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import type { PeerEvent } from '../../observe/events.ts'
 import type { Progress, Ready, SessionEvent } from '../../session/train/events.ts'
 import type { TrainRequest } from '../../session/train/request.ts'
+import { tracebackFor } from '../../platform/node/notes.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { kindOf } from '../../util/thrown.ts'
 import type { Named } from '../environments.ts'
@@ -109,14 +110,14 @@ export class Call {
     const { code, message } = warning
     // After an error, the hosts are stopped.
     if (code === 'hosts_running') return
-    const cause = code === 'host_exception' ? undefined : this.thread.causeOf(message)
-    if (cause !== undefined && code === 'actor_restarted' && this.#options.restartEnvs === false) {
+    const cause = code === 'actor_restarted' && this.#options.restartEnvs === false ? this.thread.causeOf(code, message) : undefined
+    if (cause !== undefined) {
       const kept = `What was learned is in ${this.#begun?.ready.dataDir}; with restartEnvs: true an exception costs only its episode.`
       const error = new GrapevineError('environment_failed', 'local', `The environment threw "${messageOf(cause)}". ${kept}`)
       this.#fail(Object.assign(error, { cause }))
       return
     }
-    const stack = cause instanceof Error ? cause.stack : Reflect.get(warning, 'traceback')
+    const stack = code === 'host_exception' ? Reflect.get(warning, 'traceback') : tracebackFor(this.thread.notes, message)
     const isNew = typeof stack === 'string' && !this.#shown.has(kindOf(stack))
     if (isNew) this.#shown.add(kindOf(stack))
     this.#display.warn(withNames(isNew ? `${message}\n${stack}` : message))

@@ -21,6 +21,7 @@ export const MAX_EXCEPTIONS = 20
 const MAX_TRACEBACK_CHARACTERS = 4_096
 
 const OUTCOME = 'outcome.json'
+const LAST_FAULT = 'last-fault.json'
 const ATTRIBUTES = 'attributes.json'
 
 export interface Outcome {
@@ -60,6 +61,14 @@ export function notedAttributes(folder: string): readonly string[] | null | unde
   return existsSync(join(folder, ATTRIBUTES)) ? read(join(folder, ATTRIBUTES)) : undefined
 }
 
+/** A module's error. `thrownId` is the number under which the user's program keeps the error itself, if it was thrown there. */
+type Thrown = Pick<Error, 'name' | 'message' | 'stack'> & { readonly thrownId?: number }
+
+/** What a module threw in its latest fault. Null if that fault was no exception, and undefined if no module has had a fault. */
+export function lastThrown(folder: string): Thrown | null | undefined {
+  return read<{ readonly thrown: Thrown | null }>(join(folder, LAST_FAULT))?.thrown
+}
+
 const noted = new Set<string>()
 
 /**
@@ -68,7 +77,11 @@ const noted = new Set<string>()
  */
 export function noteStack(error: unknown): void {
   const folder = process.env[NOTES_VARIABLE]
-  if (folder === undefined || !(error instanceof Error) || error instanceof GrapevineError || noted.has(error.message)) return
+  if (folder === undefined) return
+  const isOwn = error instanceof Error && !(error instanceof GrapevineError)
+  const { name, message, stack, thrownId } = Object(error) as Thrown
+  write(folder, LAST_FAULT, { thrown: isOwn ? { name, message, stack, thrownId } : null })
+  if (!isOwn || noted.has(message)) return
   write(folder, `stack-${threadId}-${noted.size}`, { reason: error.message.replace(/\.$/, ''), stack: String(error.stack) })
   if (noted.size < MAX_EXCEPTIONS) noted.add(error.message)
 }
@@ -76,7 +89,7 @@ export function noteStack(error: unknown): void {
 /** The traceback of the exception that `message` mentions, or null if none was recorded. */
 export function tracebackFor(folder: string, message: string): string | null {
   const names = (attempt(() => readdirSync(folder)) ?? []).filter((name) => /^(failure|stack)-/.test(name))
-  const notes = names.flatMap((name) => read<Note>(join(folder, name)) ?? []).filter(({ reason }) => message.includes(reason))
+  const notes = names.flatMap((name) => read<Note>(join(folder, name)) ?? []).filter(({ reason }) => reason && message.includes(reason))
   const [note] = notes.sort((a, b) => b.reason.length - a.reason.length)
   if (note === undefined) return null
   if ('stack' in note) return note.stack.slice(0, MAX_TRACEBACK_CHARACTERS)
@@ -93,7 +106,7 @@ function read<T>(path: string): T | null {
   return attempt(() => JSON.parse(readFileSync(path, 'utf8')))
 }
 
-function write(folder: string, name: string, value: Note | Outcome | readonly string[]): void {
+function write(folder: string, name: string, value: object): void {
   const draft = join(folder, `draft-${process.pid}-${threadId}`)
   attempt(() => {
     writeFileSync(draft, JSON.stringify(value))

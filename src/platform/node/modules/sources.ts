@@ -133,17 +133,23 @@ function written(specifier: string, importer: string): string {
  * mode, or `lowered` from Node 26 on.
  */
 function withoutTypes(source: string, url: string): string {
-  const { emitWarning } = process
-  // Suppress Node's warning that this API is experimental, which is of no use to our users.
-  process.emitWarning = () => undefined
   try {
-    const code = converted.get(source) ?? withoutUnused(stripped(source))
+    const code = converted.get(source) ?? withoutUnused(quietly(() => stripped(source)))
     setEnvironmentData(CONVERTED, converted.set(source, code))
     return code
   } catch (error) {
     // Node's stack begins with only the line number, such as ":3", so add the file.
     if (error instanceof SyntaxError && error.stack?.startsWith(':')) error.stack = url + error.stack
     throw error
+  }
+}
+
+/** Runs `strip` without Node's warning that stripping types is experimental, which is of no use to our users. */
+export function quietly(strip: () => string): string {
+  const { emitWarning } = process
+  process.emitWarning = () => undefined
+  try {
+    return strip()
   } finally {
     process.emitWarning = emitWarning
   }

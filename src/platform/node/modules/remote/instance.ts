@@ -13,7 +13,7 @@ import { ownerOf } from './connect.ts'
 import type { InstanceFacts, ModuleFacts } from './protocol.ts'
 
 /** Blocks until the owner has loaded the module, and throws what that threw. */
-export function remoteModule(file: string): Pick<ModuleFacts, 'exported' | 'files' | 'version'> {
+export function remoteModule(file: string): Omit<ModuleFacts, 'opponents'> {
   const { connection, exported, opponents, ...source } = ownerOf(file)
   const opponent =
     (name: string): Opponent =>

@@ -1,6 +1,7 @@
 /** Makes this thread the owner of an environment that only the user's program has, such as a class (protocol.ts). */
 import { BroadcastChannel, threadId } from 'node:worker_threads'
 import { lentFile } from '../../../../envs/source.ts'
+import { usageError } from '../../../../util/errors.ts'
 import { InstanceOwner, type Source, type Watching } from './owner.ts'
 import type { Greeting } from './protocol.ts'
 
@@ -13,8 +14,14 @@ export interface Loan {
 
 let loans = 0
 
-/** This thread must never block on another that uses the environment. */
+/** This thread must never block on another that uses the environment. Throws `usage` under Bun and Deno. */
 export function lend(source: Source, watching: Watching): Loan {
+  // Neither runtime lets a blocked thread read a BroadcastChannel.
+  const runtime = ['Bun', 'Deno'].find((name) => name.toLowerCase() in process.versions)
+  if (runtime !== undefined) {
+    const message = `Under ${runtime}, other threads cannot reach ${source.name} in your program; export it as the default of a file, and give that file's path, such as './env.ts', or use Node.`
+    throw usageError(message)
+  }
   const file = lentFile(source.name, `${threadId}.${++loans}`)
   const owner = new InstanceOwner(source, watching)
   const lobby = new BroadcastChannel(file)

@@ -24,7 +24,7 @@ const SETTLING_MS = 1_000
 /** A client with a call older than this many milliseconds has been replaced as hung. The margin allows for a late start of the call. */
 const ABANDONED_MS = 0.9 * LEARNER_HANG_MS
 
-export interface Source extends Pick<ModuleFacts, 'files' | 'version'> {
+export interface Source extends Pick<ModuleFacts, 'files' | 'version' | 'earlierVersion'> {
   /** The name of the module in messages. */
   readonly name: string
   readonly exported: Exported
@@ -33,8 +33,8 @@ export interface Source extends Pick<ModuleFacts, 'files' | 'version'> {
 export interface Watching {
   /** The folder of notes (notes.ts), if it is not this thread's. */
   readonly notes?: string
-  /** Gets each error of the user's code as it was thrown. */
-  readonly onThrown?: (error: unknown) => void
+  /** Gets each error of the user's code as it was thrown. Returns the number that the error's copies carry as `thrownId`. */
+  readonly onThrown?: (error: unknown) => number
 }
 
 type Methods = Readonly<Record<string, ((...args: unknown[]) => unknown) | undefined>>
@@ -119,8 +119,7 @@ export class InstanceOwner {
       send({ id, value: plain(call.method === 'make' ? created(instance, value) : value) })
     }
     const fail = (error: unknown): void => {
-      if (!(error instanceof GrapevineError)) this.#onThrown?.(error)
-      send(failure(id, error))
+      send(failure(id, error, error instanceof GrapevineError ? undefined : this.#onThrown?.(error)))
     }
     try {
       const returned = call.instance === HOST || call.method === 'make' ? this.#callModule(call) : callInstance(instance, call)

@@ -13,6 +13,7 @@ export interface ModuleFacts {
   readonly files: readonly string[]
   /** The version of an environment without files. */
   readonly version?: string
+  readonly earlierVersion?: string
 }
 
 /** The answer to `make`. */

@@ -10,6 +10,7 @@ import type { FaultTeller } from '../../../../envs/types.ts'
 import { showPrinted } from '../../../../util/prints.ts'
 import { drain, sharedWords } from '../../../../util/threads/shared.ts'
 import { startWorker } from '../../entries/start-worker.ts'
+import { noteThrown } from '../../../../util/thrown.ts'
 import { restoredError } from '../../threads/thread-errors.ts'
 import { ANSWERED, type Answer, ASKED, CALLS, type Call, ENDED, LIFE, type Link, OPENING, type Reply, STEPS, WORDS } from './protocol.ts'
 
@@ -77,8 +78,11 @@ export class Connection {
     const answer = this.#answers.get(id) ?? this.#await(id, method)
     this.#answers.delete(id)
     if (answer === undefined || 'value' in answer) return answer?.value
-    const { code, message, stack } = answer.error
-    throw code === null ? Object.assign(new Error(message), { stack }) : restoredError(answer.error)
+    const { code, message, name, stack, thrownId } = answer.error
+    if (code !== null) throw restoredError(answer.error)
+    const error = Object.assign(new Error(message), { name, stack, thrownId })
+    // An error of `close` must not replace the fault because of which the instance is closed.
+    throw method === 'close' ? error : noteThrown(error)
   }
 
   /** Takes the replies that have arrived. */

@@ -36,13 +36,14 @@ export const HOST = 0
 
 export type Answer = { readonly id: number } & (
   | { readonly value: unknown }
-  | { readonly error: PlainError & { readonly stack: string | undefined } }
+  | { readonly error: PlainError & { readonly name: string; readonly stack: string | undefined; readonly thrownId: number | undefined } }
 )
 
 export type Reply = Answer | { readonly printed: string } | { readonly fault: string }
 
-export function failure(id: number, error: unknown): Answer {
-  return { id, error: { ...plainError(error), stack: error instanceof Error ? error.stack : undefined } }
+export function failure(id: number, error: unknown, thrownId?: number): Answer {
+  const { name = 'Error', stack } = error instanceof Error ? error : {}
+  return { id, error: { ...plainError(error), name, stack, thrownId } }
 }
 
 /** Answers one call. Only a host that has one call at a time may leave out `reply`, which then stands for the value undefined. */
