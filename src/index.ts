@@ -24,8 +24,9 @@ import type { PeerFlags, SimulationFlags } from './library/choices.ts'
 import type { EnvironmentLike } from './library/environments.ts'
 import { type Peer, ProgramPeer } from './library/peer.ts'
 import { Placement } from './library/placement.ts'
-import { requireSimulation, resolveSimulation } from './sim/options.ts'
-import { runSimulation, type SimulationHooks, type SimulationResult, type SimulationSummary } from './sim/simulate.ts'
+import type { TrainingChoices } from './library/simulate/options.ts'
+import { type Simulated, simulateHere } from './library/simulate/simulate.ts'
+import type { SimulationHooks } from './sim/simulate.ts'
 import { GrapevineError, usageError } from './util/errors.ts'
 import { seededRandom } from './util/random.ts'
 
@@ -61,6 +62,7 @@ export type { EnvironmentLike } from './library/environments.ts'
 export type { EventNamed, Peer } from './library/peer.ts'
 export type { EvaluatedPolicy, EvaluationChoice, ExportChoice } from './library/results.ts'
 export { loadPolicy, type ReplicaChoice } from './library/saved.ts'
+export type { Simulated } from './library/simulate/simulate.ts'
 export type { Statistics, TrainOptions } from './library/train/options.ts'
 export type { EvaluateOptions, Summary, TrainedPolicy } from './library/train/policy.ts'
 export { train } from './library/train/train.ts'
@@ -91,8 +93,8 @@ export type PeerChoices = Named<
   readonly join?: readonly string[]
 }
 
-/** The flags of `grapevine simulate`; `scenario` is a list of the scenario's steps instead of a file name. */
-export type SimulationChoices = Named<SimulationFlags>
+/** The flags of `grapevine simulate`, with a list of steps as `scenario`, and the environment, steps and hyperparameters of `train`. */
+export type SimulationChoices<Env = unknown> = Named<Omit<SimulationFlags, 'env'>> & TrainingChoices<Env>
 
 /**
  * Creates a peer in this program. Start it with `await peer.start()`, listen to events with `peer.on`, get the trained policy with
@@ -113,21 +115,16 @@ export function createPeer(choices: PeerChoices = {}): Peer {
 }
 
 /**
- * Simulates a swarm of real peers in this process, on virtual time. `choices` are the flags of `grapevine simulate`, spelled as for
- * `createPeer`: `{ nodes: 16, 'until-return': 475, loss: 0.1 }`. `scenario` is the list of the scenario's steps. The same choices give the
- * same result, bit for bit, on every machine.
+ * Simulates a swarm of real peers in this process, on virtual time. The same choices give the same result, bit for bit, on every machine.
  *
- * Resolves with the summary, and with curves that have one point for the start and one per round of averaging. Rejects with a
+ *     const { policy, returns } = await simulate({ env: Shop, nodes: 4, steps: 10_000, learningRate: 1e-3, loss: 0.1 })
+ *
+ * Resolves with the summary, the policy, and curves that have one point for the start and one per round of averaging. Rejects with a
  * GrapevineError that lists every problem in `choices`, or with the learner's error if learning fails in `lockstep` mode, in which all
  * peers update and average in step.
  */
-export async function simulate(
-  choices: SimulationChoices = {},
-  hooks: SimulationHooks = {},
-): Promise<SimulationSummary & Omit<SimulationResult, 'summary'>> {
-  requireSimulation(choices)
-  const { summary, ...rest } = await runSimulation(resolveSimulation(choices), hooks)
-  return { ...summary, ...rest }
+export function simulate<Env = unknown>(choices: SimulationChoices<Env> = {}, hooks: SimulationHooks = {}): Promise<Simulated<Env>> {
+  return simulateHere(choices, hooks)
 }
 
 /**

@@ -13,10 +13,12 @@ import type { PeerSettings } from '../settings/settings.ts'
 import { flag } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 
+/** `repeater` names what promises that a deterministic run repeats. */
 export function warnOfEnvironment(
   { manifest, environment, joined }: Run,
   settings: PeerSettings,
   warn: (code: string, message: string) => void,
+  repeater = flag('deterministic', true),
 ): void {
   if (environment === null || manifest.program) return
   for (const text of unsavedTexts(environment)) warn('statistics_not_saved', text)
@@ -60,6 +62,6 @@ export function warnOfEnvironment(
   if (differs === 'unseeded' && settings.deterministic)
     warn(
       'not_reproducible',
-      `${id} gives other steps with the same seed and actions, so ${flag('deterministic', true)} cannot repeat this run; ${seedingHint(id)}.`,
+      `${id} gives other steps with the same seed and actions, so ${repeater} cannot repeat this run; ${seedingHint(id)}.`,
     )
 }

@@ -75,7 +75,7 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
   const environments = cost && mostlyWaits(cost) ? instancesFor(newRun, cost) : instances
   if (survey !== null && environments > instances) survey = { ...survey, environments }
   const surveyed = { ...withMaxRows(isFree ? withFewerInstances(newRun) : newRun, maxRows), survey }
-  const stepMs = ((survey?.stepMs ?? 0) * instances) / environments
+  const stepMs = settings.deterministic ? 0 : ((survey?.stepMs ?? 0) * instances) / environments
   return { ...settings, run: { newRun: withFewerSteps(surveyed, stepMs, settings) ?? surveyed } }
 }
 

@@ -90,6 +90,17 @@ export function registerEnv(id: string, entry: OwnFactory | OwnClass | Environme
   })
 }
 
+/** Returns a function that gives an id the entry that it has now, or none. */
+export function savedRegistry(): (id: string) => void {
+  const [specs, given] = [new Map(entries), new Map(registered)]
+  return (id) => {
+    if (specs.has(id)) entries.set(id, specs.get(id)!)
+    else entries.delete(id)
+    if (given.has(id)) registered.set(id, given.get(id)!)
+    else if (registered.delete(id)) markCustom(id, false)
+  }
+}
+
 /**
  * The registry entry for `id`. For a `gym:` id, the entry depends on `options`. Throws `unknown_environment`, naming the most similar ids.
  */

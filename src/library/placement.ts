@@ -14,7 +14,7 @@ import { earlyAssignments, earlyOptions } from '../settings/assignments.ts'
 import { within } from '../util/deadline.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { daemonOf, type Flags, networkOf } from './daemon.ts'
-import { isId, livesHere, named } from './environments.ts'
+import { isId, type Kwargs, livesHere, named } from './environments.ts'
 import { type Job, type JobResult, type Loading, resultOf } from './results.ts'
 import { warnOfChoice } from './saved.ts'
 import { ThreadDaemon } from './thread/daemon.ts'
@@ -56,7 +56,7 @@ export class Placement {
     if (registered.length === 0 || task !== null || customPartOf(flags) !== undefined) return daemonOf(flags, task)
     const here = unlessPromised(() => daemonOf(flags, null))
     return new DeferredDaemon(async () => {
-      for (const id of registered) this.#isInThread ||= await isAsynchronous(id, flags)
+      for (const id of registered) this.#isInThread ||= await isAsynchronous(id, earlyOptions([flags.set]))
       return here === null || this.#isInThread ? this.#inThread() : here
     })
   }
@@ -111,9 +111,9 @@ function unlessPromised(create: () => PeerDaemon): PeerDaemon | null {
 }
 
 /** Tries one instance for a step. Its errors are left for training to report. */
-async function isAsynchronous(id: string, { set }: Flags): Promise<boolean> {
+export async function isAsynchronous(id: string, options: Kwargs): Promise<boolean> {
   const outcome = await returnsPromises(() => {
-    const environment = makeEnv(id, earlyOptions([set]))
+    const environment = makeEnv(id, options)
     try {
       environment.reset()
       environment.step(firstAction(environment))

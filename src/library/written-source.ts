@@ -33,7 +33,7 @@ function originalOf(code: object, running: string): string | undefined {
   // A compiled file has the same text under plain Node, so only a map that leads to the script's own file is followed.
   const map = nodeModule.findSourceMap(url)
   const start = text.lastIndexOf(running, offset)
-  if (map === undefined || start < 0 || fileURLToPath(map.payload.sources[0]!) !== fileURLToPath(url)) return undefined
+  if (map === undefined || start < 0 || pathOf(map.payload.sources[0]!) !== pathOf(url)) return undefined
   const file = readFileSync(new URL(url), 'utf8')
   const original = /\.[cm]?ts$/.test(new URL(url).pathname) ? quietly(() => nodeModule.stripTypeScriptTypes(file)) : file
   const originalOffset = (at: number): number => {
@@ -71,6 +71,11 @@ function scriptOf(code: object): { readonly url: string; readonly text: string; 
     Reflect.deleteProperty(globalThis, 'grapevineInspected')
     session.disconnect()
   }
+}
+
+/** The source maps of tsx call an .mts file .ts. */
+function pathOf(url: string): string {
+  return fileURLToPath(url).replace(/\.[cm]([jt]s)$/, '.$1')
 }
 
 function offsetIn(text: string, line: number, column: number): number {

@@ -191,11 +191,23 @@ export async function meanOf(storage: Storage, newest: Checkpoint): Promise<Chec
 }
 
 export function fromCheckpoint({ facts, manifestBytes, state }: Checkpoint, from: string, choice: EnvironmentChoice): SavedPolicy {
+  const returnMean = facts.evaluation?.mean ?? facts.returnMean
+  return { ...policyOfState(manifestBytes, state, { ...facts, returnMean }, choice), from, checkpoint: facts }
+}
+
+type Origin = Pick<Checkpoint['facts'], 'run' | 'version' | 'steps' | 'returnMean'>
+
+export function policyOfState(
+  manifestBytes: Uint8Array,
+  state: Checkpoint['state'],
+  origin: Origin,
+  choice: EnvironmentChoice,
+): PolicyFile {
   const manifest = requireOwn(decodeManifest(manifestBytes))
   const { environment, wrappers, algorithm, network } = manifest
   const normalisers = normalisersOf(state)
   const parameters = state.parameters as Float32Array
-  const { run, version, steps, evaluation, returnMean } = facts
+  const { run, version, steps, returnMean } = origin
   const played = playedEnvironment(manifest, choice, true)
   const described = policyFacts({
     environment: played,
@@ -207,7 +219,7 @@ export function fromCheckpoint({ facts, manifestBytes, state }: Checkpoint, from
     run,
     version,
     steps,
-    returnMean: evaluation?.mean ?? returnMean,
+    returnMean,
   })
   return {
     // Use the manifest's environment: options that are local to this machine do not belong in a policy.
@@ -215,8 +227,6 @@ export function fromCheckpoint({ facts, manifestBytes, state }: Checkpoint, from
     // The critics' parameters follow those of the acting network, and are cut off here.
     parameters: parameters.slice(0, layout(described.network).parameterCount),
     ...criticsOf(network, parameters, savedCriticStatistics(state)),
-    from,
-    checkpoint: facts,
   }
 }
 

@@ -3,6 +3,7 @@
  * faults. One round of the simulation is the time that `period` updates take, where `period` is the run's number of updates between
  * averaging steps. If the step rate is limited, these are the updates of the first peer that is up.
  */
+import { isEnvironmentGivenUp } from '../envs/singles/patience.ts'
 import { seededRandom } from '../util/random.ts'
 import { Faults } from './faults.ts'
 import { FIRST_CONNECTIONS, FIRST_DIALS_MS, START_GAP_MS } from './limits.ts'
@@ -52,6 +53,8 @@ export async function freeSwarm(context: SwarmContext): Promise<Swarm> {
         if (first === undefined) await clock.run(updates * settings.updateMs)
         else await clock.during(first.learner!.reach(first.core!.updates + updates), Number.MAX_VALUE)
         if (faults.failure !== null) throw faults.failure.error
+        // A swarm outlives a failed learner, but a broken environment is the user's to mend, and a budget of steps might never be spent.
+        for (const { failure } of nodes) if (isEnvironmentGivenUp(failure) || (failure && settings.untilSteps)) throw failure
         context.between?.look(nodes)
         left -= updates
       }

@@ -43,8 +43,6 @@ export async function lockstepSwarm(context: SwarmContext): Promise<Swarm> {
   }
   const { averaging } = nodes[0]!.run!.manifest
   const random = seededRandom(seed, 'ticks')
-  const failures: unknown[] = []
-  for (const { learner } of nodes) learner!.failed.catch((error: unknown) => failures.push(error))
   return {
     nodes,
     averaging,
@@ -52,7 +50,7 @@ export async function lockstepSwarm(context: SwarmContext): Promise<Swarm> {
       const passMs = averaging.period * settings.updateMs
       if (settings.learning) await learn(context, hub, nodes, (number - 1) * averaging.period, number * averaging.period)
       else await clock.run(passMs)
-      if (failures.length > 0) throw failures[0]
+      for (const { failure } of nodes) if (failure !== undefined) throw failure
       hub.step()
       if (averaging.strategy !== 'pairwise') await together(clock, nodes)
       else if (averaging.partner === 'random') await ticks(clock, hub, nodes, random)

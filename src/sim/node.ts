@@ -49,6 +49,8 @@ export class SimulatedNode {
   readonly clock: NodeClock
   /** The factor by which this node computes more slowly than the others. */
   slowness = 1
+  /** The error with which the node's learner failed, if it did. */
+  failure: unknown
   readonly #context: NodeContext
   readonly #hostility: ReturnType<NodeContext['attack']>
   #incarnation = 0
@@ -66,6 +68,7 @@ export class SimulatedNode {
   /** Counts starts and crashes, so that a restart which keeps failing to join is cancelled by the next crash. */
   #turns = 0
   #bytesBefore = 0
+  #madeBefore = { steps: 0, updates: 0 }
   /** The network of the node's last restart, so that a crash can stop it even before the node has joined. */
   #joining: Network | null = null
 
@@ -115,6 +118,12 @@ export class SimulatedNode {
       description: { group },
     } = this.#core!
     return group === undefined ? updates : Math.min(updates, (steps * group.updates) / group.steps)
+  }
+
+  /** The environment steps and `pacedUpdates`, including those before any crash. */
+  get made(): { readonly steps: number; readonly updates: number } {
+    const { steps, updates } = this.#madeBefore
+    return { steps: steps + this.#core!.progress(false, null).steps, updates: updates + this.pacedUpdates }
   }
 
   /** Copies the node's parameters into `into` [n], even if the node is down. */
@@ -212,12 +221,14 @@ export class SimulatedNode {
     this.#takeUp(this.#nextCore!)
     this.#life = { ports, run, peer }
     run.learner.failed.catch((error: unknown) => {
+      this.failure = error
       emit(this.index, { event: 'error', code: 'learner_failed', message: messageOf(error) })
     })
   }
 
   #takeUp(core: PacedCore): void {
     const before = this.#lost
+    if (before !== null) this.#madeBefore = this.made
     this.#core = core
     this.#lost = null
     if (before === null) return

@@ -14,16 +14,15 @@ import { graphNamed } from '../average/partners/graph.ts'
 import { chooseCooperation } from '../cooperation/choose.ts'
 import type { TaskTimes } from '../cooperation/types.ts'
 import { earlyAssignments } from '../settings/assignments.ts'
-import { settingMeant } from '../settings/elsewhere.ts'
 import { hasEvalEnv } from '../settings/eval-env.ts'
 import type { Fault } from '../settings/faults.ts'
 import { NEW_RUN_NAMES } from '../settings/flags.ts'
 import { flagsOf } from '../settings/given.ts'
+import type { NewRun } from '../settings/new-run.ts'
 import { asksForSearch } from '../settings/search/read.ts'
 import { type PeerSettings, resolveSettings } from '../settings/settings.ts'
 import { field, oneOf, type Read, readNumber, shown, wholeNumber } from '../settings/values.ts'
 import { GrapevineError, usageError } from '../util/errors.ts'
-import { nearest } from '../util/nearest.ts'
 import { ATTACK_KINDS } from './hostile/kinds.ts'
 import {
   DEFAULT_LATENCY_MS,
@@ -47,6 +46,8 @@ export interface SimulateSettings {
   readonly rounds: number
   /** The simulation ends early once the peers' mean return reaches this. If null, it does not end early. */
   readonly untilReturn: number | null
+  /** The simulation ends once the honest peers have made this many environment steps together. */
+  readonly untilSteps?: number
   readonly mode: Mode
   readonly learning: boolean
   readonly init: 'shared' | 'independent'
@@ -69,7 +70,14 @@ export interface SimulateSettings {
   /** Whether peers average along a graph, whose vertices are the simulated peers' indices. */
   readonly graph: boolean
   /** The settings of every peer, including the run to create. */
-  readonly peer: PeerSettings
+  readonly peer: Omit<PeerSettings, 'run'> & { readonly run: { readonly newRun: NewRun } }
+}
+
+/** What the options of `train` add to the flags. The flag `set` overrides these values of `set`. */
+interface Training {
+  readonly set?: readonly string[]
+  readonly steps?: number | null
+  readonly totalSteps?: number | null
 }
 
 /** The flags of `grapevine simulate` by name, without the leading dashes. `untilReturn` is accepted for `until-return`. */
@@ -109,25 +117,30 @@ export const simulationSchema = z.strictObject(shape)
 type Given = z.output<typeof simulationSchema>
 
 /** The flags of `start` that a simulation accepts: those that define a run and how it learns. */
-const OF_START: readonly string[] = [...NEW_RUN_NAMES.filter((name) => name !== 'demonstrations'), 'set', 'threshold']
+const OF_START: readonly string[] = [
+  ...NEW_RUN_NAMES.filter((name) => name !== 'demonstrations' && name !== 'init-from'),
+  'set',
+  'threshold',
+]
 
-function simulateFlagNames(): readonly string[] {
-  return [...Object.keys(shape), ...OF_START]
-}
+export const SIMULATION_FLAGS: readonly string[] = [...Object.keys(shape), ...OF_START]
 
-/** Throws one GrapevineError for all errors, as `resolveSettings` does. `newRun` holds the errors that the caller has already found. */
-export function resolveSimulation(flags: SimulateFlags, newRun: readonly Fault[] = []): SimulateSettings {
-  const faults: Fault[] = [...newRun]
+/** Throws one GrapevineError for all errors, as `resolveSettings` does. `found` holds the errors that the caller has already found. */
+export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] = [], training: Training = {}): SimulateSettings {
+  const faults: Fault[] = [...found]
   const own: Record<string, unknown> = {}
   const ofStart: Record<string, unknown> = {}
   for (const [name, value] of Object.entries(flagsOf(flags))) {
     if (name in shape) own[name] = value
     else if (OF_START.includes(name)) ofStart[name] = value
-    else faults.push({ code: 'usage', message: `--${name} is no setting of a simulation; ${suggestion(name)}` })
+    else faults.push({ code: 'usage', message: `--${name} is no setting of a simulation; see grapevine simulate --help.` })
   }
   const given = readOwn(own, faults)
   checkTogether(given, ofStart, faults)
-  const scenario = given.scenario === undefined ? [] : steps(given.scenario, given.nodes ?? DEFAULT_NODES, faults)
+  const { nodes = DEFAULT_NODES } = given
+  const scenario = given.scenario === undefined ? [] : steps(given.scenario, nodes, faults)
+  // Without a least time between averaging rounds, simulated rounds come as often as `period` says.
+  const set = over(['minPeriodMs=0', ...(training.set ?? [])], ofStart.set)
   const asked = resolveSettings({
     command: 'start',
     addresses: [],
@@ -136,7 +149,7 @@ export function resolveSimulation(flags: SimulateFlags, newRun: readonly Fault[]
     flags: {
       ...(given.learning === 'off' && !asksForSearch(ofStart.search) ? { robust: 'none', outer: 'none' } : {}),
       ...ofStart,
-      set: withoutPace(ofStart.set),
+      set,
     },
     // A simulated peer suggests no commands.
     typed: {},
@@ -151,33 +164,36 @@ export function resolveSimulation(flags: SimulateFlags, newRun: readonly Fault[]
       '--share-experience adaptive measures how long steps take on a machine, and simulated ones take none; choose all, or leave it out.'
     throw usageError(message)
   }
-  const searched = 'newRun' in asked.run && asked.run.newRun.search !== undefined ? asked.run.newRun : null
-  const isFree = given.mode === 'free' || TIMED.some((name) => name in own) || searched !== null
-  const rounds = given.rounds ?? (given['until-return'] === undefined ? DEFAULT_ROUNDS : PATIENT_ROUNDS)
-  const hasHorizon = 'horizonSteps' in earlyAssignments([ofStart.set]) || given['until-return'] !== undefined
+  const untilSteps = training.steps ? training.steps * (nodes - (given.hostile?.count ?? 0)) : training.totalSteps
+  if (untilSteps && !learning) throw usageError("With learning: 'off' no environment makes steps; give rounds.")
+  const { newRun } = asked.run as SimulateSettings['peer']['run']
+  const searches = newRun.search !== undefined
+  const isFree = given.mode === 'free' || TIMED.some((name) => name in own) || searches
+  const rounds = given.rounds ?? (untilSteps ? MAX_ROUNDS : given['until-return'] === undefined ? DEFAULT_ROUNDS : PATIENT_ROUNDS)
+  const hasHorizon = 'horizonSteps' in earlyAssignments([set]) || given['until-return'] !== undefined
   const times = isFree && learning ? timesAt(asked.maxStepsPerSecond) : null
-  const proposed = searched === null || hasHorizon ? asked.run : { newRun: endingAfter(rounds, searched) }
-  const peer: PeerSettings = 'newRun' in proposed ? { ...asked, run: { newRun: { ...proposed.newRun, times } } } : asked
-  const isPaced = searched === null || peer.maxStepsPerSecond !== null
-  const together = 'newRun' in peer.run && chooseCooperation(peer.run.newRun.cooperation, { times }).way === 'rollouts'
+  const run = { newRun: { ...(searches && !hasHorizon ? endingAfter(rounds, newRun) : newRun), times } }
+  const isPaced = !searches || asked.maxStepsPerSecond !== null
+  const together = chooseCooperation(newRun.cooperation, { times }).way === 'rollouts'
   if (given.mode === 'lockstep' && together) {
     const message = '--share-experience all needs time, in which transitions travel, and in lock step none passes; add --mode free.'
     throw usageError(message)
   }
-  const graph = 'newRun' in peer.run && peer.run.newRun.partner !== null ? graphNamed(peer.run.newRun.partner) : null
-  if (graph !== null && graph.peers !== (given.nodes ?? DEFAULT_NODES)) {
-    const message = `The graph (--partner) is one of ${graph.peers} peers, 0 to ${graph.peers - 1}, and ${given.nodes ?? DEFAULT_NODES} are simulated; make the two the same.`
+  const graph = newRun.partner === null ? null : graphNamed(newRun.partner)
+  if (graph !== null && graph.peers !== nodes) {
+    const message = `The graph (--partner) is one of ${graph.peers} peers, 0 to ${graph.peers - 1}, and ${nodes} are simulated; make the two the same.`
     throw usageError(message)
   }
   return {
-    nodes: given.nodes ?? DEFAULT_NODES,
+    nodes,
     rounds,
     untilReturn: given['until-return'] ?? null,
+    ...(untilSteps && { untilSteps }),
     mode: given.mode ?? (together || isFree ? 'free' : 'lockstep'),
     learning,
     init: given.init ?? 'shared',
     dimension: learning ? null : (given.dim ?? (ofStart.env === undefined ? DEFAULT_DIMENSION : null)),
-    updateMs: given['update-time'] ?? (isPaced ? DEFAULT_UPDATE_MS : (1_000 * stepsPerUpdate(searched)) / SEARCH_STEPS_PER_SECOND),
+    updateMs: given['update-time'] ?? (isPaced ? DEFAULT_UPDATE_MS : (1_000 * stepsPerUpdate(newRun)) / SEARCH_STEPS_PER_SECOND),
     loss: given.loss ?? 0,
     delayRounds: given.delay ?? null,
     latencyMs: given.latency ?? [DEFAULT_LATENCY_MS, DEFAULT_LATENCY_MS],
@@ -186,7 +202,8 @@ export function resolveSimulation(flags: SimulateFlags, newRun: readonly Fault[]
     hostile: given.hostile ?? null,
     scenario,
     graph: graph !== null,
-    peer,
+    // A learner that stopped at its own limit would never finish the last round.
+    peer: { ...asked, run, ...(untilSteps && { until: { kind: 'forever' } }) },
   }
 }
 
@@ -237,19 +254,10 @@ function checkTogether(given: Given, ofStart: Readonly<Record<string, unknown>>,
   }
 }
 
-/** Defaults `minPeriodMs`, the least time between averaging rounds, to 0, so that simulated rounds come as often as `period` says. */
-function withoutPace(set: unknown): unknown {
-  const first = 'minPeriodMs=0'
-  if (set === undefined) return [first]
-  if (Array.isArray(set)) return [first, ...set]
-  return typeof set === 'object' ? { minPeriodMs: 0, ...set } : [first, set]
-}
-
-function suggestion(name: string): string {
-  const meant = settingMeant(name, simulateFlagNames())
-  if (meant !== null) return `write ${meant.name}: ${meant.value}.`
-  const [close] = nearest(name, simulateFlagNames(), 1)
-  return close === undefined ? 'see grapevine simulate --help.' : `did you mean ${close}?`
+/** The flag `set`, in any of its forms, after the assignments `first`. Invalid ones are kept for the settings to report. */
+function over(first: readonly string[], set: unknown): unknown {
+  if (typeof set !== 'object' || Array.isArray(set)) return [first, set ?? []].flat()
+  return { ...Object.fromEntries(first.map((text) => text.split(/=(.*)/s))), ...set }
 }
 
 /** Parses a delay in rounds, such as `2` or `1-4`. */
@@ -298,10 +306,4 @@ function steps({ name, text }: { readonly name: string; readonly text: string },
     for (const message of error.message.split('\n')) faults.push({ code: error.code, message })
     return []
   }
-}
-
-/** Checks that a library caller passed an object of settings. */
-export function requireSimulation(value: unknown): asserts value is SimulateFlags {
-  if (value !== null && typeof value === 'object' && !Array.isArray(value)) return
-  throw usageError(`A simulation takes an object of settings, such as { nodes: 8 }, not ${shown(value)}.`)
 }

@@ -4,18 +4,15 @@ import { peerStatus } from '../peer/status.ts'
 import type { SimulatedNode } from './node.ts'
 import type { SimulationHooks } from './simulate.ts'
 
-/** Wraps `hooks` so that they also update `history` after every round. Each peer is named by its index. */
-export function followingSearch(hooks: SimulationHooks, history: SearchHistory): SimulationHooks {
+/** The hooks that update `history` after every round. Each peer is named by its index. */
+export function followingSearch(history: SearchHistory): SimulationHooks {
   let nodes: readonly SimulatedNode[] = []
   const nameOf = (peer: string) => `node-${nodes.findIndex(({ id }) => id === peer)}`
   return {
-    ...hooks,
     onSwarm(all) {
       nodes = all
-      hooks.onSwarm?.(all)
     },
-    onRound(round, curves, replicas) {
-      hooks.onRound?.(round, curves, replicas)
+    onRound(_round, curves) {
       const node = nodes.find(({ peer }) => peer !== null)
       if (node === undefined) return
       const status = peerStatus(node.peer!, { network: node.network!, clock: node.clock }, 0)

@@ -6,16 +6,11 @@
 import { createEngine } from '../engines/create.ts'
 import type { PacedCore } from '../learn/calls.ts'
 import { createLearner } from '../learn/learner.ts'
-import { sampleGaussian } from '../learn/maths/distributions.ts'
 import { preset, presetNetwork } from '../learn/presets.ts'
 import type { PeerEvent } from '../observe/events.ts'
-import { createRun } from '../peer/joining/create.ts'
-import type { Run } from '../peer/run/run.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { NetworkSpec } from '../ports/model.ts'
 import type { NewRun } from '../settings/new-run.ts'
-import type { PeerSettings } from '../settings/settings.ts'
-import { seededRandom } from '../util/random.ts'
 import type { Manifest } from '../wire/manifest.ts'
 import { VirtualClock } from './clock.ts'
 import { accountOf, settleCrashed } from './drift.ts'
@@ -74,22 +69,24 @@ export interface SimulationHooks {
   readonly onRound?: (round: number, curves: Curves, replicas: readonly Float32Array[]) => void
   /** Called once, before the first round. */
   readonly onSwarm?: (nodes: readonly SimulatedNode[]) => void
+  /** Called once, after the last round and before the peers stop. */
+  readonly onEnd?: (nodes: readonly SimulatedNode[]) => void
   /** Called before each round. If it returns a promise, the round waits for it. */
   readonly held?: () => Promise<void> | null
   readonly between?: Between
   /** Ends the simulation after the round under way. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
 }
 
 /** Rejects with a GrapevineError when the run cannot be created, and with the learner's error when learning fails in lock step. */
-export async function runSimulation(settings: SimulateSettings, hooks: SimulationHooks = {}): Promise<SimulationResult> {
+export async function runSimulation(settings: SimulateSettings, ...watchers: readonly SimulationHooks[]): Promise<SimulationResult> {
   const clock = new VirtualClock()
   const faults: FaultRecord[] = []
   /** Set during teardown, whose events are not reported. */
   let over = false
-  const { newRun } = settings.peer.run as { readonly newRun: NewRun }
+  const { newRun } = settings.peer.run
   const created: NewRun = settings.dimension === null ? newRun : { ...newRun, network: plainNetwork(settings.dimension, newRun) }
-  const peer: PeerSettings = { ...settings.peer, run: { newRun: created } }
+  const peer = { ...settings.peer, run: { newRun: created } }
   const context: SwarmContext = {
     clock,
     settings: { ...settings, peer },
@@ -97,18 +94,16 @@ export async function runSimulation(settings: SimulateSettings, hooks: Simulatio
     makeCore: await coreMaker(settings),
     onFault: (record) => {
       faults.push(record)
-      hooks.onFault?.(record)
+      for (const hooks of watchers) hooks.onFault?.(record)
     },
     emit: (node, event) => {
-      if (!over) hooks.onEvent?.({ ...event, node, seconds: clock.now() / 1_000 })
+      if (!over) for (const hooks of watchers) hooks.onEvent?.({ ...event, node, seconds: clock.now() / 1_000 })
     },
-    prepare: (node, run) => (settings.init === 'independent' ? adoptOwn(newRun.seed, node, run) : Promise.resolve()),
-    createRun: (ports) => createRun(peer, created, ports),
-    between: hooks.between ?? null,
+    between: watchers.find(({ between }) => between)?.between ?? null,
   }
   const swarm = settings.mode === 'lockstep' ? await lockstepSwarm(context) : await freeSwarm(context)
   try {
-    return { ...(await measure(swarm, settings, newRun.seed, clock, hooks)), faults }
+    return { ...(await measure(swarm, settings, newRun.seed, clock, watchers)), faults }
   } finally {
     over = true
     // Keep the virtual clock running, because stopping peers may wait for timers.
@@ -121,25 +116,29 @@ async function measure(
   settings: SimulateSettings,
   seed: number,
   clock: VirtualClock,
-  { onSwarm, onRound, held, signal }: SimulationHooks,
+  watchers: readonly SimulationHooks[],
 ): Promise<Omit<SimulationResult, 'faults'>> {
   const recorder = new Recorder(swarm.nodes)
   const { curves } = recorder
-  onSwarm?.(swarm.nodes)
+  for (const { onSwarm } of watchers) onSwarm?.(swarm.nodes)
   recorder.record(clock.now())
-  onRound?.(0, curves, recorder.replicas)
-  const ended = () => signal?.aborted === true
+  for (const { onRound } of watchers) onRound?.(0, curves, recorder.replicas)
+  const ended = () => watchers.some(({ signal }) => signal?.aborted)
   let rounds = 0
   while (rounds < settings.rounds && !ended()) {
-    await held?.()
+    await Promise.all(watchers.map(({ held }) => held?.()))
     if (ended()) break
     await swarm.round(++rounds)
     settleCrashed(swarm.nodes)
     recorder.record(clock.now())
-    onRound?.(rounds, curves, recorder.replicas)
+    for (const { onRound } of watchers) onRound?.(rounds, curves, recorder.replicas)
     const reached = curves.returnMean.at(-1) ?? null
     if (settings.untilReturn !== null && reached !== null && reached >= settings.untilReturn) break
+    const steps = swarm.nodes.reduce((sum, node) => sum + (node.honest ? node.made.steps : 0), 0)
+    // A swarm whose peers are all down makes no more steps, because a restarted peer needs another to join.
+    if (settings.untilSteps !== undefined && (steps >= settings.untilSteps || swarm.nodes.every(({ peer }) => peer === null))) break
   }
+  for (const { onEnd } of watchers) onEnd?.(swarm.nodes)
   const summary: SimulationSummary = {
     event: 'summary',
     nodes: settings.nodes,
@@ -160,13 +159,6 @@ async function coreMaker({ learning }: SimulateSettings): Promise<(settings: Lea
   if (!learning) return async (settings) => new StillCore(settings)
   const engine = await createEngine('wasm', { deterministic: true })
   return (settings) => createLearner(settings, engine)
-}
-
-/** Gives this peer its own random parameters, each drawn independently from N(0, 1). */
-async function adoptOwn(seed: number, node: number, { learner, parameterCount }: Run): Promise<void> {
-  const parameters = new Float32Array(parameterCount)
-  sampleGaussian(new Float32Array(parameterCount), new Float32Array(1), seededRandom(seed, 'replica', node), parameters)
-  await learner.adopt({ parameters, target: null, version: 0, steps: 0, normalisers: [] })
 }
 
 /** A network with this many parameters that fits the run's environment: a minimal output layer, and one free vector for the rest. */

@@ -1,7 +1,9 @@
 /** What lock-step and free-running mode have in common: the interface of a simulated swarm, and the creation of its peers. */
 import type { PacedCore } from '../learn/calls.ts'
+import { sampleGaussian } from '../learn/maths/distributions.ts'
 import type { PeerEvent } from '../observe/events.ts'
-import type { PeerPorts, Run } from '../peer/run/run.ts'
+import { createRun } from '../peer/joining/create.ts'
+import type { Run } from '../peer/run/run.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import { seededRandom } from '../util/random.ts'
 import type { Manifest } from '../wire/manifest.ts'
@@ -26,10 +28,6 @@ export interface SwarmContext {
   readonly settings: SimulateSettings
   readonly seed: number
   readonly makeCore: (settings: LearnerSettings) => Promise<PacedCore>
-  /** Creates the run on the first peer. */
-  readonly createRun: (ports: PeerPorts) => Promise<Run>
-  /** Gives a peer its first parameters. */
-  readonly prepare: (node: number, run: Run) => Promise<void>
   readonly emit: (node: number, event: PeerEvent) => void
   readonly onFault: (record: FaultRecord) => void
   readonly between: Between | null
@@ -47,7 +45,7 @@ export interface Surroundings extends Pick<NodeContext, 'network' | 'peerOptions
   readonly known: (node: SimulatedNode) => readonly string[]
 }
 
-/** Creates all peers of one run, without starting them. They share the initial weights unless `prepare` replaces those. */
+/** Creates all peers of one run, without starting them. They share the initial weights unless `init` is `independent`. */
 export async function populate(context: SwarmContext, { known, ...surroundings }: Surroundings): Promise<SimulatedNode[]> {
   const { clock, settings, seed, makeCore, emit } = context
   const attackers = settings.hostile?.count ?? 0
@@ -80,10 +78,17 @@ export async function populate(context: SwarmContext, { known, ...surroundings }
   let first: Run | null = null
   for (const node of nodes) {
     const ports = await node.open()
-    const run: Run = first === null ? await context.createRun(ports) : await node.ownCopy(first, ports)
+    const run: Run = first === null ? await createRun(settings.peer, settings.peer.run.newRun, ports) : await node.ownCopy(first, ports)
     first ??= run
-    await context.prepare(node.index, run)
+    if (settings.init === 'independent') await adoptOwn(seed, node.index, run)
     node.begin(run, ports, known(node))
   }
   return nodes
+}
+
+/** Gives this peer its own random parameters, each drawn independently from N(0, 1). */
+async function adoptOwn(seed: number, node: number, { learner, parameterCount }: Run): Promise<void> {
+  const parameters = new Float32Array(parameterCount)
+  sampleGaussian(new Float32Array(parameterCount), new Float32Array(1), seededRandom(seed, 'replica', node), parameters)
+  await learner.adopt({ parameters, target: null, version: 0, steps: 0, normalisers: [] })
 }

@@ -62,6 +62,11 @@ test('a simulation with faults is a test that passes', () => {
   assert.match(node('--test', '--test-reporter=tap', join(root, 'scripts/examples/faults.test.ts')), /^# pass 1$/m)
 })
 
+test('a partition on a custom environment is a test that passes', () => {
+  ran.add('partition.test.ts')
+  assert.match(node('--test', '--test-reporter=tap', join(root, 'scripts/examples/partition.test.ts')), /^# pass 1$/m)
+})
+
 test('no example was left out', () => {
   const files = readdirSync(join(root, 'scripts/examples')).filter((name) => name.endsWith('.ts') && !RUN_ELSEWHERE.includes(name))
   assert.deepEqual(

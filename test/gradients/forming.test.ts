@@ -3,9 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createLearner } from '../../src/learn/learner.ts'
 import { GradientAveraging } from '../../src/peer/gradients/gradients.ts'
-import { createRun } from '../../src/peer/joining/create.ts'
 import { peerStatus } from '../../src/peer/status.ts'
-import type { NewRun } from '../../src/settings/new-run.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { freeSwarm } from '../../src/sim/free.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
@@ -17,9 +15,8 @@ async function swarmOf(count: number, scenario: object[] = []) {
   const settings = resolveSimulation({ ...flags, nodes: count, seed: 1, scenario })
   const clock = new VirtualClock()
   const { nodes } = await freeSwarm({
-    ...{ clock, settings, seed: 1, between: null, emit() {}, onFault() {}, async prepare() {} },
+    ...{ clock, settings, seed: 1, between: null, emit() {}, onFault() {} },
     makeCore: (ofLearner) => createLearner(ofLearner),
-    createRun: (ports) => createRun(settings.peer, (settings.peer.run as { newRun: NewRun }).newRun, ports),
   })
   const after = async (seconds: number) => {
     await clock.run(1_000 * seconds)

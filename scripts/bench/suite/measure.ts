@@ -53,7 +53,7 @@ export async function measure(run: SuiteRun): Promise<Result> {
   if (player !== undefined && player !== 'named') return play(run, played)
   const vector = wrapVector(makeVectorEnv(id, EVALUATED_SIDE_BY_SIDE, played.options), settings.wrappers)
   const curve = new Curve(run, new Evaluator(vector, settings.network, await createEngine('wasm', { deterministic: true })))
-  const figures = await (simulation ? simulate({ ...simulation, peer }, curve) : train(settings, curve))
+  const figures = await (simulation ? simulate({ ...simulation, peer: peer as typeof simulation.peer }, curve) : train(settings, curve))
   vector.close()
   return { figures: { greedy: curve.points.at(-1)![1], ...figures }, curve: curve.points }
 }

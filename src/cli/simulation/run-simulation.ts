@@ -3,6 +3,7 @@
  * elsewhere, and a table at the end. A signal ends it after the current round, and the summary then covers the completed rounds.
  */
 
+import { once } from 'node:events'
 import { plural } from '../../observe/format.ts'
 import { type SimulationReport, simulationPage } from '../../observe/reports/simulation-page.ts'
 import { SearchHistory } from '../../observe/search/history.ts'
@@ -15,8 +16,9 @@ import { DONE } from '../../session/exit.ts'
 import type { Context, Io } from '../../session/io.ts'
 import { LIVE_PERIOD_MS, PLAIN_PERIOD_MS } from '../../session/limits.ts'
 import { graphNote, withPartnerGraph } from '../../session/partner-graph.ts'
+import { surveyedSimulation } from '../../session/simulation.ts'
+import { earlyOptions } from '../../settings/assignments.ts'
 import { type Fault, told } from '../../settings/faults.ts'
-import type { NewRun } from '../../settings/new-run.ts'
 import { readHttp } from '../../settings/readers.ts'
 import { resolveSimulation, type SimulateFlags, type SimulateSettings } from '../../sim/options.ts'
 import { followingSearch } from '../../sim/searched.ts'
@@ -24,7 +26,7 @@ import { type NodeEvent, runSimulation, type SimulationHooks, type SimulationRes
 import { messageOf } from '../../util/errors.ts'
 import { writePage } from '../pages/page-file.ts'
 import { pageParts } from '../pages/page-parts.ts'
-import type { WatchedSimulation, watchSimulation } from './watched-simulation.ts'
+import type { watchSimulation } from './watched-simulation.ts'
 
 export interface PrintOptions {
   readonly json: boolean
@@ -41,10 +43,11 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
   const { json, report } = options
   const faults: Fault[] = []
   const address = pageAddress(options.http, faults)
-  const own = await ownEnvironment(flags.env).catch(told(faults, ['env']))
+  const own = await ownEnvironment(flags.env, earlyOptions([flags.set])).catch(told(faults, ['env']))
   const env = own === null ? flags.env : own.id
   const given = (await withPartnerGraph(flags, graphNote(io, options)).catch(told(faults, ['partner']))) ?? flags
-  const settings = resolveSimulation({ ...given, env, scenario: await readScenarioFile(flags.scenario, faults) }, faults)
+  const asked = resolveSimulation({ ...given, env, scenario: await readScenarioFile(flags.scenario, faults) }, faults)
+  const settings = await surveyedSimulation(asked, own?.module)
   const leaving = new AbortController()
   const leave = () => {
     leaving.abort()
@@ -66,9 +69,9 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
   try {
     // Write an empty report now, so that an unwritable path fails before the simulation, which may take an hour.
     if (report !== null) await writePage(report, '--report', '')
-    const hooks = { signal: leaving.signal, ...(page === null ? shown : both(page.hooks, shown)) }
     const search = new SearchHistory()
-    const result = await runSimulation(settings, report !== null && searches(settings) ? followingSearch(hooks, search) : hooks)
+    const following = report !== null && searches(settings) ? followingSearch(search) : {}
+    const result = await runSimulation(settings, page?.hooks ?? {}, { ...shown, signal: leaving.signal }, following)
     page?.end(result.summary.rounds)
     if (json) io.out.write(`${JSON.stringify(result.summary)}\n`)
     else {
@@ -80,7 +83,7 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
       await writePage(report, '--report', simulationPage(described(settings, result, version), search.all, await pageParts()))
     if (page !== null && !json && io.out.isTerminal && !leaving.signal.aborted) {
       io.out.write('The page stays until Ctrl-C.\n')
-      await aborted(leaving.signal)
+      await once(leaving.signal, 'abort')
     }
     return DONE
   } finally {
@@ -90,7 +93,7 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
 }
 
 function searches({ peer }: SimulateSettings): boolean {
-  return 'newRun' in peer.run && peer.run.newRun.search !== undefined
+  return peer.run.newRun.search !== undefined
 }
 
 /** Parses `--http`. Returns null if it was not given or is invalid, and in the latter case adds to `faults`. */
@@ -162,29 +165,6 @@ function progressShown(settings: SimulateSettings, io: Io, startedAtMs: number):
   }
 }
 
-/** Every event goes both to the page and to the printer. */
-function both(page: WatchedSimulation['hooks'], own: SimulationHooks): SimulationHooks {
-  return {
-    ...page,
-    onEvent: (event) => {
-      page.onEvent(event)
-      own.onEvent?.(event)
-    },
-    onFault: (record) => {
-      page.onFault(record)
-      own.onFault?.(record)
-    },
-    onRound: (round, curves, replicas) => {
-      page.onRound(round, curves, replicas)
-      own.onRound?.(round, curves, replicas)
-    },
-  }
-}
-
-function aborted(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }))
-}
-
 async function readScenarioFile(path: unknown, faults: Fault[]): Promise<{ readonly name: string; readonly text: string } | undefined> {
   if (typeof path !== 'string') return undefined
   try {
@@ -201,7 +181,7 @@ async function readScenarioFile(path: unknown, faults: Fault[]): Promise<{ reado
 function described(settings: SimulateSettings, result: SimulationResult, version: string): SimulationReport {
   const { nodes, mode, learning, peer } = settings
   const { strategy, codec } = result.averaging
-  const { environment, algorithm, seed } = (peer.run as { readonly newRun: NewRun }).newRun
+  const { environment, algorithm, seed } = peer.run.newRun
   const title = learning ? `${environment} with ${algorithm}` : `Averaging alone, ${result.summary.nodes} replicas`
   const how = mode === 'lockstep' ? 'in lock step' : 'free running'
   const subtitle = `${plural(nodes, 'peer')} ${how}, ${searches(settings) ? 'searching' : `strategy ${strategy}, codec ${codec}`}, seed ${seed}`

@@ -10,8 +10,7 @@ import type { SimulationHooks } from '../../sim/simulate.ts'
 import { WatchedSwarm } from '../../sim/watched.ts'
 
 export interface WatchedSimulation {
-  /** The hooks for the simulation, which the caller must merge with its own. */
-  readonly hooks: Required<Pick<SimulationHooks, 'onSwarm' | 'onEvent' | 'onFault' | 'onRound' | 'held'>>
+  readonly hooks: SimulationHooks
   /** Ends a pause, so that the simulation can stop as requested. */
   resume(): void
   /** Marks the simulation as finished. The dashboard keeps showing its data. */

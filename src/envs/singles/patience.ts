@@ -41,7 +41,8 @@ export class Patience {
     this.#inARow++
     if (++this.#barren <= ENVIRONMENT_FAULTS_MAX && this.#inARow <= BROKEN_EPISODES_MAX) return `${this.#name} was recreated: ${reason}.`
     const message = `${this.#name} is given up because it failed ${this.#inARow} times in a row, at last with "${reason}"; ${checking()}.`
-    throw new GrapevineError('environment_failed', 'local', message, { reason, thrown: !(error instanceof GrapevineError) })
+    const thrown = !(error instanceof GrapevineError)
+    throw Object.assign(new GrapevineError('environment_failed', 'local', message, { reason, thrown }), thrown && { cause: error })
   }
 
   /** A seed that is derived from `seed` and changes with each fault, so that the episode that led to a fault is not replayed. */

@@ -1,9 +1,9 @@
 /** Follows the daemon of one call of `train`: shows its events, calls the callback, and ends training when the program asks for that. */
 import { join } from 'node:path'
 import type { PeerEvent } from '../../observe/events.ts'
+import { tracebackFor } from '../../platform/node/notes.ts'
 import type { Progress, Ready, SessionEvent } from '../../session/train/events.ts'
 import type { TrainRequest } from '../../session/train/request.ts'
-import { tracebackFor } from '../../platform/node/notes.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { kindOf } from '../../util/thrown.ts'
 import type { Named } from '../environments.ts'

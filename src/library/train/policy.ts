@@ -1,4 +1,4 @@
-/** The policy that `train` returns. */
+/** The policy that `train` or `simulate` returns. */
 import { basename, extname, join } from 'node:path'
 import { ownPolicy } from '../../policies/forms/own-policy.ts'
 import type { Policy, PolicyOf } from '../../policies/forms/types.ts'
@@ -30,9 +30,6 @@ export interface EvaluateOptions extends Pick<EvaluationChoice, 'episodes' | 'nE
 }
 
 interface Results {
-  readonly summary: Summary
-  /** The folder with the run's checkpoints. Giving it to `train` again continues the run. */
-  readonly dataDir: string
   /** Plays whole episodes, the same ones for the same `seed`. */
   evaluate(options?: EvaluateOptions): Promise<EvaluatedPolicy>
   /** Writes a .safetensors file for `loadPolicy`, or an .onnx model, which includes the normalisation of observations. */
@@ -41,22 +38,30 @@ interface Results {
 
 /** If the type of the environment is not known, neither are those of its observations and actions. */
 // biome-ignore lint/suspicious/noExplicitAny: the actions of a file's environment must fit its own `step`
-export type TrainedPolicy<Env = unknown> = (unknown extends Env ? Policy<any, any> : PolicyOf<Env>) & Results
+export type UsablePolicy<Env = unknown> = (unknown extends Env ? Policy<any, any> : PolicyOf<Env>) & Results
+
+export type TrainedPolicy<Env = unknown> = UsablePolicy<Env> & {
+  readonly summary: Summary
+  /** The folder with the run's checkpoints. Giving it to `train` again continues the run. */
+  readonly dataDir: string
+}
 
 interface Training {
   readonly env: EnvironmentLike
   readonly envKwargs: Kwargs | undefined
-  readonly dataDir: string
 }
 
 const EVALUATE_OPTIONS: readonly (keyof EvaluateOptions)[] = ['episodes', 'deterministic', 'seed', 'env', 'envKwargs', 'opponent', 'nEnvs']
 
-export function trainedPolicy({ policy: trained, summary: { last: _, lines, ...figures } }: Trained, training: Training): TrainedPolicy {
+export function trainedPolicy({ policy, summary }: Trained, training: Training, dataDir: string): TrainedPolicy {
+  const { last: _, lines, ...figures } = summary
+  return Object.assign(usablePolicy(policy, training), { summary: { ...figures, text: withNames(lines.join('\n')) }, dataDir })
+}
+
+export function usablePolicy(trained: PolicyFile, training: Training): UsablePolicy {
   const policy = ownPolicy(trained)
   const file = { ...trained, facts: policy.facts }
   return Object.assign(policy, {
-    summary: { ...figures, text: withNames(lines.join('\n')) },
-    dataDir: training.dataDir,
     evaluate: (options = {}) => evaluate(file, training, options),
     save: (path) => save(file, path),
   } satisfies Results)
@@ -80,7 +85,7 @@ async function evaluate(policy: PolicyFile, training: Training, options: Evaluat
     if (typeof opponent === 'object') await opponent.save(against!)
     const set = played.options.map((one) => `env.${one}`)
     const choice = { ...others, deterministic, set, env: thread.flagOf(played), ...(against !== undefined && { opponent: against }) }
-    const job = { kind: 'evaluate', folder: training.dataDir, network: null, policy, choice } as const
+    const job = { kind: 'evaluate', folder: thread.notes, network: null, policy, choice } as const
     const result = (await thread.call('result', {}, job)) as EvaluatedPolicy
     return withWarningsEmitted(typeof opponent === 'object' ? { ...result, opponent: 'a policy' } : result)
   } finally {

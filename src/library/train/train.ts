@@ -52,7 +52,7 @@ export async function train(env: EnvironmentLike, options: TrainOptions = {}): P
       config: config === undefined ? null : configFile(config, thread.notes),
       dataDir: folder,
     })
-    return trainedPolicy(result, { env, envKwargs, dataDir: folder })
+    return trainedPolicy(result, { env, envKwargs }, folder)
   } finally {
     await call.end()
     if (dataDir === undefined && !existsSync(join(folder, 'checkpoints'))) rmSync(folder, { recursive: true, force: true })

@@ -124,7 +124,6 @@ export async function evaluatorFor(
   { seed, episodes = SUSTAINED_EPISODES, ofSuccess, greedy }: Cell,
 ): Promise<(replica: ActingReplica, index: number) => number> {
   const { run } = settings.peer
-  if (!('newRun' in run)) throw new Error('a comparison creates its runs')
   const { wrappers, network } = planTask(run.newRun)
   const { environmentOptions: options, opponent } = run.newRun
   const made = playedVector(
@@ -158,14 +157,12 @@ export async function runCell(cell: Cell, environment: string, atEnd?: (peers: r
     sustainedAt = { sustainedSeconds: seconds }
   }
   let [updatesToGo, made, begunAtMs, seconds] = [1, 0, 0, 0]
-  const [stepsMade, updatesMade] = [new Made(nodes), new Made(nodes)]
   const look = (peers: readonly SimulatedNode[]) => {
     if (over.signal.aborted) return
-    const progress = peers.map(({ core }) => core!.progress(false, null))
-    const own = stepsMade.mean(progress.map(({ steps }) => steps))
+    const own = peers.reduce((sum, peer) => sum + peer.made.steps, 0) / nodes
     made = own
     seconds = (peers[0]!.clock.now() - begunAtMs) / 1_000
-    const updates = updatesMade.mean(peers.map(({ pacedUpdates }) => pacedUpdates))
+    const updates = peers.reduce((sum, peer) => sum + peer.made.updates, 0) / nodes
     const index = returns.evaluations.length
     if (own >= (index + 1) * evalEvery) evaluate(own, peers, index)
     const stepsToGo = (returns.evaluations.length + 1) * evalEvery - own
@@ -199,24 +196,4 @@ export async function runCell(cell: Cell, environment: string, atEnd?: (peers: r
 export function replicaOf(node: SimulatedNode): ActingReplica {
   const core = node.core!
   return { parameters: node.replica(new Float32Array(core.description.parameterCount)), normalisers: core.normalisers().all }
-}
-
-/** Accumulates a counter for each peer across restarts, which reset the peer's own count. */
-class Made {
-  readonly #before: number[]
-  readonly #last: number[]
-
-  constructor(peers: number) {
-    this.#before = new Array<number>(peers).fill(0)
-    this.#last = new Array<number>(peers).fill(0)
-  }
-
-  /** The mean total over all peers. `now` holds each peer's count since its last restart. */
-  mean(now: readonly number[]): number {
-    for (const [i, value] of now.entries()) {
-      if (value < this.#last[i]!) this.#before[i]! += this.#last[i]!
-      this.#last[i] = value
-    }
-    return now.reduce((sum, value, i) => sum + value + this.#before[i]!, 0) / now.length
-  }
 }

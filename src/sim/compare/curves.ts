@@ -40,13 +40,9 @@ export function panelsOf(results: readonly CellResult[]): readonly Panel[] {
     const name = (group: Group) => [group.label, peers(group)].filter((part) => part !== '').join(', ')
     return [{ title: '', curves: groups.map((group) => ({ name: name(group), points: curveOf(group) })) }]
   }
-  const titles = [...new Set(swarms.map(({ study, label }) => JSON.stringify([study, label])))]
-  return titles.map((title) => {
-    const [study, label] = JSON.parse(title) as [string, string]
-    const shown = [
-      ...alone.filter((group) => group.study === study),
-      ...swarms.filter((group) => group.study === study && group.label === label),
-    ]
+  return [...Map.groupBy(swarms, ({ study, label }) => JSON.stringify([study, label])).values()].map((alike) => {
+    const { study, label } = alike[0]!
+    const shown = [...alone.filter((group) => group.study === study), ...alike]
     return { title: label, curves: shown.map((group) => ({ name: peers(group), points: curveOf(group) })) }
   })
 }

@@ -18,15 +18,11 @@ export interface Group {
 /** Returns the groups in order of first appearance. */
 export function groupsOf(results: readonly CellResult[]): readonly Group[] {
   const common = commonChoices(results.map(({ cell }) => cell))
-  const byKey = new Map<string, { readonly cell: Cell; readonly runs: CellResult[] }>()
-  for (const result of results) {
-    const { algo, env, nodes, flags, study = flags } = result.cell
-    const key = JSON.stringify([algo, env, study, flags, nodes])
-    const group = byKey.get(key) ?? { cell: result.cell, runs: [] }
-    group.runs.push(result)
-    byKey.set(key, group)
-  }
-  return [...byKey.values()].map(({ cell, runs }) => {
+  const byKey = Map.groupBy(results, ({ cell: { algo, env, nodes, flags, study = flags } }) =>
+    JSON.stringify([algo, env, study, flags, nodes]),
+  )
+  return [...byKey.values()].map((runs) => {
+    const { cell } = runs[0]!
     const { algo, env, nodes, flags, study = flags } = cell
     const own = Object.entries(choicesOf(cell)).filter(([name, value]) => common[name] !== value)
     return {

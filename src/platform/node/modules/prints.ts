@@ -4,12 +4,17 @@ import { Writable } from 'node:stream'
 import { isMainThread } from 'node:worker_threads'
 import { showPrinted } from '../../../util/prints.ts'
 
-let apart = false
+let isDecided = false
+
+/** Makes `keepPrintsApart` do nothing in this thread, whose console belongs to the user's program. */
+export function leavePrintsAlone(): void {
+  isDecided = true
+}
 
 /** Redirects this thread's console to `showPrinted`, permanently. */
 export function keepPrintsApart(): void {
-  if (apart) return
-  apart = true
+  if (isDecided) return
+  isDecided = true
   const stream = new Writable({
     decodeStrings: false,
     write(chunk, _, done) {

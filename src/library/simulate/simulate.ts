@@ -1,0 +1,87 @@
+/** The library's `simulate`: a simulation on any environment that `train` takes, and its policy. */
+import { warnOfEnvironment } from '../../daemon/environment-warnings.ts'
+import { replicaState } from '../../learn/state.ts'
+import type { Run } from '../../peer/run/run.ts'
+import type { PolicyFile } from '../../ports/policy.ts'
+import { policyOfState } from '../../saved/saved-policy.ts'
+import { surveyedSimulation } from '../../session/simulation.ts'
+import { DEFAULT_ENVIRONMENT } from '../../settings/new-run.ts'
+import { shown } from '../../settings/values.ts'
+import { replicaOf } from '../../sim/compare/cell.ts'
+import { membersOf } from '../../sim/compare/members.ts'
+import type { SimulatedNode } from '../../sim/node.ts'
+import type { SimulateSettings } from '../../sim/options.ts'
+import { runSimulation, type SimulationHooks, type SimulationResult, type SimulationSummary } from '../../sim/simulate.ts'
+import { usageError } from '../../util/errors.ts'
+import type { EnvironmentLike } from '../environments.ts'
+import { type UsablePolicy, usablePolicy } from '../train/policy.ts'
+import { withEnvironment } from './environment.ts'
+import { settingsOf, type TrainingChoices } from './options.ts'
+
+export interface Simulated<Env = unknown> extends SimulationSummary, Omit<SimulationResult, 'summary'> {
+  /**
+   * The last policy of the first honest peer that is up, or the best candidate of a search. It is not enumerable, so that results can be
+   * compared and cloned. Reading it throws `usage` if learning was off.
+   */
+  readonly policy: UsablePolicy<Env>
+}
+
+export async function simulateHere<Env>(
+  choices: TrainingChoices<Env> & { readonly set?: unknown },
+  hooks: SimulationHooks,
+): Promise<Simulated<Env>> {
+  if (typeof choices !== 'object' || choices === null || Array.isArray(choices))
+    throw usageError(
+      `A simulation takes an object of settings, such as { env: MyEnv, nodes: 8 }, not ${typeof choices === 'function' ? 'a function' : shown(choices)}.`,
+    )
+  const { env = DEFAULT_ENVIRONMENT, envKwargs, ...others } = choices
+  const { result, file } = await withEnvironment(env, envKwargs, choices.set, async ({ id, module, set }) => {
+    const settings = settingsOf({ ...others, env: choices.env === undefined ? undefined : id }, set)
+    return trained(await surveyedSimulation(settings, module), [hooks, { signal: choices.signal }])
+  })
+  let policy: UsablePolicy | undefined
+  const get = (): UsablePolicy => {
+    if (file === null) throw usageError("A simulation with learning: 'off' trains no policy; leave that option out.")
+    policy ??= usablePolicy(file, { env: env as EnvironmentLike, envKwargs })
+    return policy
+  }
+  const { summary, ...details } = result
+  return Object.defineProperty({ ...summary, ...details }, 'policy', { get }) as Simulated<Env>
+}
+
+/** Runs the simulation. What `train` would warn of becomes a warning of the process. */
+async function trained(settings: SimulateSettings, hooks: readonly SimulationHooks[]) {
+  const warn = (code: string, message: string): void => process.emitWarning(message, { code })
+  let run: Run
+  let file = null as PolicyFile | null
+  const own: SimulationHooks = {
+    onSwarm([creator]) {
+      run = creator!.run!
+      warnOfEnvironment(run, { ...settings.peer, deterministic: true }, warn, 'a simulation')
+    },
+    onEnd(nodes) {
+      const fault = nodes.map(({ core }) => core!.progress(false, null).actors?.lastFault).find(Boolean)
+      if (fault) warn('actor_restarted', fault)
+      file = policyOf(
+        run,
+        nodes.filter(({ honest }) => honest),
+        settings.peer.environmentOptions,
+      )
+    },
+  }
+  const result = await runSimulation(settings, ...hooks, settings.learning ? own : {})
+  return { result, file }
+}
+
+function policyOf(
+  { id, manifest, manifestBytes }: Run,
+  nodes: readonly SimulatedNode[],
+  options: Readonly<Record<string, unknown>>,
+): PolicyFile {
+  const running = nodes.filter(({ peer }) => peer !== null)
+  const node = running[0] ?? nodes[0]!
+  const [best = replicaOf(node)] = 'search' in manifest ? membersOf(running) : []
+  const { steps, returnMean } = node.core!.progress(false, null)
+  const facts = { run: id, version: node.core!.version, steps, returnMean }
+  return policyOfState(manifestBytes, replicaState({ ...best, ...facts, target: null }), facts, { options })
+}
