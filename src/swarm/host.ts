@@ -24,7 +24,6 @@ import type {
 import type { Random } from '../ports/random.ts'
 import { byReach } from '../util/addresses/address-reach.ts'
 import { messageOf } from '../util/errors.ts'
-import { AGENT_VERSION } from '../wire/protocol.ts'
 import { Gossip, notRunning } from './gossip/gossip.ts'
 import { keyFromSeed, peerIdOfKey } from './identity.ts'
 import { type Dials, dialsOf } from './libp2p-internals.ts'
@@ -32,17 +31,17 @@ import { Admission, closeConnection } from './links/admission.ts'
 import { bridgeHosts } from './links/bridges.ts'
 import { dialAgain } from './links/dial-again.ts'
 import { Discovery } from './links/discovery.ts'
-import { INTRODUCTION_PROTOCOL, type IntroductionContext, Introductions, MAX_INTRODUCTION_BYTES } from './links/introductions.ts'
+import { INTRODUCTION_PROTOCOL, Introductions, MAX_INTRODUCTION_BYTES } from './links/introductions.ts'
 import { MAX_MEETING_BYTES } from './links/limits.ts'
-import { type Lines, MEETING_PROTOCOL, type MeetingContext, Meetings } from './links/meetings.ts'
+import { type Lines, MEETING_PROTOCOL, Meetings } from './links/meetings.ts'
 import { Room } from './links/room.ts'
 import { DIAL_BACK_PROTOCOL, MAX_DIAL_BACK_BYTES, Traversal } from './links/traversal.ts'
-import { keepUp } from './links/upkeep.ts'
-import { cannotListen, createNode, type Node, stopNode } from './node.ts'
+import { keepUp, type UpkeepContext } from './links/upkeep.ts'
+import { cannotListen, createNode, stopNode } from './node.ts'
 import { Refusals } from './refusals.ts'
 import { openChannel } from './streams/channels.ts'
 import { RequestRates } from './streams/request-rates.ts'
-import { type RequestContext, request, type Served, serve } from './streams/requests.ts'
+import { request, type Served, serve } from './streams/requests.ts'
 import type { WebDoor } from './streams/shared-port.ts'
 import { CountedTcp } from './streams/transport.ts'
 
@@ -80,10 +79,6 @@ export function createSwarm(options: SwarmOptions): Network {
   return new Swarm(options)
 }
 
-interface Running extends RequestContext {
-  readonly node: Node
-}
-
 class Swarm implements Network {
   readonly id: PeerId
   readonly #options: SwarmOptions
@@ -102,7 +97,7 @@ class Swarm implements Network {
   readonly #stopping = new AbortController()
   #started: Promise<void> | null = null
   #stopped: Promise<void> | null = null
-  #running: Running | null = null
+  #running: UpkeepContext | null = null
   #dials: Dials | null = null
 
   constructor(options: SwarmOptions) {
@@ -124,11 +119,9 @@ class Swarm implements Network {
     })
     this.#traversal = new Traversal({ ...options, dial: (address, signal) => this.dial(address, signal) })
     this.#answer(DIAL_BACK_PROTOCOL, MAX_DIAL_BACK_BYTES, (peer, body) => this.#traversal.dialBack(peer, body))
-    this.#answer(INTRODUCTION_PROTOCOL, MAX_INTRODUCTION_BYTES, (peer, body) =>
-      this.#introductions.answer(this.#meeting(this.#context()), peer, body),
-    )
+    this.#answer(INTRODUCTION_PROTOCOL, MAX_INTRODUCTION_BYTES, (peer, body) => this.#introductions.answer(this.#context(), peer, body))
     this.#meetings = new Meetings(options.lines ?? null)
-    this.#answer(MEETING_PROTOCOL, MAX_MEETING_BYTES, (peer, body) => this.#meetings.answer(this.#strangers(this.#context()), peer, body))
+    this.#answer(MEETING_PROTOCOL, MAX_MEETING_BYTES, (peer, body) => this.#meetings.answer(this.#context(), peer, body))
     setMaxListeners(Number.POSITIVE_INFINITY, this.#stopping.signal)
   }
 
@@ -197,8 +190,7 @@ class Swarm implements Network {
   }
 
   async hangUp(peer: PeerId): Promise<void> {
-    const connections = this.#running?.admission.connections(peer) ?? []
-    await Promise.all(connections.map((connection) => closeConnection(connection, this.#options.clock)))
+    await this.#running?.admission.hangUp(peer)
   }
 
   peers(): readonly RemotePeer[] {
@@ -236,7 +228,6 @@ class Swarm implements Network {
       admits,
       clock,
       refused: (code) => this.#refusals.add(code),
-      agent: AGENT_VERSION,
       listen,
       announce,
       transport: (components) => this.#tcp.transport(components),
@@ -256,7 +247,6 @@ class Swarm implements Network {
       self: this.id,
       clock,
       log,
-      agent: AGENT_VERSION,
       stopping,
       listeners: this.#listeners,
       onAdmitted: (connection, result) => {
@@ -264,7 +254,21 @@ class Swarm implements Network {
         this.#room.came(node.getConnections().length)
       },
     })
-    const running: Running = { node, clock, log, admission, rates: new RequestRates(clock), refusals: this.#refusals, stopping }
+    const running: UpkeepContext = {
+      node,
+      clock,
+      log,
+      admission,
+      rates: new RequestRates(clock),
+      refusals: this.#refusals,
+      stopping,
+      random: this.#options.random,
+      gossip: this.#gossip,
+      dials: this.#dials!,
+      room: this.#room,
+      introductions: this.#introductions,
+      dial: (address, signal) => this.dial(address, signal),
+    }
     for (const served of this.#handlers.values()) await serve(running, served)
     try {
       await node.start()
@@ -278,15 +282,9 @@ class Swarm implements Network {
     this.#running = running
     this.#gossip.started()
     void this.#traversal.run(running)
-    void this.#meetings.run(this.#strangers(running))
+    void this.#meetings.run(running)
     this.#discover()
-    keepUp({
-      ...this.#meeting(running),
-      gossip: this.#gossip,
-      dials: this.#dials!,
-      room: this.#room,
-      introductions: this.#introductions,
-    })
+    keepUp(running)
   }
 
   async #stop(): Promise<void> {
@@ -311,22 +309,14 @@ class Swarm implements Network {
 
   async introduce(peer: PeerId): Promise<void> {
     try {
-      await this.#introductions.introduce(this.#meeting(this.#context()), peer)
+      await this.#introductions.introduce(this.#context(), peer)
     } catch (error) {
       // The peer has left, or will learn addresses from other peers, so the failure is harmless.
       this.#options.log.debug('not introduced', { peer, reason: messageOf(error) })
     }
   }
 
-  #meeting(running: Running): IntroductionContext & { readonly node: Node } {
-    return { ...running, random: this.#options.random, dial: (address, signal) => this.dial(address, signal) }
-  }
-
-  #strangers(running: Running): MeetingContext {
-    return { ...running, random: this.#options.random, dials: this.#dials! }
-  }
-
-  #context(): Running {
+  #context(): UpkeepContext {
     if (this.#running === null || this.#stopping.signal.aborted) throw notRunning()
     return this.#running
   }

@@ -13,6 +13,7 @@ import type { Clock } from '../ports/clock.ts'
 import { encodeSwarmKey } from '../store/formats/swarm-key.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { MAX_STREAM_WINDOW_BYTES } from '../wire/limits.ts'
+import { AGENT_VERSION } from '../wire/protocol.ts'
 import { gossipingOf, type Leftovers, leftoversOf } from './libp2p-internals.ts'
 import * as limits from './limits.ts'
 import { type Relaying, relayServices, relayTransports } from './links/relaying.ts'
@@ -40,8 +41,6 @@ export interface NodeParts extends Relaying {
   readonly clock: Clock
   /** Called with a code for every connection that is refused, or closed because of invalid data. */
   readonly refused: (code: string) => void
-  /** Identify agent version. */
-  readonly agent: string
   readonly listen: readonly string[]
   readonly announce: readonly string[]
   readonly transport: (components: TCPComponents) => Transport
@@ -75,7 +74,7 @@ export async function createNode(parts: NodeParts): Promise<Node> {
     start: false,
     ...(globalThis.process?.env.DEBUG ? {} : { logger: { forComponent: () => SILENT } }),
     privateKey: parts.privateKey,
-    nodeInfo: { userAgent: parts.agent },
+    nodeInfo: { userAgent: AGENT_VERSION },
     addresses: { listen: [...parts.listen], announce: [...parts.announce] },
     transports: [parts.transport, ...relayTransports()],
     connectionEncrypters: [leanNoise()],

@@ -9,7 +9,7 @@ test('a peer that introduces more often than it may is told so', async () => {
   const context = {
     clock: new VirtualClock(),
     stopping: new AbortController().signal,
-    admission: { peers: () => [] },
+    admission: { directPeers: () => [] },
     node: { peerId: examplePeerId(1) },
   } as unknown as IntroductionContext
   const introductions = new Introductions()

@@ -10,6 +10,7 @@ import type { Log } from '../../ports/log.ts'
 import type { NetworkErrorCode, PeerChange, PeerId, RemotePeer } from '../../ports/network.ts'
 import { readAddress, withPeer } from '../../util/addresses/address.ts'
 import { asError, GrapevineError } from '../../util/errors.ts'
+import { AGENT_VERSION } from '../../wire/protocol.ts'
 import { CLOSE_TIMEOUT_MS, IDENTIFY_LATE_MS, IDENTIFY_TIMEOUT_MS, MAX_ADDRESSES_PER_PEER, TWIN_ANSWER_MS } from '../limits.ts'
 import { inTime, Operation } from '../operation.ts'
 
@@ -20,7 +21,6 @@ interface AdmissionOptions {
   readonly node: Identifying
   readonly clock: Clock
   readonly log: Log
-  readonly agent: string
   readonly self: PeerId
   readonly stopping: AbortSignal
   readonly listeners: ReadonlySet<(change: PeerChange) => void>
@@ -103,6 +103,14 @@ export class Admission {
     return [...this.#peers].map(([id, entry]) => ({ id, addresses: [...entry.addresses], ...reachOf(entry) }))
   }
 
+  directPeers(): readonly RemotePeer[] {
+    return this.peers().filter(({ relayed }) => relayed !== true)
+  }
+
+  async hangUp(peer: PeerId): Promise<void> {
+    await Promise.all(this.connections(peer).map((connection) => closeConnection(connection, this.#options.clock)))
+  }
+
   async #judge(connection: Connection): Promise<GrapevineError<NetworkErrorCode> | null> {
     const operation = new Operation(this.#options.clock, this.#options.stopping)
     const startMs = this.#options.clock.now()
@@ -117,7 +125,7 @@ export class Admission {
     )
     try {
       const result = await operation.race(this.#options.node.services.identify.identify(connection, { signal: operation.signal }))
-      const refusal = judgeAgent(result.agentVersion, this.#options.agent) ?? (await this.#judgeTwin(connection, result))
+      const refusal = judgeAgent(result.agentVersion, AGENT_VERSION) ?? (await this.#judgeTwin(connection, result))
       if (refusal === null) this.#admit(connection, result)
       else await this.#refuse(connection, refusal)
       return refusal

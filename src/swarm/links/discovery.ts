@@ -12,6 +12,7 @@ import type { Random } from '../../ports/random.ts'
 import { toDial } from '../../util/addresses/address-reach.ts'
 import { firstThatWorks } from '../../util/staggered.ts'
 import { HEAD_START_MS, MAX_ADDRESSES_PER_PEER } from '../limits.ts'
+import { slept } from '../operation.ts'
 import { DISCOVERY_INTERVAL_MS, DISCOVERY_JITTER_MS, DISCOVERY_RETRY_MS, MAX_DISCOVERED } from './limits.ts'
 
 /** The DNS-SD service name for a run's topic, or null for any other topic. DNS-SD allows 15 characters: here `_gv` and 12 of the run id. */
@@ -66,11 +67,7 @@ export class Discovery {
     if (peer === self || connected(peer) || this.#triedAtMs.has(peer) || this.#triedAtMs.size >= MAX_DISCOVERED) return
     this.#triedAtMs.set(peer, nowMs)
     const { signal } = this.#stopping
-    try {
-      await clock.sleep(random.uniform() * DISCOVERY_JITTER_MS, signal)
-    } catch {
-      return
-    }
+    if (!(await slept(clock, random.uniform() * DISCOVERY_JITTER_MS, signal))) return
     const addresses = toDial(info.multiaddrs.slice(0, MAX_ADDRESSES_PER_PEER).map((address) => `${address}/p2p/${peer}`))
     if (connected(peer) || addresses.length === 0) return
     try {

@@ -74,5 +74,5 @@ export class Introductions {
 }
 
 function directPeers({ admission }: RequestContext, except: PeerId) {
-  return admission.peers().filter(({ id, relayed }) => relayed !== true && id !== except)
+  return admission.directPeers().filter(({ id }) => id !== except)
 }

@@ -14,7 +14,7 @@ import { Gcra, KeyedGcra } from '../../util/gcra.ts'
 import { setLatest } from '../../util/latest.ts'
 import * as limits from '../limits.ts'
 import type { Components } from '../node.ts'
-import { Operation } from '../operation.ts'
+import { Operation, slept } from '../operation.ts'
 import { type RequestContext, request } from '../streams/requests.ts'
 import { closeConnection, isDirect } from './admission.ts'
 
@@ -75,10 +75,8 @@ export class Traversal {
     const { clock, stopping, admission } = context
     const patience = clock.after(limits.RELAY_PATIENCE_MS, () => this.#askRelays())
     stopping.addEventListener('abort', patience, { once: true })
-    while (!stopping.aborted) {
-      await clock.sleep(limits.DIAL_BACK_AGAIN_MS, stopping).catch(() => undefined)
-      if (stopping.aborted) return
-      const direct = admission.peers().filter(({ relayed }) => relayed !== true)
+    while (await slept(clock, limits.DIAL_BACK_AGAIN_MS, stopping)) {
+      const direct = admission.directPeers()
       const chosen = direct[Math.floor(this.#options.random.uniform() * direct.length)]
       if (chosen !== undefined && this.reachable !== true) await this.#askBack(chosen.id)
     }

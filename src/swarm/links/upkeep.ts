@@ -6,7 +6,7 @@ import type { Gossip } from '../gossip/gossip.ts'
 import { type Dials, linkOf } from '../libp2p-internals.ts'
 import type { Node } from '../node.ts'
 import type { RequestContext } from '../streams/requests.ts'
-import { closeConnection, isDirect } from './admission.ts'
+import { isDirect } from './admission.ts'
 import { dialAnew } from './dial-anew.ts'
 import type { Introductions } from './introductions.ts'
 import { gossipsBothWays, repairLinks } from './repair.ts'
@@ -38,13 +38,10 @@ export function keepUp(context: UpkeepContext): void {
     end: (connection: Connection, reason: Error) => connection.abort(reason),
   }
   void watchSilence(silence, stopping)
-  const hangUp = async (peer: PeerId) => {
-    await Promise.all(admission.connections(peer).map((connection) => closeConnection(connection, clock)))
-  }
+  const hangUp = (peer: PeerId) => admission.hangUp(peer)
   const neighbours = () => {
     const relays = relaysOf(node)
-    const direct = admission.peers().filter(({ relayed }) => relayed !== true)
-    return new Map(direct.map(({ id }) => [id, gossip.isInMesh(id) || relays.has(id)]))
+    return new Map(admission.directPeers().map(({ id }) => [id, gossip.isInMesh(id) || relays.has(id)]))
   }
   const introduce = (peer: PeerId) => context.introductions.introduce(context, peer)
   void context.room.run({ clock, log, neighbours, introduce, hangUp }, stopping)
@@ -53,13 +50,7 @@ export function keepUp(context: UpkeepContext): void {
     random,
     log,
     // Gossip never runs through a relay.
-    links: () =>
-      new Map(
-        admission
-          .peers()
-          .filter(({ relayed }) => relayed !== true)
-          .map(({ id }) => [id, gossip.knows(id) && gossipsBothWays(admission.connections(id))]),
-      ),
+    links: () => new Map(admission.directPeers().map(({ id }) => [id, gossip.knows(id) && gossipsBothWays(admission.connections(id))])),
     addresses,
     connected: (peer: PeerId) => admission.has(peer),
     hangUp,
