@@ -13,7 +13,7 @@ import { TfjsOwnNetwork } from './tfjs/own.ts'
 const ROWS = 2
 
 export function tryOut(backend: TfjsBackend, spec: NetworkSpec, file: string): void {
-  const network = new TfjsOwnNetwork(backend, spec, spec.own!, ROWS)
+  const network = new TfjsOwnNetwork(backend, spec, ROWS)
   const random = seededRandom(0, 'trial')
   const size = spec.input.reduce((product, length) => product * length, 1)
   const observations = Float32Array.from({ length: ROWS * size }, () => 2 * random.uniform() - 1)

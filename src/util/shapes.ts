@@ -12,6 +12,10 @@ export function requireLength(name: string, array: { readonly length: number }, 
   }
 }
 
+export function shapeError(message: string): GrapevineError<'shape'> {
+  return new GrapevineError('shape', 'local', message)
+}
+
 export function product(shape: readonly number[]): number {
   return shape.reduce((total, length) => total * length, 1)
 }

@@ -45,12 +45,12 @@ test('lists slices in the order of the spec, row-major, without gaps', () => {
 })
 
 test('resolves convolutions, norms over the last axis, and heads with layers of their own', () => {
-  const { torso, heads, vectors, torsoSize, outputs, parameterCount, slices } = layout(mixed)
+  const { torso, heads, vectors, outputs, parameterCount, slices } = layout(mixed)
   assert.deepEqual(
     [...torso, ...heads.flatMap((head) => head.layers)].map((layer) => `${layer.name} ${inputSize(layer)} ${outputSize(layer)}`),
     ['conv1 360 256', 'norm1 256 256', 'conv2 256 72', 'mean/dense1 72 5', 'mean/norm1 5 5', 'mean/dense2 5 6', 'mean 6 3', 'value 72 1'],
   )
-  assert.equal(torsoSize, 72)
+  assert.equal(inputSize(heads[0]!.layers[0]!), 72)
   assert.deepEqual(table(mixed).slice(0, 6), [
     '0 conv1/kernel 3x3x4x16',
     '576 conv1/bias 16',

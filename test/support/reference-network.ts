@@ -16,7 +16,7 @@ export interface ReferencePass {
 }
 
 export function referencePass(spec: NetworkSpec, parameters: Vector, observations: Vector, batch: number): ReferencePass {
-  const { parts, torso, heads, vectors, torsoSize, parameterCount, inputSize: width } = layout(spec)
+  const { parts, torso, heads, vectors, parameterCount, inputSize: width } = layout(spec)
   const made = parts.map((part) => columns(Float64Array.from(observations), width, part.offset, part.size))
   const partSteps = parts.map((part, index) => run(part.layers, made[index]!))
   const torsoInput = parts.length === 0 ? Float64Array.from(observations) : sideBySide()
@@ -47,7 +47,7 @@ export function referencePass(spec: NetworkSpec, parameters: Vector, observation
 
   function backward(outputGradients: ReadonlyMap<string, Vector>): Float64Array {
     const gradient = new Float64Array(parameterCount)
-    const torsoGradient = new Float64Array(batch * torsoSize)
+    const torsoGradient = new Float64Array(batch * inputSize(heads[0]!.layers[0]!))
     for (const [index, head] of heads.entries()) {
       const part = runBack(head.layers, headSteps[index]!, Float64Array.from(outputGradients.get(head.name)!), gradient)
       for (let i = 0; i < part.length; i++) torsoGradient[i]! += part[i]!

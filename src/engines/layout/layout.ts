@@ -60,8 +60,6 @@ export interface NetworkLayout {
   readonly inputSize: number
   /** Empty if the whole observation is the torso's input. */
   readonly parts: readonly Part[]
-  /** Floats of the torso's output for one row. */
-  readonly torsoSize: number
   readonly torso: readonly Layer[]
   /** The GRU between torso and heads, or null. */
   readonly memory: MemoryCell | null
@@ -113,19 +111,25 @@ function layersOf(spec: NetworkSpec, slices: SliceList): NetworkLayout {
     const rows = rowHeadsOf(head, parts, memory === null ? output.inputs : product(torso.shape), slices)
     return { name: head.name, size: head.size, gain: head.gain, layers: [...hidden.layers, output], rows }
   })
+  return completed(spec, { parts, torso: torso.layers, memory, heads }, slices)
+}
+
+/** Adds the free vectors after the network's layers, and lists its outputs. */
+function completed(
+  spec: NetworkSpec,
+  layers: Pick<NetworkLayout, 'parts' | 'torso' | 'memory' | 'heads'>,
+  slices: SliceList,
+): NetworkLayout {
   const vectors = freeVectors(spec, slices)
+  const kindOf = (name: string) => (spec.own !== undefined && name === OWN_VECTOR ? 'vector' : 'head')
   const outputs: NetworkOutput[] = [
-    ...heads.map(({ name, size }) => ({ name, size, kind: 'head' as const })),
+    ...spec.heads.map(({ name, size }): NetworkOutput => ({ name, size, kind: kindOf(name) })),
     ...vectors.map(({ name, slice }) => ({ name, size: slice.length, kind: 'vector' as const })),
   ]
   distinct(outputs)
   return {
     inputSize: product(spec.input),
-    parts,
-    torsoSize: product(torso.shape),
-    torso: torso.layers,
-    memory,
-    heads,
+    ...layers,
     vectors,
     slices: slices.all,
     parameterCount: slices.count,
@@ -175,25 +179,7 @@ function ownLayout(spec: NetworkSpec, { weights }: OwnModelSpec, slices: SliceLi
     named(name)
     positive(size, `the output ${name}`)
   }
-  const vectors = freeVectors(spec, slices)
-  const outputs: NetworkOutput[] = [
-    ...spec.heads.map(({ name, size }) => ({ name, size, kind: name === OWN_VECTOR ? ('vector' as const) : ('head' as const) })),
-    ...vectors.map(({ name, slice }) => ({ name, size: slice.length, kind: 'vector' as const })),
-  ]
-  distinct(outputs)
-  return {
-    inputSize: product(spec.input),
-    parts: [],
-    torsoSize: 0,
-    torso: [],
-    memory: null,
-    heads: [],
-    vectors,
-    slices: slices.all,
-    parameterCount: slices.count,
-    outputs,
-    critics: null,
-  }
+  return completed(spec, { parts: [], torso: [], memory: null, heads: [] }, slices)
 }
 
 /** Throws `bad_network` if the spec is a custom model. `what` names the feature that needs built-in layers, and `instead` is the advice. */

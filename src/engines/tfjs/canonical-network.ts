@@ -8,7 +8,7 @@ import type { Tensor, TensorContainer } from '@tensorflow/tfjs'
 import type { NetworkSpec, Slice } from '../../ports/model.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { requireLength } from '../../util/shapes.ts'
+import { requireLength, shapeError } from '../../util/shapes.ts'
 import type { Arena, EngineNetwork, NetworkOutput, OptimiserSpec, OptimiserState } from '../engine.ts'
 import { layout, type NetworkLayout } from '../layout/layout.ts'
 import { clipGlobalNorm, momentKinds, optimiserStep } from '../optimisers.ts'
@@ -220,10 +220,6 @@ function sized(view: Float32Array, whole: Float32Array, length: number): Float32
  */
 export function unpairedError(batch: number, last: number | null): GrapevineError<'shape'> {
   return shapeError(`A backward pass of ${batch} rows needs a forward pass of as many before it; the last had ${last ?? 'none'}.`)
-}
-
-function shapeError(message: string): GrapevineError<'shape'> {
-  return new GrapevineError('shape', 'local', message)
 }
 
 function needsWasm(whatRuns: string): GrapevineError {

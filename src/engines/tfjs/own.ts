@@ -6,7 +6,7 @@
  * mean(advantage). By the chain rule, dq = d advantage + d value / number of actions.
  */
 import type { LayersModel, Tensor, Tensor1D, Variable } from '@tensorflow/tfjs'
-import type { NetworkSpec, OwnModelSpec } from '../../ports/model.ts'
+import type { NetworkSpec } from '../../ports/model.ts'
 import type { Arena } from '../engine.ts'
 import { findOwnModel, outputTensor } from '../own-models.ts'
 import type { Tfjs, TfjsBackend } from './backend.ts'
@@ -21,11 +21,11 @@ export class TfjsOwnNetwork extends CanonicalNetwork {
   /** The names of the weights that, in the last backward pass, did not affect any output. */
   idle: readonly string[] = []
 
-  constructor(backend: TfjsBackend, spec: NetworkSpec, own: OwnModelSpec, maxBatch: number) {
+  constructor(backend: TfjsBackend, spec: NetworkSpec, maxBatch: number) {
     super(backend, spec, maxBatch)
     const { model, initial } = findOwnModel(spec)
     this.#model = model
-    this.#variables = model.weights.slice(0, own.weights.length).map((weight) => weight.read() as Variable)
+    this.#variables = model.weights.map((weight) => weight.read() as Variable)
     this.initial = initial
   }
 

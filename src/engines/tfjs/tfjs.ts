@@ -20,7 +20,7 @@ export async function createTfjsEngine(options: EngineOptions): Promise<Engine> 
     name: `tfjs ${name}${usesGpu ? ' gpu' : ''}`,
     ...(failures.length > 0 && { fallback: `A backend is broken: ${fallback}` }),
     build: (spec, maxBatch) =>
-      spec.own === undefined ? new TfjsNetwork(backend, spec, maxBatch) : new TfjsOwnNetwork(backend, spec, spec.own, maxBatch),
+      spec.own === undefined ? new TfjsNetwork(backend, spec, maxBatch) : new TfjsOwnNetwork(backend, spec, maxBatch),
   }
 }
 

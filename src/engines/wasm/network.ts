@@ -4,9 +4,10 @@
  */
 
 import type { NetworkSpec, Slice } from '../../ports/model.ts'
-import { requireLength } from '../../util/shapes.ts'
+import { requireLength, shapeError } from '../../util/shapes.ts'
 import type { Arena, EngineNetwork, Memory, NetworkOutput, OptimiserSpec, OptimiserState } from '../engine.ts'
 import { layout } from '../layout/layout.ts'
+import { momentKinds } from '../optimisers.ts'
 import { type Direction, repack } from './canonical.ts'
 import type { Helpers } from './kernels/helper.ts'
 import type { Kernels } from './kernels/load.ts'
@@ -14,7 +15,7 @@ import type { Heap } from './kernels/memory.ts'
 import { partsOf } from './kernels/parts.ts'
 import { COEFFICIENTS, takeStep } from './optimisers.ts'
 import { Packing } from './packing.ts'
-import { KernelPasses, shape } from './passes.ts'
+import { KernelPasses } from './passes.ts'
 import { RecurrentPasses } from './recurrent.ts'
 
 export interface WasmNetwork extends EngineNetwork {
@@ -51,7 +52,7 @@ export class KernelNetwork implements WasmNetwork {
   /** `helpers` provides the threads that share large batches. */
   constructor(spec: NetworkSpec, maxBatch: number, kernels: Kernels, heap: Heap, helpers: (() => Helpers) | null = null) {
     if (!Number.isSafeInteger(maxBatch) || maxBatch < 1) {
-      throw shape(`A network needs room for a whole number of rows, at least 1, and was asked to take ${maxBatch}.`)
+      throw shapeError(`A network needs room for a whole number of rows, at least 1, and was asked to take ${maxBatch}.`)
     }
     const made = layout(spec)
     this.spec = spec
@@ -78,7 +79,7 @@ export class KernelNetwork implements WasmNetwork {
 
   address(arena: Arena): number {
     if (!(arena instanceof WasmArena) || arena.data.length !== this.#packing.size) {
-      throw shape('This arena is of another engine or network; use one that this network allocated or attached.')
+      throw shapeError('This arena is of another engine or network; use one that this network allocated or attached.')
     }
     return arena.address
   }
@@ -125,8 +126,7 @@ export class KernelNetwork implements WasmNetwork {
   }
 
   createOptimiser(spec: OptimiserSpec): OptimiserState {
-    const count = spec.kind === 'adam' || spec.kind === 'adamw' ? 2 : 1
-    return { spec, moments: Array.from({ length: count }, () => this.allocate()), count: 0 }
+    return { spec, moments: momentKinds(spec).map(() => this.allocate()), count: 0 }
   }
 
   step(

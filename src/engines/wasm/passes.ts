@@ -8,8 +8,7 @@
  */
 
 import { copy } from '../../util/copy.ts'
-import { GrapevineError } from '../../util/errors.ts'
-import { requireLength } from '../../util/shapes.ts'
+import { requireLength, shapeError } from '../../util/shapes.ts'
 import type { Arena, Critics, Memory, NetworkOutput } from '../engine.ts'
 import type { NetworkLayout } from '../layout/layout.ts'
 import type { Helpers } from './kernels/helper.ts'
@@ -19,7 +18,7 @@ import type { Heap } from './kernels/memory.ts'
 import { firstRowOf, partsOf } from './kernels/parts.ts'
 import type { Allocate, HeadBuffers } from './matrices.ts'
 import { type Packing, roundUp } from './packing.ts'
-import { plan } from './plan.ts'
+import { Planner } from './plan.ts'
 import { type Program, STEP_WORDS, type Step, writeSteps } from './steps.ts'
 import type { WayToActions } from './to-actions.ts'
 
@@ -101,7 +100,7 @@ export class KernelPasses implements Critics {
     this.actions = heap.floats(actions, maxBatch * width)
     this.#inputSize = layout.inputSize - width
     this.from = packing.size
-    const made = plan(layout, { maxBatch, allocate, memory: heap.memory, packing }, by && { address: actions })
+    const made = new Planner(layout, { maxBatch, allocate, memory: heap.memory, packing }).plan(by && { address: actions })
     this.#size = packing.size - this.from
     this.#chunk = made.chunk
     this.#afterStep = this.#load(made.afterStep)
@@ -161,7 +160,7 @@ export class KernelPasses implements Critics {
 
   actionGradient(parameters: Arena, batch: number): Float32Array {
     const pass = this.#toActions
-    if (pass === null) throw shape('The network has no critics, so there are no actions to differentiate by.')
+    if (pass === null) throw shapeError('The network has no critics, so there are no actions to differentiate by.')
     this.#checkPaired(batch)
     this.#run(pass, this.#options.address(parameters), this.#partials, batch)
     const gradient = this.#view(pass.actions, pass.actions.gradientViews, pass.actions.buffers.gradient)
@@ -251,7 +250,7 @@ export class KernelPasses implements Critics {
 
   #output(name: string): Output {
     const output = this.#outputs.get(name)
-    if (output === undefined) throw shape(`The network has no output named ${name}; it has ${[...this.#outputs.keys()].join(', ')}.`)
+    if (output === undefined) throw shapeError(`The network has no output named ${name}; it has ${[...this.#outputs.keys()].join(', ')}.`)
     return output
   }
 
@@ -265,17 +264,13 @@ export class KernelPasses implements Critics {
   #checkBatch(batch: number, observations: Float32Array): void {
     const { maxBatch } = this.#options
     if (!Number.isSafeInteger(batch) || batch < 1 || batch > maxBatch) {
-      throw shape(`A batch of ${batch} rows was given to a network that takes 1 to ${maxBatch}.`)
+      throw shapeError(`A batch of ${batch} rows was given to a network that takes 1 to ${maxBatch}.`)
     }
     requireLength('observations', observations, batch * this.#inputSize)
   }
 
   #checkPaired(batch: number): void {
     if (batch === this.#batch) return
-    throw shape(`The backward pass was asked for ${batch} rows, but the last forward pass had ${this.#batch}; use the same batch.`)
+    throw shapeError(`The backward pass was asked for ${batch} rows, but the last forward pass had ${this.#batch}; use the same batch.`)
   }
-}
-
-export function shape(message: string): GrapevineError<'shape'> {
-  return new GrapevineError('shape', 'local', message)
 }

@@ -46,11 +46,7 @@ type Reverse = () => Step[]
  */
 type Differentiated = { readonly address: number } | null
 
-export function plan(layout: NetworkLayout, options: PlanOptions, by: Differentiated): Plan {
-  return new Planner(layout, options).plan(by)
-}
-
-class Planner {
+export class Planner {
   readonly #layout: NetworkLayout
   readonly #chunk: number
   readonly #matrices: Matrices

@@ -4,12 +4,12 @@
  * 10.1109/5.58337].
  */
 
-import { requireLength } from '../../util/shapes.ts'
+import { requireLength, shapeError } from '../../util/shapes.ts'
 import type { Arena, Memory } from '../engine.ts'
 import { GATES, gruGradient, gruStep, type Tanh } from '../gru.ts'
 import type { DenseLayer, MemoryCell } from '../layout/layers.ts'
 import type { Head, NetworkLayout } from '../layout/layout.ts'
-import { KernelPasses, type PassOptions, shape } from './passes.ts'
+import { KernelPasses, type PassOptions } from './passes.ts'
 import { ACTIVATIONS, STEP_WORDS, writeSteps } from './steps.ts'
 
 /** The name of the output of the two projections that feed the GRU's gates. */
@@ -56,11 +56,11 @@ export class RecurrentPasses {
   }
 
   forward(parameters: Arena, observations: Float32Array, batch: number, memory: Memory | null = null): void {
-    if (memory === null) throw shape('This network has a recurrent layer (GRU), and the pass was given no hidden state.')
+    if (memory === null) throw shapeError('This network has a recurrent layer (GRU), and the pass was given no hidden state.')
     const { states, begins = null, after = null, every = null } = memory
     const units = this.#units
     const sequences = states.length / units
-    if (!Number.isSafeInteger(batch / sequences)) throw shape(`${batch} rows are no whole steps of ${sequences} sequences.`)
+    if (!Number.isSafeInteger(batch / sequences)) throw shapeError(`${batch} rows are no whole steps of ${sequences} sequences.`)
     if (begins !== null) requireLength('begins', begins, batch)
     this.#inputs.forward(parameters, observations, batch)
     this.#sequences = sequences
