@@ -116,11 +116,7 @@ export function withoutImplied(manifest: Plan): Plan {
 }
 
 function impliesSharing(plan: Plan): boolean {
-  return isPpo(plan) && plan.protocol[1] === SHARING_MINOR
-}
-
-function isPpo(plan: Plan): boolean {
-  return plan.algorithm?.id === 'ppo'
+  return plan.algorithm?.id === 'ppo' && plan.protocol[1] === SHARING_MINOR
 }
 
 function sharesWhilePaying(plan: Plan): boolean {

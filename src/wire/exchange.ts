@@ -15,6 +15,7 @@
  * An exchange is identified by the initiator's incarnation (a number that rises with each restart) and a number that is unique within that
  * incarnation. The connection identifies the initiator. A message is one byte for its kind, followed by its fields in little-endian order.
  */
+import { joined } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { decodeWhole, type Reader, Writer } from './binary.ts'
 import {
@@ -196,11 +197,8 @@ export function encodeExchangeResponse(response: ExchangeResponse): Uint8Array {
       writer.set(response.head)
       return writer.bytes
     }
-    case 'range': {
-      const writer = started(RANGE, response.bytes.length)
-      writer.set(response.bytes)
-      return writer.bytes
-    }
+    case 'range':
+      return joined(exchangeResponseParts(response))
     case 'done': {
       const writer = started(COMMIT, 8)
       writer.f64(response.factor)

@@ -48,7 +48,6 @@ export interface Rows {
   /** The last reward of `row` before it was rounded to float32. Absent if the rewards are exact in float32. */
   reward?(row: number): number
   render(row: number): Picture
-  close?(): void
 }
 
 const NO_INFO = Object.freeze({})
@@ -125,9 +124,7 @@ class RowsVector implements VectorEnvironment {
     return this.#rows.render(row)
   }
 
-  close(): void {
-    this.#rows.close?.()
-  }
+  close(): void {}
 
   #keepFinal(flags: Movers | ActionMasks | undefined, row: number): void {
     if (flags === undefined) return
@@ -197,9 +194,7 @@ class RowsSingle implements Environment {
     return this.#rows.render(0)
   }
 
-  close(): void {
-    this.#rows.close?.()
-  }
+  close(): void {}
 
   #info(): StepResult['info'] {
     const { movers, masks } = this.#rows

@@ -31,6 +31,7 @@ const POWER_32 = f32(POWER)
 
 /** State: position, velocity. */
 abstract class MountainRows extends ClassicRows {
+  protected abstract readonly goal: number
   readonly observationSpace: BoxSpace = boxSpace([2], [LEFT, -SPEED_LIMIT], [RIGHT, SPEED_LIMIT])
 
   begin(row: number): void {
@@ -43,7 +44,8 @@ abstract class MountainRows extends ClassicRows {
     out[at + 1] = this.state[row * 2 + 1]!
   }
 
-  protected picture(row: number, goal: number): Picture {
+  render(row: number): Picture {
+    const { goal } = this
     const height = (x: number): number => 0.45 * sin(3 * x) + 0.55
     const x = this.state[row * 2]!
     const hill = Array.from({ length: 61 }, (_, i) => LEFT + (i * (RIGHT - LEFT)) / 60)
@@ -81,6 +83,7 @@ abstract class MountainRows extends ClassicRows {
 
 export class MountainCarRows extends MountainRows {
   readonly actionSpace: Space = { kind: 'discrete', n: 3 }
+  protected readonly goal = GOAL
 
   constructor(count: number) {
     super(count, 2)
@@ -105,14 +108,11 @@ export class MountainCarRows extends MountainRows {
       terminated[row] = position >= GOAL && velocity >= 0 ? 1 : 0
     }
   }
-
-  render(row: number): Picture {
-    return this.picture(row, GOAL)
-  }
 }
 
 export class MountainCarContinuousRows extends MountainRows {
   readonly actionSpace: Space = boxSpace([1], -1, 1)
+  protected readonly goal = GOAL_CONTINUOUS
   /** 1 before the first step of an episode, while the state is still float64. */
   readonly #fresh: Uint8Array
   readonly #rewards: Float64Array
@@ -160,9 +160,5 @@ export class MountainCarContinuousRows extends MountainRows {
 
   reward(row: number): number {
     return this.#rewards[row]!
-  }
-
-  render(row: number): Picture {
-    return this.picture(row, GOAL_CONTINUOUS)
   }
 }

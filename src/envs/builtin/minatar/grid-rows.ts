@@ -26,14 +26,11 @@ export interface Streams {
   readonly words: Uint32Array
 }
 
-export interface GridOptions {
+/** Everything needed to construct a game. The registry and the tests both use this form. */
+export interface GridSettings {
   readonly stickyProbability: number
   /** Whether the game gets harder as it goes on. */
   readonly ramping: boolean
-}
-
-/** Everything needed to construct a game. The registry and the tests both use this form. */
-export interface GridSettings extends GridOptions {
   readonly streams: Streams
   /** The MinAtar action for each index of the action space. */
   readonly actions: readonly number[]
