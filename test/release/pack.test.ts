@@ -124,7 +124,7 @@ after(() => rmSync(folder, { recursive: true, force: true }))
 
 /** What the compiler says of programs and of all types that they lead to. */
 function checked(project: string, module: 'nodenext' | 'esnext', programs: readonly string[]): string {
-  const options = ['--noEmit', '--strict', '--skipLibCheck', 'false', '--target', 'es2023', '--types', 'node']
+  const options = ['--noEmit', '--strict', '--skipLibCheck', 'false', '--target', 'es2023', '--types', 'node', '--allowImportingTsExtensions']
   const modules = ['--module', module, '--moduleResolution', module === 'nodenext' ? module : 'bundler']
   return run(process.execPath, [COMPILER, ...options, ...modules, '--typeRoots', join(root, 'node_modules/@types'), ...programs], project)
 }
@@ -317,6 +317,7 @@ test('every command of the README works with the installed package', { skip: wit
   const commands = readmeCommands()
   assert.ok(commands.length >= 8, commands.join('\n'))
   for (const command of commands) await typeCommand(command, { ...terminal, before })
+  await typeCommand('node scripts/examples/load-policy.ts policy.safetensors', { ...terminal, before })
   assertGif(join(home, 'play.gif'))
 })
 
@@ -362,7 +363,7 @@ test("the README's programs check strictly and run in a project beside a clone",
   for (const { name, text } of files) writeFileSync(join(fromFolder, name), text)
   assert.deepEqual(
     files.map(({ name }) => name),
-    ['corridor.ts', 'train.ts', 'corridor.html', 'sim.ts'],
+    ['corridor.ts', 'train.ts', 'sim.ts'],
   )
   assert.equal(checked(fromFolder, 'nodenext', ['corridor.ts', 'train.ts', 'sim.ts']), '')
   const env = { ...process.env, HOME: fromFolder, FORCE_COLOR: '0' }
@@ -395,6 +396,13 @@ test('a policy acts in a web page without a bundler', { skip: skipWithoutBrowser
   context.after(close)
   const page = await pages.newPage()
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  writeFileSync(
+    join(fromFolder, 'corridor.html'),
+    `<script type="module">
+      import { loadPolicy } from './node_modules/grapevine-rl/dist/lib/policy.js'
+      document.title = 'In cell 2, the action is ' + (await loadPolicy('corridor.safetensors')).act(2, { deterministic: true })
+    </script>`,
+  )
   await page.goto(`${address}/readme/corridor.html`)
   await page.waitForFunction(() => document.title !== '')
   assert.equal(await page.title(), 'In cell 2, the action is 1')
