@@ -125,7 +125,7 @@ export interface Counterpart {
  */
 export type Presets = Readonly<Record<string, Preset>> & { readonly '*': Preset }
 
-/** The presets of a presets.json. An entry with `sameAs` has the settings of the entry that it names, and a result of its own. */
+/** The presets of a presets.json. An entry with `sameAs` takes the fields that it lacks from the entry that it names. */
 export function presetsOf(file: Readonly<Record<string, { readonly sameAs?: string; readonly result: unknown }>>): Presets {
   const entries = Object.entries(file).map(([name, { sameAs = name, ...own }]) => [name, { ...file[sameAs], ...own }])
   return Object.fromEntries(entries)
