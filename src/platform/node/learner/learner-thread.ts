@@ -79,8 +79,6 @@ class ThreadLearner extends CalledByName implements Learner {
   #hangsInARow = 0
   /** The step count at the last hang. */
   #hungAtSteps = 0
-  /** The reason why the learner accepts no more calls, or null while it is alive. */
-  #over: GrapevineError | null = null
   #stopping: Promise<void> | null = null
 
   constructor(settings: LearnerSettings, thread: RaisedThread, hangMs: number) {
@@ -117,7 +115,7 @@ class ThreadLearner extends CalledByName implements Learner {
     )
 
   get #isTraining(): boolean {
-    return this.#over === null && !this.#progress.holding
+    return this.#calls.over === null && !this.#progress.holding
   }
 
   async reach(updates: number, signal?: AbortSignal): Promise<Progress> {
@@ -177,7 +175,7 @@ class ThreadLearner extends CalledByName implements Learner {
   }
 
   async leave(graceMs: number): Promise<void> {
-    this.#end(new GrapevineError('stopped', 'local', 'The learner was stopped and takes no more calls.'))
+    this.#calls.end(new GrapevineError('stopped', 'local', 'The learner was stopped and takes no more calls.'))
     this.#listeners.clear()
     // Even after an aborted start, the thread may have finished building. It then sleeps until a message comes, with its environments open.
     this.#thread.post({ kind: 'stop' })
@@ -258,18 +256,13 @@ class ThreadLearner extends CalledByName implements Learner {
 
   /** Fails the learner permanently. Does nothing if it was already stopped. */
   #crash(error: GrapevineError): void {
-    if (this.#over !== null) return
+    if (this.#calls.over !== null) return
     // Reject `failed` first, so that the cause is known by the time a pending call is rejected.
     this.#failure.reject(error)
-    this.#end(error)
+    this.#calls.end(error)
     this.#progress = { ...this.#progress, holding: true }
     for (const listener of [...this.#listeners]) listener(this.#progress)
     this.#built.reject(error)
-  }
-
-  #end(error: GrapevineError): void {
-    this.#over ??= error
-    this.#calls.end(error)
   }
 }
 

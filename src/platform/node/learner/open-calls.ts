@@ -17,11 +17,11 @@ export class OpenCalls {
   #post: ((message: LearnerMessage) => void) | null = null
   #nextId = 0
   /** The reason why no more calls are accepted, or null while they are. */
-  #over: GrapevineError | null = null
+  over: GrapevineError | null = null
 
   /** Makes a call. Rejects with the thread's error for this call, with the error passed to `end`, or with the reason of `signal`. */
   make<Name extends ThreadCallName>(name: Name, args: ArgumentsOf<Name>, signal?: AbortSignal): Promise<AnswerOf<Name>> {
-    if (this.#over !== null) return Promise.reject(this.#over)
+    if (this.over !== null) return Promise.reject(this.over)
     if (signal?.aborted) return Promise.reject(signal.reason)
     const { promise, resolve, reject } = Promise.withResolvers<unknown>()
     const id = this.#nextId++
@@ -66,7 +66,7 @@ export class OpenCalls {
 
   /** Rejects all pending and future calls. Future calls get the error of the first `end`. */
   end(error: GrapevineError): void {
-    this.#over ??= error
+    this.over ??= error
     for (const { reject } of this.#open.values()) reject(error)
     this.#open.clear()
   }

@@ -122,7 +122,10 @@ export class WatchedThread {
     this.ready.catch(() => undefined)
     const lose = (error: GrapevineError) => {
       ready.reject(error)
-      this.#lose(error)
+      if (this.#over) return
+      this.#over = true
+      clearInterval(this.#watch)
+      owner.lost(error)
     }
     this.#take = (reply) => {
       if (this.#over) return
@@ -180,13 +183,6 @@ export class WatchedThread {
     await endThread(this.#thread.worker, graceMs)
     await this.#thread.exited
     this.#thread.port.close()
-  }
-
-  #lose(error: GrapevineError): void {
-    if (this.#over) return
-    this.#over = true
-    clearInterval(this.#watch)
-    this.#owner.lost(error)
   }
 
   #watchSteps(hangMs: number): NodeJS.Timeout {
