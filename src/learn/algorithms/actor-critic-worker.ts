@@ -4,10 +4,7 @@
  */
 
 import type { Arena, EngineNetwork } from '../../engines/engine.ts'
-import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
-import type { SeededRandom } from '../../util/random.ts'
-import type { EpisodeRecord } from '../collect/collector.ts'
-import { Rollout } from '../collect/rollout.ts'
+import { Rollout, type RolloutOptions } from '../collect/rollout.ts'
 import { ofPresent, standardisePresent } from '../maths/absent.ts'
 import { explainedVariance } from '../maths/returns.ts'
 import { weighByImportance } from '../maths/vtrace.ts'
@@ -23,19 +20,6 @@ type GradientSettings = Pick<
   'rolloutLength' | 'gamma' | 'lambda' | 'normaliseAdvantages' | 'valueCoefficient' | 'entropyCoefficient'
 >
 
-export interface ActorCriticWorkerOptions {
-  readonly settings: GradientSettings
-  readonly environment: WrappedVector
-  /** Must accept batches of `actorCriticRows` rows. */
-  readonly network: EngineNetwork
-  readonly episodes: EpisodeRecord
-  readonly random: SeededRandom
-  /** Environment i is seeded with `seed` + i. */
-  readonly seed: number
-  /** The source of rollouts. By default the worker steps `environment` itself. */
-  readonly rollout?: Rollout
-}
-
 export class ActorCriticWorker {
   rollout!: Rollout
   /** The gradient from the last call of `differentiate`. */
@@ -47,15 +31,22 @@ export class ActorCriticWorker {
   #advantages!: Float32Array
   #returns!: Float32Array
 
-  constructor({ settings, environment, network, episodes, random, seed, rollout }: ActorCriticWorkerOptions) {
+  /** `network` and `policy` must accept the rows of a whole rollout. */
+  constructor(settings: GradientSettings, network: EngineNetwork, policy: PolicyHead, rollout: Rollout) {
     requireOutput(network, 'value', 1)
-    const policy = createPolicyHead(network, environment.actionSpace, network.maxBatch)
-    const { rolloutLength: length, gamma } = settings
     this.#settings = settings
     this.#network = network
     this.gradient = network.allocate()
     this.#policy = policy
-    this.use(rollout ?? new Rollout({ environment, network, policy, episodes, random, length, gamma, seed }))
+    this.use(rollout)
+  }
+
+  /** A worker whose rollouts keep their size. */
+  static of(settings: GradientSettings, acting: Omit<RolloutOptions, 'policy' | 'length' | 'gamma'>): ActorCriticWorker {
+    const { network, environment } = acting
+    const policy = createPolicyHead(network, environment.actionSpace, network.maxBatch)
+    const rollout = new Rollout({ ...acting, policy, length: settings.rolloutLength, gamma: settings.gamma })
+    return new ActorCriticWorker(settings, network, policy, rollout)
   }
 
   /** Switches to another rollout, which must not have more rows than the network accepts. */
@@ -114,9 +105,4 @@ export class ActorCriticWorker {
     const { values, absent } = this.rollout
     return explainedVariance(ofPresent(values, absent), ofPresent(this.#returns, absent))
   }
-}
-
-/** Rows of one rollout. */
-export function actorCriticRows(environment: WrappedVector, { rolloutLength }: GradientSettings): number {
-  return environment.count * rolloutLength
 }

@@ -94,7 +94,7 @@ export class Minibatches {
     this.#bounds = Array.from({ length: count + 1 }, (_, i) => bound(i))
     this.#order = Uint32Array.from({ length: sequences }, (_, i) => i)
     this.#from = new Uint32Array(rows)
-    this.#dealt = copyOf(isLong ? { ...source, observations: new Float32Array(0) } : source)
+    this.#dealt = mapArrays(isLong ? { ...source, observations: new Float32Array(0) } : source, (array) => array.slice() as typeof array)
     this.all = Array.from({ length: this.count }, (_, i) => {
       const first = bound(i) * steps
       const end = bound(i + 1) * steps
@@ -168,34 +168,20 @@ function gather(source: Actions | Uint8Array, from: Uint32Array, into: Actions |
   } else for (let row = 0, to = 0; row < rows; row++) for (let at = from[row]! * width, i = 0; i < width; i++) into[to++] = source[at++]!
 }
 
-function copyOf(samples: Samples): Samples {
-  const { memory } = samples
-  return {
-    ...samples,
-    ...Object.fromEntries(COLUMNS.map((name) => [name, samples[name]?.slice() ?? null])),
-    memory: memory && { steps: memory.steps, states: memory.states.slice(), begins: memory.begins.slice() },
-  }
-}
-
 /**
  * Views of the rows from `first` up to, but not including, `end`. The recurrent state's views are valid only if these rows are whole
  * sequences, as in a minibatch.
  */
 export function rowsOf(samples: Samples, first: number, end: number): Samples {
   const all = samples.logProbs.length
-  const view = <T extends Actions | Uint8Array>(array: T) => array.subarray((array.length * first) / all, (array.length * end) / all) as T
-  const { observations, actions, masks, logProbs, values, advantages, returns, memory } = samples
+  return mapArrays(samples, (array) => array.subarray((array.length * first) / all, (array.length * end) / all) as typeof array)
+}
+
+function mapArrays(samples: Samples, change: <T extends Actions | Uint8Array>(array: T) => T): Samples {
+  const { memory } = samples
   return {
-    observations: view(observations),
-    actions: view(actions),
-    masks: masks === null ? null : view(masks),
-    absent: samples.absent ? view(samples.absent) : null,
-    logProbs: view(logProbs),
-    values: view(values),
-    advantages: view(advantages),
-    returns: view(returns),
-    weights: samples.weights ? view(samples.weights) : null,
-    tails: samples.tails ? view(samples.tails) : null,
-    memory: memory && { steps: memory.steps, states: view(memory.states), begins: view(memory.begins) },
+    ...samples,
+    ...Object.fromEntries(COLUMNS.map((name) => [name, samples[name] ? change(samples[name]) : null])),
+    memory: memory && { steps: memory.steps, states: change(memory.states), begins: change(memory.begins) },
   }
 }

@@ -275,7 +275,7 @@ export interface ExperienceSource {
   publish(parameters: Arena, version: number): void
   /** The next rollout, which the caller owns until `release`. Null if none arrived in time, so that the caller can do other work. */
   take(): Experience | null
-  release(experience: Experience): void
+  release(): void
   /** Called before each update, so that the next rollout is collected meanwhile. Absent if the actors have their own threads. */
   keepUp?(): void
   /** Crashes and hangs of actor threads; null without threads. */

@@ -1,4 +1,5 @@
 /** Statistics of the policy lag: the number of updates between the policy that collected a rollout and the one that learns from it. */
+import { sumOf } from '../../util/numbers.ts'
 import { numberField, type StateFields } from '../state.ts'
 
 /** The number of recent rollouts over which the mean and maximum policy lag, in updates, are taken. */
@@ -14,23 +15,15 @@ export class LagWindow {
 
   /** The mean lag, or 0 before the first rollout. */
   get mean(): number {
-    let sum = 0
-    for (let i = 0; i < this.#size; i++) sum += this.#lags[i]!
-    return this.#size === 0 ? 0 : sum / this.#size
+    return sumOf(this.#lags) / Math.max(1, Math.min(this.#count, WINDOW))
   }
 
   get max(): number {
-    let max = 0
-    for (let i = 0; i < this.#size; i++) max = Math.max(max, this.#lags[i]!)
-    return max
+    return Math.max(0, ...this.#lags)
   }
 
   state(fields: StateFields): void {
     fields.array('lags', this.#lags)
     this.#count = numberField(fields, 'lagCount', this.#count)
-  }
-
-  get #size(): number {
-    return Math.min(this.#count, WINDOW)
   }
 }

@@ -56,7 +56,7 @@ export class A2C implements Algorithm {
     const policy = createPolicyHead(this.network, environment.actionSpace, rows)
     this.actor = own.policyLag === 1 ? new LaggingActor(engine, acting, overlap) : null
     this.#rollouts = new SizedRollouts({ ...sized, policy, actor: this.actor, tempo: overlap.tempo }, own.environments, remaking)
-    this.#worker = new ActorCriticWorker({ ...acting, settings: own, rollout: this.#rollouts.next(sizer.alone()) })
+    this.#worker = new ActorCriticWorker(own, this.network, policy, this.#rollouts.next(sizer.alone()))
     const description = { steps: rows, updates: 1, exchanges: own.normaliseAdvantages ? 2 : 1 }
     this.group = { description, iterate: (steps, portion) => this.#iterateInGroup(steps, portion) }
   }

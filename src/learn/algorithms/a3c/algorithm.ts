@@ -19,7 +19,7 @@ import { Episodes } from '../../collect/episodes.ts'
 import { LagWindow } from '../../collect/policy-lag.ts'
 import { createPolicyHead, requireOutput } from '../../networks/policy-head.ts'
 import { arenaField, numberField, randomField, type StateFields } from '../../state.ts'
-import { ActorCriticWorker, actorCriticRows } from '../actor-critic-worker.ts'
+import { ActorCriticWorker } from '../actor-critic-worker.ts'
 import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
 import { withDefaults } from '../rules.ts'
 import type { Iteration, UpdateStep } from '../update.ts'
@@ -39,7 +39,7 @@ export class A3C implements Algorithm {
     if (threads === null) {
       const environments = Array.from({ length: own.workers }, () => makeEnvironments(own.environments))
       const count = environments[0]!.count
-      this.network = engine.build(settings.network, actorCriticRows(environments[0]!, own))
+      this.network = engine.build(settings.network, count * own.rolloutLength)
       this.parameters = this.network.allocate()
       this.update = makeUpdateStep(this.network, this.parameters)
       this.episodes = new Episodes(own.workers * count, settings.threshold)
@@ -114,14 +114,8 @@ class InlineWorkers implements A3CWorkers {
       const record: Episodes['record'] = (rewards, terminated, truncated, team, finalInfo) =>
         episodes.recordFrom(first, rewards, terminated, truncated, team, finalInfo)
       const random = seededRandom(settings.actorSeed, 'actions', i)
-      const worker = new ActorCriticWorker({
-        settings: own,
-        environment,
-        network,
-        episodes: { record, signs: episodes.signs },
-        random,
-        seed: settings.actorSeed + first,
-      })
+      const seed = settings.actorSeed + first
+      const worker = ActorCriticWorker.of(own, { environment, network, episodes: { record, signs: episodes.signs }, random, seed })
       return { worker, copy: network.allocate(), pending: false, version: 0 }
     })
     this.#last = this.#turns[0]!.worker

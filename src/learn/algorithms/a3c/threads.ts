@@ -20,7 +20,7 @@ import { ReportedEpisodes, reportBuffer, WorkerReport } from '../../collect/thre
 import { FREE_RUN_MS, MAX_ENVIRONMENT_SEED } from '../../limits.ts'
 import type { StateFields } from '../../state.ts'
 import { namedTerms } from '../actor-critic-loss.ts'
-import { ActorCriticWorker, actorCriticRows } from '../actor-critic-worker.ts'
+import { ActorCriticWorker } from '../actor-critic-worker.ts'
 import type { Algorithm } from '../algorithm.ts'
 import { withDefaults } from '../rules.ts'
 import type { UpdateStep } from '../update.ts'
@@ -150,11 +150,11 @@ export function workFreely({ settings, addresses, buffers }: ActorJob, engine: W
   return () => {
     const environment = livingEnvironments(settings, own.environments, life)
     try {
-      network ??= engine.build(settings.network, actorCriticRows(environment, own))
+      network ??= engine.build(settings.network, environment.count * own.rolloutLength)
       const random = seededRandom(settings.actorSeed, 'actor', life.index, life.restarts, begun++)
       const episodes = new ReportedEpisodes(environment.count, report, () => life.stopped)
       const seed = random.below(MAX_ENVIRONMENT_SEED)
-      const worker = new ActorCriticWorker({ settings: own, environment, network, episodes, random, seed })
+      const worker = ActorCriticWorker.of(own, { environment, network, episodes, random, seed })
       const parameters = network.attach(addresses[0]!)
       const optimiser: OptimiserState = { spec: rmspropSpec(own), moments: [network.attach(addresses[1]!)], count: 0 }
       const copy = network.allocate()

@@ -1,4 +1,4 @@
-/** What an actor thread of Ape-X collects. */
+/** What an actor of Ape-X collects. */
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { ActorLoop } from '../../collect/actors.ts'
 import { experienceShape } from '../../collect/collector.ts'
@@ -12,11 +12,12 @@ import { HYPERPARAMETERS } from './hyperparameters.ts'
 export const act: ActorLoop = (job, engine, life) => actOn(plan(job.settings, new Float64Array(job.exploration!)), job, engine, life)
 
 /** Each actor explores with its own slice of `epsilons`. */
-function plan(settings: LearnerSettings, epsilons: Float64Array): ActorPlan {
+export function plan(settings: LearnerSettings, epsilons: Float64Array, inThreads = true): ActorPlan {
   const { environments, rolloutLength, normaliseBatches } = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
+  const steps = inThreads ? Math.max(rolloutLength, THREAD_ROLLOUT_STEPS) : rolloutLength
   return {
     environments,
-    shape: (environment) => ({ ...experienceShape(environment, Math.max(rolloutLength, THREAD_ROLLOUT_STEPS)), qValues: true }),
+    shape: (environment) => ({ ...experienceShape(environment, steps), qValues: true }),
     policy(options, index) {
       const { count } = options.environment
       if (normaliseBatches) deferScaling(options.environment, settings)

@@ -1,4 +1,4 @@
-/** What an actor thread of IMPALA collects. */
+/** What an actor of IMPALA collects. */
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { ActorLoop } from '../../collect/actors.ts'
 import { experienceShape } from '../../collect/collector.ts'
@@ -9,7 +9,7 @@ import { HYPERPARAMETERS } from './hyperparameters.ts'
 
 export const act: ActorLoop = (job, engine, life) => actOn(plan(job.settings), job, engine, life)
 
-function plan({ algorithm, network }: LearnerSettings): ActorPlan {
+export function plan({ algorithm, network }: LearnerSettings): ActorPlan {
   const { environments, rolloutLength } = withDefaults(HYPERPARAMETERS, algorithm.hyperparameters)
   return {
     environments,

@@ -12,15 +12,10 @@ import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { Space } from '../../../envs/types.ts'
 import type { Progress } from '../../../ports/learner.ts'
 import { exp } from '../../../util/maths.ts'
-import { seededRandom } from '../../../util/random.ts'
-import { requireNoMoments, requireShared } from '../../collect/actors.ts'
-import { Collector, experienceShape } from '../../collect/collector.ts'
+import { experienceShape } from '../../collect/collector.ts'
 import { Episodes } from '../../collect/episodes.ts'
 import type { Experience, ExperienceSource } from '../../collect/experience.ts'
-import { InlineActors } from '../../collect/inline-actors.ts'
 import { LagWindow } from '../../collect/policy-lag.ts'
-import { samplingPolicy } from '../../collect/sampling-policy.ts'
-import { ThreadedActors } from '../../collect/threaded-actors.ts'
 import { ofPresent, standardisePresent } from '../../maths/absent.ts'
 import { discountsOf, explainedVariance, type Trajectory } from '../../maths/returns.ts'
 import { vtrace } from '../../maths/vtrace.ts'
@@ -29,10 +24,12 @@ import { ForeignRollouts } from '../../sharing/foreign-rollouts.ts'
 import { requireSharedScale } from '../../sharing/sharing.ts'
 import type { StateFields } from '../../state.ts'
 import { ActorCriticLoss } from '../actor-critic-loss.ts'
+import { createActors } from '../actors.ts'
 import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
 import { withDefaults } from '../rules.ts'
 import { Sequences } from '../sequences.ts'
 import type { Iteration, UpdateStep } from '../update.ts'
+import { plan } from './actor.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 
 export class Impala implements Algorithm {
@@ -57,33 +54,24 @@ export class Impala implements Algorithm {
   readonly #targets: Float32Array
   readonly #advantages: Float32Array
   readonly #lags = new LagWindow()
-  readonly #last = { approximateKl: 0 }
+  #approximateKl = 0
   #version = 0
   #dropped = 0
 
-  constructor({ settings, engine, threads, makeEnvironments, makeUpdateStep, warn }: AlgorithmContext) {
+  constructor(context: AlgorithmContext) {
+    const { settings, threads, makeEnvironments, makeUpdateStep } = context
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     const shape = experienceShape(environment, own.rolloutLength, settings.network)
     const rows = shape.steps * shape.environments
     this.#settings = own
     this.#actionSpace = environment.actionSpace
-    const { experienceShare: share = 0, actorSeed: seed } = settings
+    const { experienceShare: share = 0 } = settings
     if (share !== 0) requireSharedScale(environment.moments)
     this.sharing = share === 0 ? null : new ForeignRollouts({ shape, actionSpace: this.#actionSpace, share, maxLag: own.maxPolicyLag })
-    if (threads === null) {
-      this.network = engine.build(settings.network, rows)
-      const collector = new Collector({ environment, network: this.network, random: seededRandom(seed, 'actions'), seed }, samplingPolicy)
-      this.#source = new InlineActors(collector, shape, { lag: own.inlineLag, network: this.network })
-    } else {
-      // This instance was needed only for its spaces and wrappers. The threads create their own environments.
-      environment.close()
-      requireNoMoments(environment.moments)
-      const shared = requireShared(engine)
-      const network = shared.build(settings.network, rows)
-      this.network = network
-      this.#source = new ThreadedActors(threads, settings, shared.memory, network, shape, { moments: [], warn })
-    }
+    const { network, source } = createActors(context, plan(settings), { environment, rows, lag: own.inlineLag })
+    this.network = network
+    this.#source = source
     this.parameters = this.network.allocate()
     this.#gradient = this.network.allocate()
     this.update = makeUpdateStep(this.network, this.parameters)
@@ -120,7 +108,7 @@ export class Impala implements Algorithm {
     const experience = this.#source.take()
     if (experience === null) return iteration
     this.#learn(experience)
-    this.#learnFromOthers()
+    for (let foreign = this.sharing?.next(); foreign; foreign = this.sharing?.next()) this.#descend(foreign)
     return iteration
   }
 
@@ -134,24 +122,17 @@ export class Impala implements Algorithm {
       this.sharing?.saw(experience)
       this.#descend(experience)
     }
-    this.#source.release(experience)
-  }
-
-  #learnFromOthers(): void {
-    for (let foreign = this.sharing?.next() ?? null; foreign !== null; foreign = this.sharing!.next()) {
-      this.#descend(foreign)
-    }
+    this.#source.release()
   }
 
   statistics(): Record<string, number> {
-    const last = this.#last
     const statistics: Record<string, number> = {
       ...this.update.statistics(),
       'train/explained_variance': explainedVariance(
         ofPresent(this.#trajectory.values, this.#absent),
         ofPresent(this.#targets, this.#absent),
       ),
-      'train/approx_kl': last.approximateKl,
+      'train/approx_kl': this.#approximateKl,
       'train/policy_lag': this.#lags.mean,
       'train/policy_lag_max': this.#lags.max,
       'train/dropped_rollouts': this.#dropped,
@@ -252,6 +233,6 @@ export class Impala implements Algorithm {
       divergence += exp(logRho) - 1 - logRho
     }
     // The low-variance estimate of KL(behaviour policy, current policy). [Schulman, "Approximating KL divergence"]
-    this.#last.approximateKl = divergence / Math.max(1, present)
+    this.#approximateKl = divergence / Math.max(1, present)
   }
 }

@@ -6,7 +6,7 @@
 
 import type { EngineNetwork } from '../../../engines/engine.ts'
 import { clippedSurrogateLoss, clippedValueLoss, type SurrogateStatistics, valueLoss } from '../../maths/losses.ts'
-import type { Outputs, PolicyHead } from '../../networks/heads/head.ts'
+import { type Outputs, type PolicyHead, prefix } from '../../networks/heads/head.ts'
 import type { Samples } from '../minibatches.ts'
 import { PresentRows } from '../present-rows.ts'
 
@@ -74,9 +74,8 @@ export class PpoLoss {
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient, logBarrier = 0 } = coefficients
     const { actions, logProbs: oldLogProbs, values: oldValues, advantages, returns } = batch
     const rows = oldLogProbs.length
-    const whole = rows === this.#logProbs.length
-    const logProbs = whole ? this.#logProbs : this.#logProbs.subarray(0, rows)
-    const dLogProbs = whole ? this.#dLogProbs : this.#dLogProbs.subarray(0, rows)
+    const logProbs = prefix(this.#logProbs, rows)
+    const dLogProbs = prefix(this.#dLogProbs, rows)
     const values = outputs.output('value')
     const dValues = outputs.outputGradient('value')
     const { terms } = this

@@ -8,10 +8,10 @@
  * reported. A transition whose reward is not finite is dropped, and reported as "reward".
  */
 
-import type { Arena, Critics, EngineNetwork } from '../../../engines/engine.ts'
+import type { Critics } from '../../../engines/engine.ts'
 import type { Scaling } from '../../../envs/wrappers/layer.ts'
 import { exp } from '../../../util/maths.ts'
-import { type SeededRandom, seededRandom } from '../../../util/random.ts'
+import { seededRandom } from '../../../util/random.ts'
 import { Collector, experienceShape } from '../../collect/collector.ts'
 import { CorrelatedNoise } from '../../collect/correlated-noise.ts'
 import { Episodes } from '../../collect/episodes.ts'
@@ -20,31 +20,19 @@ import { squashedPolicy } from '../../collect/squashed-policy.ts'
 import { actorLoss, criticLoss, softTargets, temperatureGradient } from '../../maths/sac-losses.ts'
 import { drawNoise, squashedGradient, squashedSample } from '../../maths/squashed-samples.ts'
 import { CriticStatistics } from '../../networks/critic-statistics.ts'
-import type { Actions } from '../../networks/heads/head.ts'
 import { requireBounds, requireCritics } from '../../networks/networks.ts'
-import { type GoalSource, goalSource } from '../../replay/goal-source.ts'
-import { Intake, requireCapacity, unfinished } from '../../replay/intake.ts'
-import { PrioritisedReplay, type ReplayBatch, replayBatch } from '../../replay/replay.ts'
+import { type ReplayBatch, replayBatch } from '../../replay/replay.ts'
 import { deferScaling, RewardUnits, storedGamma } from '../../replay/units.ts'
-import { replaySharing } from '../../sharing/shared-replay.ts'
 import type { StateFields } from '../../state.ts'
-import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
-import { DemonstratedRows } from '../demonstrated-rows.ts'
+import type { AlgorithmContext } from '../algorithm.ts'
+import { OffPolicy } from '../off-policy.ts'
 import { withDefaults } from '../rules.ts'
-import type { Iteration, UpdateStep } from '../update.ts'
+import type { Iteration } from '../update.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 
 const CRITICS = ['q1', 'q2'] as const
 
-export class SAC implements Algorithm {
-  readonly network: EngineNetwork
-  readonly parameters: Arena
-  readonly target: Arena
-  readonly update: UpdateStep
-  readonly episodes: Episodes
-  readonly sharing: ReturnType<typeof replaySharing>
-  readonly #settings: Hyperparameters
-  #targetEntropy: number
+export class SAC extends OffPolicy<Hyperparameters> {
   /** Normalises the replay buffer's raw observations when a batch is drawn. Null if observations are not normalised. */
   readonly #scaling: Scaling | null
   readonly #units: RewardUnits
@@ -52,15 +40,6 @@ export class SAC implements Algorithm {
   readonly #criticStatistics: CriticStatistics
   readonly #nextQ1: Float32Array
   readonly #nextQ2: Float32Array
-  readonly #gradient: Arena
-  readonly #goals: GoalSource | undefined
-  readonly #replay: PrioritisedReplay
-  readonly #source: InlineActors
-  readonly #intake: Intake
-  readonly #demonstrated: DemonstratedRows | null
-  /** The rows of the batch that come from replay buffers, as opposed to demonstrations. */
-  readonly #replayed: ReplayBatch<Actions>
-  readonly #draws: SeededRandom
   readonly #batch: ReplayBatch<Float32Array>
   /** The batch's observations followed by its next observations [2 n, d], placed where actor and critics read them without a copy. */
   readonly #bothObservations: Float32Array
@@ -71,72 +50,40 @@ export class SAC implements Algorithm {
   readonly #targets: Float32Array
   readonly #last = { actorLoss: 0, criticLoss: 0, temperature: 0, logProb: 0 }
 
-  constructor({ settings, engine, makeEnvironments, makeUpdateStep, overlap }: AlgorithmContext) {
+  constructor(context: AlgorithmContext) {
+    const { settings, engine, makeEnvironments } = context
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
-    this.#scaling = deferScaling(environment, settings)
+    const scaling = deferScaling(environment, settings)
     const { actionSpace, observationSpace, count } = environment
     const width = requireBounds(actionSpace).low.length
     const observationSize = observationSpace.low.length
     const rows = own.batchSize
-    this.#settings = own
-    this.#targetEntropy = own.targetEntropy ?? own.entropyPerAction * width
     const gamma = storedGamma(own.gamma, settings, 1)
-    this.#units = new RewardUnits(environment, gamma, 1)
-    this.#goals = goalSource(settings, environment, { rows: count, nStep: 1, gamma })
-    this.#replay = new PrioritisedReplay({
-      capacity: requireCapacity('sac', own.replayCapacity, count, 1),
-      observationSize,
-      bytes: own.byteObservations,
-      hindsight: this.#goals,
-      actionWidth: width,
-      // Uniform replay: all priorities are equal.
-      alpha: 0,
-    })
-    this.network = engine.build(settings.network, Math.max(2 * rows, count))
-    this.#critics = requireCritics(this.network, observationSize, width)
-    this.#criticStatistics = new CriticStatistics(this.#critics)
-    this.parameters = this.network.allocate()
-    this.target = this.network.allocate()
-    this.#gradient = this.network.allocate()
-    this.update = makeUpdateStep(this.network, this.parameters)
-    this.episodes = new Episodes(count, settings.threshold)
+    const network = engine.build(settings.network, Math.max(2 * rows, count))
+    const critics = requireCritics(network, observationSize, width)
+    const episodes = new Episodes(count, settings.threshold)
     const random = seededRandom(settings.actorSeed, 'actions')
     const noise = CorrelatedNoise.of(own, environment)
-    const collector = new Collector({ environment, network: this.network, random, noise, seed: settings.actorSeed }, (options) =>
+    const collector = new Collector({ environment, network, random, noise, seed: settings.actorSeed }, (options) =>
       squashedPolicy(options, own.criticWarmupSteps > 0),
     )
-    this.#source = new InlineActors(collector, experienceShape(environment, own.rolloutLength))
-    this.#draws = seededRandom(settings.actorSeed, 'replay')
-    const { episodes } = this
-    this.#intake = new Intake({
-      ...own,
-      source: this.#source,
-      overlap,
-      replay: this.#replay,
-      episodes,
-      draws: this.#draws,
-      rows: count,
-      nStep: 1,
-      gamma,
-    })
-    this.#bothObservations = this.#critics.inputs.subarray(0, 2 * rows * observationSize)
-    this.#batch = {
+    const source = new InlineActors(collector, experienceShape(environment, own.rolloutLength))
+    const both = critics.inputs.subarray(0, 2 * rows * observationSize)
+    const batch = {
       ...replayBatch(rows, 0),
-      observations: this.#bothObservations.subarray(0, rows * observationSize),
-      nextObservations: this.#bothObservations.subarray(rows * observationSize),
+      observations: both.subarray(0, rows * observationSize),
+      nextObservations: both.subarray(rows * observationSize),
       actions: new Float32Array(rows * width),
     }
-    this.#demonstrated = DemonstratedRows.of(settings, this.#batch, { ...own, nStep: 1, gamma })
-    this.#replayed = this.#demonstrated?.rest ?? this.#batch
-    this.sharing = replaySharing({
-      share: settings.experienceShare ?? 0,
-      format: { kind: 'transitions', bytes: own.byteObservations, observationSize, actions: null, actionWidth: width },
-      alpha: 0,
-      own: this.#replay,
-      batch: this.#replayed,
-      open: unfinished(count, 1),
-    })
+    const format = { kind: 'transitions', bytes: own.byteObservations, observationSize, actions: null, actionWidth: width } as const
+    super(context, own, { environment, network, source, episodes, format, batch, alpha: 0, rows: count, nStep: 1, gamma })
+    this.#scaling = scaling
+    this.#units = new RewardUnits(environment, gamma, 1)
+    this.#critics = critics
+    this.#criticStatistics = new CriticStatistics(critics)
+    this.#bothObservations = both
+    this.#batch = batch
     this.#noise = new Float32Array(rows * width)
     this.#acted = new Float32Array(rows * width)
     this.#logProbs = new Float32Array(rows)
@@ -148,70 +95,47 @@ export class SAC implements Algorithm {
   /** Takes rollouts until an update is due, and makes that update. Before `learningStarts`, takes just one rollout. */
   iterate(steps: number, rateFactor: number): Iteration {
     const iteration = this.update.begin(steps, rateFactor)
-    iteration.othersSteps = this.sharing?.heard() ?? 0
-    this.#intake.pay(iteration.othersSteps)
-    const isDue = this.#intake.collect(this.parameters)
-    if (this.#intake.hadBadReward()) this.update.skip('reward')
-    const { criticWarmupSteps, learningStarts } = this.#settings
-    if (isDue) this.#descend(criticWarmupSteps > 0 && steps < learningStarts + criticWarmupSteps)
+    const { criticWarmupSteps, learningStarts } = this.settings
+    if (this.collect()) this.#descend(criticWarmupSteps > 0 && steps < learningStarts + criticWarmupSteps)
     return iteration
   }
 
   tune(hyperparameters: object): void {
-    const own = Object.assign(this.#settings, hyperparameters)
-    this.#targetEntropy = own.targetEntropy ?? own.entropyPerAction * (this.#noise.length / own.batchSize)
-    this.#intake.tune(own)
-    this.#units.gamma = own.gamma
+    this.#units.gamma = Object.assign(this.settings, hyperparameters).gamma
   }
 
-  get goalWarning(): Algorithm['goalWarning'] {
-    return this.#replay.hindsight?.realSteps.warning
-  }
-
-  statistics(): Record<string, number> {
+  override statistics(): Record<string, number> {
     const last = this.#last
-    const slots = this.sharing?.ownSlots ?? this.#replayed.slots
-    const statistics: Record<string, number> = {
+    return {
       'train/actor_loss': last.actorLoss,
       'train/critic_loss': last.criticLoss,
       'train/ent_coef': last.temperature,
       'train/entropy_loss': last.logProb,
       ...this.update.statistics(),
-      'replay/size': this.#replay.size,
-      'replay/sample_age': this.#intake.updates === 0 ? 0 : this.#replay.meanAge(slots),
+      ...super.statistics(),
     }
-    this.sharing?.describe(statistics)
-    return statistics
   }
 
-  state(fields: StateFields, replay: boolean): void {
-    this.#intake.state(fields, replay)
+  override state(fields: StateFields, replay: boolean): void {
+    super.state(fields, replay)
     this.#criticStatistics.state(fields)
-  }
-
-  dispose(): void {
-    this.#source.stop()
-    this.#goals?.close()
-    this.network.dispose()
   }
 
   /** Makes one update. With `criticsOnly`, the actor and the temperature get no gradient. */
   #descend(criticsOnly: boolean): void {
     const { network, parameters, target, update } = this
-    const { actorPeriod, targetShare } = this.#settings
+    const { actorPeriod, targetShare } = this.settings
     const last = this.#last
-    if (this.sharing === null) this.#replay.sample(this.#draws, 0, this.#replayed)
-    else this.sharing.sample(this.#draws, 0)
-    this.#demonstrated?.sample(this.#draws)
+    this.sample(0)
     this.#scaling?.apply(this.#bothObservations)
     this.#units.apply(this.#batch.rewards, this.#batch.discounts)
     this.#criticsGradient(criticsOnly)
     const withActor = !criticsOnly && update.optimiser.count % actorPeriod === 0
     if (withActor) this.#actorGradient()
-    if (!update.accepts(last.criticLoss + (withActor ? last.actorLoss : 0)) || !update.apply(this.#gradient)) return
+    if (!update.accepts(last.criticLoss + (withActor ? last.actorLoss : 0)) || !update.apply(this.gradient)) return
     network.follow(target, parameters, targetShare)
     this.#criticStatistics.track()
-    this.#intake.updates++
+    this.updates++
   }
 
   /**
@@ -244,10 +168,11 @@ export class SAC implements Algorithm {
       const dQ = critics.outputGradient(name).fill(0, rows)
       last.criticLoss += criticLoss(critics.output(name).subarray(0, rows), this.#targets, dQ.subarray(0, rows))
     }
-    const temperatureSlope = temperatureGradient(this.#logProbs, this.#targetEntropy)
+    const targetEntropy = this.settings.targetEntropy ?? this.settings.entropyPerAction * (actions.length / rows)
+    const temperatureSlope = temperatureGradient(this.#logProbs, targetEntropy)
     critics.outputGradient('logTemperature')[0] = holdsTemperature ? 0 : temperatureSlope
-    critics.backward(this.parameters, inputs, batch, this.#gradient)
-    last.logProb = -temperatureSlope - this.#targetEntropy
+    critics.backward(this.parameters, inputs, batch, this.gradient)
+    last.logProb = -temperatureSlope - targetEntropy
   }
 
   /** Computes the actor's gradient. It must run after `#criticsGradient`, whose batch statistics it reuses. */
@@ -257,8 +182,8 @@ export class SAC implements Algorithm {
     const critics = this.#critics
     const rows = this.#logProbs.length
     const { temperature } = this.#last
-    const position = { scheduleSteps: this.update.scheduleSteps, updates: this.#intake.updates }
-    this.#demonstrated?.sampleForActor(this.#draws, this.#scaling, position)
+    const position = { scheduleSteps: this.update.scheduleSteps, updates: this.updates }
+    this.demonstrated?.sampleForActor(this.draws, this.#scaling, position)
     this.#act(observations)
     critics.actions.set(this.#acted)
     critics.forwardHeld(parameters, observations, rows)
@@ -267,15 +192,15 @@ export class SAC implements Algorithm {
     const dActions = critics.actionGradient(parameters, rows)
     const [dMean, dLogStd] = [network.outputGradient('mean'), network.outputGradient('logStd')]
     squashedGradient(network.output('mean'), network.output('logStd'), this.#noise, dActions, temperature / rows, dMean, dLogStd)
-    this.#demonstrated?.imitateActions(network.output('mean'), dActions, dMean, position)
-    network.backward(parameters, observations, rows, this.#gradient)
+    this.demonstrated?.imitateActions(network.output('mean'), dActions, dMean, position)
+    network.backward(parameters, observations, rows, this.gradient)
   }
 
   /** Samples one action per observation into `#acted`, with its log-density in `#logProbs`. */
   #act(observations: Float32Array): void {
     const { network } = this
     network.forward(this.parameters, observations, this.#logProbs.length)
-    drawNoise(this.#draws, this.#noise)
+    drawNoise(this.draws, this.#noise)
     squashedSample(network.output('mean'), network.output('logStd'), this.#noise, this.#acted, this.#logProbs)
   }
 }
