@@ -5,13 +5,14 @@
 
 import type { Arena, EngineNetwork, Memory } from '../../engines/engine.ts'
 import type { Experience } from '../collect/experience.ts'
+import { Remembered } from '../networks/memory.ts'
 
 export class Sequences {
   readonly #network: EngineNetwork
   readonly #units: number
   readonly #begins: Uint8Array
   /** The recurrent state after each row [rows, units]. */
-  readonly #states: Float32Array
+  readonly #after: Remembered
 
   /** Returns null if the network is not recurrent. `rows` is the size of a rollout. */
   static of(network: EngineNetwork, rows: number): Sequences | null {
@@ -23,7 +24,7 @@ export class Sequences {
     this.#network = network
     this.#units = units
     this.#begins = new Uint8Array(rows)
-    this.#states = new Float32Array(rows * units)
+    this.#after = Remembered.of(network, rows)!
   }
 
   /** The initial state and episode starts for a forward pass over the whole rollout. The next call overwrites the returned `begins`. */
@@ -42,10 +43,10 @@ export class Sequences {
   ends(parameters: Arena, experience: Experience): { readonly last: Memory; readonly finals: Memory } {
     const units = this.#units
     const { observations, truncated, shape } = experience
-    this.#network.forward(parameters, observations, truncated.length, { ...this.whole(experience), every: this.#states })
-    const rows = [...truncated.keys()].filter((row) => truncated[row] === 1)
-    const finals = new Float32Array(rows.length * units)
-    for (const [i, row] of rows.entries()) finals.set(this.#states.subarray(row * units, (row + 1) * units), i * units)
-    return { last: { states: this.#states.subarray((truncated.length - shape.environments) * units) }, finals: { states: finals } }
+    this.#network.forward(parameters, observations, truncated.length, { ...this.whole(experience), every: this.#after.states })
+    return {
+      last: { states: this.#after.states.subarray((truncated.length - shape.environments) * units) },
+      finals: this.#after.ahead(truncated),
+    }
   }
 }

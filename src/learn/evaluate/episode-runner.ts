@@ -22,15 +22,14 @@ import { choicesOf, sampleAction } from '../../envs/spaces.ts'
 import type { VectorBuffers } from '../../envs/types.ts'
 import type { Moments } from '../../envs/wrappers/moments.ts'
 import { noMoments } from '../../envs/wrappers/moments.ts'
-import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import type { Random } from '../../ports/random.ts'
+import { greedyCategorical } from '../maths/distributions.ts'
 import { forbid } from '../maths/masks.ts'
-import { bestAction } from '../maths/q-losses.ts'
-import type { Actions } from '../networks/heads/head.ts'
+import type { ActingHead, Actions } from '../networks/heads/head.ts'
 import { Remembered } from '../networks/memory.ts'
 import { requireDiscrete } from '../networks/networks.ts'
-import { createActingHead, forbidChoices, requireOutput } from '../networks/policy-head.ts'
+import { createActingHead, requireOutput } from '../networks/policy-head.ts'
 import type { PlayedVector } from './match.ts'
 
 /** The part of a replica that acts. */
@@ -44,10 +43,11 @@ export interface ActingReplica {
 export class EpisodeRunner {
   readonly environment: PlayedVector
   readonly network: EngineNetwork
-  readonly policy: ActingPolicy
+  readonly policy: ActingHead
   /** The actions of the last step, as sampled. */
   readonly actions: Actions
   readonly running: RunningEpisodes
+  readonly #isValueBased: boolean
   readonly #parameters: Arena
   /** Buffers for the parameters and actions of an opponent that is an earlier snapshot of the policy, allocated when one first plays. */
   #snapshot: { readonly parameters: Arena; readonly actions: Actions } | null = null
@@ -62,13 +62,16 @@ export class EpisodeRunner {
    */
   constructor(environment: PlayedVector, network: NetworkSpec, engine: Engine, ended: EpisodeEnd) {
     if (environment.movers !== undefined && environment.match === undefined) throw new Error('a game is played through playedVector')
-    const { count } = environment
+    const { count, actionSpace } = environment
     for (const moments of environment.moments) moments.frozen = true
     this.environment = environment
     this.network = engine.build(actingPart(network), count)
     this.#parameters = this.network.allocate()
     this.#remembered = Remembered.of(this.network, count)
-    this.policy = actingPolicy(this.network, environment)
+    this.#isValueBased = this.network.outputs.some(({ name }) => name === 'advantage')
+    this.policy = this.#isValueBased
+      ? greedyHead(this.network, requireDiscrete(actionSpace))
+      : createActingHead(this.network, actionSpace, count)
     this.actions = this.policy.allocate(count)
     this.running = new RunningEpisodes(count, ended)
     this.#out = allocateBuffers(environment)
@@ -113,7 +116,7 @@ export class EpisodeRunner {
   /** Chooses actions from the last `observe`, and steps all rows. With a null `random`, the actions are greedy. */
   step(random: Random | null): void {
     const { environment, policy, actions } = this
-    policy.act(random, actions)
+    this.#act(random, actions)
     environment.match?.reply(actions, this.#snapshotActions(random))
     this.#execute(policy.executable(actions))
   }
@@ -131,6 +134,14 @@ export class EpisodeRunner {
     this.#execute(actions)
   }
 
+  /** Writes one allowed action per row of the last forward pass. */
+  #act(random: Random | null, actions: Actions): void {
+    const { network, policy, environment } = this
+    if (environment.actionMasks) forbid(network.output(this.#isValueBased ? 'advantage' : 'logits'), environment.actionMasks.observations)
+    if (random === null || !policy.samples) policy.greedy(actions)
+    else policy.sample(random, actions)
+  }
+
   #execute(actions: Actions): void {
     const { environment } = this
     const { rewards, terminated, truncated } = this.#out
@@ -144,7 +155,7 @@ export class EpisodeRunner {
     if (!this.#hasSnapshot) return null
     const { parameters, actions } = this.#snapshot!
     this.network.forward(parameters, this.#out.observations, this.environment.count)
-    this.policy.act(random, actions)
+    this.#act(random, actions)
     return actions
   }
 
@@ -154,41 +165,15 @@ export class EpisodeRunner {
   }
 }
 
-interface ActingPolicy {
-  /** True if the policy can sample its actions, so that acting greedily gives different behaviour. */
-  readonly samples: boolean
-  allocate(rows: number): Actions
-  /** Writes one allowed action per row of the last forward pass. With a null `random`, the actions are greedy. */
-  act(random: Random | null, actions: Actions): void
-  executable(actions: Actions): Actions
-}
-
-/** A greedy policy if the network has the `advantage` output of value-based algorithms, otherwise the network's policy head. */
-function actingPolicy(network: EngineNetwork, { actionMasks, actionSpace, count }: WrappedVector): ActingPolicy {
-  const masks = actionMasks?.observations ?? null
-  if (network.outputs.some(({ name }) => name === 'advantage')) {
-    const choices = requireDiscrete(actionSpace)
-    requireOutput(network, 'advantage', choices)
-    return {
-      samples: false,
-      allocate: (rows) => new Int32Array(rows),
-      act: (_, actions) => {
-        const advantages = network.output('advantage')
-        if (masks !== null) forbid(advantages, masks)
-        for (let row = 0; row < actions.length; row++) actions[row] = bestAction(advantages, row * choices, choices)
-      },
-      executable: (actions) => actions,
-    }
-  }
-  const policy = createActingHead(network, actionSpace, count)
+/** The head of value-based algorithms, which takes the action with the largest `advantage`. */
+function greedyHead(network: EngineNetwork, choices: number): ActingHead {
+  requireOutput(network, 'advantage', choices)
+  const greedy = (actions: Actions): void => greedyCategorical(network.output('advantage'), choices, actions as Int32Array)
   return {
-    samples: policy.samples,
-    allocate: (rows) => policy.allocate(rows),
-    act(random, actions) {
-      forbidChoices(network, masks)
-      if (random === null || !policy.samples) policy.greedy(actions)
-      else policy.sample(random, actions)
-    },
-    executable: (actions) => policy.executable(actions),
+    samples: false,
+    greedy,
+    sample: (_, actions) => greedy(actions),
+    allocate: (rows) => new Int32Array(rows),
+    executable: (actions) => actions,
   }
 }

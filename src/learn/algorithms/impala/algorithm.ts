@@ -12,6 +12,7 @@ import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { Space } from '../../../envs/types.ts'
 import type { Progress } from '../../../ports/learner.ts'
 import { exp } from '../../../util/maths.ts'
+import { sumOf } from '../../../util/numbers.ts'
 import { experienceShape } from '../../collect/collector.ts'
 import { Episodes } from '../../collect/episodes.ts'
 import type { Experience, ExperienceSource } from '../../collect/experience.ts'
@@ -203,8 +204,7 @@ export class Impala implements Algorithm {
     const remembered = this.#sequences?.ends(parameters, experience)
     network.forward(parameters, lastObservations, count, remembered?.last)
     nextValues.set(network.output('value'), nextValues.length - count)
-    let finals = 0
-    for (let i = 0; i < truncated.length; i++) finals += truncated[i]!
+    const finals = sumOf(truncated)
     if (finals === 0) return
     network.forward(parameters, finalObservations.subarray(0, finals * shape.observationSize), finals, remembered?.finals)
     const values = network.output('value')
