@@ -124,8 +124,8 @@ after(() => rmSync(folder, { recursive: true, force: true }))
 
 /** What the compiler says of programs and of all types that they lead to. */
 function checked(project: string, module: 'nodenext' | 'esnext', programs: readonly string[]): string {
-  const options = ['--noEmit', '--strict', '--skipLibCheck', 'false', '--target', 'es2023', '--types', 'node', '--allowImportingTsExtensions']
-  const modules = ['--module', module, '--moduleResolution', module === 'nodenext' ? module : 'bundler']
+  const options = ['--noEmit', '--strict', '--skipLibCheck', 'false', '--target', 'es2023', '--types', 'node']
+  const modules = ['--module', module, '--moduleResolution', module === 'nodenext' ? module : 'bundler', '--allowImportingTsExtensions']
   return run(process.execPath, [COMPILER, ...options, ...modules, '--typeRoots', join(root, 'node_modules/@types'), ...programs], project)
 }
 
