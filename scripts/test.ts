@@ -7,10 +7,11 @@ import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { run } from 'node:test'
 import { spec, tap } from 'node:test/reporters'
+import { inBatches } from '../test/support/batches.ts'
 import { filesOf, filesUnder, ROOT, TIERS } from '../test/support/tiers.ts'
 import { installTools } from '../test/support/tools.ts'
 
-/** For one file on two cores with much else to do; it only ends what hangs. */
+/** For one file or batch on two cores with much else to do; it only ends what hangs. */
 const FILE_TIMEOUT_MS = 900_000
 
 const STRIP_CACHE = join(ROOT, 'src/platform/node/strip-cache.cjs')
@@ -25,8 +26,9 @@ if (tier !== 'quick') installTools()
 process.chdir(ROOT)
 const { keepStripped } = createRequire(import.meta.url)(STRIP_CACHE) as { keepStripped(paths: readonly string[]): void }
 keepStripped(['src', 'scripts', 'test'].flatMap(filesUnder).filter((path) => path.endsWith('.ts')))
+const programs = tier === 'quick' ? inBatches(files) : files
 const events = run({
-  files,
+  files: programs,
   // One more than there are cores, since some files mostly wait. Slow tests have deadlines and get the machine to themselves.
   concurrency: tier === 'quick' ? availableParallelism() + 1 : 1,
   timeout: FILE_TIMEOUT_MS,
@@ -43,7 +45,7 @@ events.on('test:pass', ({ skip, name, file }) => {
 let ran = 0
 events.on('test:complete', ({ skip, name, details }) => {
   // The runner reports a file as a test of that name, also where it holds none.
-  if (!skip && details.type !== 'suite' && !files.includes(name)) ran++
+  if (!skip && details.type !== 'suite' && !programs.includes(name)) ran++
 })
 events.on('end', () => {
   if (ran > 0) return

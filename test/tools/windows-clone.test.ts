@@ -1,7 +1,7 @@
 /** What a clone needs on Windows: LF in its files, npm scripts that cmd runs, and a test run that fails where no test ran. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { scratchFolder } from '../support/scratch.ts'
@@ -21,12 +21,15 @@ test('no npm script has what only sh understands: single quotes, variables, patt
   )
 })
 
-test('a run of the tests takes a path with backslashes, and fails where no test ran', () => {
+test('a run of the tests takes a path with backslashes, and fails where no test ran or a file of a batch cannot load', () => {
   const clone = scratchFolder()
-  const needed = ['scripts/test.ts', 'test/support/tiers.ts', 'test/support/tools.ts', 'test/package.json', 'package.json']
+  const support = ['batches', 'scratch', 'tiers', 'tools'].map((name) => `test/support/${name}.ts`)
+  const needed = ['scripts/test.ts', ...support, 'test/package.json', 'package.json']
   for (const path of [...needed, 'src/platform/node/strip-cache.cjs']) cpSync(join(ROOT, path), join(clone, path))
-  const run = (text: string) => {
-    writeFileSync(join(clone, 'test/one.test.ts'), `import { test } from 'node:test'\n${text}`)
+  const run = (...texts: string[]) => {
+    mkdirSync(join(clone, 'test/one'), { recursive: true })
+    for (const [i, text] of texts.entries())
+      writeFileSync(join(clone, `test/one/${i}.test.ts`), `import { test } from 'node:test'\n${text}`)
     const env = { ...process.env, NODE_TEST_CONTEXT: undefined }
     return spawnSync(process.execPath, ['scripts/test.ts', 'quick', 'test\\one'], { cwd: clone, env, encoding: 'utf8' })
   }
@@ -35,6 +38,13 @@ test('a run of the tests takes a path with backslashes, and fails where no test 
   const empty = run('')
   assert.equal(empty.status, 1)
   assert.match(empty.stderr, /No test ran/)
+  const batch = run(
+    "test('first', () => new Promise((resolve) => setTimeout(resolve, 50)).then(() => { globalThis.ended = true }))",
+    "throw new Error('broken')",
+    "if (globalThis.ended) test('loaded after the first has ended', () => {})",
+  )
+  assert.equal(batch.status, 1)
+  assert.match(batch.stdout, /not ok 2 - test\/one\/1.test.ts.* ok 1 - loaded after the first has ended/s)
 })
 
 test("the manual's commands mean the same in sh, cmd and PowerShell", () => {
