@@ -1,4 +1,4 @@
-/** PPO's defaults learn the same whenever rewards are paid, and learn from rare ones. test/learn/invariance.test.ts has the changes of units. */
+/** PPO's defaults learn the same whenever rewards are paid, and learn from rare ones. invariance.test.ts has the changes of units. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { registerEnv } from '../../../src/envs/registry.ts'

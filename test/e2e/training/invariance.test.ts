@@ -1,7 +1,7 @@
 /** What does not change the best policy does not change what the defaults learn. */
 import assert from 'node:assert/strict'
 import { before, describe, test } from 'node:test'
-import { type Changes, GOOD_SCORE, tankScore } from '../support/tank.ts'
+import { type Changes, GOOD_SCORE, tankScore } from '../../support/tank.ts'
 
 /** Scores within this distance are the same: it is under a tenth of what there is to learn. */
 const SAME = 0.02
