@@ -43,10 +43,7 @@ export function engineContract(name: string, create: () => Promise<Engine>): voi
         test(`${title}, ${batch} rows: outputs and gradients of the reference`, () => {
           const network = engine.build(spec, batch)
           const job = prepare(spec, network, batch)
-          const { outputs, gradient: expected } = computedOnce(`${title}, ${batch} rows`, () => {
-            const reference = referencePass(spec, job.parameters, job.observations, batch)
-            return { outputs: reference.outputs, gradient: reference.backward(job.outputGradients) }
-          })
+          const { outputs, gradient: expected } = referenceOf(spec, job, batch)
           network.forward(job.arena, job.observations, batch)
           for (const { name } of network.outputs) close(network.output(name), outputs.get(name)!, TOLERANCE, name)
           const gradient = backward(network, job, batch)
@@ -191,13 +188,13 @@ export function engineContract(name: string, create: () => Promise<Engine>): voi
       const otherJob = prepare(spec, other, 4, 99)
       for (const batch of [17, 1, 16, 3]) {
         const job = prepare(spec, network, batch)
-        const reference = referencePass(spec, job.parameters, job.observations, batch)
+        const reference = referenceOf(spec, job, batch)
         network.forward(job.arena, job.observations, batch)
         other.forward(otherJob.arena, otherJob.observations, 4)
         assert.equal(network.output('logits').length, batch * 6)
         assert.equal(network.outputGradient('value').length, batch)
         close(network.output('logits'), reference.outputs.get('logits')!, TOLERANCE, 'logits')
-        close(backward(network, job, batch), reference.backward(job.outputGradients), TOLERANCE, 'gradient')
+        close(backward(network, job, batch), reference.gradient, TOLERANCE, 'gradient')
       }
       network.dispose()
       other.dispose()
@@ -266,10 +263,18 @@ export function engineContract(name: string, create: () => Promise<Engine>): voi
 
 const references = new Map<string, unknown>()
 
-/** What the reference says of a case does not depend on the engine, and takes longer than the engines do. */
+/** A case's parameters and reference values do not depend on the engine, and take longer than the engines do. */
 function computedOnce<T>(what: string, compute: () => T): T {
   if (!references.has(what)) references.set(what, compute())
   return references.get(what) as T
+}
+
+/** The reference's outputs and gradient for a job that was prepared with the default seed. */
+function referenceOf(spec: NetworkSpec, job: Job, batch: number) {
+  return computedOnce(`${JSON.stringify(spec)}, ${batch} rows`, () => {
+    const reference = referencePass(spec, job.parameters, job.observations, batch)
+    return { outputs: reference.outputs, gradient: reference.backward(job.outputGradients) }
+  })
 }
 
 interface Job {
@@ -280,7 +285,7 @@ interface Job {
 }
 
 function prepare(spec: NetworkSpec, network: EngineNetwork, batch: number, seed = 5): Job {
-  const parameters = someParameters(spec, seed)
+  const parameters = computedOnce(JSON.stringify([spec, seed]), () => someParameters(spec, seed)).slice()
   const arena = network.allocate()
   network.write(arena, parameters)
   const observations = someValues(batch * layout(spec).inputSize, -1, 1, seed)
@@ -309,7 +314,7 @@ function close(actual: ArrayLike<number>, expected: ArrayLike<number>, tolerance
   for (let i = 0; i < expected.length; i++) scale = Math.max(scale, Math.abs(expected[i]!))
   for (let i = 0; i < expected.length; i++) {
     const error = Math.abs(actual[i]! - expected[i]!)
-    assert.ok(error <= tolerance * scale, `${what}[${i}] is ${actual[i]}, not ${expected[i]} (relative error ${error / scale})`)
+    if (!(error <= tolerance * scale)) assert.fail(`${what}[${i}] is ${actual[i]}, not ${expected[i]} (relative error ${error / scale})`)
   }
 }
 

@@ -41,7 +41,7 @@ for (const kernels of BUILDS) {
         const expected = exact(x[i]!)
         for (let lane = 0; lane < 16; lane++) {
           const error = Math.abs(y[16 * i + lane]! - expected)
-          assert.ok(error <= bound(expected), `${activation}(${x[i]}) is ${y[16 * i + lane]}, not ${expected}`)
+          if (!(error <= bound(expected))) assert.fail(`${activation}(${x[i]}) is ${y[16 * i + lane]}, not ${expected}`)
         }
       }
     })

@@ -23,7 +23,7 @@ test('push-sum: whatever is on its way, no weight and no parameter is lost; all 
   const swarm = new VirtualSwarm()
   const ids: string[] = []
   const options = { waitForPeers: 60, pace: 'driven', view: () => ids } as const
-  const peers = [await swarm.add({ ...options, flags: { strategy: 'push-sum' } })]
+  const peers = [await swarm.add({ ...options, set: { layers: 16 }, flags: { strategy: 'push-sum' } })]
   for (let i = 1; i < 5; i++) peers.push(await swarm.add({ ...options, join: peers[0]!.network.addresses() }))
   for (const [i, a] of peers.entries()) {
     for (const b of peers.slice(i + 1)) await swarm.during(a.network.dial(b.network.addresses()[0]!, new AbortController().signal))

@@ -13,13 +13,16 @@ import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
 
 const secret = new Uint8Array(16).fill(7)
 const roster = { name: null, swarmKeyFile: null, peers: [] }
-const SLOW = { updateMs: 2_000, sliceUpdates: 1 }
+const SLOW = { updateMs: 2_000, sliceUpdates: 1, set: { minPeriodMs: 2_000 } }
 
 /** Three peers of a run with normalisers; the last has no secret. `change` is applied to what a peer serves. */
 async function three() {
   const swarm = new VirtualSwarm()
   const add = async (name: string, own: Uint8Array | null, first?: VirtualPeer) => {
-    const how = first === undefined ? { wrappers: [{ id: 'normaliseObservations', options: {} }] } : { join: first.network.addresses() }
+    const how =
+      first === undefined
+        ? { set: { ...SLOW.set, layers: 8 }, wrappers: [{ id: 'normaliseObservations', options: {} }] }
+        : { join: first.network.addresses() }
     const member = await swarm.add({ ...SLOW, ...how, credential: { secret: own, name } })
     const { peer, ports, keeper } = member
     const served = { change: (checkpoint: Checkpoint) => checkpoint }

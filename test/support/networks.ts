@@ -116,5 +116,7 @@ export function someParameters(spec: NetworkSpec, seed: number): Float32Array {
 /** Uniform in [low, high). */
 export function someValues(length: number, low: number, high: number, seed: number): Float32Array {
   const random = seededRandom(seed, 'some values')
-  return Float32Array.from({ length }, () => low + (high - low) * random.uniform())
+  const values = new Float32Array(length)
+  for (let i = 0; i < length; i++) values[i] = low + (high - low) * random.uniform()
+  return values
 }

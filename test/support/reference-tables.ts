@@ -12,7 +12,13 @@ export function tableReference(spec: NetworkSpec) {
     const weights = (name: string) => parameters.subarray(slices.get(name)!.offset).subarray(0, slices.get(name)!.length)
     const dense = (name: string, x: readonly number[]) => {
       const [kernel, bias] = [weights(`${name}/kernel`), weights(`${name}/bias`)]
-      return Array.from(bias, (sum, unit) => x.reduce((total, value, i) => total + value * kernel[i * bias.length + unit]!, sum))
+      const sums: number[] = []
+      for (let unit = 0; unit < bias.length; unit++) {
+        let sum = bias[unit]!
+        for (let i = 0; i < x.length; i++) sum += x[i]! * kernel[i * bias.length + unit]!
+        sums.push(sum)
+      }
+      return sums
     }
     const chain = (prefix: string, layers: readonly LayerSpec[], input: number[]) =>
       layers.reduce((x, layer, i) => {

@@ -6,7 +6,7 @@ import { MAX_MANIFEST_DEPTH, MAX_MANIFEST_TEXT } from '../../src/wire/limits.ts'
 import type { Manifest } from '../../src/wire/manifest.ts'
 import { decodeManifest, encodeManifest, requireOwn, runId } from '../../src/wire/manifest.ts'
 import { EXAMPLE_MANIFEST } from '../support/manifest.ts'
-import { accepts, refusal, survivesDamage } from '../support/refusal.ts'
+import { accepts, refusal } from '../support/refusal.ts'
 
 const bytes = encodeManifest(EXAMPLE_MANIFEST)
 
@@ -137,8 +137,8 @@ test('reserved keys, infinite numbers and huge integers are refused', () => {
   assert.equal(refusal(() => decodeManifest(forged({ environment: { id: 'x', version: '1', options: poisoned } }))).code, 'bad_manifest')
 })
 
-test('any bytes and any damage give a manifest or a typed error', () => {
-  survivesDamage(bytes, decodeManifest)
+// fuzz.test.ts damages the bytes of the same manifest.
+test('any encoded value gives a manifest or a typed error', () => {
   fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 5 }), (value) => void accepts(decodeManifest, encode(value))),
     { numRuns: 500, seed: 2 },

@@ -29,12 +29,14 @@ function networkOf(input: number[], torso: LayerSpec[]): NetworkSpec {
   return { input, torso, heads, vectors: [] }
 }
 
+const countNonZero = (values: Float32Array) => values.reduce((count, value) => (value === 0 ? count : count + 1), 0)
+
 /** The output `a`, and the gradient of each tensor. */
-function pass(kernels: KernelBuild, spec: NetworkSpec, rows: number, { threads = 1 } = {}) {
+function pass(kernels: KernelBuild, spec: NetworkSpec, rows: number, { threads = 1, weights = someParameters(spec, 3) } = {}) {
   const network = createWasmEngine({ deterministic: false, kernels, threads }).build(spec, rows)
   const [parameters, gradient] = [network.allocate(), network.allocate()]
   const observations = someValues(network.inputs.length, -1, 1, 5)
-  network.write(parameters, someParameters(spec, 3))
+  network.write(parameters, weights)
   const flat = new Float32Array(network.parameterCount).fill(Number.NaN)
   // What an earlier pass left must not show.
   network.write(gradient, flat)
@@ -42,15 +44,16 @@ function pass(kernels: KernelBuild, spec: NetworkSpec, rows: number, { threads =
   for (const { name, size } of spec.heads) network.outputGradient(name).set(someValues(rows * size, -1, 1, 6))
   network.backward(parameters, observations, rows, gradient)
   network.read(gradient, flat)
-  assert.equal(gradient.data.filter((value) => value !== 0).length, flat.filter((value) => value !== 0).length, 'padding stays zero')
+  assert.equal(countNonZero(gradient.data), countNonZero(flat), 'padding stays zero')
   return [network.output('a').slice(), ...network.slices.map(({ offset, length }) => flat.subarray(offset, offset + length))]
 }
 
 function assertAgrees(spec: NetworkSpec, rows: number): void {
   const norm = (values: Float32Array) => Math.sqrt(values.reduce((sum, value) => sum + value * value, 0))
-  const expected = pass('deterministic', spec, rows)
+  const weights = someParameters(spec, 3)
+  const expected = pass('deterministic', spec, rows, { weights })
   for (const build of NATIVE_BUILDS) {
-    pass(build, spec, rows).forEach((values, tensor) => {
+    pass(build, spec, rows, { weights }).forEach((values, tensor) => {
       const error = norm(values.map((value, i) => value - expected[tensor]![i]!))
       assert.ok(error <= 1e-4 * norm(expected[tensor]!), `${build}, tensor ${tensor}: ${error}`)
     })
