@@ -15,6 +15,8 @@ const ALONE = [
   'test/cli/signals.test.ts',
   'test/contract/environment.test.ts',
   'test/engines/tfjs-installation.test.ts',
+  'test/engines/tfjs-native.test.ts',
+  'test/engines/tfjs-own.test.ts',
   'test/engines/tfjs.test.ts',
   'test/envs/registry.test.ts',
   'test/platform/browser/platform.test.ts',
