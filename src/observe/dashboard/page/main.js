@@ -184,7 +184,7 @@ function showInvitation(invitation) {
   // Programs join from within.
   const [paste, lan] = invitation.line.startsWith('join=')
     ? ['Add this to grapevine.Swarm(...) in another training loop', 'lan=True']
-    : ['Paste this into another terminal', '--lan']
+    : ['In a clone, type "npm run grapevine --" for "grapevine". Paste this into another terminal', '--lan']
   byId('invite-text').textContent = invitation.beyondThisMachine
     ? `${paste}, on a machine that reaches this one:`
     : `${paste} of this machine; to let others in, start with ${lan}:`
