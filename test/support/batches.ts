@@ -4,7 +4,6 @@
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { scratchFolder } from './scratch.ts'
 import { ROOT } from './tiers.ts'
@@ -42,12 +41,14 @@ export function inBatches(files: readonly string[]): string[] {
     .map(([name, batch]) => {
       if (batch.length === 1) return batch[0]!
       const program = join(folder, `${name}.mjs`)
-      writeFileSync(program, `import { runInTurn } from ${JSON.stringify(import.meta.url)}\nawait runInTurn(${JSON.stringify(batch)})\n`)
+      writeFileSync(program, inTurn(batch))
       return program
     })
 }
 
-/** Runs each file as a suite, which confines its hooks to its own tests. A file is loaded only after the previous one has ended. */
-export async function runInTurn(files: readonly string[]): Promise<void> {
-  for (const path of files) await describe(path, () => import(pathToFileURL(join(ROOT, path)).href))
+/** A program that runs each file as a suite, which confines its hooks. A file is loaded only after the previous one has ended. */
+function inTurn(files: readonly string[]): string {
+  const suite = (path: string) =>
+    `await describe(${JSON.stringify(path)}, () => import(${JSON.stringify(pathToFileURL(join(ROOT, path)))}))`
+  return ["import { describe } from 'node:test'", ...files.map(suite)].join('\n')
 }
