@@ -4,7 +4,7 @@ import { hasRole, USE } from './indexed.ts'
 import type { Options } from './options.ts'
 import { sourceOf } from './source.ts'
 
-/** The subfolder of a data folder for copies of files that an evaluation empties while training writes them. */
+/** The subfolder of a data folder for copies of files that a check or an evaluation empties. */
 export const COPIES_FOLDER = 'file-copies'
 
 /** The options for instances of `id` with this use. Instances without one are checks. */

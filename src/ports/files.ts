@@ -62,6 +62,6 @@ export interface InstanceUse {
   readonly yields?: boolean
   /** The file in which a worker names the first file that it shares with training. */
   readonly note?: string
-  /** The folder into which a file of training is copied before another instance empties it. */
+  /** The folder into which a file is copied before a check or an evaluation empties it. */
   readonly copies?: string
 }

@@ -9,6 +9,7 @@ import { checkEvalEnv } from '../daemon/eval-env/fit.ts'
 import { withInitialPolicy } from '../daemon/initial-policy.ts'
 import { withSurvey } from '../daemon/surveyed.ts'
 import { rankKernels } from '../engines/wasm/builds.ts'
+import { keepCopiesIn } from '../envs/python/file-copies.ts'
 import { endTemplate, startTemplate } from '../envs/python/life/template.ts'
 import { needsTyping } from '../envs/python/tasks/arguments.ts'
 import { isKnownTask } from '../envs/python/tasks/choose.ts'
@@ -80,6 +81,8 @@ async function resolveAndRun(
   const options = earlyOptions([inFile.set, onLine.set])
   if (typeof env === 'string' && namedSource(env) !== null) doing('Loading and checking the environment.')
   timeDescribedTasks()
+  const dataDir = [onLine.dataDir, onLine.resume, inFile.dataDir].find((value) => typeof value === 'string')
+  if (dataDir !== undefined) keepCopiesIn(dataDir)
   if (typeof env === 'string' && namedSource(env)?.inPython) startTemplate(options.python)
   const creates = command === 'start' && (onLine.resume ?? inFile.resume ?? false) === false
   const own = await ownEnvironment(env, options, creates, { surveys: creates }).catch(told(faults, ['env']))

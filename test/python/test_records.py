@@ -1,10 +1,11 @@
-"""An environment's files are real, and those of training survive checks and evaluations."""
+"""An environment's files are real, and Grapevine never undoes a change to them."""
 
 import json
+import mmap
 import os
+import socket
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 import gymnasium as gym
@@ -66,35 +67,63 @@ class Files(WithOutput):
         self.assertIn(says, process.stdout.readline() or process.stderr.read())
         return process
 
-    def test_changes_are_real_and_are_put_back_even_after_a_kill(self):
-        before = {name: f"trained {name}" for name in [*"abcdef", "g/h"]}
-        for name, text in before.items():
-            (self.out / name).write_text(text)
+    def test_changes_stay_even_after_a_kill_and_what_they_destroy_is_copied_first(self):
         for is_killed in (False, True):
-            with self.worker(CHANGES) as check:
-                self.assertEqual(contents(self.out), {"a": "trained a!", "b": "new", "c": "Trained c", "f": "trained e", "new.log": "!"})
+            copies = self.folder / f"copies-{is_killed}"
+            (self.out / "g").mkdir(exist_ok=True)
+            (self.out / "new.log").unlink(missing_ok=True)
+            for name in [*"abcdef", "g/h"]:
+                (self.out / name).write_text(f"trained {name}")
+            with self.worker(CHANGES, copies=str(copies)) as check:
                 if is_killed:
                     check.kill()
-            deadline = time.monotonic() + 30
-            while is_killed and list(self.folder.glob(".grapevine/.files/*/entries/*")) and time.monotonic() < deadline:
-                time.sleep(0.05)
-            self.assertEqual(contents(self.out), before)
+                said = check.communicate()[1]
+            self.worker("").communicate()
+            self.assertEqual(contents(self.out), {"a": "trained a!", "b": "new", "c": "Trained c", "f": "trained e", "new.log": "!"})
+            self.assertEqual(sorted(contents(copies).values()), [f"trained {name}" for name in [*"bdef", "g/h"]])
+            self.assertEqual([said.count(str(copies / name)) for name in contents(copies)], [1] * 5)
 
-    def test_the_next_worker_puts_back_what_nobody_could_and_keeps_what_it_replaces(self):
-        (self.out / "a").write_text("trained")
-        with self.worker("open('a', 'w'); guards[0].restorer.kill()") as check:
-            check.kill()
-        (self.out / "a").write_text("edited")
-        with self.worker(""):
-            self.assertEqual(contents(self.out), {"a": "trained"})
-        self.assertEqual([path.read_text() for path in self.folder.glob(".grapevine/.files/*/replaced/*/a")], ["edited"])
+    def test_another_program_appends_to_and_maps_the_files_and_loses_nothing(self):
+        (self.out / "data").write_bytes(b"0000")
+        code = "import numpy; data = numpy.memmap('data'); open('log', 'a').write('e')"
+        with open(self.out / "log", "ab", buffering=0) as log, open(self.out / "data", "r+b") as file, mmap.mmap(file.fileno(), 0) as data:
+            for at, (role, is_killed) in enumerate([("check", False), ("train", False), ("eval", False), ("check", True)]):
+                with self.worker(code, role=role) as worker:
+                    log.write(b"p")
+                    data[at] = ord("1")
+                    if is_killed:
+                        worker.kill()
+            self.worker("").communicate()
+        self.assertEqual(contents(self.out), {"log": "ep" * 4, "data": "1111"})
 
-    def test_the_last_of_several_workers_puts_a_file_back(self):
-        (self.out / "a").write_text("trained")
-        with self.worker("open('a', 'a').write('1')"):
-            self.worker("open('a', 'w').write('2')").communicate()
-            self.assertEqual(contents(self.out), {"a": "2"})
+    def test_a_default_evaluation_maps_the_data_of_training(self):
+        (self.out / "data").write_bytes(b"0000")
+        with self.worker("open('data', 'r+b')", role="train"):
+            self.assertEqual(self.worker("open('data', 'r+b')", role="eval", yields=True).communicate()[1], "")
+
+    def test_a_default_evaluation_also_yields_after_training(self):
+        self.worker("open('a', 'w').write('trained')", role="train").communicate()
+        self.worker("open('a', 'w')", "{role}", role="eval", yields=True).communicate()
         self.assertEqual(contents(self.out), {"a": "trained"})
+
+    def test_the_output_of_a_check_is_copied_only_if_it_has_changed_since(self):
+        copies = self.folder / "copies"
+        for edit in ("", "", " and edited", ""):
+            self.worker("open('a', 'w').write('checked')", copies=str(copies)).communicate()
+            if edit:
+                (self.out / "a").write_text(f"checked{edit}")
+        self.assertEqual(list(contents(copies).values()), ["checked and edited"])
+
+    def test_copies_that_0_5_0_left_are_named_once_and_stay(self):
+        left = self.folder / ".grapevine" / ".files" / socket.gethostname()
+        entry = {"path": str(self.out / "a"), "writers": ["1-1"], "training": None, "before": [3, 0], "is_temporary": False}
+        for kind, text in (("entries", json.dumps(entry)), ("saved", "old")):
+            (left / kind).mkdir(parents=True)
+            (left / kind / "0f").write_text(text)
+        (self.out / "a").write_text("edited")
+        first, second = (self.worker("").communicate()[1] for _ in range(2))
+        self.assertIn(f"a copy of {self.out / 'a'} at {left / 'saved' / '0f'}", first)
+        self.assertEqual((second, contents(self.out), contents(left / "saved")), ("", {"a": "edited"}, {"0f": "old"}))
 
     def test_beside_training_an_evaluation_yields_or_copies_first(self):
         copies, emptying = self.folder / "copies", "open('a', 'w'); open('a', 'w')"
@@ -140,8 +169,20 @@ class Runs(WithOutput):
             policy = self.trained(logging_to(self.out, "w"), 2_048)
         (warning,) = [line for line in logs.output if "valuation" in line]
         self.assertRegex(warning, r"0\.csv, so they do not run.*\{role\}")
-        self.assertEqual((policy.summary.source, policy.evaluate(2).mean), ("training", 4))
         self.assertEqual([contents(self.out)[name] for name in ("0.csv", "1.csv")], ["." * 1_024] * 2)
+        self.assertEqual((policy.summary.source, policy.evaluate(2).mean), ("training", 4))
+        self.assertEqual(list(contents(self.folder / "run" / "file-copies").values()), ["." * 1_024] * 2)
+
+    def test_a_log_that_an_argument_names_does_not_block_continuing_and_is_copied_before_the_check(self):
+        logged, log = logging_to(self.out, "w"), str(self.out / "0.csv")
+
+        def make(n, path):
+            return logged(n)
+
+        for _ in range(2):
+            policy = self.trained(make, 256, horizon_steps=512, env_kwargs={"path": log})
+        self.assertEqual(policy.summary.steps, 512)
+        self.assertEqual(list(contents(self.folder / "run" / "file-copies").values())[:1], ["." * 128])
 
     def test_each_role_has_its_own_log(self):
         self.trained(logging_to(self.out, "a"), 256, eval_every=256, env_kwargs={"name": "{role}"})

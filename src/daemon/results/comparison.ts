@@ -4,8 +4,9 @@
  */
 
 import { join } from 'node:path'
-import { hasIndex } from '../../envs/indexed.ts'
+import { hasIndex, useOf } from '../../envs/indexed.ts'
 import { LOCAL_OPTIONS } from '../../envs/python/tasks/arguments.ts'
+import { usedFor } from '../../envs/role.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { instancesWithin } from '../../learn/collect/instances.ts'
 import type { EvaluationProgress } from '../../learn/evaluate/evaluate.ts'
@@ -134,7 +135,12 @@ async function playedFacts({ checkpoint, from }: RunCheckpoint, { path, choice =
     // Giving an evaluation environment allows evaluations in it, but a running peer may be using the simulators of {index}.
     if (!isAsked && (stored === null ? mayBeRealSystem(environment, manifest.algorithm) : hasIndex(environment.options)))
       throw new Error(REAL_SYSTEM)
-    return { facts: { ...played.facts, inEvalEnv: stored !== null }, differs: differences.length > 0 }
+    const yields = !isAsked && stored === null
+    const options = usedFor(environment.id, environment.options, { ...useOf(environment.options), yields })
+    return {
+      facts: { ...played.facts, environment: { ...environment, options }, inEvalEnv: stored !== null },
+      differs: differences.length > 0,
+    }
   }
   try {
     return playedIn(withLocalOptions(stored ?? {}, choice)).facts

@@ -10,6 +10,7 @@
 
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { keepCopiesIn } from '../../envs/python/file-copies.ts'
 import { plural } from '../../observe/format.ts'
 import { missingOf } from '../../observe/terminal/host-status.ts'
 import { askDaemon } from '../../platform/node/control.ts'
@@ -67,6 +68,7 @@ export async function updatedRun(request: RunRequest): Promise<UpdatedRun> {
 
 /** Needs no environment, except to compare policies. Throws as `updatedRun` does. */
 export async function chosenCheckpoint(of: WhichReplica, request: RunRequest): Promise<Chosen> {
+  keepCopiesIn(request.path)
   const storage = folderStorage(resolve(request.path))
   const found = await updatedRun(request)
   const { last, own, isLeftBehind, fetched } = found

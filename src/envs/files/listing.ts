@@ -7,6 +7,7 @@
 
 import { existsSync, realpathSync } from 'node:fs'
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path'
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import type { ListedFiles } from '../../ports/files.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf, usageError } from '../../util/errors.ts'
@@ -83,6 +84,21 @@ export function listFiles(
  */
 export function argumentDigest(path: string, earlierForm?: number): string {
   return (earlierForm === undefined ? fileDigest(path) : earlierDigests(path)[earlierForm]!).slice(0, DIGEST_DIGITS)
+}
+
+const OUTPUTS = 'grapevine: output arguments'
+
+/** Records arguments that name no input of their environment, for this thread and the threads that it starts later. */
+export function noteOutputs(paths: readonly string[]): void {
+  setEnvironmentData(OUTPUTS, new Set([...outputs(), ...paths]))
+}
+
+export function isOutput(path: string): boolean {
+  return outputs().has(path)
+}
+
+function outputs(): ReadonlySet<string> {
+  return (getEnvironmentData(OUTPUTS) as ReadonlySet<string> | undefined) ?? new Set()
 }
 
 /**

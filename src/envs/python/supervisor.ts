@@ -16,6 +16,7 @@ import {
 } from '../limits.ts'
 import type { AnswerFile } from './answer-file.ts'
 import { ChildFailure, PythonChild } from './child.ts'
+import { withCopiesFolder } from './file-copies.ts'
 import { HEADER_BYTES, KIND, keepRow, newFrame, renderFrame, resetFrame } from './frames.ts'
 import { LaneSlots } from './lane-slots.ts'
 import { type Started, startWorker } from './life/start.ts'
@@ -207,7 +208,7 @@ export class Supervisor {
       separateRandom: options.separateRandom,
       keepsVariant: options.keepsVariant,
       attributes: options.attributesFile && resolve(options.attributesFile),
-      use: { ...options.use, copies: options.use.copies && resolve(options.use.copies) },
+      use: withCopiesFolder(options.use),
       mask,
       players,
       faults: {

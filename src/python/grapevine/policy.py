@@ -283,7 +283,8 @@ class Policy:
         """
         against = opponent._data if isinstance(opponent, Policy) else opponent
         chosen = self._env if env is None else env
-        result, seeds = saved.evaluated(self._data, saved.played_in(chosen, env_kwargs, self.facts, vector), episodes, deterministic, seed, against, n_envs)
+        played = saved.played_in(chosen, env_kwargs, self.facts, vector)
+        result, seeds = saved.evaluated(self._data, played, episodes, deterministic, seed, against, n_envs, self.data_dir)
         saved.warn_of_overlap(seeds, self._seeds)
         self._seeds |= {seeds}
         return result

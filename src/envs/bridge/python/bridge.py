@@ -199,7 +199,7 @@ def serve(pipes):
 def describe_once(pipes):
     request = json.loads(pipes.reader.read())
     guard_files(request)
-    watch = FileWatch()
+    watch = FileWatch(request["arguments"])
     try:
         task, form, _, timing, rehearsal = open_task(request)
         rehearsal.answer_caller(lambda: task.make(rehearsal.of_constructor(request["arguments"]), None))
@@ -208,6 +208,7 @@ def describe_once(pipes):
         answer = {"description": description}
         description.setdefault("unsaved", [one for env in instances.all() for one in unsaved_statistics(env)])
         answer["description"]["files"] = watch.report(request["task"])
+        answer["description"]["outputs"] = watch.outputs()
         answer["description"]["packages"] = installed_modules()
         if found.players == 2:
             from grapevine_bridge.agents.random_play import try_game

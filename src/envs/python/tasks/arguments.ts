@@ -9,7 +9,7 @@
 import { statSync } from 'node:fs'
 import { GrapevineError } from '../../../util/errors.ts'
 import { EARLIER_FORMS } from '../../files/limits.ts'
-import { argumentDigest } from '../../files/listing.ts'
+import { argumentDigest, isOutput } from '../../files/listing.ts'
 import { PART_ORDER } from '../../fit/order.ts'
 import { indexedOptions, isIndex, sameButOffsets } from '../../indexed.ts'
 import { MAX_ROWS_OPTION } from '../../max-rows.ts'
@@ -48,7 +48,8 @@ export function manifestOptions(id: string, { [PART_ORDER]: _, [ONE_AGENT]: __, 
 
 /**
  * `manifestOptions`, for a comparison with those of `trained`. Earlier releases stated a file argument as its plain path, or as a digest that
- * depends on line endings, and a module's `False` as text, so an option that matches in such a form keeps it.
+ * depends on line endings, and a module's `False` as text, so an option that matches in such a form keeps it. They also stored the
+ * digests of files that the environment writes, which are not compared.
  */
 export function comparableOptions(trained: Options, id: string, options: Options): Options {
   const entries = Object.entries(manifestOptions(id, options)).map(([name, value]) => {
@@ -57,6 +58,7 @@ export function comparableOptions(trained: Options, id: string, options: Options
     const isSame =
       isTheirs(value) ||
       isTheirs(options[name]) ||
+      (isDigest(trained[name]) && isOutput(String(value)) && digestOf(String(value)) !== null) ||
       (sourceOf(id).inPython ? Array.from({ length: EARLIER_FORMS }).some(isEarlier) : readArguments(trained, false)[name] === value)
     return [name, isSame ? trained[name] : value]
   })
@@ -132,7 +134,7 @@ export function optionsForNamed({ id, version, options }: Stated): Options | nul
   return Object.fromEntries(Object.entries(options).filter(([name]) => OURS.includes(name)))
 }
 
-/** Replaces each file path in `value` with the digest of the file's contents. */
+/** Replaces each path of an input file in `value` with the digest of the file's contents. */
 function shown(value: Argument, earlierForm?: number): Argument {
   return mapFiles(value, (_, digest) => digest, earlierForm)
 }
@@ -146,7 +148,7 @@ function mapFiles(value: Argument, change: (path: string, digest: string) => str
   if (Array.isArray(value)) return value.map((one) => mapFiles(one, change, earlierForm))
   if (value !== null && typeof value === 'object')
     return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapFiles(one, change, earlierForm)]))
-  const digest = typeof value === 'string' && /[./\\]/.test(value) ? digestOf(value, earlierForm) : null
+  const digest = typeof value === 'string' && /[./\\]/.test(value) && !isOutput(value) ? digestOf(value, earlierForm) : null
   return digest === null ? value : change(value as string, digest)
 }
 

@@ -10,13 +10,16 @@ import type { StepCost } from '../../../ports/machine.ts'
 import type { Role, StoredSpaces } from '../../../ports/policy.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { parsedJson } from '../../../util/json.ts'
+import { showPrinted } from '../../../util/prints.ts'
 import { product } from '../../../util/shapes.ts'
+import { noteOutputs } from '../../files/listing.ts'
 import type { UsedFiles } from '../../files/used.ts'
 import { USE, useOf, withIndex, withRole } from '../../indexed.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../../limits.ts'
 import { isTooManyRows, maxRowsIn, requireRoom, requireSequence, withoutMaxRows } from '../../max-rows.ts'
 import { type CallTimes, stepCostOf } from '../../step-cost.ts'
 import type { BoxSpace, ObservationPart, OwnVector, Space } from '../../types.ts'
+import { withCopiesFolder } from '../file-copies.ts'
 import { runDescribe } from '../interpreter.ts'
 import { claimIndex, releaseIndex } from '../life/threads.ts'
 import { type PythonTask, wordsOf } from './names.ts'
@@ -68,6 +71,8 @@ export interface Description extends Form {
   readonly release: string | null
   /** The environment's local files, or null if it is an installed package. */
   readonly files?: UsedFiles | null
+  /** The arguments that may name files which the environment writes. */
+  readonly outputs?: readonly string[]
   /** The installed Python modules that the environment imports. */
   readonly packages?: readonly string[]
   readonly spaces?: readonly StoredSpaces[] | null
@@ -139,7 +144,7 @@ export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(
   const key = keyOf(task, options)
   const found = knownDescriptions()[key]
   if (found !== undefined && (!timed || found.times !== undefined)) return found
-  const use = useOf({ ...options.arguments, [USE]: undefined })
+  const use = withCopiesFolder(useOf({ ...options.arguments, [USE]: undefined }))
   const index = claimIndex()
   let ran: ReturnType<typeof runDescribe>
   try {
@@ -152,6 +157,7 @@ export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(
     releaseIndex(index)
   }
   const { error, stdout, stderr, status, signal } = ran
+  for (const [line] of stderr.matchAll(/^grapevine: .*\n/gm)) showPrinted(line)
   const [first = '', second = ''] = stdout.split('\n')
   const answer = parsed(first)
   const failure = error !== undefined && 'code' in error ? error.code : undefined
@@ -163,6 +169,7 @@ export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(
   if (answer === null) throw badAnswer(id, options.python, status, signal, stderr)
   if ('refusal' in answer) throw refused(id, options.python, answer.refusal)
   const description = { ...readDescription(id, answer.description), ...(timed ? { times: timesIn(second) } : {}) }
+  noteOutputs(description.outputs ?? [])
   setEnvironmentData(SHARED, { ...knownDescriptions(), [key]: description })
   return description
 }

@@ -8,6 +8,10 @@ export function argumentDigest(path: string): never {
   throw new Error(`A browser tab cannot read ${path}.`)
 }
 
+export function isOutput(): false {
+  return false
+}
+
 export function isFileOf(): false {
   return false
 }

@@ -40,9 +40,9 @@ Message = dict[str, Any]
 
 
 class Command:
-    """`show` takes each line that the environment prints."""
+    """`show` takes each line that the environment prints. `data_dir` gets the copies of files that the environment empties."""
 
-    def __init__(self, words: Sequence[str], show: Callable[[str], None] = lambda line: print(line, file=sys.stderr)) -> None:
+    def __init__(self, words: Sequence[str], show: Callable[[str], None] = lambda line: print(line, file=sys.stderr), data_dir: str | None = None) -> None:
         self._show = show
         self._error: Message | None = None
         self._remarks: list[str] = []
@@ -51,12 +51,13 @@ class Command:
         line = [*_daemon.command(), *words, "--json"]
         # The environment's processes leave notes here: envs/bridge/python/grapevine_bridge/caller.py.
         self.folder = Path(tempfile.mkdtemp(prefix="grapevine-"))
+        copies = {"GRAPEVINE_FILE_COPIES": str(Path(data_dir, "file-copies").resolve())} if data_dir else {}
         self._process = subprocess.Popen(
             line,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
-            env={**_daemon.environment("train" if words[0] == "start" else "policy"), "GRAPEVINE_NOTES": str(self.folder)},
+            env={**_daemon.environment("train" if words[0] == "start" else "policy"), "GRAPEVINE_NOTES": str(self.folder), **copies},
             **_daemon.apart(),
         )
         pipes = (self._process.stdout, self._process.stderr)
@@ -184,9 +185,9 @@ class Answer(NamedTuple):
     raised: Raised | None
 
 
-def answer(words: Callable[[Path], Sequence[str]], remarks: bool = True) -> Answer:
+def answer(words: Callable[[Path], Sequence[str]], remarks: bool = True, data_dir: str | None = None) -> Answer:
     """Runs a command that ends by itself, and raises its error. `words` gets a folder for its files."""
-    with tempfile.TemporaryDirectory(prefix="grapevine-", ignore_cleanup_errors=True) as folder, Command(words(Path(folder))) as command:
+    with tempfile.TemporaryDirectory(prefix="grapevine-", ignore_cleanup_errors=True) as folder, Command(words(Path(folder)), data_dir=data_dir) as command:
         try:
             said = list(command.messages())
         finally:

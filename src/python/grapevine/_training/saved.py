@@ -176,7 +176,7 @@ def _with_agents(spaces: Mapping[Any, tuple[Any, Any]], is_masked: bool) -> Envi
 
 
 def evaluated(
-    data: bytes, environment: Environment, episodes: int, deterministic: bool, seed: int | None, opponent: Opponent, n_envs: int | None
+    data: bytes, environment: Environment, episodes: int, deterministic: bool, seed: int | None, opponent: Opponent, n_envs: int | None, data_dir: str | None
 ) -> tuple[Evaluation, range]:
     """With the seeds of its environments."""
 
@@ -185,7 +185,7 @@ def evaluated(
         return ["eval", _written(data, folder), f"--episodes={episodes}", *how, *_against(opponent, folder), *_flags(environment, folder)]
 
     try:
-        said, _, raised = answer(words)
+        said, _, raised = answer(words, data_dir=data_dir)
     except ValueError as error:
         _, refused, why = str(error).partition(" cannot be the opponent. ")
         if refused and isinstance(opponent, bytes):

@@ -18,7 +18,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from . import pickled
-from .records import ledger
+from .records.guard import guards
 
 # Opened files that are reported one by one; beyond this their folders are, so that the description stays within its size limit.
 OPENED_FILES_MAX = 20_000
@@ -33,7 +33,8 @@ OVERWRITING = os.O_WRONLY | os.O_APPEND | os.O_TRUNC
 class FileWatch:
     """Notes every file that this process opens from now on. An audit hook cannot be removed, so it is for the describing process only."""
 
-    def __init__(self) -> None:
+    def __init__(self, arguments: Any = None) -> None:
+        self._arguments = {text: os.path.exists(text) for text in texts_in(arguments)}
         self._began_ns = time.time_ns()
         self._search_path = set(sys.path)
         self._modules = set(sys.modules)
@@ -47,7 +48,7 @@ class FileWatch:
 
     def report(self, task: dict[str, str]) -> dict[str, Any] | None:
         """The files of the requested task; None for an environment that is installed as a package."""
-        read = {path: state for path, state in list(self._read.items()) if not path.startswith(str(ledger.FOLDER))}
+        read = dict(self._read)
         place = locate(task)
         if place is None:
             return None
@@ -69,7 +70,13 @@ class FileWatch:
         name = {"name": os.path.basename(named)} if named in pickled.folders else {}
         return {"named": named, **name, "folder": folder, "modules": listed, "opened": sorted(opened)}
 
+    def outputs(self) -> list[str]:
+        """The arguments that are no input files: the environment has written there, or there was no file before it was created."""
+        return [text for text, existed in self._arguments.items() if not existed or os.path.abspath(text) in self._written]
+
     def _on_event(self, event: str, arguments: tuple[Any, ...]) -> None:
+        if any(guard.is_inside for guard in guards):
+            return
         if event == "open":
             self._note(arguments[0], bool(arguments[2] & OVERWRITING))
         elif event == "sqlite3.connect":
@@ -109,6 +116,14 @@ class FileWatch:
             elif root := next((root for root in roots if is_module_of(root, name, path)), None):
                 found[path] = os.path.relpath(path, root)
         return found
+
+
+def texts_in(value: Any) -> Iterator[str]:
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, (dict, list)):
+        for item in value.values() if isinstance(value, dict) else value:
+            yield from texts_in(item)
 
 
 def installed_modules() -> list[str]:

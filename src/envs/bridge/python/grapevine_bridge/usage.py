@@ -7,8 +7,6 @@ import re
 import sys
 from glob import glob
 
-from .records.guard import Guard
-
 
 def queued_s(process: str = "thread-self") -> float:
     """The time that it has waited for a core."""
@@ -35,10 +33,10 @@ def resident_bytes() -> int | None:
 
 
 def _descendants() -> list[int]:
-    pids, ours = [os.getpid()], Guard.restorer.pid if Guard.restorer else None
+    pids = [os.getpid()]
     # The loop also visits what it adds.
     for pid in pids:
-        pids += [child for path in glob(f"/proc/{pid}/task/*/children") for child in map(int, _read(path).split()) if child != ours]
+        pids += [child for path in glob(f"/proc/{pid}/task/*/children") for child in map(int, _read(path).split())]
     return pids[1:]
 
 

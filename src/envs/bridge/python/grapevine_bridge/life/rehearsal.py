@@ -73,7 +73,7 @@ def rehearse(create: Callable[[], Any], seed: int, lengths: tuple[int, int] | No
     """What was played, or why nothing was. Time spent waiting for a core does not count."""
     if sys.platform == "win32":
         return "Windows cannot fork a process"
-    # Python's search for a temporary folder writes a file, for which a worker's guard would start a process.
+    # Python's search for a temporary folder writes a file, which a worker's guard would note.
     with tempfile.TemporaryFile(dir=os.environ.get(VARIABLE)) as file, warnings.catch_warnings():
         # Python warns that a fork of threads may hang. It is killed then.
         warnings.simplefilter("ignore")
