@@ -3,7 +3,7 @@
  * "browser" in package.json names the substitutes of our modules that need Node, and `alias` below those of Node's own. Exits with code 1 where the
  * peer's core imports another one. `--largest` lists what weighs most.
  */
-import { rmSync } from 'node:fs'
+import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
 
@@ -11,7 +11,6 @@ const root = join(import.meta.dirname, '..')
 const out = 'src/platform/browser/built'
 const standIn = (name: string) => join(root, 'src/platform/browser/substitutes', name)
 
-rmSync(join(root, out), { recursive: true, force: true })
 const { metafile } = await build({
   absWorkingDir: root,
   entryPoints: { peer: 'src/platform/browser/peer.ts', connection: 'src/platform/browser/connection.ts', uplot: 'uplot' },
@@ -33,6 +32,8 @@ const { metafile } = await build({
   metafile: true,
   logLevel: 'warning',
 })
+// Outdated files are removed only now, because a daemon or another build may be reading this folder.
+for (const name of readdirSync(join(root, out))) if (!(`${out}/${name}` in metafile.outputs)) rmSync(join(root, out, name))
 if (process.argv.includes('--largest')) {
   const inputs = Object.values(metafile.outputs).flatMap((output) => Object.entries(output.inputs))
   const largest = inputs.sort(([, a], [, b]) => b.bytesInOutput - a.bytesInOutput).slice(0, 40)

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Installs what `npm run test:platforms` runs the package on, under $XDG_CACHE_HOME/grapevine-ci/platforms (about 1.5 GB): other Nodes, Node for 64-bit
+# Installs what test/platforms runs the package on, under $XDG_CACHE_HOME/grapevine-ci/platforms (about 1.5 GB): other Nodes, Node for 64-bit
 # Arm under qemu, and Node and Python for Windows under Wine. Debian's packages, Firefox among them, go into the system, which takes root or sudo.
 #
 # Needs Debian 12 on x86-64, npm, python3 with pip, and micromamba for Windows' Python from conda-forge. What is there already is kept.
-# With the argument `nodes` it installs only the other Nodes, on which `npm run test:release` tries the package.
+# With the argument `nodes` it installs only the other Nodes, on which test/release/pack.test.ts tries the package.
 set -euo pipefail
 
 node_version=22.23.3

@@ -1,58 +1,76 @@
 /**
- * `node scripts/test.ts TIER [PART...]` runs the test files of a tier, or those whose path contains one of the PARTs, each once, with Node's runner.
- * The slow tiers first install their tools. Exits with code 1 when a test fails or none ran. With CI=true a skipped test is a failure.
+ * `node scripts/test.ts TIER [PART...] [--record]` runs the test files of a tier, or those whose path contains one of the PARTs, and then prints
+ * the slowest files and what failed. For a slow tier, PARTs choose among the files of both slow tiers. `--record` keeps the files' times for the
+ * order of later runs. Exits with code 1 when a test fails or none ran. With CI=true a skipped test is a failure.
  */
 import { createRequire } from 'node:module'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
-import { run } from 'node:test'
+import { finished } from 'node:stream/promises'
 import { spec, tap } from 'node:test/reporters'
-import { inBatches } from '../test/support/batches.ts'
-import { filesOf, filesUnder, ROOT, TIERS } from '../test/support/tiers.ts'
+import { parseArgs } from 'node:util'
+import { alone, inBatches } from '../test/support/batches.ts'
+import { runQueue } from '../test/support/queue.ts'
+import { recordSeconds } from '../test/support/seconds.ts'
+import { filesOf, filesUnder, ROOT, TIERS, testFiles } from '../test/support/tiers.ts'
 import { installTools } from '../test/support/tools.ts'
 
-/** For one file or batch on two cores with much else to do; it only ends what hangs. */
-const FILE_TIMEOUT_MS = 900_000
+/** For one batch or file on two cores with much else to do. These only end what hangs. */
+const TIMEOUT_MS = { quick: 300_000, e2e: 600_000, release: 1_200_000 }
+const SLOWEST_SHOWN = 10
+
+/** The tests keep all cores busy, so V8's helper threads only add work. */
+const FEWER_COLLECTIONS = ['--min-semi-space-size=32', '--max-semi-space-size=64', '--single-threaded-gc']
 
 const STRIP_CACHE = join(ROOT, 'src/platform/node/strip-cache.cjs')
 
-const [name, ...parts] = process.argv.slice(2)
+const { values, positionals } = parseArgs({ options: { record: { type: 'boolean' } }, allowPositionals: true })
+const [name, ...parts] = positionals
 const tier = TIERS.find((known) => known === name)
 if (tier === undefined) refuse(`There is no tier '${name}'. Name one of ${TIERS.join(', ')}.`)
-const files = filesOf(tier).filter((path) => parts.length === 0 || parts.some((part) => path.includes(part.replaceAll('\\', '/'))))
-if (files.length === 0) refuse(`No file of the tier ${tier} has ${parts.join(' or ')} in its path.`)
+const among = tier === 'quick' || parts.length === 0 ? filesOf(tier) : [...filesOf('e2e'), ...filesOf('release')]
+const files = among.filter((path) => parts.length === 0 || parts.some((part) => path.includes(part.replaceAll('\\', '/'))))
+if (files.length === 0) {
+  const [kind, other] = tier === 'quick' ? ['quick', 'npm run test:release'] : ['slow', 'npm test']
+  refuse(`No ${kind} test file has ${parts.join(' or ')} in its path. To look among the others, run: ${other} -- ${parts.join(' ')}`)
+}
 
-if (tier !== 'quick') installTools()
 process.chdir(ROOT)
 const { keepStripped } = createRequire(import.meta.url)(STRIP_CACHE) as { keepStripped(paths: readonly string[]): void }
 keepStripped(['src', 'scripts', 'test'].flatMap(filesUnder).filter((path) => path.endsWith('.ts')))
-const programs = tier === 'quick' ? inBatches(files) : files
-const events = run({
-  files: programs,
-  // One more than there are cores, since some files mostly wait. Slow tests have deadlines and get the machine to themselves.
-  concurrency: tier === 'quick' ? availableParallelism() + 1 : 1,
-  timeout: FILE_TIMEOUT_MS,
-  execArgv: ['--require', STRIP_CACHE],
+if (tier !== 'quick') {
+  installTools()
+  await import('../test/support/built.ts')
+}
+const programs = tier === 'quick' ? inBatches(files) : files.map(alone)
+const { events, seconds, failures } = runQueue(programs, {
+  // Some quick files mostly wait. A slow file starts processes that have deadlines, and so needs a core.
+  concurrency: availableParallelism() + Number(tier === 'quick'),
+  timeoutMs: TIMEOUT_MS[tier],
+  execArgv: ['--require', STRIP_CACHE, ...(tier === 'quick' ? FEWER_COLLECTIONS : [])],
 })
-events.on('test:fail', ({ todo }) => {
-  if (!todo) process.exitCode = 1
-})
+const faults: string[] = []
 events.on('test:pass', ({ skip, name, file }) => {
-  if (!skip || process.env.CI !== 'true') return
-  process.exitCode = 1
-  console.error(`Skipped, which CI=true forbids: ${name} (${file}): ${skip}`)
+  if (skip && process.env.CI === 'true') faults.push(`Skipped, which CI=true forbids: ${name} (${file}): ${skip}`)
 })
 let ran = 0
 events.on('test:complete', ({ skip, name, details }) => {
-  // The runner reports a file as a test of that name, also where it holds none.
-  if (!skip && details.type !== 'suite' && !programs.includes(name)) ran++
+  // The runner reports a program as a test of that name, also where it holds none.
+  if (!skip && details.type !== 'suite' && !programs.some(({ path }) => path === name)) ran++
 })
-events.on('end', () => {
-  if (ran > 0) return
+const report = events.compose(process.stdout.isTTY ? new spec() : tap)
+report.pipe(process.stdout)
+await finished(report, { writable: false })
+
+console.log('\nThe slowest files:')
+for (const [path, took] of [...seconds].sort(([, a], [, b]) => b - a).slice(0, SLOWEST_SHOWN))
+  console.log(`${took.toFixed(1).padStart(7)} s  ${path}`)
+if (values.record) recordSeconds(seconds, testFiles())
+if (ran === 0) faults.push('No test ran, which counts as a failure.')
+for (const line of [...failures, ...faults]) {
+  console.error(line)
   process.exitCode = 1
-  console.error('No test ran, which counts as a failure.')
-})
-events.compose(process.stdout.isTTY ? new spec() : tap).pipe(process.stdout)
+}
 
 function refuse(message: string): never {
   console.error(message)

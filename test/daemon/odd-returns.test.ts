@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { watchReturns } from '../../src/daemon/learner-warnings.ts'
 import { oddReturns, type ReturnHistory, withReadings } from '../../src/daemon/odd-returns.ts'
-import { simulate } from '../../src/index.ts'
 import type { PeerEvent, PeerStatus } from '../../src/observe/events.ts'
 import type { Run } from '../../src/peer/run/run.ts'
 import { seededRandom } from '../../src/util/random.ts'
@@ -68,31 +67,4 @@ test('the warning comes once and names the peer, and not where peers do not aver
     /^\[\{[^{]*"returns_differ".*Peer \S*stranger has a mean return of -1\.5[^{]*\}\]$/,
   )
   assert.deepEqual(warningsWith('none'), [])
-})
-
-test('no peer of an ordinary simulated swarm is called odd', async () => {
-  let history: ReturnHistory = new Map()
-  let progress: () => { steps: number; returnMean: number | null; lengthMean: number | null }[]
-  const odd: unknown[] = []
-  await simulate(
-    { nodes: 3, rounds: 110, mode: 'free', slow: '1:2', loss: 0.1, set: { 'env.maxEpisodeSteps': 30 } },
-    {
-      onSwarm: (nodes) => {
-        progress = () => nodes.map((node) => node.peer!.run.learner.progress())
-      },
-      onRound: (round) => {
-        const all = progress()
-        const readings = all.flatMap(({ steps, returnMean }, i) =>
-          returnMean === null ? [] : [[String(i), { atMs: round, steps, returnMean }] as const],
-        )
-        history = withReadings(history, new Map(readings), 100 * (all[0]!.lengthMean ?? 30))
-        odd.push(...oddReturns(history))
-      },
-    },
-  )
-  assert.deepEqual(odd, [])
-  assert.ok(
-    [...history.values()].every((readings) => readings.length > 5),
-    'every peer was judged',
-  )
 })

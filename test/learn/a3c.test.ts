@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createLearner } from '../../src/learn/learner.ts'
-import { preset, presetNetwork } from '../../src/learn/presets.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
-import { algorithmSettings, parametersOf, toySettings, update } from './toy.ts'
+import { algorithmSettings, parametersOf, update } from './toy.ts'
 
 const settings = (id: string, hyperparameters: Readonly<Record<string, HyperValue>> = {}, changes: Partial<LearnerSettings> = {}) =>
   algorithmSettings('a3c', id, { workers: 3, ...hyperparameters }, changes)
@@ -81,14 +80,4 @@ test('a gradient that is not finite is never applied; ten in a row end the learn
     code: 'diverged',
     message: /^Training stopped because policy loss and value loss were no finite numbers/,
   })
-})
-
-test('the preset solves CartPole-v1 within 150,000 steps', async () => {
-  const { hyperparameters, network, horizonSteps } = preset('a3c', 'CartPole-v1')
-  const algorithm = { id: 'a3c', hyperparameters, horizonSteps }
-  const changes = { algorithm, network: presetNetwork('a3c', network, 'CartPole-v1', {}), threshold: 475 }
-  const learner = await createLearner(toySettings('CartPole-v1', {}, changes))
-  while (learner.solved === null && learner.steps < 150_000) learner.update()
-  assert.ok(learner.solved !== null)
-  learner.dispose()
 })

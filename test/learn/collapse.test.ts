@@ -1,10 +1,7 @@
 /** PPO's defaults where a policy could collapse to a bound or to quitting, or where a Box is not the table that it seems to be. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { COLLAPSING } from '../../scripts/bench/small/collapsing.ts'
-import { measureIn } from '../../scripts/bench/small/measure.ts'
 import { episodic, readings } from '../../scripts/bench/small/task.ts'
-import { MISREAD } from '../../scripts/bench/tables/misread.ts'
 import { allocateBuffers } from '../../src/envs/buffers.ts'
 import { usefulReach } from '../../src/envs/module/reach.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
@@ -12,7 +9,6 @@ import { boxSpace } from '../../src/envs/spaces.ts'
 import type { BoxSpace } from '../../src/envs/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { addBarrierGradient } from '../../src/learn/maths/barrier.ts'
-import { ROOT } from '../support/tiers.ts'
 import { assertClose } from './helpers.ts'
 
 /** `reward` gets the first action, a uniform number, and all actions. */
@@ -75,9 +71,3 @@ test('with a reach every action stays possible, and narrow, fixed and unbounded 
     [1_000, 100, 1, 3, 7],
   ])
 })
-
-for (const [name, steps] of Object.entries({ Bins: 100_000, Chain: 20_000, WideDials: 20_000, Columns: 8_000, Chance: 20_000 }))
-  test(`the defaults learn ${name}`, async () => {
-    const { score } = (await measureIn(ROOT, { ...COLLAPSING, ...MISREAD }[name]!, 1, steps, {})).figures
-    assert.ok(score! > (name === 'Chain' ? 0.9 : 0.7), String(score))
-  })

@@ -1,33 +1,10 @@
 /** A saved policy's results never mislead silently: repeated episodes, cut episodes, missing masks. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createEngine } from '../../src/engines/create.ts'
-import { layout } from '../../src/engines/layout/layout.ts'
 import { Repeats } from '../../src/envs/module/repeats.ts'
-import { makeEnv } from '../../src/envs/registry.ts'
-import { EVALUATION_EPISODE_STEPS } from '../../src/learn/limits.ts'
-import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
-import { policyFacts } from '../../src/policies/policy-facts.ts'
 import { policyOf } from '../../src/policies/trained-policy.ts'
-import type { PolicyFile } from '../../src/ports/policy.ts'
-import { evaluatePolicy, type PolicyPlay } from '../../src/saved/evaluate-policy.ts'
 import { playedHere } from '../../src/saved/played-environment.ts'
-import { PROBLEMS } from './problems.ts'
-
-const engine = await createEngine('wasm', { deterministic: true })
-const { observationSpace, actionSpace } = makeEnv(PROBLEMS)
-const network = actorCriticNetwork({ torso: [], head: [] }, observationSpace, actionSpace)
-
-function policyIn(options: Readonly<Record<string, unknown>>): PolicyFile {
-  const untrained = { wrappers: [], normalisers: [], algorithm: 'ppo', run: '', version: 0, steps: 0, returnMean: null }
-  const facts = policyFacts({ ...untrained, environment: { id: PROBLEMS, options }, network })
-  return { facts, parameters: new Float32Array(layout(facts.network).parameterCount) }
-}
-
-function played(policy: PolicyFile, how: Partial<PolicyPlay>) {
-  const { returns, lengths, warnings } = evaluatePolicy(policy, engine, { episodes: 40, deterministic: true, seed: 1, ...how })
-  return { returns: [...returns], lengths: [...lengths], said: warnings.map(({ message }) => message).join() }
-}
+import { played, policyIn } from './evaluation-warnings-fixtures.ts'
 
 test('copies that walk through the same problems are reported, however few episodes each plays', () => {
   for (const [episodes, nEnvs] of [
@@ -65,14 +42,6 @@ test('episodes that agree by chance, or are all the same, are no repeats', () =>
     for (let episodes = 2; episodes <= 100; episodes += 7)
       for (const nEnvs of [2, 8, 20]) assert.equal(played(policy, { episodes, nEnvs, seed: 100 * episodes }).said, '')
   }
-})
-
-test('only an episode without a time limit is cut, and those that were not played do not count', () => {
-  const steps = EVALUATION_EPISODE_STEPS + 1
-  const { lengths, said } = played(policyIn({ steps }), { episodes: 3, nEnvs: 1 })
-  assert.deepEqual(lengths, [EVALUATION_EPISODE_STEPS])
-  assert.match(said, /cut 1 of 1 episodes .* 2 more were not played.* --set env.maxEpisodeSteps=N/)
-  assert.deepEqual(played(policyIn({ steps, maxEpisodeSteps: 2 * steps }), { episodes: 1 }), { returns: [0], lengths: [steps], said: '' })
 })
 
 test("the training's time limit is reported where it cuts the episodes of another environment", () => {

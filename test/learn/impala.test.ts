@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createLearner } from '../../src/learn/learner.ts'
-import { preset, presetNetwork } from '../../src/learn/presets.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { assertClose } from './helpers.ts'
 import { algorithmSettings, parametersOf, toySettings, update } from './toy.ts'
@@ -118,23 +117,5 @@ test('a rollout older than the bound is counted as steps and dropped', async () 
   assert.equal(steps, 8 * 20)
   // With versions 0 to 2 the policy is the first; at 3 it would be three updates old, and no update makes it younger.
   assert.deepEqual([updates, statistics['train/dropped_rollouts'], statistics['train/policy_lag_max']], [3, 5, 2])
-  learner.dispose()
-})
-
-test('the preset solves CartPole-v1 within 150,000 steps', async () => {
-  const { hyperparameters, network, horizonSteps } = preset('impala', 'CartPole-v1')
-  const learner = await createLearner(
-    toySettings(
-      'CartPole-v1',
-      {},
-      {
-        algorithm: { id: 'impala', hyperparameters, horizonSteps },
-        network: presetNetwork('impala', network, 'CartPole-v1', {}),
-        threshold: 475,
-      },
-    ),
-  )
-  while (learner.solved === null && learner.steps < 150_000) learner.update()
-  assert.ok(learner.solved !== null)
   learner.dispose()
 })

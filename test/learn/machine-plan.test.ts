@@ -4,28 +4,9 @@ import fc from 'fast-check'
 import { stepCostOf } from '../../src/envs/step-cost.ts'
 import { choose, planMachine, type Workload } from '../../src/learn/machine/plan.ts'
 import { baseSizes, environmentsOf, fragmentWith, sizesAlone, sizesInGroup, steppedEnvironments } from '../../src/learn/sizes/sizes.ts'
+import { between, computing, KINDS, MIB, RUNS, usual, workloads } from './machine-plan-fixtures.ts'
 
-const MIB = 1_048_576
-const computing = (stepMs: number) => ({ stepMs, cpuMs: stepMs, workerBytes: 40 * MIB })
 const waiting = { ...computing(2.1), cpuMs: 0.04 }
-const rule = { perRoot: 1.6, minibatches: 2, most: { fragment: 65_536, minibatch: 32_768 }, keepsMinibatch: false }
-const general = { environments: 8, agents: 1, fragment: 256, minibatch: 1_024, traceSteps: Infinity, isRecurrent: false, rule }
-const usual: Workload = {
-  ...{ cores: 16, kernelCores: 1, members: 1, memoryBytes: 65_536 * MIB, openFiles: Infinity, mostShards: 256, mostWorkersEach: Infinity },
-  ...{ run: general, step: computing(0.1), updates: { epochs: 4 }, budget: { steps: 30e6 }, given: {} },
-  network: { parameters: 11_000, inputs: 17, forwardMs: 0.001 },
-  ...{ inPython: true, keepsEnvironments: false, wholeVectors: false, collectsAhead: false, spareThreads: Infinity, workerThreads: 2 },
-}
-const KINDS = {
-  general: {},
-  gru: { run: { ...general, isRecurrent: true } },
-  camera: {
-    run: { ...general, rule: { ...rule, perRoot: 0.8, most: { fragment: 99, minibatch: 396 } } },
-    network: { parameters: 1.7e6, inputs: 84_672, forwardMs: 0.9 },
-  },
-  preset: { run: { ...general, fragment: 128, minibatch: 64, traceSteps: 16.8, rule: null } },
-  replay: { run: { ...general, environments: 1, fragment: 1, minibatch: 128, rule: null }, updates: { perStep: 1 }, mostShards: 1 },
-} satisfies Record<string, Partial<Workload>>
 
 const CASES: readonly (readonly [string, Partial<Workload>, expected: object])[] = [
   ['one core', { cores: 1 }, { shards: 1, workers: 1, rollout: 8_192, minibatch: 4_096, reason: 'cores' }],
@@ -73,51 +54,6 @@ test('the budget that a plan suggests uses the cores that it promises', () => {
   const { usedCores, suggested } = planMachine({ ...usual, cores: 64, budget: { steps: 100_000 } })
   assert.ok(usedCores < 16)
   assert.deepEqual([suggested!.cores, planMachine({ ...usual, cores: 64, budget: suggested! }).usedCores], [64, 64])
-})
-
-const between = (least: number, most: number) => fc.noBias(fc.nat(1_000)).map((at) => least * (most / least) ** (at / 1_000))
-const workloads = fc
-  .record({
-    kind: fc.constantFrom(...Object.values(KINDS)),
-    cores: between(1, 256).map(Math.round),
-    members: between(1, 16).map(Math.round),
-    stepMs: between(0.001, 1_000),
-    busy: fc.constantFrom(1, 0.5, 0.01),
-    inPython: fc.boolean(),
-    budget: fc.record({
-      steps: fc.option(between(1e3, 1e10), { nil: undefined, freq: 2 }),
-      seconds: fc.option(between(10, 1e5), { nil: undefined, freq: 2 }),
-    }),
-  })
-  .map(
-    ({ kind, stepMs, busy, ...rest }): Workload => ({
-      ...usual,
-      ...kind,
-      ...rest,
-      kernelCores: rest.cores,
-      step: { ...computing(stepMs), cpuMs: busy * stepMs },
-    }),
-  )
-const RUNS = { seed: 1, numRuns: 200, endOnFailure: true }
-
-test('a tenth more in the cost of a step changes the predicted speed by about as much', () => {
-  const hasNoCliff = (workload: Workload) => {
-    const { step, budget } = workload
-    const ratio = choose({ ...workload, step: { ...step, stepMs: 1.1 * step.stepMs, cpuMs: 1.1 * step.cpuMs } }).ms / choose(workload).ms
-    // A timed run that is slower also makes fewer steps, which can use fewer environments.
-    const [least, most] = budget.seconds === undefined ? [1, 1.1] : [0.95, 1.3]
-    assert.ok(ratio > least - 1e-9 && ratio < most + 1e-9, `${ratio}`)
-  }
-  fc.assert(fc.property(workloads, hasNoCliff), RUNS)
-})
-
-test('more cores never give a slower plan', () => {
-  const isNoSlower = (workload: Workload, times: number) => {
-    const cores = Math.min(256, Math.ceil(times * workload.cores))
-    const ratio = choose({ ...workload, cores, kernelCores: cores }).ms / choose(workload).ms
-    assert.ok(ratio <= 1, `${ratio}`)
-  }
-  fc.assert(fc.property(workloads, between(1.01, 4), isNoSlower), RUNS)
 })
 
 test('no fragment is below its floor, alone or in a group, at any point of a run', () => {

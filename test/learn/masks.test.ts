@@ -2,12 +2,9 @@
  * Action masks from end to end. The environments here throw when they are given what they do not allow, so that every forbidden action, in evaluation and
  * play, fails a test. Learners make an environment that threw anew, and count it.
  */
-
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createEngine } from '../../src/engines/create.ts'
-import { layout } from '../../src/engines/layout/layout.ts'
-import { registerModule } from '../../src/envs/module/module.ts'
 import { makeVectorEnv } from '../../src/envs/registry.ts'
 import type { VectorEnvironment } from '../../src/envs/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
@@ -15,72 +12,21 @@ import { Collector, experienceShape } from '../../src/learn/collect/collector.ts
 import { epsilonGreedyPolicy } from '../../src/learn/collect/epsilon-greedy-policy.ts'
 import { Experience } from '../../src/learn/collect/experience.ts'
 import { samplingPolicy } from '../../src/learn/collect/sampling-policy.ts'
-import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
+import { createLearner } from '../../src/learn/learner.ts'
 import { forbid } from '../../src/learn/maths/masks.ts'
 import { doubleQTargets } from '../../src/learn/maths/q-losses.ts'
 import { actorCriticNetwork, duelingNetwork } from '../../src/learn/networks/networks.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
 import { PrioritisedReplay, replayBatch } from '../../src/learn/replay/replay.ts'
 import { Player } from '../../src/policies/player.ts'
-import { policyFacts } from '../../src/policies/policy-facts.ts'
-import { loadPolicy } from '../../src/policy.ts'
-import { evaluatePolicy } from '../../src/saved/evaluate-policy.ts'
-import { sealTensors } from '../../src/store/formats/sealed-tensors.ts'
-import { policyTensors } from '../../src/store/policy-file.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { decodeExperienceResponse } from '../../src/wire/experience.ts'
 import { exampleOffer } from '../support/experience.ts'
 import { someParameters } from '../support/networks.ts'
-import { planOverPreset } from '../support/task-plan.ts'
 import * as ticTacToe from '../support/tic-tac-toe.ts'
 import { assertClose } from './helpers.ts'
+import { assertNoThrow } from './masks-fixtures.ts'
 import { parametersOf, toySettings } from './toy.ts'
-
-registerModule('tic-tac-toe.ts', ticTacToe, '1')
-
-function assertNoThrow(learner: LearnerCore): void {
-  const { actors } = learner.progress(false, null)
-  assert.equal(actors, null, actors?.lastFault ?? '')
-}
-
-for (const [algorithm, steps] of [
-  ['ppo', 40_000],
-  ['apex', 8_000],
-] as const) {
-  test(`${algorithm} learns tic-tac-toe with its defaults; its exported policy wins, and plays no forbidden move`, async () => {
-    const task = { algorithm, environment: ticTacToe.id, environmentOptions: {}, hyperparameters: {}, wrappers: [], horizonSteps: steps }
-    const { hyperparameters, network } = planOverPreset(task)
-    const learner = await createLearner({
-      ...toySettings(ticTacToe.id),
-      algorithm: { id: algorithm, hyperparameters, horizonSteps: steps },
-      network,
-    })
-    while (learner.steps < steps) learner.update()
-    assertNoThrow(learner)
-    const environment = { id: ticTacToe.id, options: {} }
-    const origin = { run: '', version: learner.version, steps, returnMean: null, normalisers: [] }
-    const facts = policyFacts({ environment, wrappers: [], algorithm, network, ...origin })
-    const file = { facts, parameters: parametersOf(learner) }
-    learner.dispose()
-    const engine = await createEngine('wasm', { deterministic: true })
-    assert.ok(evaluatePolicy(file, engine, { episodes: 300, deterministic: true, seed: 1_000 }).mean >= 0.9)
-
-    const policy = await loadPolicy(sealTensors(policyTensors(file, layout(network).slices)))
-    const game = ticTacToe.make()
-    let sum = 0
-    for (let episode = 0; episode < 300; episode++) {
-      let { observation, info } = game.reset({ seed: episode })
-      for (let over = false; !over; ) {
-        // Some of the moves are drawn, so that unlikely ones come up.
-        const step = game.step(policy.act(observation, { deterministic: episode % 3 > 0, actionMask: info.actionMask as Uint8Array }))
-        ;({ observation, info } = step)
-        over = step.terminated
-        sum += step.reward
-      }
-    }
-    assert.ok(sum / 300 >= 0.85, `${sum / 300}`)
-  })
-}
 
 for (const algorithm of ['a2c', 'a3c', 'impala']) {
   test(`${algorithm} learns under masks, and no loss of it is broken`, async () => {

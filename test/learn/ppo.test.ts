@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createEngine } from '../../src/engines/create.ts'
 import { adamSpec } from '../../src/engines/optimisers.ts'
-import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
-import type { BoxSpace, Space } from '../../src/envs/types.ts'
+import { makeVectorEnv } from '../../src/envs/registry.ts'
+import type { Space } from '../../src/envs/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import type { Samples } from '../../src/learn/algorithms/minibatches.ts'
 import { PPO } from '../../src/learn/algorithms/ppo/algorithm.ts'
@@ -11,43 +11,18 @@ import { HYPERPARAMETERS } from '../../src/learn/algorithms/ppo/hyperparameters.
 import { PpoLoss } from '../../src/learn/algorithms/ppo/loss.ts'
 import { withDefaults } from '../../src/learn/algorithms/rules.ts'
 import { UpdateStep } from '../../src/learn/algorithms/update.ts'
-import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { runSizesOf } from '../../src/learn/machine/run-sizes.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
 import { createPolicyHead } from '../../src/learn/networks/policy-head.ts'
-import { preset, presetNetwork } from '../../src/learn/presets.ts'
 import { Sizer } from '../../src/learn/sizes/sizer.ts'
-import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { assertClose } from './helpers.ts'
-import { parametersOf, toySettings, update } from './toy.ts'
+import { OBSERVED, settings, THREE } from './ppo-fixtures.ts'
+import { parametersOf, update } from './toy.ts'
 
-const OBSERVED: BoxSpace = { kind: 'box', shape: [2], low: Float32Array.of(-1, -1), high: Float32Array.of(1, 1) }
-const THREE: Space = { kind: 'discrete', n: 3 }
 const PLANE: Space = { kind: 'box', shape: [2], low: Float32Array.of(-1, -1), high: Float32Array.of(1, 1) }
-
-/** Episodes of one step that pay 1 and end in the ways that the options say. */
-registerEnv('Toy/Once', ({ terminated, truncated }) => ({
-  observationSpace: OBSERVED,
-  actionSpace: THREE,
-  reset: () => ({ observation: Float32Array.of(1, 0), info: {} }),
-  step: () => ({
-    observation: Float32Array.of(1, 0),
-    reward: 1,
-    terminated: terminated === true,
-    truncated: truncated === true,
-    info: {},
-  }),
-  close() {},
-}))
-
-function settings(id: string, hyperparameters: Readonly<Record<string, HyperValue>> = {}, changes: Partial<LearnerSettings> = {}) {
-  const own = { environments: 4, rolloutLength: 8, batchSize: 16, epochs: 4, learningRate: 0.01, finalLearningRate: 0.005 }
-  const algorithm = { id: 'ppo', hyperparameters: { ...own, ...hyperparameters }, horizonSteps: 10_000 }
-  return toySettings(id, {}, { algorithm, ...changes })
-}
 
 test('PPO finds the action that pays, counts every optimiser step, and reports it by the usual names', async () => {
   const learner = await createLearner(settings('Toy/Choice', { finalClipRange: 0.1 }, { threshold: 3.8 }))
@@ -195,30 +170,6 @@ test('ten bad updates in a row end the learner with the terms named', async () =
     code: 'diverged',
     message: /^Training stopped because policy loss and value loss were no finite numbers/,
   })
-})
-
-/** As a preset has them. */
-function presetSettings(id: string, seed: number, name?: string): LearnerSettings {
-  const { hyperparameters, horizonSteps, wrappers = [], network: plan } = preset('ppo', id, name)
-  const network = presetNetwork('ppo', plan, id, {}, wrappers)
-  const algorithm = { id: 'ppo', hyperparameters, horizonSteps }
-  return toySettings(id, {}, { algorithm, network, wrappers, weightsSeed: seed, actorSeed: seed })
-}
-
-test('PPO balances the pole of CartPole-v1 within 30,000 steps', async () => {
-  const settings = presetSettings('CartPole-v1', 5)
-  const learner = await createLearner(settings)
-  const engine = await createEngine('wasm', { deterministic: true })
-  const evaluator = new Evaluator(wrapVector(makeVectorEnv('CartPole-v1', 20), []), settings.network, engine)
-  let best = 0
-  while (best < 500 && learner.steps < 30_000) {
-    for (let i = 0; i < 64; i++) learner.update()
-    const replica = { parameters: parametersOf(learner), normalisers: [] }
-    best = evaluator.evaluate(replica, { episodes: 20, deterministic: true, seed: 1_000 }).mean
-  }
-  assert.equal(best, 500)
-  learner.dispose()
-  evaluator.dispose()
 })
 
 for (const actionSpace of [THREE, PLANE]) {

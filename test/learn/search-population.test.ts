@@ -1,53 +1,16 @@
 /** The members of one learner: their turns, values, copies and saved state. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createEngine } from '../../src/engines/create.ts'
 import { algorithmNamed, algorithmsWith } from '../../src/learn/algorithms/registry.ts'
-import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
-import { preset, presetNetwork } from '../../src/learn/presets.ts'
-import { defaultSpace, searchable } from '../../src/learn/search/ranges.ts'
+import type { LearnerCore } from '../../src/learn/learner.ts'
+import { searchable } from '../../src/learn/search/ranges.ts'
 import { savedCandidates } from '../../src/learn/search/saved.ts'
-import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
 import type { CandidateState } from '../../src/ports/search.ts'
-import type { SearchSpace } from '../../src/ports/search-space.ts'
-import { toySettings } from './toy.ts'
-
-type Values = Readonly<Record<string, HyperValue>>
-
-const engine = await createEngine('wasm', { deterministic: true })
-const LAYERS = [{ kind: 'dense', units: 16, activation: 'tanh' }] as const
-const OFF_POLICY = { environments: 2, learningStarts: 20, replayCapacity: 500, batchSize: 8, updatesPerStep: 0.5 }
-const SMALL: Readonly<Record<string, Values>> = {
-  ppo: { environments: 4, rolloutLength: 16, batchSize: 32, epochs: 4, learningRate: 0.01, finalLearningRate: 0.01 },
-  a2c: { environments: 4, rolloutLength: 8 },
-  sac: OFF_POLICY,
-  apex: { ...OFF_POLICY, targetPeriod: 7 },
-}
-const NORMALISED = ['normaliseObservations', 'normaliseRewards'].map((id) => ({ id, options: {} }))
-
-/** `space` null: no search. */
-function learner(id: string, horizonSteps: number, changes: Values = {}, space?: SearchSpace | null, more: Partial<LearnerSettings> = {}) {
-  const environment = id === 'sac' ? 'Pendulum-v1' : 'CartPole-v1'
-  const hyperparameters = { ...SMALL[id], ...changes }
-  const plan = { ...preset(id, environment).network, torso: LAYERS, head: [] }
-  const settings: LearnerSettings = {
-    ...toySettings('Toy/Choice'),
-    ...{ environment: { id: environment, options: {} }, wrappers: [], threshold: null },
-    algorithm: { id, hyperparameters, horizonSteps },
-    network: presetNetwork(id, plan, environment, {}, []),
-    ...(space === null ? {} : { search: { space: space ?? defaultSpace(id, hyperparameters), self: 'me', isCreator: true } }),
-  }
-  return createLearner({ ...settings, ...more }, engine)
-}
+import { learner, NORMALISED, train } from './search-population-fixtures.ts'
 
 const search = (core: LearnerCore) => core.progress(false, null).search!
 const copies = (core: LearnerCore) => search(core).events.filter((event) => event.event === 'copy')
 const give = (core: LearnerCore, member: number) => core.search({ kind: 'give', member }) as CandidateState
-
-function train(core: LearnerCore, steps: number): LearnerCore {
-  while (core.steps < steps) core.update()
-  return core
-}
 
 for (const id of algorithmsWith(({ search: space }) => space !== undefined)) {
   test(`${id}: each mutable hyperparameter changes during a run, as if it had been given`, async () => {
@@ -183,13 +146,4 @@ test('where every member diverges again and again, the run ends', async () => {
     },
     { code: 'diverged' },
   )
-})
-
-test('a lone peer with a learning rate 30 times too small solves CartPole, which it does not without the search', async () => {
-  const steps = 200_000
-  const small = { environments: 8, rolloutLength: 32, batchSize: 128, lambda: 0.9, learningRate: 0.01 / 30, finalLearningRate: 0.001 / 30 }
-  const network = presetNetwork('ppo', { torso: [], head: LAYERS }, 'CartPole-v1', {}, [])
-  const more = { network, wrappers: NORMALISED.slice(1), threshold: 475 }
-  assert.notEqual(train(await learner('ppo', steps, small, undefined, more), steps).solved, null)
-  assert.equal(train(await learner('ppo', steps, small, null, more), steps).solved, null)
 })

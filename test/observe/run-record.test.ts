@@ -2,25 +2,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
-import { MAX_POINTS, MAX_RECORD_BYTES, MAX_RECORDED_EVENTS, MAX_RECORDED_PEERS, MAX_RETURN_POINTS } from '../../src/observe/limits.ts'
-import { type Life, type RecordedRun, RunRecord } from '../../src/observe/reports/run-record.ts'
+import { MAX_RECORDED_PEERS, MAX_RETURN_POINTS } from '../../src/observe/limits.ts'
+import { RunRecord } from '../../src/observe/reports/run-record.ts'
 import { Spaced } from '../../src/observe/spaced.ts'
 import { status } from '../cli/fake.ts'
+import { life, none, RUN, stats } from './run-record-fixtures.ts'
 
-const RUN: RecordedRun = { peer: 'me', run: 'ab'.repeat(32), version: 'grapevine/1.0', manifest: { seed: 1 }, settings: { quiet: false } }
-const life = (seconds: number, changes: Partial<Life> = {}): Life => ({ seconds, unixSeconds: 1_000, incarnation: 7, steps: 0, ...changes })
-const stats = (steps: number): PeerEvent => ({
-  event: 'stats',
-  steps,
-  updates: steps / 8,
-  stepsPerSecond: 100,
-  returnMean: steps / 10,
-  episodes: 3,
-  peers: 1,
-  consensusDistance: 0.01,
-  bytesIn: 5,
-  bytesOut: 6,
-})
 const mix = (distance: number): PeerEvent => ({
   event: 'mix',
   with: 'other',
@@ -30,7 +17,6 @@ const mix = (distance: number): PeerEvent => ({
   stalenessMs: 20,
   bytes: 100,
 })
-const none = () => ({})
 
 test('what lines say is what was taken, line by line and as a whole', () => {
   const record = new RunRecord()
@@ -89,35 +75,6 @@ test('a torn line, foreign lines and wrong values are passed over and counted', 
     read.curves.points.map(({ steps }) => steps),
     [8, 16],
   )
-})
-
-test('a month of noise stays within its bounds, covers the whole time, and keeps trouble and milestones', () => {
-  const record = new RunRecord()
-  record.begin(RUN, life(0))
-  record.take({ event: 'solved', steps: 1, seconds: 1, returnMean: 1 }, 1, none)
-  record.take({ event: 'warning', code: 'early', message: 'once' }, 1, none)
-  const seconds = 30 * 86_400
-  const step = 20
-  for (let at = 0; at < seconds; at += step) {
-    record.take(stats(at), at, () => ({ 'train/loss': at, 'train/entropy_loss': 1 }))
-    record.takeReturn(at, at, 1)
-    record.take({ event: 'refused', peer: 'p'.repeat(52), code: 'not_finite' }, at, none)
-    record.take({ event: 'evaluation', steps: at, deterministic: at === 1_000_000 ? 100 : 1, stochastic: null, episodes: 20 }, at, none)
-  }
-  record.take({ event: 'warning', code: 'late', message: 'x'.repeat(10_000) }, seconds, none)
-  const text = record.lines()
-  assert.ok(text.length < MAX_RECORD_BYTES / 8, `${text.length} bytes`)
-  const read = RunRecord.parse(text)
-  const { points } = read.curves
-  assert.ok(points.length > MAX_POINTS / 3 && points.length <= MAX_POINTS, `${points.length} points`)
-  const gaps = points.slice(1).map((point, i) => point.seconds - points[i]!.seconds)
-  assert.ok(Math.max(...gaps) <= 2 * Math.min(...gaps), `gaps from ${Math.min(...gaps)} to ${Math.max(...gaps)}`)
-  assert.ok(points[0]!.seconds === 0 && seconds - points.at(-1)!.seconds <= 2 * Math.max(...gaps))
-  assert.equal(read.trouble.length, MAX_RECORDED_EVENTS)
-  assert.equal((read.trouble.at(-1)!.event as { message: string }).message.length, 1_000)
-  assert.deepEqual(read.trouble[0]!.event, { event: 'warning', code: 'early', message: 'once' })
-  assert.equal(read.outcomes.length, 1)
-  assert.equal(read.best!.event.steps, 1_000_000)
 })
 
 test("other peers' curves are bounded, and a crowd without names leaves room for named ones", () => {

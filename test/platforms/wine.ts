@@ -1,13 +1,13 @@
 /** Windows' programs under Wine. They work on C:, because on Z: they would find Linux's /proc. */
 import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { BUILD, BUILT_LAUNCHER } from '../support/built.ts'
 import { PLATFORMS } from '../support/platforms.ts'
-import { ROOT } from '../support/tiers.ts'
 
 const PREFIX = join(PLATFORMS, 'wine')
 
 /** The built package on Linux. */
-export const LAUNCHER = join(ROOT, 'dist/lib/cli/grapevine.cjs')
+export const LAUNCHER = BUILT_LAUNCHER
 
 export const WINE_ENV = {
   WINEPREFIX: PREFIX,
@@ -28,7 +28,7 @@ export function windowsFolder(): { readonly path: string; readonly windowsPath: 
 /** The built package in a new folder on C:, as the options of `TestDaemon.spawn`. */
 export function onWindows() {
   const { path, windowsPath } = windowsFolder()
-  cpSync(join(ROOT, 'dist'), join(path, 'package'), { recursive: true })
+  cpSync(BUILD, join(path, 'package'), { recursive: true })
   const launcher = `${windowsPath}\\package\\lib\\cli\\grapevine.cjs`
   return { node: join(import.meta.dirname, 'wine-node.sh'), launcher, cwd: path, dataDir: `${windowsPath}\\data`, env: WINE_ENV }
 }

@@ -3,12 +3,17 @@ import assert from 'node:assert/strict'
 import { execFile, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { builtFolder } from '../../src/launch/package.ts'
 import { imports } from '../envs/bridge/support.ts'
+import { BUILT_LAUNCHER, NODE_COMPILE_CACHE } from '../support/built.ts'
 
 /** The environment in which python3 finds the package. */
 export function packaged(): NodeJS.ProcessEnv {
   return { ...process.env, PYTHONPATH: join(import.meta.dirname, '../../src/python'), PYTHONDONTWRITEBYTECODE: '1' }
+}
+
+/** Like `packaged`, but Python starts its daemons from the built package, which is sooner. */
+export function withBuiltDaemon(): NodeJS.ProcessEnv {
+  return { ...packaged(), GRAPEVINE: `"${process.execPath}" "${BUILT_LAUNCHER}"`, NODE_COMPILE_CACHE }
 }
 
 /** Why tests are skipped; false where python3 has NumPy, and in CI, which installs it. */
@@ -24,13 +29,11 @@ export function withoutTorch(): string | false {
   return 'python3 cannot import torch and stable_baselines3; install them with: pip install stable-baselines3'
 }
 
-/** Fails with what unittest printed where one of `module`'s tests does. They start many daemons, which the built package does sooner. */
+/** Fails with what unittest printed where one of `module`'s tests does. */
 export async function runPython(module: string, env: Readonly<Record<string, string>> = {}): Promise<void> {
-  const GRAPEVINE = `"${process.execPath}" "${join(await builtFolder(), 'lib/cli/grapevine.cjs')}"`
-  const NODE_COMPILE_CACHE = join(import.meta.dirname, '../../node_modules/.cache/grapevine/compiled')
   const { stderr } = await promisify(execFile)('python3', ['-W', 'error', '-m', 'unittest', module], {
     cwd: import.meta.dirname,
-    env: { ...packaged(), GRAPEVINE, NODE_COMPILE_CACHE, ...env },
+    env: { ...withBuiltDaemon(), ...env },
   })
   assert.match(stderr, /^Ran [1-9]/m)
 }

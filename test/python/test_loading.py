@@ -35,6 +35,12 @@ class Waiting(gym.Env):
 
 
 class Loading(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
+        cls.addClassCleanup(folder.cleanup)
+        cls.policy = grapevine.train(Waiting, 256, env_kwargs={"seconds": 0}, n_envs=8, n_steps=16, data_dir=folder.name, verbose=False)
+
     def setUp(self):
         folder = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
         self.addCleanup(folder.cleanup)
@@ -49,7 +55,7 @@ class Loading(unittest.TestCase):
         self.assertGreaterEqual(grapevine.load_policy(self.folder / "run").facts["steps"], 4_000)
 
     def test_slow_steps_get_workers_and_the_same_returns(self):
-        policy = grapevine.train(Waiting, 256, n_envs=8, n_steps=16, data_dir=self.folder / "run", verbose=False)
+        policy = self.policy
         self.assertEqual(grapevine.load_policy(policy.data_dir, keep="best").facts, policy.facts)
         slow = policy.evaluate(episodes=24, env_kwargs={"seconds": 0.01, "folder": str(self.folder)})
         self.assertEqual(slow.returns, policy.evaluate(episodes=24).returns)
@@ -58,7 +64,6 @@ class Loading(unittest.TestCase):
             grapevine.load_policy(policy.data_dir, keep="first")
 
     def test_a_run_with_arguments_loads_with_its_environment_in_any_form(self):
-        policy = grapevine.train(Waiting, 256, env_kwargs={"seconds": 0}, n_envs=8, n_steps=16, data_dir=self.folder / "run", verbose=False)
-        shutil.rmtree(self.folder / "run/exports")
+        run = shutil.copytree(self.policy.data_dir, self.folder / "run", ignore=shutil.ignore_patterns("exports"))
         for env in Waiting(), lambda: Waiting():
-            self.assertEqual(grapevine.load_policy(policy.data_dir, env, keep="best").facts["version"], policy.facts["version"])
+            self.assertEqual(grapevine.load_policy(run, env, keep="best").facts["version"], self.policy.facts["version"])

@@ -36,10 +36,20 @@ class InHome(unittest.TestCase):
 
 
 class Policies(InHome):
+    @classmethod
+    def setUpClass(cls):
+        folder = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(folder.cleanup)
+        cls.run_folder, cls.seen = Path(folder.name, "run"), []
+        cls.call = {"env_kwargs": {"prizes": (2.0, 0.0)}, "seed": 1, "n_steps": 32, "num_envs": 4, "final_learning_rate": 1e-3}
+        with mock.patch.dict(os.environ, HOME=folder.name, USERPROFILE=folder.name):
+            cls.policy = train(Coin, 4_096, learning_rate=3e-3, callback=cls.seen.append, data_dir=cls.run_folder, eval_every=2_048, **cls.call)
+        # One test continues the run, and the other replaces its best checkpoint.
+        cls.copy = shutil.copytree(cls.run_folder, Path(folder.name, "copy"))
+
     def test_a_class_is_trained_evaluated_saved_and_continued(self):
-        run, seen = self.folder / "run", []
-        call = {"data_dir": run, "env_kwargs": {"prizes": (2.0, 0.0)}, "seed": 1, "n_steps": 32, "num_envs": 4, "final_learning_rate": 1e-3}
-        policy = train(Coin, 4_096, learning_rate=3e-3, callback=seen.append, **call)
+        policy, run, seen = self.policy, self.run_folder, self.seen
+        call = {"data_dir": run, **self.call}
         self.assertEqual((policy.facts["steps"], seen[-1].steps, seen[-1].info, policy.data_dir), (4_096, 4_096, {"age": 10}, str(run)))
         self.assertGreater(seen[-1].success_rate, 0.8)
 
@@ -75,8 +85,7 @@ class Policies(InHome):
         self.assertEqual(grapevine.load_policy(run, Coin()).facts, more.facts)
 
     def test_the_best_checkpoint_opens_without_its_environment(self):
-        run = self.folder / "run"
-        train(Coin, 512, data_dir=run, seed=1, n_steps=32, num_envs=4, eval_every=256)
+        run = self.copy
         (best,) = run.glob("checkpoints/best-*")
         self.assertEqual(grapevine.load_policy(best)._data, grapevine.load_policy(shutil.copy(best, self.folder), Coin())._data)
         # As if a later run of the command line had replaced it.

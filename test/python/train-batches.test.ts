@@ -12,5 +12,3 @@ test('vector environments', { skip }, () => runPython('test_vectors'))
 test('each driver of vector environments beside a plain loop', { skip }, () => runPython('test_drivers'))
 
 test('Sequence observations', { skip }, () => runPython('test_sequences'))
-
-test('the logs and videos of training', { skip }, () => runPython('test_records'))

@@ -7,6 +7,4 @@ const skip = withoutGymnasium()
 
 test('what an environment is, and when two are the same', { skip }, () => runPython('test_environments'))
 
-test("the workers' environment is the user's", { skip }, () => runPython('test_copies'))
-
 test('policies, continued runs and errors', { skip }, () => runPython('test_train'))

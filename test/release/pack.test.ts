@@ -26,6 +26,7 @@ import { promisify } from 'node:util'
 import { hideTensorflowTypes } from '../../scripts/build-types.ts'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { launchBrowser, skipWithoutBrowser } from '../support/browser.ts'
+import { MAX_PACKED_BYTES } from '../support/built.ts'
 import { TestDaemon } from '../support/daemon.ts'
 import { withoutNative } from '../support/kernel-builds.ts'
 import { NatNetwork } from '../support/nat.ts'
@@ -37,7 +38,7 @@ import { WITH_TENSORFLOW } from '../support/tensorflow.ts'
 const root = join(import.meta.dirname, '../..')
 const folder = mkdtempSync(join(tmpdir(), 'grapevine-pack-'))
 const [fromGit, fromTarball, fromFolder] = [join(folder, 'from-git'), join(folder, 'from-tarball'), join(folder, 'from-folder')]
-/** The newest that the package is for, which continuous integration has. */
+/** The newest that the package is for, which .ci/release installs. */
 const newerNode = without('nodes') ? process.execPath : newerNodes().at(-1)!
 /** Seconds that npm took, by project. */
 const installing = new Map<string, number>()
@@ -47,8 +48,6 @@ const installed = join(fromTarball, 'node_modules/grapevine-rl')
 const COMPILER = join(root, 'node_modules/@typescript/native/bin/tsc')
 /** A few seconds of training. */
 const TRAINING_STEPS = 3_000
-/** The most that the tarball may grow to, in bytes. It needs no other package. */
-const MAX_PACKED_BYTES = 3_500_000
 /** All that an installation puts on the disk. */
 const MAX_INSTALLED_BYTES = 12_500_000
 /** For a machine of two cores with much else to do. */
@@ -374,7 +373,7 @@ test("the README's programs check strictly and run in a project beside a clone",
 const vitest = join(root, 'node_modules/.vitest/node_modules/vitest/vitest.mjs')
 
 test('a swarm is tested under Vitest as the documentation says', {
-  skip: !existsSync(vitest) && process.env.CI !== 'true' && 'Vitest is not installed; .ci/run does that',
+  skip: !existsSync(vitest) && process.env.CI !== 'true' && 'Vitest is not installed; .ci/release does that',
 }, () => {
   // Where the program finds it.
   cpSync(join(root, 'node_modules/.vitest/node_modules'), join(fromTarball, 'node_modules'), { recursive: true, force: false })

@@ -5,10 +5,11 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { promisify } from 'node:util'
+import { said } from '../cli/fake.ts'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
-import { packaged, withoutNumpy } from '../python/support.ts'
+import { withBuiltDaemon, withoutNumpy } from '../python/support.ts'
+import { BUILT_LAUNCHER } from '../support/built.ts'
 import { SOURCE_NODE } from '../support/source-node.ts'
-import { ROOT } from '../support/tiers.ts'
 import { installed, type Release, unpacked } from './released.ts'
 
 const run = promisify(execFile)
@@ -54,6 +55,8 @@ const STORED: readonly Stored[] = [
   { release: '2ef14ae', name: 'table', version: 320, mean: 821, until: 13_000, env: './tasks/bids.py' },
   { release: '2ef14ae', name: 'sequence', version: 320, mean: 7.45, until: 13_000, env: './tasks/queue_of_jobs.py' },
   { release: '2ef14ae', name: 'rounds', version: 192, mean: 820, until: 9_000, env: './tasks/bids.py' },
+  { release: '4d3a1b9', name: 'orders', version: 640, mean: 97.1, until: 13_000, env: './tasks/orders.py', policy: 'orders.safetensors' },
+  { release: '4d3a1b9', name: 'columns', version: 640, mean: 64.5, until: 13_000, env: './tasks/columns.py' },
 ]
 
 /** 6a90513 took no notice of `players`. Each of ten moves earns 1 where it is the number of the next player; an option would change that. */
@@ -77,18 +80,20 @@ function assertNear(mean: number, expected: number): void {
   assert.ok(Math.abs(mean - expected) <= TOLERANCE * Math.abs(expected), `a return of ${mean}, at the release ${expected}`)
 }
 
-// No test here has a deadline of its own, so two share the machine.
-describe('of the releases', { concurrency: 2 }, () => {
+describe('of the releases', () => {
   for (const { release, name, version, mean, until, after, env, policy } of STORED) {
     test(`the run ${name} of ${release} is evaluated and resumed`, {
       skip: env?.endsWith('.py') === true && withoutGymnasium(),
     }, async () => {
-      const cwd = unpacked(release, 'stored')
+      process.chdir(unpacked(release, 'stored'))
       const task = env === undefined ? [] : ['--env', env]
-      const grapevine = (...args: readonly string[]) =>
-        run(process.execPath, [join(ROOT, 'src/cli/grapevine.cjs'), ...args, ...task], { cwd })
+      const grapevine = async (...args: readonly string[]) => {
+        const { code, out, err } = await said([...args, ...task])
+        assert.equal(code, 0, err)
+        return out
+      }
       const evaluate = async (...args: readonly string[]): Promise<{ version: number; mean: number }> =>
-        JSON.parse((await grapevine('eval', ...args, '--episodes', '20', '--deterministic', '--seed', '5', '--json')).stdout)
+        JSON.parse(await grapevine('eval', ...args, '--episodes', '20', '--deterministic', '--seed', '5', '--json'))
 
       const first = await evaluate(name, '--of', 'self')
       assert.equal(first.version, version)
@@ -111,7 +116,7 @@ describe('of the releases', { concurrency: 2 }, () => {
         (command: string) =>
         (...args: readonly string[]) =>
           run(process.execPath, [command, ...args, '--env', './turns.ts'], { cwd })
-      const [released, grapevine] = [using(launcher), using(join(ROOT, 'src/cli/grapevine.cjs'))]
+      const [released, grapevine] = [using(launcher), using(BUILT_LAUNCHER)]
       await released('start', '--algo', 'a2c', '--data-dir', 'run', '--until', 'steps=4000', '--no-http')
       await released('export', 'run', '--out', 'policy.safetensors')
 
@@ -129,6 +134,7 @@ describe('of the releases', { concurrency: 2 }, () => {
     ['3afa0c7', 'program.ts'],
     ['6a90513', 'program.ts'],
     ['2ef14ae', 'program.mjs'],
+    ['4d3a1b9', 'program.mjs'],
   ] as const) {
     test(`a program that uses the library of ${release} runs`, async () => {
       const cwd = unpacked(release, 'stored')
@@ -138,10 +144,10 @@ describe('of the releases', { concurrency: 2 }, () => {
     })
   }
 
-  for (const release of ['95b1df5', '19b934f', 'c3625b9', '2ef14ae'] as const)
+  for (const release of ['95b1df5', '19b934f', 'c3625b9', '2ef14ae', '4d3a1b9'] as const)
     test(`a program that calls train of ${release} continues its stored runs`, { skip: withoutGymnasium() }, async () => {
       const cwd = unpacked(release, 'stored')
-      const { stdout } = await run('python3', ['program.py'], { cwd, env: { ...packaged(), TMPDIR: cwd } })
+      const { stdout } = await run('python3', ['program.py'], { cwd, env: { ...withBuiltDaemon(), TMPDIR: cwd } })
       assert.match(stdout, /^the program of the release runs$/m)
     })
 
@@ -149,7 +155,7 @@ describe('of the releases', { concurrency: 2 }, () => {
     skip: withoutNumpy(),
   }, async () => {
     const cwd = unpacked('6a90513', 'stored')
-    const { stdout } = await run('python3', ['loop.py'], { cwd, env: { ...packaged(), TMPDIR: cwd } })
+    const { stdout } = await run('python3', ['loop.py'], { cwd, env: { ...withBuiltDaemon(), TMPDIR: cwd } })
     assert.match(stdout, /^the Python program of the release runs$/m)
   })
 })

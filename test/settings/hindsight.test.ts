@@ -1,47 +1,19 @@
 /** Which runs get hindsight replay, and what their learners do with it. */
 import assert from 'node:assert/strict'
-import { join } from 'node:path'
 import { test } from 'node:test'
-import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
-import { planRun } from '../../src/peer/joining/create.ts'
 import { requireProposed } from '../../src/peer/joining/proposed.ts'
-import { actorThreads } from '../../src/platform/node/learner/actor-threads.ts'
 import { registerOwnModule } from '../../src/platform/node/modules/own-module.ts'
 import { dryRun } from '../../src/session/dry-run.ts'
 import { forGoalPolicy } from '../../src/settings/alternatives.ts'
 import { settingsIn } from '../../src/settings/printed.ts'
-import { resolveSettings } from '../../src/settings/settings.ts'
-import { seededRandom } from '../../src/util/random.ts'
-import { toySettings } from '../learn/toy.ts'
+import { advanced, learnerOf, planned, tollModule } from './hindsight-fixtures.ts'
 
-const module = { file: join(import.meta.dirname, '../support/bits.ts'), version: 'test' }
-const env = await registerOwnModule(module)
-const tollModule = { file: join(import.meta.dirname, '../support/toll-bits.ts'), version: 'test' }
 const tollEnv = await registerOwnModule(tollModule)
 const CONTINUOUS = 'env.continuous=true'
 const ZOO_ENTRY = [
   ...['policy=MultiInputPolicy', 'n_timesteps=20000', 'normalize=true', 'replay_buffer_class=HerReplayBuffer'],
   "replay_buffer_kwargs=dict(goal_selection_strategy='future', n_sampled_goal=4)",
 ]
-
-function planned(set: string[] = [], flags: object = {}, values?: unknown) {
-  const file = values ? { path: 'run.yaml', values } : null
-  const settings = resolveSettings({ command: 'start', addresses: [], flags: { env, set, ...flags }, file, randomSeed: 1 })
-  assert.ok('newRun' in settings.run)
-  const { newRun } = settings.run
-  return { settings, newRun, manifest: { ...planRun(newRun, seededRandom(1), 'self'), initialDigest: '' } }
-}
-
-function learnerOf(set: string[], actors = 0, flags: object = {}): Promise<LearnerCore> {
-  const { environment, wrappers, algorithm, network } = planned(set, flags).manifest
-  const settings = { ...toySettings('Toy/Choice'), modules: [module, tollModule], environment, wrappers, algorithm, network, actors }
-  return createLearner(settings, undefined, actorThreads(actors))
-}
-
-function advanced(learner: LearnerCore, updates: number): LearnerCore {
-  while (learner.updates < updates) learner.update()
-  return learner
-}
 
 test('goals select the algorithm and hindsight replay, unless it is turned off, and a printed run is read back', () => {
   for (const [set, flags, algorithm, isOn] of [
@@ -103,11 +75,6 @@ test('runs and policies without hindsight replay continue without it', () => {
   const { manifest: stacking } = planned(['frameStack=2'], { algo: 'dqn' })
   assert.match(forGoalPolicy(newRun, stacking).hindsightWarning!, /the wrapper frameStack/)
   assert.throws(() => forGoalPolicy(planned(['hindsight=true']).newRun, stacking), { code: 'hindsight' })
-})
-
-test('the defaults learn to flip 10 bits', async () => {
-  const { successRate } = advanced(await learnerOf(['env.bits=10']), 800).progress(false, null)
-  assert.ok(successRate! >= 0.9, String(successRate))
 })
 
 test('a learner resumes bit for bit with its replay buffer, and learns again without it', async () => {

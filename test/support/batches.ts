@@ -5,18 +5,15 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import type { Program } from './queue.ts'
 import { scratchFolder } from './scratch.ts'
+import { expectedSeconds } from './seconds.ts'
 import { ROOT } from './tiers.ts'
 
 /** Files that change their process for good, or inspect all of it: its heap, handles, listeners or registered environments. */
 const ALONE = [
-  'test/cli/runs.test.ts',
   'test/cli/signals.test.ts',
-  'test/contract/environment.test.ts',
   'test/engines/tfjs-installation.test.ts',
-  'test/engines/tfjs-native.test.ts',
-  'test/engines/tfjs-own.test.ts',
-  'test/engines/tfjs.test.ts',
   'test/envs/registry.test.ts',
   'test/platform/browser/platform.test.ts',
   'test/platform/node/clock.test.ts',
@@ -25,25 +22,39 @@ const ALONE = [
   'test/platform/node/memory-watchdog.test.ts',
   'test/platform/node/priority.test.ts',
   'test/platform/node/system/awake.test.ts',
-  'test/swarm/contract.test.ts',
   'test/swarm/host.test.ts',
   'test/util/garbage.test.ts',
-  'test/util/v8-flags.test.ts',
-  'test/wire/fuzz.test.ts',
 ]
 
-/** Returns the programs that together run each of `files` once. The largest batch comes first, so that no core idles at the end. */
-export function inBatches(files: readonly string[]): string[] {
+/** A folder whose files take longer than this is divided, so that more cores can help. */
+const BATCH_SECONDS = 45
+
+export function alone(path: string): Program {
+  return { path, files: [path], seconds: expectedSeconds(path) }
+}
+
+/** Returns the programs that together run each of `files` once. */
+export function inBatches(files: readonly string[]): Program[] {
   const folder = scratchFolder()
-  const batches = Map.groupBy(files, (path) => (ALONE.includes(path) ? path : path.split('/')[1]!))
-  return [...batches]
-    .sort(([, a], [, b]) => b.length - a.length)
-    .map(([name, batch]) => {
-      if (batch.length === 1) return batch[0]!
-      const program = join(folder, `${name}.mjs`)
-      writeFileSync(program, inTurn(batch))
-      return program
-    })
+  const groups = Map.groupBy(files, (path) => (ALONE.includes(path) ? path : path.split('/')[1]!))
+  return [...groups].flatMap(([name, group]) =>
+    divided(group).map((batch, index) => {
+      if (batch.length === 1) return alone(batch[0]!)
+      const path = join(folder, `${name}-${index + 1}.mjs`)
+      writeFileSync(path, inTurn(batch))
+      return { path, files: batch, seconds: secondsOf(batch) }
+    }),
+  )
+}
+
+function divided(files: readonly string[]): (readonly string[])[] {
+  if (files.length === 1 || secondsOf(files) <= BATCH_SECONDS) return [files]
+  const half = Math.ceil(files.length / 2)
+  return [files.slice(0, half), files.slice(half)].flatMap(divided)
+}
+
+function secondsOf(files: readonly string[]): number {
+  return files.reduce((sum, path) => sum + expectedSeconds(path), 0)
 }
 
 /** A program that runs each file as a suite, which confines its hooks. A file is loaded only after the previous one has ended. */

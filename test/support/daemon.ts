@@ -4,16 +4,15 @@
  */
 import { type ChildProcess, type ChildProcessByStdio, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import type { TestContext } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PeerEvent, PeerStatus } from '../../src/observe/events.ts'
 import { askDaemon } from '../../src/platform/node/control.ts'
+import { BUILT_LAUNCHER, NODE_COMPILE_CACHE } from './built.ts'
 import { scratchFolder } from './scratch.ts'
 
-const LAUNCHER = join(import.meta.dirname, '../../src/cli/grapevine.cjs')
 /** A daemon whose test process was killed outright ends by itself after this time. */
 const ORPHAN_MINUTES = 10
 /** Lines of log and events in the message of a failure. */
@@ -58,12 +57,12 @@ export class TestDaemon {
     })
   }
 
-  /** `grapevine ARGS --json` with a fresh data folder, unless `dataDir` is one; `before`: what runs it, such as a network namespace; `node` is another Node; `launcher` is another grapevine.cjs than the source tree's; `stepsPerSecond`: at most, null for as many as it can; `env`: further variables. */
+  /** `grapevine ARGS --json` with a fresh data folder, unless `dataDir` is one; `before`: what runs it, such as a network namespace; `node` is another Node; `launcher` is another grapevine.cjs than that of this tree's build; `stepsPerSecond`: at most, null for as many as it can; `env`: further variables. */
   static spawn(
     context: Pick<TestContext, 'after'>,
     args: readonly string[],
     {
-      launcher = LAUNCHER,
+      launcher = BUILT_LAUNCHER,
       dataDir = scratchFolder(),
       before = [] as readonly string[],
       node = process.execPath,
@@ -77,7 +76,7 @@ export class TestDaemon {
     const [program = node, ...words] = [...before, node]
     const child = spawn(program, [...words, launcher, ...args, '--json', '--data-dir', dataDir, ...until, ...pace], {
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...env },
+      env: { ...process.env, NODE_COMPILE_CACHE, ...env },
       cwd,
     })
     running.add(child)

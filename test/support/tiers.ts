@@ -1,16 +1,97 @@
-/** The tiers of the tests. A file's folder decides its tier: what no slow tier claims is quick. Paths are relative to the repository, with `/`. */
+/** The tiers of the tests, which .github/CONTRIBUTING.md describes. Paths are relative to the repository, with `/`. */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 
 export const ROOT = join(import.meta.dirname, '../..')
 
-export const TIERS = ['quick', 'e2e', 'release', 'platforms'] as const
+export const TIERS = ['quick', 'e2e', 'release'] as const
 export type Tier = (typeof TIERS)[number]
 
-const SLOW_FOLDERS: Readonly<Record<Exclude<Tier, 'quick'>, readonly string[]>> = {
-  e2e: ['test/e2e', 'test/python', 'test/envs/bridge', 'test/sim/long'],
-  release: ['test/release'],
-  platforms: ['test/platforms'],
+/** The folders and files of each tier, below test/ and without `.test.ts`. The longest entry that matches a file decides its tier. */
+const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
+  quick: [
+    'average/',
+    'cli/',
+    'contract/',
+    'cooperation/',
+    'daemon/',
+    'engines/',
+    'envs/',
+    'gradients/',
+    'launch/',
+    'learn/',
+    'library/',
+    'limits/',
+    'observe/',
+    'peer/',
+    'platform/',
+    'settings/',
+    'sim/',
+    'store/',
+    'swarm/',
+    'tools/',
+    'util/',
+    'wire/',
+    'build-chunks',
+    'index',
+    'refusals',
+    'smoke',
+  ],
+  e2e: [
+    // Starting, joining, killing and resuming
+    'e2e/cli/daemon',
+    'e2e/invite',
+    'e2e/resume',
+    'e2e/swarm',
+    'e2e/threads/hand-over',
+    'e2e/threads/aborted-start',
+    'e2e/averaging',
+    // Hosts
+    'e2e/hosts',
+    // Both libraries, and training loops
+    'e2e/library/train',
+    'e2e/custom-algorithm',
+    'envs/bridge/gymnasium',
+    'python/train-in-process',
+    'python/records',
+    'python/loops',
+    'python/policy',
+    // The dashboard, and a browser tab
+    'e2e/browser/page',
+    'e2e/browser/two-tabs',
+    // Native TensorFlow
+    'e2e/cli/tensorflow',
+    // The installed package, and what the releases stored
+    'release/tarball',
+    'release/stored',
+    // Logic that takes too long for the quick tier
+    'long/',
+    'cli/runs',
+    'contract/strategy',
+    'engines/kernels/native',
+    'engines/tfjs',
+    'engines/tfjs-native',
+    'engines/tfjs-own',
+    'learn/own-model',
+    'learn/recipe',
+    'learn/tables',
+    'peer/boosted',
+    'platform/node/data-folder',
+    'platform/node/lock',
+    'platform/node/play',
+    'platform/node/strip-cache',
+    'settings/defaults',
+    'swarm/contract',
+    'util/v8-flags',
+    'wire/fuzz',
+    // The runner itself
+    'e2e/runner',
+    // Digests of what is learned and simulated
+    'e2e/recorded',
+    'learning/digests',
+    'sim/long/conservation',
+  ],
+  release: ['e2e/', 'envs/bridge/', 'learning/', 'platforms/', 'python/', 'release/', 'sim/long/'],
 }
 
 /** Every file under `folder`, sorted, without installed packages. */
@@ -21,9 +102,32 @@ export function filesUnder(folder: string): string[] {
     .sort()
 }
 
+/** Every file that is named like a test, whatever its ending. Those in scripts/examples are run by e2e/examples.test.ts. */
+export function testFiles(): string[] {
+  return ['src', 'test'].flatMap(filesUnder).filter((path) => /\.(test|spec)\.\w+$/.test(path))
+}
+
+function matches(entry: string, path: string): boolean {
+  return entry.endsWith('/') ? path.startsWith(`test/${entry}`) && path.endsWith('.test.ts') : path === `test/${entry}.test.ts`
+}
+
+export function tierOf(path: string): Tier | undefined {
+  const matching = TIERS.flatMap((tier) => ENTRIES[tier].filter((entry) => matches(entry, path)).map((entry) => ({ tier, entry })))
+  return matching.sort((a, b) => b.entry.length - a.entry.length)[0]?.tier
+}
+
 export function filesOf(tier: Tier): string[] {
-  const tests = (folder: string) => filesUnder(folder).filter((path) => path.endsWith('.test.ts'))
-  if (tier !== 'quick') return SLOW_FOLDERS[tier].flatMap(tests)
-  const slow = Object.values(SLOW_FOLDERS).flat()
-  return tests('test').filter((path) => !slow.some((folder) => path.startsWith(`${folder}/`)))
+  return testFiles().filter((path) => tierOf(path) === tier)
+}
+
+/** One sentence for each of `files` that no tier runs, and for each entry that matches none of them. */
+export function tierFaults(files: readonly string[]): string[] {
+  const stray = files.filter((path) => tierOf(path) === undefined)
+  const unused = TIERS.flatMap((tier) => ENTRIES[tier]).filter((entry) => !files.some((path) => matches(entry, path)))
+  return [
+    ...stray.map(
+      (path) => `${path} belongs to no tier, so no command runs it. Name it *.test.ts, in a folder that test/support/tiers.ts lists.`,
+    ),
+    ...unused.map((entry) => `test/support/tiers.ts lists ${entry}, which matches no test file. Correct or remove that entry.`),
+  ]
 }

@@ -184,6 +184,10 @@ export class VirtualSwarm {
 
   #settings(options: VirtualPeerOptions): PeerSettings {
     const set = Object.entries(options.set ?? {}).map(([key, value]) => `${key}=${value}`)
+    // A test of the protocol that chooses no task needs no real network.
+    const isPlain =
+      options.join === undefined && options.resume === undefined && !/env|algo|layers/.test(JSON.stringify([options.flags, set]))
+    if (isPlain) set.push('layers=8')
     // The command line knows only addresses of TCP; here they are of the memory network.
     const settings = resolveSettings({
       command: options.join === undefined ? 'start' : 'join',

@@ -13,7 +13,7 @@ const filesUnder = (folder: string, ending: string) =>
 const pagesUnder = (folder: string) => filesUnder(folder, '.md')
 
 const MANUAL = ['README.md', ...pagesUnder('docs')]
-const PAGES = [...MANUAL, ...pagesUnder('scripts/bench'), ...pagesUnder('scripts/chaos')]
+const PAGES = [...MANUAL, ...pagesUnder('.github'), ...pagesUnder('scripts/bench'), ...pagesUnder('scripts/chaos')]
 
 /** Phrases that have no other sense here, each with the field's term. */
 const DIALECT: readonly (readonly [RegExp, string])[] = [

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { filesOf, filesUnder, ROOT, TIERS } from '../support/tiers.ts'
+import { filesOf, filesUnder, ROOT, TIERS, testFiles, tierFaults } from '../support/tiers.ts'
 import { importsOf, TOOLS } from '../support/tools.ts'
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
@@ -24,17 +24,23 @@ test('every test module in Python is run by a test file', () => {
   )
 })
 
-test('npm has a script for each tier, and CI runs each file once, except those of the platforms', () => {
+test('a test file in a new folder or with another ending is a fault, and so is a listed file that is gone', () => {
+  const stray = ['test/new/a.test.ts', 'test/wire/a.spec.ts', 'test/wire/a.test.mjs', 'src/a.test.ts']
+  assert.deepEqual(
+    tierFaults([...testFiles(), ...stray]).map((fault) => fault.split(' ')[0]),
+    stray,
+  )
+  assert.match(tierFaults(testFiles().filter((path) => path !== 'test/e2e/hosts.test.ts')).join(), /lists e2e\/hosts,/)
+})
+
+test('npm has a script for each tier, and the scripts of .ci run each tier once', () => {
   const { scripts } = JSON.parse(read('package.json'))
-  for (const tier of TIERS) {
-    const script = tier === 'quick' ? 'test' : `test:${tier}`
-    assert.match(scripts[script], new RegExp(`scripts/test\\.ts ${tier}$`))
-    const calls = [...read('.ci/run').matchAll(new RegExp(`^ *tier \\w+ ${script}((?: \\S+)*)$`, 'gm'))].map(([, parts]) =>
-      parts!.trim().split(' '),
-    )
-    const run = calls.flatMap((parts) => filesOf(tier).filter((path) => parts.some((part) => path.includes(part))))
-    assert.deepEqual(run.sort(), tier === 'platforms' ? [] : filesOf(tier).sort())
-  }
+  const inCi = /^for script in (.*); do$/m.exec(read('.ci/run'))![1]!.split(' ')
+  const beforeRelease = /^npm run --silent (\S+)/m.exec(read('.ci/release'))![1]!
+  assert.deepEqual(
+    [...inCi, beforeRelease].map((script) => scripts[script]),
+    TIERS.map((tier) => `node scripts/test.ts ${tier}`),
+  )
 })
 
 test('in the quick tier only the smoke test starts daemons, and none starts the command, a browser or Python', () => {

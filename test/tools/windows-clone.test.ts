@@ -23,15 +23,15 @@ test('no npm script has what only sh understands: single quotes, variables, patt
 
 test('a run of the tests takes a path with backslashes, and fails where no test ran or a file of a batch cannot load', () => {
   const clone = scratchFolder()
-  const support = ['batches', 'scratch', 'tiers', 'tools'].map((name) => `test/support/${name}.ts`)
-  const needed = ['scripts/test.ts', ...support, 'test/package.json', 'package.json']
+  const support = ['announce.cjs', 'batches.ts', 'queue.ts', 'scratch.ts', 'seconds.json', 'seconds.ts', 'tiers.ts', 'tools.ts']
+  const needed = ['package.json', 'scripts/test.ts', 'test/package.json', ...support.map((name) => `test/support/${name}`)]
   for (const path of [...needed, 'src/platform/node/strip-cache.cjs']) cpSync(join(ROOT, path), join(clone, path))
   const run = (...texts: string[]) => {
-    mkdirSync(join(clone, 'test/one'), { recursive: true })
+    mkdirSync(join(clone, 'test/wire'), { recursive: true })
     for (const [i, text] of texts.entries())
-      writeFileSync(join(clone, `test/one/${i}.test.ts`), `import { test } from 'node:test'\n${text}`)
+      writeFileSync(join(clone, `test/wire/${i}.test.ts`), `import { test } from 'node:test'\n${text}`)
     const env = { ...process.env, NODE_TEST_CONTEXT: undefined }
-    return spawnSync(process.execPath, ['scripts/test.ts', 'quick', 'test\\one'], { cwd: clone, env, encoding: 'utf8' })
+    return spawnSync(process.execPath, ['scripts/test.ts', 'quick', 'test\\wire'], { cwd: clone, env, encoding: 'utf8' })
   }
   const passed = run("test('it', () => {})")
   assert.equal(passed.status, 0, passed.stderr)
@@ -44,7 +44,7 @@ test('a run of the tests takes a path with backslashes, and fails where no test 
     "if (globalThis.ended) test('loaded after the first has ended', () => {})",
   )
   assert.equal(batch.status, 1)
-  assert.match(batch.stdout, /not ok 2 - test\/one\/1.test.ts.* ok 1 - loaded after the first has ended/s)
+  assert.match(batch.stdout, /not ok 2 - test\/wire\/1.test.ts.* ok 1 - loaded after the first has ended/s)
 })
 
 test("the manual's commands mean the same in sh, cmd and PowerShell", () => {

@@ -1,44 +1,24 @@
-/** PPO's defaults learn the same whenever rewards are paid, and learn from rare ones. invariance.test.ts has the changes of units. */
+/** PPO's defaults learn the same on any time scale, and learn from rare rewards. invariance.test.ts has late rewards and the changes of units. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { registerEnv } from '../../../src/envs/registry.ts'
-import { boxSpace } from '../../../src/envs/spaces.ts'
-import { seededRandom } from '../../../src/util/random.ts'
+import { lottery } from '../../support/lottery.ts'
 import { type Changes, defaultSettings, GOOD_SCORE, greedyReturn, tankScore, trained } from '../../support/tank.ts'
 
 describe('ppo and time', () => {
   const changed: Record<string, Changes> = {
     'a fixed last step that terminates': { terminates: true },
-    'rewards paid 100 steps later': { delay: 100 },
     'four times finer steps': { fineness: 4 },
     'episodes of 5,000 steps': { length: 5_000 },
   }
   for (const [name, changes] of Object.entries(changed))
     test(name, async () => {
-      const { score } = await tankScore('ppo', changes, changes.delay ? 120_000 : 40_000 * (changes.fineness ?? 1))
+      const { score } = await tankScore('ppo', changes, 40_000 * (changes.fineness ?? 1))
       assert.ok(score > GOOD_SCORE, `score ${score}`)
     })
 })
 
-/** Episodes of 20 steps. Action 1 adds `usual` to the reward of a step, and once in 200 times `rare`. */
-registerEnv('Toy/Lottery', ({ usual, rare }) => {
-  let [random, step] = [seededRandom(0), 0]
-  const observation = Float32Array.of(0)
-  return {
-    observationSpace: boxSpace([1], 0, 1),
-    actionSpace: { kind: 'discrete', n: 2 },
-    reset({ seed } = {}) {
-      if (seed !== undefined) random = seededRandom(seed)
-      step = 0
-      return { observation, info: {} }
-    },
-    step(action) {
-      const reward = action === 0 ? 0 : Number(usual) + (random.uniform() < 0.005 ? Number(rare) : 0)
-      return { observation, reward, terminated: false, truncated: ++step === 20, info: {} }
-    },
-    close() {},
-  }
-})
+registerEnv('Toy/Lottery', lottery)
 
 for (const [name, usual, rare, chosen] of [
   ['a jackpot', -1, 1_000, 20],

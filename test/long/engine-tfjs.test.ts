@@ -1,7 +1,7 @@
 import { test } from 'node:test'
 import { createTfjsEngine } from '../../src/engines/tfjs/tfjs.ts'
+import { engineContract } from '../contract/engine.ts'
 import { WITH_TENSORFLOW } from '../support/tensorflow.ts'
-import { engineContract } from './engine.ts'
 
 engineContract('tfjs cpu', () => createTfjsEngine({ deterministic: false, backend: 'cpu' }))
 engineContract('tfjs wasm', () => createTfjsEngine({ deterministic: false, backend: 'wasm' }))

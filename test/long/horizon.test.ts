@@ -12,8 +12,8 @@ import { createLearner } from '../../src/learn/learner.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
 import { valueIn } from '../../src/policies/inside.ts'
 import { policyFacts } from '../../src/policies/policy-facts.ts'
+import { assertClose, trajectoryOf } from '../learn/helpers.ts'
 import { defaultSettings, trained } from '../support/tank.ts'
-import { assertClose, trajectoryOf } from './helpers.ts'
 
 const shown = (step: number, length: number, oneHot: number) =>
   oneHot ? Float32Array.from({ length }, (_, i) => Number(i === step)) : Float32Array.of(step / length)

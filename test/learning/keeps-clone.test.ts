@@ -8,9 +8,9 @@ import { boxSpace } from '../../src/envs/spaces.ts'
 import { clonePolicy } from '../../src/learn/demonstrations/clone.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { seededRandom } from '../../src/util/random.ts'
+import { parametersOf } from '../learn/toy.ts'
 import { finished, type Player, recorded } from '../support/demonstrations.ts'
 import { defaultSettings, greedyReturn } from '../support/tank.ts'
-import { parametersOf } from './toy.ts'
 
 /** A sliding puck, observed as its place and speed in a plane. The only reward is 1 for reaching the origin, which ends the episode. */
 registerEnv('Toy/Puck', () => {

@@ -4,7 +4,7 @@ import { after, test } from 'node:test'
 import type { Network } from '../../src/ports/network.ts'
 import type { SwarmOptions } from '../../src/swarm/host.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
-import { forever, loopbackSwarm, until } from './support.ts'
+import { forever, loopbackSwarm, until } from '../swarm/support.ts'
 
 const cleanups: (() => unknown)[] = []
 after(() => Promise.all(cleanups.map((cleanup) => cleanup())))

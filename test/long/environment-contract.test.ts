@@ -5,7 +5,7 @@ import { runInNewContext } from 'node:vm'
 import { make, maxEpisodeSteps } from '../../scripts/examples/my-env.ts'
 import { allocateActions, allocateBuffers } from '../../src/envs/buffers.ts'
 import { listEnvironments, makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
-import { environmentContract } from './environment.ts'
+import { environmentContract } from '../contract/environment.ts'
 
 registerEnv('Example-v0', { make, maxEpisodeSteps })
 // An environment with saved states and pictures whose vector form the registry has to build.

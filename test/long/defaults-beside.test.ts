@@ -6,7 +6,7 @@ import { planRun } from '../../src/peer/joining/create.ts'
 import { learnerSettings } from '../../src/peer/run/run.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
-import './toy.ts'
+import '../learn/toy.ts'
 
 const STEPS = 4_000
 

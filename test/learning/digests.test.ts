@@ -1,0 +1,72 @@
+/**
+ * Guards learning in CI, where the long learning tests do not run. Each default recipe makes a short deterministic run, planned as
+ * `grapevine start` plans it. The digest covers the plan as well as the weights, because some settings act only late in a run.
+ */
+import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
+import { test } from 'node:test'
+import { replicaOf } from '../../scripts/bench/measures/learner.ts'
+import { TASKS } from '../../scripts/bench/small/tasks.ts'
+import { DESIGNED } from '../../scripts/bench/tables/tasks.ts'
+import { withSurvey } from '../../src/daemon/surveyed.ts'
+import { registerEnv } from '../../src/envs/registry.ts'
+import { createLearner } from '../../src/learn/learner.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
+import { learnerSettings } from '../../src/peer/run/run.ts'
+import type { NewRun } from '../../src/settings/new-run.ts'
+import { resolveSettings } from '../../src/settings/settings.ts'
+import { seededRandom } from '../../src/util/random.ts'
+import { lottery } from '../support/lottery.ts'
+import { filesOf } from '../support/tiers.ts'
+
+for (const [name, { make, maxEpisodeSteps = null }] of Object.entries({ ...TASKS, ...DESIGNED }))
+  registerEnv(`Small/${name}`, { make, maxEpisodeSteps })
+registerEnv('Small/Lottery', () => lottery({ usual: -1, rare: 1_000 }))
+
+const OF_PPO = 'learning/collapse training/delayed training/invariance python/defaults'
+
+/** The algorithm, the environment, the steps, the digest, and the learning tests that stand behind that digest. */
+const RUNS = [
+  ['ppo', 'Small/Lottery', 20_000, '67fcb1846228', OF_PPO],
+  ['ppo', 'Small/Dispatch', 4_000, '20be7bc45192', OF_PPO],
+  ['ppo', 'Small/Acrobot', 4_000, '6e3730b94661', OF_PPO],
+  ['ppo', 'Small/Arm', 4_000, '5093ba26f1a2', OF_PPO],
+  ['ppo', 'Small/WideDials', 4_000, 'cd6782fcd988', OF_PPO],
+  ['ppo', 'Small/Portfolio', 2_000, 'dbb85bcd3739', 'learning/'],
+  ['ppo', 'CartPole-v1', 2_000, 'd43d483df769', 'learning/'],
+  ['ppo', 'MinAtar/Breakout-v0', 1_000, 'a89c78db40e8', 'learning/ e2e/environments'],
+  ['a2c', 'CartPole-v1', 4_000, '96845125b16b', 'learning/ training/algorithms'],
+  ['a3c', 'CartPole-v1', 4_000, 'bcb37295f8e8', 'learning/ training/algorithms'],
+  ['impala', 'CartPole-v1', 4_000, 'f487ae193a4d', 'learning/ training/algorithms'],
+  ['apex', 'Small/Dispatch', 1_600, 'db6bb3898d3f', 'training/apex training/invariance'],
+  ['sac', 'Small/Arm', 1_200, '2af22d874196', 'learning/sac training/invariance'],
+] as const
+
+async function digestOf(algo: string, env: string, steps: number) {
+  const flags = { env, algo, seed: 1, cores: 1, actors: 0, deterministic: true, until: `steps=${steps}` }
+  const peer = await withSurvey(resolveSettings({ command: 'start', addresses: [], file: null, modules: [], randomSeed: 0, flags }))
+  const { experience: _, ...plan } = planRun((peer.run as { newRun: NewRun }).newRun, seededRandom(1), 'digests')
+  const learner = await createLearner(learnerSettings(plan, peer, 'digests', false))
+  while (learner.steps < steps) learner.update()
+  assert.ok(learner.updates > 0, 'the run is too short to learn')
+  const { parameters } = replicaOf(learner)
+  learner.dispose()
+  const recipe = JSON.stringify([plan.algorithm, plan.wrappers, plan.network])
+  return createHash('sha256').update(recipe).update(parameters).digest('hex').slice(0, 12)
+}
+
+for (const [algo, env, steps, expected, tests] of RUNS)
+  test(`${algo} learns the same on ${env}`, async () => {
+    const digest = await digestOf(algo, env, steps)
+    assert.equal(
+      digest,
+      expected,
+      `Learning has changed. Before you renew the digest to '${digest}', run: npm run test:release -- ${tests}`,
+    )
+  })
+
+test('the learning tests that a failure names exist', () => {
+  const files = filesOf('release')
+  const missing = RUNS.flatMap((run) => run[4].split(' ')).filter((part) => !files.some((path) => path.includes(part)))
+  assert.deepEqual(missing, [])
+})
