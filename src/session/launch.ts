@@ -81,7 +81,7 @@ async function resolveAndRun(
   const options = earlyOptions([inFile.set, onLine.set])
   if (typeof env === 'string' && namedSource(env) !== null) doing('Loading and checking the environment.')
   timeDescribedTasks()
-  const dataDir = [onLine.dataDir, onLine.resume, inFile.dataDir].find((value) => typeof value === 'string')
+  const dataDir = [onLine['data-dir'], onLine.resume, inFile['data-dir']].find((value) => typeof value === 'string')
   if (dataDir !== undefined) keepCopiesIn(dataDir)
   if (typeof env === 'string' && namedSource(env)?.inPython) startTemplate(options.python)
   const creates = command === 'start' && (onLine.resume ?? inFile.resume ?? false) === false
