@@ -1,7 +1,7 @@
 /**
- * The boost of gossip: the factor by which a peer lengthens its change before it publishes a snapshot. The mean of N changes whose mutual
- * cosine is c is only 1 / sqrt(r) as long as each of them, where r = N / (1 + (N - 1) c). The boost is sqrt(2 r - 1), which also
- * makes up for the fewer minibatches of a divided rollout. Returns change little between sqrt(r) and 2 sqrt(r).
+ * The weight with which every gossip peer adds one peer's change. The mean of N changes whose mutual cosine is c is only 1 / sqrt(r) as long as
+ * each of them, where r = N / (1 + (N - 1) c). So the mean is boosted by sqrt(m r), where a divided rollout has m times fewer minibatches
+ * than a whole one. With PPO's general defaults, m is 2.
  */
 import { arrayMaths } from '../engines/wasm/kernels/arrays.ts'
 import type { Slice } from '../ports/model.ts'
@@ -9,17 +9,17 @@ import type { Slice } from '../ports/model.ts'
 /** The weight of the newest round in the running mean of a tensor's cosine. One cosine of a small tensor is mostly noise. */
 const COSINE_WEIGHT = 0.1
 
-/** The boost among `peers` whose changes have this mutual `cosine`. It is 1 for a peer alone, and for peers that all learn the same. */
-export function boostOf(peers: number, cosine: number): number {
+/** The weight of one change among `peers` whose changes have this mutual `cosine`. */
+export function weightOf(peers: number, cosine: number, fewerMinibatches = 2): number {
   const independent = peers / (1 + (peers - 1) * Math.max(0, cosine))
-  return Math.sqrt(2 * independent - 1)
+  return Math.min(1, Math.sqrt(fewerMinibatches * independent) / peers)
 }
 
 export function tensorOf(vector: Float32Array, { offset, length }: Slice): Float32Array {
   return vector.subarray(offset, offset + length)
 }
 
-/** Estimates, for each tensor, the cosine between this peer's change and the other peers' snapshots, as seen from this peer's start. */
+/** Estimates, for each tensor, the cosine between this peer's change and those of the other peers. */
 export class Agreement {
   readonly cosines: Float64Array
   readonly #slices: readonly Slice[]
@@ -30,7 +30,7 @@ export class Agreement {
     this.cosines = new Float64Array(slices.length)
   }
 
-  /** Adds a round. `change` and `other`, the difference to one other peer's snapshot, are [n]. */
+  /** Adds a round. `change` and `other`, one other peer's change, are [n]. */
   observe(change: Float32Array, other: Float32Array): void {
     const [maths, weight] = [arrayMaths(), Math.max(COSINE_WEIGHT, 1 / ++this.#rounds)]
     for (const [i, slice] of this.#slices.entries()) {

@@ -19,7 +19,7 @@ import {
   MAX_SHARED_BYTES_PER_SECOND,
   TIMING_NOISE,
 } from './limits.ts'
-import { algorithmAgainstGroup, reachesAll } from './manifest.ts'
+import { algorithmAgainstGroup } from './manifest.ts'
 import type { Cooperation, CooperationRequest, Facts, Reason, WayName } from './types.ts'
 
 /** `run` is either the settings of a new run, or the way that was chosen for an existing run. */
@@ -115,9 +115,11 @@ export function takesPresetShrink(request: CooperationRequest): boolean {
   return request.expectedPeers > 1 && settingsAgainstGroup(request) !== null
 }
 
-/** Whether a new run's averaging settings allow boosted gossip. Choosing how the snapshots travel does not rule it out. */
-export function takesBoost({ changed, outer }: CooperationRequest, strategy: string, partner: string): boolean {
-  return reachesAll(strategy, partner) && outer !== 'nesterov' && changed.every((name) => ['strategy', 'partner', 'outer'].includes(name))
+/** The user's settings that give a new run plain averaging instead of the gossip of changes, which is itself a broadcast to all. */
+export function againstChanges({ changed, outer }: CooperationRequest, strategy: string, partner: string): readonly string[] {
+  const isBroadcast = strategy === 'broadcast' && partner === 'all'
+  const allowed = [...(isBroadcast ? ['strategy', 'partner'] : []), ...(outer === 'nesterov' ? [] : ['outer'])]
+  return changed.filter((name) => !allowed.includes(name))
 }
 
 /** Whether a new run's manifest gets the marker that `hasMarker` reads. */

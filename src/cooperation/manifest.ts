@@ -55,12 +55,17 @@ export function hasMarker({ averaging: { outer } }: Pick<Manifest, 'averaging'>)
   return outer !== undefined && isPlainAveraging(outer)
 }
 
-/** Whether a peer hears every other equally often, as boosted gossip assumes. */
-export function reachesAll(strategy: string, partner: string): boolean {
+/** Whether the run's built-in learners gossip changes. Its strategy then serves only peers of earlier releases. */
+export function gossipsChanges({ averaging }: Pick<Manifest, 'averaging'>): boolean {
+  return averaging.boost === true || averaging.divides === true
+}
+
+/** Whether a peer hears every other equally often. */
+function reachesAll(strategy: string, partner: string): boolean {
   return strategy === 'broadcast' ? partner === 'all' : strategy === 'pairwise' && ['random', 'groups'].includes(partner)
 }
 
-/** Whether an on-policy training loop gets boosted gossip. `--outer rounds` gives the marker also beside settings that rule that out. */
+/** Whether an on-policy training loop gossips changes. `--outer rounds` gives the marker also beside settings that rule that out. */
 export function boostsLoop(manifest: Pick<Manifest, 'averaging'>): boolean {
   const { strategy, partner, codec, robust, shrink } = manifest.averaging
   return hasMarker(manifest) && reachesAll(strategy, partner) && codec === 'f32' && robust === 'clip' && shrink !== undefined

@@ -54,6 +54,13 @@ function reasonText(reason: Reason, { times, changed = [] }: Partial<Cooperation
 
 /** Describes how the peers of a run cooperate, and why. `now` is what this peer is doing at the moment. */
 export function cooperationText(run: Cooperation, status: Pick<PeerStatus, 'algorithm' | 'steps' | 'group'>, now = run): string {
+  // A preset for swarms is tuned for plain averaging, and so loses nothing by it.
+  if (run.givesUp === undefined || run.givesUp.includes('preset')) return wayText(run, status, now)
+  const loss = 'peers send whole snapshots instead of changes, which usually gains far less from each further peer'
+  return `${wayText(run, status, now)}; with the given ${listed(run.givesUp)}, ${loss}`
+}
+
+function wayText(run: Cooperation, status: Parameters<typeof cooperationText>[1], now: Cooperation): string {
   const { algorithm, steps, group } = status
   const why = reasonText(now.reason, now, algorithm)
   const unshared = run.rejected?.rollouts && `; they share no transitions, because ${reasonText(run.rejected.rollouts, run, algorithm)}`

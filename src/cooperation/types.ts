@@ -36,6 +36,8 @@ export interface Cooperation extends Pick<Manifest, 'experience'> {
   /** The timings on which a new run's choice was based. */
   readonly times?: TaskTimes | null | undefined
   readonly changed?: readonly string[]
+  /** The settings for which a new run gives up the gossip of changes. */
+  readonly givesUp?: readonly string[]
   /** Set if a run with `--cooperation gossip` averages over direct connections: its strategy, and whether the model's size forced that. */
   readonly direct?: { readonly strategy: string; readonly isTooLarge: boolean }
 }
@@ -95,8 +97,8 @@ export interface Facts {
    * raises its learning rate with the number of peers.
    */
   readonly periodWork?: number
-  /** Whether gossip peers may divide the run's rollouts, as they may with PPO's general defaults. */
-  readonly isDivisible?: boolean
+  /** The manifest's fields for the gossip of changes. Absent if the run's learner cannot take part in it. */
+  readonly changes?: Pick<Manifest['averaging'], 'boost' | 'divides'> | undefined
   /** The number of other trusted peers that are present. */
   readonly trustedPeers?: number | undefined
   /** `member` if this peer is currently averaging gradients, and otherwise the reason why not. */

@@ -135,3 +135,6 @@ export const RENDEZVOUS_SILENCE_MS = 4_000
  * snapshot from its middle.
  */
 export const SNAPSHOT_REST_MS = 100
+
+/** An event loop that lags this many milliseconds uses most of the time in which gossip expects an acknowledgement. */
+export const BUSY_LAG_MS = 100

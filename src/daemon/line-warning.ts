@@ -1,15 +1,13 @@
-/** Warns if the network connection is too slow for the run. */
+/** Warns if other peers do not get this peer's messages in time, and says whether the connection or the CPU is at fault. */
 
 import type { PeerEvent } from '../observe/events.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Network } from '../ports/network.ts'
-import { flag } from '../util/advice.ts'
-import { LINE_CHECK_MS, LINE_SHARE_BORNE } from './limits.ts'
+import { assignment, flag } from '../util/advice.ts'
+import { BUSY_LAG_MS, LINE_CHECK_MS, LINE_SHARE_BORNE } from './limits.ts'
 
-/**
- * Warns once, with the bytes per hour that the run wants to send and that the connection carries. The returned function stops the watch.
- */
-export function watchLine(network: Pick<Network, 'load'>, clock: Clock, emit: (event: PeerEvent) => void): () => void {
+/** Warns once. `lagMs` gives the delay of this peer's event loop. The returned function stops the watch. */
+export function watchLine(network: Pick<Network, 'load'>, clock: Clock, lagMs: () => number, emit: (event: PeerEvent) => void): () => void {
   let cancel = () => {}
   const look = () => {
     const load = network.load?.() ?? null
@@ -18,7 +16,11 @@ export function watchLine(network: Pick<Network, 'load'>, clock: Clock, emit: (e
       return
     }
     const hourly = (bytes: number) => `${Math.round((bytes * 3_600_000) / load.ms / 1e6).toLocaleString('en-US')} MB`
-    const message = `This run has ${hourly(load.wantedBytes)} of snapshots to send in an hour, and the connection carries ${hourly(load.sentBytes)}: stale snapshots are dropped and only the latest is sent. A run created with ${flag('codec', 'int8')} or a longer ${flag('period')} sends less.`
+    const cause =
+      lagMs() >= BUSY_LAG_MS
+        ? `This machine's CPU is so busy that messages wait ${Math.round(lagMs())} ms for it; stop other work here, or lower ${flag('cores')}.`
+        : `The connection is too slow, or other peers are too busy to read; longer rounds send less, as with ${assignment('minPeriodMs', 2_000)}.`
+    const message = `This peer has ${hourly(load.wantedBytes)} to send in an hour, of which ${hourly(load.sentBytes)} are sent and the rest is dropped. ${cause}`
     emit({ event: 'warning', code: 'slow_line', message })
   }
   look()

@@ -23,7 +23,7 @@ export function watchLearner(run: Run, { settings, closers, emit, warn }: Pick<R
 export function watchSwarm(running: Running, known: number): void {
   const { peer, ports, closers, emit } = running
   const watched = { ...running, known, manifest: peer.run.manifest, clock: ports.clock, alive: () => peer.alive }
-  closers.push(watchLine(ports.network, systemClock, emit))
+  closers.push(watchLine(ports.network, systemClock, () => running.status().counters.eventLoopLagMs ?? 0, emit))
   closers.push(watchCompany(watched))
   closers.push(watchSize(watched))
   closers.push(watchLearning(peer, watched))

@@ -87,6 +87,8 @@ export interface PeerOptions {
   readonly credential?: OwnCredential
   /** Applies the quota of senders per IP address to private and loopback addresses too. */
   readonly strictQuotas?: boolean
+  /** Judges the changes of trusted peers like those of guests. A simulation with attackers sets this, since no peer knows who they are. */
+  readonly guardsAll?: boolean
   /** If absent, there is no evaluation. */
   readonly evaluation?: EvaluationChoice | null
   /**
@@ -192,6 +194,7 @@ export class Peer {
       stretch: options.stretch,
       strictQuotas: options.strictQuotas === true,
       keepDeltas: options.keepDeltas === true,
+      isGuest: (id) => options.guardsAll === true || !context.trusted.has(id),
       driven,
       view: options.view,
       collectsAlone: () => run.cooperation.way === 'rollouts' && this.cooperation().way !== 'rollouts',

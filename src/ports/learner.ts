@@ -227,6 +227,8 @@ export interface Division {
   readonly peers: number
   /** The steps that this peer makes in the shortest round that its link allows. */
   readonly leastSteps: number
+  /** True if fragments may get shorter than the manifest states, although the run has no rule for sizes. */
+  readonly shortens?: boolean
 }
 
 export interface OthersSteps {

@@ -172,4 +172,6 @@ export interface Network {
   refusals?(): Readonly<Record<string, number>>
   /** The load in the last complete minute, or null during the first. Absent if the network has no bandwidth limits. */
   load?(): Load | null
+  /** Whether earlier gossip is still queued for most neighbours. Absent if the network has no bandwidth limits. */
+  isCongested?(): boolean
 }

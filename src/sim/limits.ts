@@ -49,12 +49,15 @@ export const KEEP_ALIVE_MS = 20_000
 export const KEPT_CONNECTIONS = 20
 
 /**
- * A peer with up to FLOOD_NEIGHBOURS neighbours forwards gossip to all of them immediately. With more, it imitates gossipsub
- * (swarm/limits.ts): it waits FORWARD_HOLD_MS, and then forwards to MESH_DEGREE of the neighbours that do not have the message yet.
+ * Forwarding imitates gossipsub (swarm/limits.ts). A peer waits FORWARD_HOLD_MS, and then forwards to the neighbours that lack the message:
+ * to all if it has up to FLOOD_NEIGHBOURS, and otherwise to at most MESH_DEGREE. With few neighbours, only parameters wait.
  */
 export const FLOOD_NEIGHBOURS = 12
 export const FORWARD_HOLD_MS = 400
 export const MESH_DEGREE = 6
+
+/** The milliseconds of queued sending above which a link counts as congested, and above which parameters are dropped instead of queued. */
+export const QUEUE_MS = { congested: 50, most: 1_000 }
 
 /**
  * A peer with more than FLOOD_NEIGHBOURS forwards heartbeats on a timer with this period in milliseconds, at the first tick that is at

@@ -9,6 +9,7 @@
  */
 
 import { matching, pairRuleNamed, partnerBy } from '../average/partners.ts'
+import { gossipsChanges } from '../cooperation/manifest.ts'
 import { GradientAveraging } from '../peer/gradients/gradients.ts'
 import { SampledSharing } from '../peer/sharing/sampled.ts'
 import type { PeerId } from '../ports/network.ts'
@@ -26,7 +27,7 @@ export async function lockstepSwarm(context: SwarmContext): Promise<Swarm> {
     loss: settings.loss,
     random: seededRandom(seed, 'loss'),
     delaySteps: settings.delayRounds === null ? null : { range: settings.delayRounds, random: seededRandom(seed, 'delay') },
-    carries: (topic) => /\/(params|rounds|gradients)$/.test(topic),
+    carries: (topic) => /\/(params|changes|gradients)$/.test(topic),
   })
   let view: readonly PeerId[] = []
   const nodes = await populate(context, {
@@ -52,7 +53,7 @@ export async function lockstepSwarm(context: SwarmContext): Promise<Swarm> {
       else await clock.run(passMs)
       for (const { failure } of nodes) if (failure !== undefined) throw failure
       hub.step()
-      if (averaging.strategy !== 'pairwise') await together(clock, nodes)
+      if (averaging.strategy !== 'pairwise' || gossipsChanges({ averaging })) await together(clock, nodes)
       else if (averaging.partner === 'random') await ticks(clock, hub, nodes, random)
       else await pairs(clock, byId, pairsOf(averaging.partner, view, nodes[0]!.run!.id, number, random))
       context.between?.look(nodes)

@@ -1,5 +1,6 @@
 /** One simulated machine: its clock, its speed, its network address, and the real peer that runs on it. The peer can crash and restart. */
 
+import { gossipsChanges } from '../cooperation/manifest.ts'
 import type { PacedCore } from '../learn/calls.ts'
 import { StepPace } from '../learn/step-pace.ts'
 import type { PeerEvent } from '../observe/events.ts'
@@ -32,7 +33,7 @@ export interface NodeContext {
   readonly learning: boolean
   readonly makeCore: (settings: LearnerSettings) => Promise<PacedCore>
   readonly network: (node: SimulatedNode) => Network
-  readonly peerOptions: Partial<Pick<PeerOptions, 'pace' | 'view' | 'keepDeltas'>>
+  readonly peerOptions: Partial<Pick<PeerOptions, 'pace' | 'view' | 'keepDeltas' | 'guardsAll'>>
   /** The addresses of all running nodes, for a node that restarts. */
   readonly addresses: () => readonly string[]
   readonly emit: (node: number, event: PeerEvent) => void
@@ -200,7 +201,7 @@ export class SimulatedNode {
     // In a hyperparameter search, a learner must know how many peers joined before it. Tell it directly, because all simulated peers start
     // at once, before any has heard of another.
     await learner.search({ kind: 'place', place: this.index - 1 })
-    return { ...run, learner: this.#disguised(learner) }
+    return this.#disguised({ ...run, learner })
   }
 
   /** Creates the peer for a start or restart, without starting it. */
@@ -237,9 +238,10 @@ export class SimulatedNode {
     for (let i = 0; i < before.length; i++) this.#taken[i]! += after[i]! - before[i]!
   }
 
-  /** On an attacker, wraps the learner so that its snapshots are false. */
-  #disguised(learner: Learner): Learner {
-    return this.#hostility === null ? learner : hostileLearner(learner, this.#hostility.attack, this.#hostility.knowledge)
+  /** On an attacker, wraps the learner so that its snapshots are false. Changes are forged by the attacker's network instead. */
+  #disguised(run: Run): Run {
+    if (this.#hostility === null || gossipsChanges(run.manifest)) return run
+    return { ...run, learner: hostileLearner(run.learner, this.#hostility.attack, this.#hostility.knowledge) }
   }
 
   /** The node crashes: connections break, nothing is saved. */
@@ -280,7 +282,7 @@ export class SimulatedNode {
         const { run, joined } = await joinRun(known, settings, ports, NEVER, warn)
         const { from, version, digest } = joined
         if (turn !== this.#turns) break
-        this.begin({ ...run, learner: this.#disguised(run.learner) }, ports, known)
+        this.begin(this.#disguised(run), ports, known)
         emit(this.index, { event: 'joined', run: run.id, from, version, digest })
         await this.#life!.peer.start()
         return

@@ -2,6 +2,7 @@
 import type { PacedCore } from '../learn/calls.ts'
 import { sampleGaussian } from '../learn/maths/distributions.ts'
 import type { PeerEvent } from '../observe/events.ts'
+import { Blocks } from '../peer/averaging/changes/blocks.ts'
 import { createRun } from '../peer/joining/create.ts'
 import type { Run } from '../peer/run/run.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
@@ -55,10 +56,11 @@ export async function populate(context: SwarmContext, { known, ...surroundings }
     if (made === undefined) return null
     const honest = () =>
       nodes.filter((node) => node.honest).map((node) => node.replica(new Float32Array(node.core!.description.parameterCount)))
-    return { attack: made, knowledge: { index: place, attackers, honest, random: seededRandom(seed, 'attacker', index) } }
+    const blocks = () => new Blocks(nodes[index]!.core!.description)
+    return { attack: made, knowledge: { index: place, attackers, honest, blocks, random: seededRandom(seed, 'attacker', index) } }
   }
   // The parameter changes of exchanges are needed only for the summary's `meanDrift`, which is not reported if peers learn.
-  const peerOptions = { ...surroundings.peerOptions, keepDeltas: !settings.learning }
+  const peerOptions = { ...surroundings.peerOptions, keepDeltas: !settings.learning, guardsAll: attackers > 0 }
   const shared: NodeContext = {
     clock,
     seed,

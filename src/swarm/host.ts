@@ -214,6 +214,10 @@ class Swarm implements Network {
     return this.#refusals.counts()
   }
 
+  isCongested(): boolean {
+    return this.#gossip.isCongested
+  }
+
   load(): Load | null {
     return this.#gossip.load
   }

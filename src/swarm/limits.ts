@@ -283,6 +283,9 @@ export const FLOOD_SUBSCRIBERS = 12
  */
 export const FORWARD_HOLD_MS = 50
 
+/** The most milliseconds that a slow or distant link adds to the delay of forwarding. Gossipsub forgets an IDONTWANT after 3 s. */
+export const MOST_WAY_MS = 900
+
 /**
  * For messages up to FLOOD_MESSAGE_BYTES, IDONTWANT is sent in batches every DISCLAIM_MS. Forwarding is delayed by at least that long, plus
  * DISCLAIM_WAY_MS for the neighbours' batches to arrive. The delay affects only peers without a direct connection to the author.

@@ -20,7 +20,6 @@ import { GrapevineError, messageOf } from '../util/errors.ts'
 import { sha256Hex } from '../util/sha256.ts'
 import { canGrow, lackedAbilities, withImplied, withoutImplied } from './abilities.ts'
 import { faultOfCbor } from './cbor-scan.ts'
-import { HORIZON_COUNTS, horizonAsRead, horizonAsWritten, MAX_HORIZON_SECONDS } from './horizon.ts'
 import {
   MAX_MANIFEST_ABILITIES,
   MAX_MANIFEST_BYTES,
@@ -30,6 +29,7 @@ import {
   MAX_NORMALISERS,
   MAX_PROGRAM_MANIFEST_BYTES,
 } from './limits.ts'
+import { asRead, asWritten, HORIZON_COUNTS, MAX_HORIZON_SECONDS } from './nonce.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 
 /** The learning rate is multiplied by sqrt(peers / from), at least 1 and at most `cap`. */
@@ -62,8 +62,10 @@ interface Agreed {
     readonly rate?: RateRule | undefined
     /** The largest factor by which rollouts and batches shrink as the swarm grows. If absent, they keep their size. */
     readonly shrink?: number | undefined
-    /** Set if peers divide the rollout and boost their changes. `period` and `rate` then serve only releases that skip this field. */
+    /** Set if peers of PPO's general defaults gossip changes. `strategy`, `period` and `rate` then serve only earlier releases. */
     readonly boost?: true | undefined
+    /** Like `boost`, for other PPO runs, in which version 0.5.0 must average plainly. Their stated rollout is the swarm's. */
+    readonly divides?: true | undefined
     /** In a swarm of more peers than this, the period grows in proportion to their number. If absent, it does not. */
     readonly stretch?: number | undefined
     /** What an averaging step does to the optimiser's moments. If absent, they are left unchanged. */
@@ -73,7 +75,7 @@ interface Agreed {
   }
   readonly seed: number
   /**
-   * 16 random bytes in hex, so that two runs with the same settings get different ids. horizon.ts may overwrite up to the first 12 with
+   * 16 random bytes in hex, so that two runs with the same settings get different ids. nonce.ts may overwrite most of them with
    * settings that older peers would reject as fields.
    */
   readonly nonce: string
@@ -226,6 +228,7 @@ const agreed = {
       z.strictObject({ rule: z.literal('sqrt'), from: z.number().check(z.gte(1)), cap: z.number().check(z.gte(1), z.lte(64)) }),
     ),
     shrink: z.exactOptional(z.int().check(z.gte(2), z.lte(64))),
+    divides: z.exactOptional(z.literal(true)),
     boost: z.exactOptional(z.literal(true)),
     stretch: z.exactOptional(z.int().check(z.gte(2), z.lte(4_096))),
     moments: z.exactOptional(z.enum(['reset', 'averaged'])),
@@ -319,7 +322,7 @@ const programRunSchema: z.ZodMiniType<ProgramManifest> = z.strictObject({ ...agr
 
 /** Deterministic CBOR of `manifest`: shortest numbers, keys sorted. Throws `bad_manifest` (fault local) when a field is not usable. */
 export function encodeManifest(manifest: RunManifest): Uint8Array {
-  const bytes = encode(withoutImplied(horizonAsWritten(checked(manifest, 'local'))))
+  const bytes = encode(withoutImplied(asWritten(checked(manifest, 'local'))))
   const fault = faultOfLength(bytes, manifest) ?? faultOfCbor(bytes, MAX_MANIFEST_DEPTH)
   if (fault !== null) throw badManifest('local', '', fault)
   return bytes
@@ -339,9 +342,9 @@ export function decodeManifest(bytes: Uint8Array): RunManifest {
   if (long !== null) throw badManifest('peer', '', long)
   const grows = canGrow(supportedMinor(value))
   const manifest = checked(grows ? withoutUnknown(value) : value, 'peer')
-  if (!equalBytes(encode(grows ? value : withoutImplied(horizonAsWritten(manifest))), bytes))
+  if (!equalBytes(encode(grows ? value : withoutImplied(asWritten(manifest))), bytes))
     throw badManifest('peer', '', 'is not in canonical form')
-  return withImplied(horizonAsRead(manifest))
+  return withImplied(asRead(manifest))
 }
 
 /** SHA-256 of the encoded manifest, in hex. */

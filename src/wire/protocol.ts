@@ -81,6 +81,11 @@ export function parameterTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/params`
 }
 
+/** Gossip topic of a run's changes: see change.ts. */
+export function changeTopic(run: string): string {
+  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/changes`
+}
+
 /**
  * The version of the group messages, which is part of their topic and protocol names. Grapevine 0.2.0 and 0.3.0 use other names and
  * messages, so their peers never form a group with newer ones, and only average parameters with them.

@@ -127,13 +127,14 @@ test("a running peer keeps its run's way, or averages for a reason", () => {
 
 test('--dry-run prints the answer and its reason', async () => {
   const line = ['start', '--env', 'LunarLander-v3', '--codec', 'f16', '--dry-run']
-  const text = 'peers average: the run has its own averaging settings (codec)'
+  const text =
+    'peers average: the run has its own averaging settings (codec); with the given codec, peers send whole snapshots instead of changes, which usually gains far less from each further peer'
   assert.deepEqual((await said(line)).out.split('\n').slice(-3), ['# cooperation: averaging (custom_averaging)', `# ${text}`, ''])
   assert.deepEqual(JSON.parse((await said([...line, '--json'])).out).cooperation, { way: 'averaging', reason: 'custom_averaging', text })
 })
 
 test('a stored manifest of protocol 1.1 keeps its bytes, and gets a group', async () => {
-  const { manifest: plain } = await chosen({ outer: 'none', set: ['horizonSteps=1000000'] })
+  const { manifest: plain } = await chosen({ outer: 'none', period: 7, set: ['horizonSteps=1000000'] })
   const manifest = { ...plain, protocol: [1, 1], experience: { share: 1, auto: true } } as const
   assert.equal(cooperationOf(manifest).way, 'gradients')
   const bytes = encodeManifest(manifest)
@@ -190,8 +191,12 @@ test('with gossip, every run only averages over gossipsub, and is not timed', as
 })
 
 test('gossip says when it averages over direct connections', async () => {
-  assert.match((await chosen({ ...GOSSIP, strategy: 'push-sum' })).text, /direct connections \(push-sum\), .*gossip\)$/)
-  assert.match((await chosen({ ...GOSSIP, set: ['net_arch=[512,512]'] })).text, /\(pairwise\), .*too large for gossipsub$/)
+  assert.match(
+    (await chosen({ ...GOSSIP, strategy: 'push-sum' })).text,
+    /direct connections \(push-sum\), .*gossip\); with the given strategy, /,
+  )
+  assert.match((await chosen({ ...GOSSIP, set: ['net_arch=[512,512]'] })).text, /over gossipsub, /)
+  assert.match((await chosen({ ...GOSSIP, algo: 'a2c', set: ['net_arch=[512,512]'] })).text, /\(pairwise\), .*too large for gossipsub$/)
 })
 
 test('gossip has no default policy lag', async () => {

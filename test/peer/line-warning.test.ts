@@ -9,7 +9,12 @@ test('a line that is slower than the run is told of once, when it is measured', 
   const clock = new VirtualClock()
   const told: PeerEvent[] = []
   let load: Load | null = null
-  watchLine({ load: () => load }, clock, (event) => told.push(event))
+  watchLine(
+    { load: () => load },
+    clock,
+    () => 5,
+    (event) => told.push(event),
+  )
   await clock.run(60_000)
   load = { ms: 60_000, wantedBytes: 10_000_000, sentBytes: 9_000_000 }
   await clock.run(60_000)
@@ -17,6 +22,19 @@ test('a line that is slower than the run is told of once, when it is measured', 
   load = { ms: 60_000, wantedBytes: 11_040_000, sentBytes: 7_000_000 }
   await clock.run(600_000)
   const message =
-    'This run has 662 MB of snapshots to send in an hour, and the connection carries 420 MB: stale snapshots are dropped and only the latest is sent. A run created with --codec int8 or a longer --period sends less.'
+    'This peer has 662 MB to send in an hour, of which 420 MB are sent and the rest is dropped. The connection is too slow, or other peers are too busy to read; longer rounds send less, as with --set minPeriodMs=2000.'
   assert.deepEqual(told, [{ event: 'warning', code: 'slow_line', message }])
+})
+
+test('a busy CPU is not called a slow connection', () => {
+  const told: PeerEvent[] = []
+  const load = () => ({ ms: 60_000, wantedBytes: 2e7, sentBytes: 1e7 })
+  watchLine(
+    { load },
+    new VirtualClock(),
+    () => 340,
+    (event) => told.push(event),
+  )
+  assert.match(JSON.stringify(told), /CPU is so busy that messages wait 340 ms/)
+  assert.doesNotMatch(JSON.stringify(told), /connection|minPeriodMs/)
 })

@@ -409,8 +409,9 @@ test('how far rollouts shrink is a choice of the founder, for PPO', () => {
     return 'newRun' in run ? planRun(run.newRun, seededRandom(1), 'this peer').averaging.shrink : null
   }
   // Released peers know no such field, so a founder who says nothing of peers gets none.
-  assert.deepEqual([untuned({}), untuned({ expect: 1 }), untuned({ expect: 4, outer: 'none' })], [undefined, undefined, 8])
-  // A group divides the rollouts itself.
+  assert.deepEqual([untuned({}), untuned({ expect: 1 }), untuned({ expect: 4, codec: 'f16' })], [undefined, undefined, 8])
+  // A group and the gossip of changes divide the rollouts themselves.
+  assert.equal(untuned({ expect: 4, outer: 'none' }), undefined)
   assert.equal(untuned({ expect: 4 }), undefined)
   assert.deepEqual(faults(given({ algo: 'a2c', set: ['shrink=4'] })).lines, [
     'shrink (--set) is for ppo; a2c learns from short rollouts anyway.',

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { codecNamed } from '../../src/average/codecs.ts'
 import { sumOfSquares } from '../../src/average/distance.ts'
+import { Blocks } from '../../src/peer/averaging/changes/blocks.ts'
 import { judgeFrame } from '../../src/peer/averaging/gate/gate.ts'
 import type { Learner } from '../../src/ports/learner.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
@@ -18,7 +19,7 @@ const codec = codecNamed('f32')
 const author = examplePeerId(1)
 
 function knowledge(): Knowledge {
-  return { index: 0, attackers: 1, honest: () => replicas, random: seededRandom('hostile') }
+  return { index: 0, attackers: 1, honest: () => replicas, blocks: () => new Blocks({ slices: [] }), random: seededRandom('hostile') }
 }
 
 function attack(kind: string): Attack {
@@ -112,8 +113,8 @@ describe('attacks', () => {
     network.publish = async (_topic, bytes) => published.push(bytes)
     const hostile = hostileNetwork(network, attack('equivocation'), knowledge())
     assert.equal(hostile.id, author)
-    assert.equal(await hostile.publish('params', frame(own, 2)), 2)
-    assert.equal(await hostile.publish('beacon', Uint8Array.of(1)), 3)
+    assert.equal(await hostile.publish('/run/params', frame(own, 2)), 2)
+    assert.equal(await hostile.publish('/run/beacon', Uint8Array.of(1)), 3)
     const mixed: Float32Array[] = []
     const learner = {
       snapshot: async () => ({ parameters: own.slice(), version: 3 }),

@@ -8,6 +8,7 @@ import { FrameGuard } from '../../src/swarm/streams/frame-guard.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { sha256 } from '../../src/util/sha256.ts'
 import { decodeBeacon, encodeBeacon } from '../../src/wire/beacon.ts'
+import { decodeChange, encodeChange } from '../../src/wire/change.ts'
 import { decodeCredential, encodeCredential } from '../../src/wire/credential.ts'
 import {
   decodeExperienceRequest,
@@ -58,6 +59,26 @@ const latin1 = (word: string) => new Uint8Array(Buffer.from(word, 'latin1'))
 const member = { steps: 4, values: { gamma: 0.9 } }
 
 export const DECODERS: readonly Decoder[] = [
+  {
+    name: 'change',
+    decode: decodeChange,
+    valid: [0, 2].map((count) =>
+      encodeChange({
+        incarnation: 1,
+        sequence: 2,
+        version: 3,
+        bits: 1,
+        first: 4,
+        count,
+        blocks: new Uint8Array(9 * count).fill(150),
+        piece: parameters,
+        critic: parameters,
+        normalisers,
+      }),
+    ),
+    lengthsAt: [29, 33, 37, 55],
+    allowanceBytes: ALLOWANCE_BYTES,
+  },
   {
     name: 'claim of a search',
     decode: decodeClaim,

@@ -75,7 +75,6 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'learn/own-model',
     'learn/recipe',
     'learn/tables',
-    'peer/boosted',
     'platform/node/data-folder',
     'platform/node/lock',
     'platform/node/play',

@@ -1,7 +1,11 @@
 /** One asynchronous simulated swarm of `--cooperation gossip`, by the sources in any folder, and the greedy return of its first peer. */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { tensorOf } from '../../../src/average/boost.ts'
+import { squaredDistance, sumOfSquares } from '../../../src/average/distance.ts'
+import { isCriticOutput } from '../../../src/envs/wrappers/values/units.ts'
 import type { SimulatedNode } from '../../../src/sim/node.ts'
+import { mean } from '../runner/statistics.ts'
 import type { Result, Run } from '../runner/study.ts'
 import { TASKS } from '../small/tasks.ts'
 import { DESIGNED } from '../tables/tasks.ts'
@@ -21,10 +25,12 @@ export interface WorthRun extends Run<'algo' | 'env' | 'peers' | 'steps' | 'epis
   readonly times: number
   /** The speed of a peer that is not slowed, as a multiple of the usual one. */
   readonly pace?: number
+  /** Further peers, which `flags` make hostile. Their steps do not count. */
+  readonly liars?: number
   readonly before?: string
 }
 
-export async function measureWorth({ env, peers, steps, times, pace = 1, before, ...run }: WorthRun): Promise<Result> {
+export async function measureWorth({ env, peers, steps, times, pace = 1, liars = 0, before, ...run }: WorthRun): Promise<Result> {
   const root = before ?? join(import.meta.dirname, '../../..')
   const modules = await Promise.all(MODULES.map((path) => import(pathToFileURL(join(root, 'src', `${path}.ts`)).href)))
   const sources: Sources = Object.assign({}, ...modules)
@@ -32,21 +38,23 @@ export async function measureWorth({ env, peers, steps, times, pace = 1, before,
   if (task) sources.registerEnv('Small', { make: task.make, maxEpisodeSteps: task.maxEpisodeSteps ?? 2_000 })
   const total = (times * steps) / 8
   const flags = {
-    ...{ mode: 'free', cooperation: 'gossip', 'set.horizonSteps': String(total), 'set.horizonCounts': 'total' },
+    ...{ mode: 'free', cooperation: 'gossip', 'set.horizonSteps': String((total * (peers + liars)) / peers), 'set.horizonCounts': 'total' },
     ...{ 'set.maxStepsPerSecond': String(Math.round((pace * steps) / 8 / SECONDS)), 'update-time': '1ms', ...run.flags },
   }
   const rules = { steps, evalEvery: steps, threshold: null, whole: true, greedy: true } as const
-  const cell = { ...run, ...rules, env: task ? 'Small' : env, nodes: peers, flags }
+  const cell = { ...run, ...rules, env: task ? 'Small' : env, nodes: peers + liars, flags }
   const plan = await sources.planHere(cell)
   const over = new AbortController()
   /** The steps of every learner that has lived. */
   const made = new Map<object, number>()
   let replica!: ReturnType<Sources['replicaOf']>
   let muted = 0
+  let ofSwarm = {}
   const look = (nodes: readonly SimulatedNode[]): void => {
     for (const { core, honest } of nodes) if (honest) made.set(core!, core!.steps)
     if (over.signal.aborted || [...made.values()].reduce((sum, each) => sum + each) < total) return
     replica = sources.replicaOf(nodes[0]!)
+    ofSwarm = swarmFigures(nodes.filter(({ honest }) => honest))
     over.abort()
   }
   await sources.runSimulation(plan.settings, {
@@ -57,5 +65,24 @@ export async function measureWorth({ env, peers, steps, times, pace = 1, before,
       if (event.event === 'error' || (event.event === 'warning' && event.code === 'averaging_failed')) throw new Error(event.message)
     },
   })
-  return { figures: { greedy: (await sources.evaluatorFor(plan, { ...cell, seed: 0 }))(replica, 0), muted } }
+  return { figures: { greedy: (await sources.evaluatorFor(plan, { ...cell, seed: 0 }))(replica, 0), muted, ...ofSwarm } }
+}
+
+/** `apart` is the distance between the first and the last replica, over the first one's norm. `leftOut` is the share of honest messages. */
+function swarmFigures(honest: readonly SimulatedNode[]): Record<string, number> {
+  if (honest.length === 1) return {}
+  const { peer, bytesOut, run } = honest[0]!
+  const [first, last] = [honest[0]!, honest.at(-1)!].map((node) => node.replica(new Float32Array(run!.parameterCount)))
+  // Each peer keeps the critic's last layer in units of its own.
+  for (const slice of run!.learner.describe().slices.filter(isCriticOutput))
+    for (const each of [first!, last!]) tensorOf(each, slice).fill(0)
+  const others = honest.flatMap(({ id }) => peer!.authors.get(id) ?? [])
+  const leftOut = mean(others.map(({ refusals, mixes }) => 1 - mixes / (mixes + (refusals.get('left_out') ?? 0))))
+  const { published = 0 } = peer!.counters()
+  return {
+    apart: Math.sqrt(squaredDistance(first!, last!) / sumOfSquares(first!)),
+    leftOut,
+    published,
+    kilobytesEach: bytesOut / published / 1_000,
+  }
 }

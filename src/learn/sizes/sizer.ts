@@ -1,5 +1,7 @@
 /** Keeps what a running learner's sizes depend on, and asks sizes.ts for those of each iteration. */
 import { hasIndex } from '../../envs/indexed.ts'
+import { sourceOf } from '../../envs/source.ts'
+import { hasTrials } from '../../envs/trials/option.ts'
 import type { Growing } from '../../ports/group.ts'
 import type { Division } from '../../ports/learner.ts'
 import type { Horizon, LearnerSettings } from '../../ports/learner-settings.ts'
@@ -34,7 +36,7 @@ export class Sizer {
   readonly layout: Layout
   /** The fewest environments that a shard can step: one for each worker, or its whole vector. */
   readonly leastEach: number
-  /** Whether gossip steps all environments: the user has numbered them or set their number, or they wait side by side. */
+  /** Whether gossip steps all environments: the user numbers, counts or steps them, they play trials, or they wait side by side. */
   readonly #keepsAll: boolean
   readonly #horizon: Horizon
   readonly #runFor: (agents: number) => RunSizes
@@ -47,7 +49,8 @@ export class Sizer {
     this.leastEach = wholeVectors ? environments / shards : Math.max(workers / shards, Number(settings.environment.options.processes) || 1)
     this.demand = [workers > 1 ? environments : 0, this.leastEach]
     const isGiven = hasIndex(settings.environment.options) || settings.algorithm.sizing?.given.includes('environments') === true
-    this.#keepsAll = isGiven || settings.machine?.step?.waitsTogether === true
+    const isDriven = sourceOf(settings.environment.id).kind === 'program'
+    this.#keepsAll = isGiven || isDriven || hasTrials(settings.environment.options) || settings.machine?.step?.waitsTogether === true
     this.#horizon = settings.algorithm
     this.#runFor = runFor
   }

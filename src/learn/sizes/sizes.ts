@@ -180,11 +180,12 @@ export function sizesInGossip(run: RunSizes, layout: Layout, steps: number, divi
   const wanted = Math.max(whole.rollout / division.peers, division.leastSteps / run.agents)
   if (wanted >= whole.rollout) return whole
   const all = environmentsOf(layout, whole.shards)
-  const floor = run.rule === null ? whole.fragment : Math.ceil(SLOW_FRAGMENT_SHARE * fragmentFloor(run, base))
+  const isFixed = run.rule === null && (run.isRecurrent || !division.shortens)
+  const floor = isFixed ? whole.fragment : Math.ceil(SLOW_FRAGMENT_SHARE * fragmentFloor(run, base))
   const sizes = { ...whole, fragment: wanted / all, shortFragment: floor, leastFragment: floor }
   const stepped = whole.shards * steppedEnvironments(sizes, all / whole.shards, leastEach)
   const rollout = Math.round(
-    stepped * within(Math.round(wanted / stepped), floor, run.isRecurrent || run.rule === null ? whole.fragment : MOST_STEPS),
+    stepped * within(Math.round(wanted / stepped), floor, run.isRecurrent || isFixed ? whole.fragment : MOST_STEPS),
   )
   return { ...sizes, ...dealing(run, rollout, base), fragment: rollout / all, share: rollout / whole.rollout }
 }

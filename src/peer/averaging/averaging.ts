@@ -9,13 +9,13 @@ import { isPlainAveraging, NO_OUTER_STEP } from '../../average/outer.ts'
 import { isMutual, pairRuleNamed, partnerBy } from '../../average/partners.ts'
 import { consensusLevels } from '../../average/period.ts'
 import { Sketcher } from '../../average/sketch.ts'
-import { boostsLoop } from '../../cooperation/manifest.ts'
+import { boostsLoop, gossipsChanges } from '../../cooperation/manifest.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { encodedFrameBytes } from '../../wire/frame.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { relayedPeers } from '../membership/relayed.ts'
 import type { Beside } from './beside.ts'
-import { Boosted } from './boosted.ts'
+import { Changes, sendsChanges, sendsOnlySnapshots } from './changes/changes.ts'
 import { NO_CLIP, SelfCentredClip } from './clip.ts'
 import { Consensus, farApart } from './consensus.ts'
 import type { LedgerEntry } from './exchange/ledger.ts'
@@ -37,6 +37,7 @@ interface AveragingOptions extends PeerContext, Pick<GateOptions, 'strictQuotas'
   /** The number of peers above which `broadcast` rounds get longer. It applies if the manifest gives none. */
   readonly stretch: number | undefined
   readonly keepDeltas: boolean
+  readonly isGuest: (id: PeerId) => boolean
   /** Whether this peer currently uses only its own transitions, in a run where each peer decides whether to share them. */
   readonly collectsAlone: () => boolean
   /** The group with which this peer averages gradients. Null if this peer can be in none. */
@@ -58,7 +59,7 @@ export class Averaging {
   readonly #frames: OwnFrames
   readonly #gate: Gate
   #strategy: RunningStrategy | null = null
-  #boosted: Boosted | null = null
+  #changes: Changes | null = null
   #rounds: Rounds | null = null
   /** The cached peer list. The array stays the same until the peers change, so that partner rules can cache their results by it. */
   #view: { readonly changes: number; readonly ids: readonly PeerId[] } | null = null
@@ -107,12 +108,12 @@ export class Averaging {
       rule: averaging.partner,
       keepDeltas,
       view: () => this.view(),
-      isMate: (id) => otherMembers().includes(id),
+      isMate: (id) => otherMembers().includes(id) || (this.#changes !== null && sendsChanges(authors.get(id))),
       poolsWith: () => false,
       epoch: () => this.epoch,
       partner: () => this.#partner(),
-      ownFrame: (epoch = this.epoch) => frames.take(epoch, this.#boosted?.published),
-      boosted: () => this.#boosted,
+      ownFrame: (epoch = this.epoch) => frames.take(epoch),
+      boosted: () => this.#changes,
       receive: (author, bytes) => gate.receive(author, bytes),
       expects: (author, frameBytes) => gate.expects(author, frameBytes),
       verify: (author, bytes, how) => gate.verify(author, bytes, how),
@@ -124,15 +125,16 @@ export class Averaging {
       },
     })
     if (this.#strategy === null) return
-    this.#boost()
+    this.#begunChanges()
     scaler.begin(this.view().length).catch(onFailure)
     const stretch = averaging.stretch ?? (averaging.strategy === broadcast.name ? this.#options.stretch : undefined)
     this.#rounds = new Rounds({
       ...this.#options,
       strategy: this.#strategy,
-      boosted: () => this.#boost(),
+      changes: () => this.#begunChanges(),
+      needsSnapshots: () => authors.partners().some(sendsOnlySnapshots),
       period: () => scaler.period,
-      stretch: () => (stretch === undefined ? 1 : Math.max(1, this.view().length / stretch)),
+      stretch: () => (stretch === undefined || this.#changes !== null ? 1 : Math.max(1, this.view().length / stretch)),
       patienceMs: run.manifest.program && averaging.strategy === broadcast.name ? PROGRAM_ROUND_MS : undefined,
       inCompany: () => this.view().length > 1,
       isCovered: () => {
@@ -145,20 +147,19 @@ export class Averaging {
   }
 
   onAlive(): void {
-    this.#boosted?.expect(this.view().filter((id) => id !== this.#options.network.id))
+    this.#changes?.expect(this.view().filter((id) => id !== this.#options.network.id))
   }
 
-  /** Begins boosted gossip once it applies. A training loop must first show that it learns from whole rollouts. */
-  #boost(): Boosted | null {
+  /** Begins the gossip of changes once it applies. A training loop must first show that it learns from whole rollouts. */
+  #begunChanges(): Changes | null {
     const { run, learner, onFailure } = this.#options
     const { manifest } = run
-    const applies = manifest.program ? boostsLoop(manifest) && learner.describe().iterates : manifest.averaging.boost
-    if (this.#boosted !== null || !applies) return this.#boosted
+    const applies = manifest.program ? boostsLoop(manifest) && learner.describe().iterates : gossipsChanges(manifest)
+    if (this.#changes !== null || !applies) return this.#changes
     learner.setRateFactor(1).catch(onFailure)
-    const parts = { clip: this.#clip ?? NO_CLIP, consensus: this.#consensus, scaler: this.#scaler }
-    this.#boosted = new Boosted({ ...this.#options, ...this.#context, ...parts })
+    this.#changes = new Changes({ ...this.#options, ...this.#context, gate: this.#gate, scaler: this.#scaler })
     this.onAlive()
-    return this.#boosted
+    return this.#changes
   }
 
   /** Records the parameters before this peer's first update. */
@@ -191,13 +192,15 @@ export class Averaging {
   }
 
   counters(): Readonly<Record<string, number>> {
-    return {
+    const counters: Record<string, number> = {
       rounds: this.count,
       roundsFailed: this.#rounds?.failed ?? 0,
       ...this.#strategy?.counters(),
       clipped: this.#clip?.clipped ?? 0,
       period: this.#scaler.period,
     }
+    for (const [name, count] of Object.entries(this.#changes?.counts ?? {})) counters[name] = count + (counters[name] ?? 0)
+    return counters
   }
 
   /** Whether data from this peer may be used, given the quota of senders per IP address. */

@@ -51,27 +51,5 @@ export const RATE_MEMORY_ROUNDS = 10
  */
 export const MOST_AUTO_PERIOD_UPDATES = 10_000
 
-/** With `pairwise`, a peer averages itself and about two others in a round: the partner that it asks, and one that asks it. */
-export const PAIRWISE_PEERS = 3
-
-/**
- * How gossip peers divide a rollout. Speeds are measured over at least `sampleMs`, and another peer's counts after `timedMs` of heartbeats.
- * It is believed within the factor `speedRatio` of this peer's. The division follows only changes beyond the factor `tolerance`, because a
- * new size may restart episodes, and counts at most `mostPeers`.
- */
-export const DIVISION = { sampleMs: 500, timedMs: 3_000, speedRatio: 4, tolerance: 1.25, mostPeers: 64 }
-
-/**
- * On a private network, a peer may receive `bytesPerMs` of snapshots, which is 16 Mbit/s before gossipsub's duplicates. However small they
- * are, they are `leastMs` apart on average, because each costs milliseconds of CPU time.
- */
-export const PRIVATE_LINK = { bytesPerMs: 2_000, leastMs: 20 }
-
 /** A guest's statistics count as far as they lie within this many of this peer's own standard deviations. Honest peers' lie within one. */
 export const GUEST_DEVIATIONS = 3
-
-/** The weight of the newest change in the running mean square from which boosted gossip takes its clip radius. */
-export const MOVE_WEIGHT = 0.2
-
-/** A change below this share of the parameters' norm is only what float32 rounded when other peers' differences were added. */
-export const ROUNDING = 1e-6

@@ -5,10 +5,12 @@
 import type { Codec, CodecModel } from '../../average/codecs.ts'
 import { sumOfSquares } from '../../average/distance.ts'
 import { type CodecUse, framePass } from '../../average/threaded-passes.ts'
-import { giveBack, reuseBytes } from '../../util/memory.ts'
+import { gossipsChanges } from '../../cooperation/manifest.ts'
+import { copyFloats, giveBack, reuseBytes } from '../../util/memory.ts'
 import type { PeerContext } from '../membership/context.ts'
 import type { TakenSnapshot } from '../run/snapshots.ts'
 import type { LastMix, OwnMoves } from './own-moves.ts'
+import { convertCritic } from './statistics.ts'
 
 /** The context shared by the code that creates, validates and averages parameter frames. */
 export interface FrameContext extends PeerContext {
@@ -59,16 +61,19 @@ export class OwnFrames {
 
   /**
    * Takes a snapshot, after all earlier deltas have been applied, and encodes it as a frame. `epoch` is the frame's round, which also
-   * selects its coordinates. A `given` snapshot is encoded instead, and its memory is not recycled.
+   * selects its coordinates.
    */
-  async take(epoch: number, given: TakenSnapshot | null = null): Promise<OwnFrame> {
+  async take(epoch: number): Promise<OwnFrame> {
     const { network, run, codec, incarnation, snapshots, compute, moves, frameBytes } = this.#context
-    const snapshot = given ?? (await snapshots.take())
+    const snapshot = await snapshots.take()
     const { parameters, moments, version, ownNormalisers: normalisers } = snapshot
+    // Receivers of the gossip of changes take the critic's units from the frame's statistics, which are only this peer's own.
+    const values = gossipsChanges(run.manifest) ? copyFloats(parameters) : parameters
+    if (values !== parameters) convertCritic(this.#context.learner.describe(), { ...snapshot, parameters: values }, normalisers)
     const sequence = ++this.sequence
     const header = { runPrefix: run.prefix, author: network.id, incarnation, sequence, version, epoch, normalisers }
     const bytes = reuseBytes(frameBytes, parameters.byteLength)
-    const input = { header, codec: codecUse(this.#context, epoch), values: parameters, moments, into: bytes }
+    const input = { header, codec: codecUse(this.#context, epoch), values, moments, into: bytes }
     const { mine, norm } = await compute.pass(framePass, input, parameters.byteLength)
     this.norm = norm
     const draws = codec.coordinates(parameters.length) !== null
@@ -79,11 +84,11 @@ export class OwnFrames {
       mine,
       norm,
       mineFor: (draw) => (draws && draw !== epoch ? quantised(codec, parameters, draw) : mine),
-      moved: given ? null : await moves.measure(snapshot),
+      moved: await moves.measure(snapshot),
       lastMix: () => moves.before(snapshot),
       release() {
         giveBack(bytes)
-        if (given === null) snapshots.release(snapshot)
+        snapshots.release(snapshot)
       },
     }
   }

@@ -9,7 +9,7 @@ import { withDeadline } from '../../util/deadline.ts'
 import { turns } from '../../util/turns.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { HOLDING_PERIOD_MS } from '../membership/limits.ts'
-import type { Boosted } from './boosted.ts'
+import type { Changes } from './changes/changes.ts'
 import { ARRIVING_MS, MIXES_PER_ROUND } from './limits.ts'
 import type { RoundOptions, RunningStrategy } from './strategies/strategy.ts'
 
@@ -18,8 +18,10 @@ export interface RoundsOptions extends Pick<PeerContext, 'clock' | 'learner' | '
   /** The number of updates between rounds. It is read again for each round. */
   readonly period: () => number
   readonly minPeriodMs: number
-  /** Not null if the peer takes part in boosted gossip, which has a round after each iteration as far as the link allows. */
-  readonly boosted?: () => Boosted | null
+  /** Not null if the peer gossips changes, and so has a round after each iteration as far as the link allows. */
+  readonly changes?: () => Changes | null
+  /** Whether another peer cannot read changes, so that the strategy's rounds are needed beside them. */
+  readonly needsSnapshots?: () => boolean
   /** A factor by which rounds are lengthened. It is read again for each round, and is 1 if absent. */
   readonly stretch?: () => number
   /** A round starts after this long, however few updates were made. If absent, a round always waits for its updates. */
@@ -40,6 +42,7 @@ export interface RoundsOptions extends Pick<PeerContext, 'clock' | 'learner' | '
 export class Rounds {
   readonly #options: RoundsOptions
   #shift = 0
+  #nextSnapshotMs = 0
   /** Until this time the peer counts as new, and may jump directly to the other peers' round number. Null before its first round. */
   #arrivedAtMs: number | null = null
   /** The number of rounds that this peer has made. */
@@ -82,10 +85,10 @@ export class Rounds {
   /** Waits until `share` periods, which may be a fraction, have passed after `since`. */
   async #reach(since: { readonly atMs: number; readonly updates: number }, share: number, signal: AbortSignal): Promise<void> {
     const { learner, clock, period, patienceMs } = this.#options
-    const boosted = this.#options.boosted?.()
-    const minPeriodMs = boosted?.divider.roundMs ?? this.#options.minPeriodMs
-    const updates = since.updates + (boosted ? 1 : Math.ceil(share * period()))
-    const progress = await (patienceMs === undefined || boosted
+    const changes = this.#options.changes?.()
+    const minPeriodMs = changes?.divider.roundMs ?? this.#options.minPeriodMs
+    const updates = since.updates + (changes ? 1 : Math.ceil(share * period()))
+    const progress = await (patienceMs === undefined || changes
       ? learner.reach(updates, signal)
       : this.#reachInTime(updates, since.atMs + share * patienceMs, signal))
     const paceMs = progress.holding ? Math.max(minPeriodMs, HOLDING_PERIOD_MS) : minPeriodMs
@@ -111,14 +114,16 @@ export class Rounds {
 
   async #round(options: RoundOptions): Promise<void> {
     const { clock, inCompany, isCovered, onAlone, ahead, strategy } = this.#options
-    const boosted = this.#options.boosted?.()
-    if (!inCompany()) return boosted ? boosted.rest() : onAlone()
+    const changes = this.#options.changes?.()
+    if (!inCompany()) return changes ? changes.rest() : onAlone()
     this.count++
     this.#arrivedAtMs ??= clock.now() + ARRIVING_MS
     this.#shift = nextShift(this.#shift, ahead(), clock.now() < this.#arrivedAtMs)
-    if (isCovered?.()) return boosted?.rest()
+    if (isCovered?.()) return changes?.rest()
     try {
-      if (boosted) await boosted.next()
+      if (changes) await changes.next()
+      if (changes && (clock.now() < this.#nextSnapshotMs || !this.#options.needsSnapshots?.())) return
+      this.#nextSnapshotMs = clock.now() + this.#options.minPeriodMs
       await strategy.round(options)
     } catch (error) {
       this.failed++

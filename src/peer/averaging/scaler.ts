@@ -1,6 +1,6 @@
 /**
  * Adapts a running peer to the number of peers that it averaged with in the last RATE_MEMORY_ROUNDS rounds and that are still present.
- * Boosted gossip (boosted.ts) uses only that count.
+ * The gossip of changes (changes/changes.ts) uses only that count.
  *
  * - Learning-rate multiplier: averaging N updates keeps the expected step but reduces its noise, so more peers allow a higher rate. It is
  *   sqrt(peers / from), between 1 and the manifest's cap. It falls immediately and rises slowly, so that neither churn nor fake peers

@@ -4,18 +4,18 @@
  */
 import { tensorOf } from '../../average/boost.ts'
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
-import { noMoments, withCount } from '../../envs/wrappers/moments.ts'
+import { noMoments, pooled, withCount } from '../../envs/wrappers/moments.ts'
 import { isCriticOutput, RAW_UNITS, rescaleCritic, VALUE_OPTIONS, type ValueUnits, valueUnits } from '../../envs/wrappers/values/units.ts'
 import type { LearnerDescription } from '../../ports/learner.ts'
 import type { Normaliser, Replica } from '../../ports/replica.ts'
 import { GUEST_DEVIATIONS } from './limits.ts'
 
-type Model = Pick<LearnerDescription, 'slices' | 'criticNormaliser'>
+export type Model = Pick<LearnerDescription, 'slices' | 'criticNormaliser'>
 
 /** Parameters, and the statistics that give the units of their critic. */
 export type Normalised = Pick<Replica, 'parameters' | 'normalisers'>
 
-export function isOfCritic({ criticNormaliser: first }: Model, index: number): boolean {
+function isOfCritic({ criticNormaliser: first }: Model, index: number): boolean {
   return first !== undefined && (index === first || index === first + 1)
 }
 
@@ -60,14 +60,33 @@ export function bounded(guest: Normaliser, own: Normaliser): Normaliser {
 }
 
 /**
- * The median of each mean and variance over `own` and `others`, which all have a count of 1. Of two middle values, it takes the one that is
- * nearer to this peer's. It stands in for a guest's statistics of the critic, where even a bounded error would add up over the rounds.
+ * The median of each mean and variance over `own` and `others`, which all have a count of 1. It stands in for a guest's
+ * statistics of the critic, where even a bounded error would add up over the rounds.
  */
 export function medianOf(own: Normaliser, others: readonly Normaliser[]): Normaliser {
-  const middle = (kind: 'mean' | 'm2'): Float64Array =>
-    own[kind].map((value, i) => {
-      const sorted = Float64Array.from([own, ...others], (each) => each[kind][i]!).sort()
-      return Math.min(sorted[sorted.length >> 1]!, Math.max(sorted[(sorted.length - 1) >> 1]!, value))
-    })
+  const middle = (kind: 'mean' | 'm2'): Float64Array => own[kind].map((_, i) => middleOf([own, ...others].map((each) => each[kind][i]!)))
   return { count: 1, mean: middle('mean'), m2: middle('m2') }
+}
+
+/** The median of `values`, which it sorts. Of two middle values, it takes the one that is nearer to the first value, this peer's own. */
+export function middleOf(values: number[]): number {
+  const own = values[0]!
+  values.sort((a, b) => a - b)
+  return Math.min(values[values.length >> 1]!, Math.max(values[(values.length - 1) >> 1]!, own))
+}
+
+/** The other peers' pooled `statistics`, with the critic's from the `senders` of one round. */
+export function withCritics(
+  model: Model,
+  statistics: readonly Normaliser[],
+  own: readonly Normaliser[],
+  senders: readonly { readonly normalisers: readonly Normaliser[]; readonly isGuest: boolean }[],
+): readonly Normaliser[] {
+  return statistics.map((lasts, i) => {
+    if (!isOfCritic(model, i)) return lasts
+    const given = senders.map(({ normalisers }) => withCount(normalisers[i]!, 1))
+    const middle = senders.some(({ isGuest }) => isGuest) && medianOf(withCount(own[i]!, 1), given)
+    const used = given.map((each, j) => (senders[j]!.isGuest && middle) || each)
+    return pooled(used, lasts.mean.length)
+  })
 }

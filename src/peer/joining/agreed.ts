@@ -3,7 +3,7 @@
  * how the peers will cooperate (a group, averaging and so on), so that is chosen here too.
  */
 import { isPlainAveraging } from '../../average/outer.ts'
-import { chooseCooperation, takesBoost, takesMarker, takesPresetShrink } from '../../cooperation/choose.ts'
+import { againstChanges, chooseCooperation, takesMarker, takesPresetShrink } from '../../cooperation/choose.ts'
 import type { Cooperation, Facts } from '../../cooperation/types.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
@@ -25,10 +25,11 @@ export function agreedBy(
     String(newRun.cooperation.changed) === 'partner' &&
     partner === resolveAveraging({ ...newRun, strategy: 'auto', partner: null }, model, self).partner
   const request = isUnchanged ? { ...newRun.cooperation, changed: [] } : newRun.cooperation
-  const direct = request.gossip && strategy !== 'broadcast' && { direct: { strategy, isTooLarge: newRun.strategy === 'auto' } }
-  const cooperation: Cooperation = { ...chooseCooperation(request, facts), ...direct }
-  const boost = facts.isDivisible === true && takesBoost(request, strategy, partner)
-  const shrink = newRun.shrink ?? (!boost && takesPresetShrink(request) ? newRun.presetShrink : undefined) ?? 1
+  const givesUp = facts.changes && strategy !== 'none' ? againstChanges(request, strategy, partner) : undefined
+  const changes = givesUp?.length === 0 && facts.changes
+  const direct = request.gossip && !changes && strategy !== 'broadcast' && { direct: { strategy, isTooLarge: newRun.strategy === 'auto' } }
+  const cooperation: Cooperation = { ...chooseCooperation(request, facts), ...direct, ...(givesUp && !changes && { givesUp }) }
+  const shrink = newRun.shrink ?? (!changes && takesPresetShrink(request) ? newRun.presetShrink : undefined) ?? 1
   const agreed = {
     protocol: PROTOCOL_VERSION,
     name: newRun.name,
@@ -41,7 +42,7 @@ export function agreedBy(
       ...(newRun.periodTarget === null ? {} : { periodTarget: newRun.periodTarget }),
       ...(newRun.rate === null ? {} : { rate: newRun.rate }),
       ...(shrink === 1 ? {} : { shrink }),
-      ...(boost && { boost }),
+      ...changes,
       ...(stretch === undefined ? {} : { stretch }),
       ...(newRun.moments === undefined ? {} : { moments: newRun.moments }),
       ...(isPlainAveraging(newRun.outer) && !takesMarker(request, cooperation) ? {} : { outer: newRun.outer }),

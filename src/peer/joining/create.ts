@@ -4,7 +4,7 @@
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'
-import type { Cooperation } from '../../cooperation/types.ts'
+import type { Cooperation, Facts } from '../../cooperation/types.ts'
 import { layout } from '../../engines/layout/layout.ts'
 import { listFiles } from '../../envs/files/listing.ts'
 import { dataCovered } from '../../envs/files/pickled.ts'
@@ -35,9 +35,9 @@ import { GrapevineError, usageError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { canGrow, withProtocol } from '../../wire/abilities.ts'
 import { experienceBytes } from '../../wire/experience.ts'
-import { horizonAsRead, horizonAsWritten } from '../../wire/horizon.ts'
 import { MAX_EXPERIENCE_BYTES, MAX_MANIFEST_SPACES } from '../../wire/limits.ts'
 import { decodeManifest, encodeManifest, type Manifest, spacesSchema } from '../../wire/manifest.ts'
+import { asRead, asWritten } from '../../wire/nonce.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
 import { agreedBy } from './agreed.ts'
 
@@ -57,10 +57,11 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
   const { parameterCount, slices } = layout(network)
   const moments = newRun.moments === 'averaged' ? momentsOf(algorithm, hyperparameters) : []
   const model = { parameterCount, slices: slices.map(({ length }) => length), moments }
+  const changes: Facts['changes'] = isDivisible ? { boost: true } : { divides: true }
   const facts = {
     times: newRun.times,
     periodWork: samplesPerPeriod(newRun, hyperparameters) * parameterCount,
-    isDivisible,
+    changes: algorithmNamed(algorithm).shrinks && newRun.search === undefined ? changes : undefined,
   }
   const { agreed, cooperation } = agreedBy(newRun, model, facts, random, self)
   const listing = listFiles(environment, newRun.environmentOptions, files)
@@ -91,9 +92,9 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
     ...(cooperation.experience && { experience: cooperation.experience }),
     ...(newRun.search === undefined ? {} : { search: newRun.search }),
   }
-  // For older protocols, writing a manifest encodes schedule settings into its nonce (wire/horizon.ts). The creator's learner names a file
+  // For older protocols, writing a manifest encodes some settings into its nonce (wire/nonce.ts). The creator's learner names a file
   // by the nonce before the manifest is written, so the plan must already have the final nonce.
-  return { plan: horizonAsRead(horizonAsWritten(withProtocol(withSpaces(plan, newRun)))), cooperation }
+  return { plan: asRead(asWritten(withProtocol(withSpaces(plan, newRun)))), cooperation }
 }
 
 /** A checkpoint knows its spaces only from the manifest. Protocol 1.0 cannot state them, and is given up only where parts could be confused. */

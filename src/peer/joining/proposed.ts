@@ -80,6 +80,7 @@ function leftOpen(proposed: ProposedRun, manifest: RunManifest, { rendezvous }: 
     'averaging.outer': cooperation.outer === 'auto' && (outer === undefined || hasMarker(manifest)),
     policyLag: 'newRun' in proposed && !proposed.newRun.given?.includes('policyLag'),
     'averaging.boost': true,
+    'averaging.divides': true,
     'averaging.shrink': presetShrink !== undefined && shrink === presetShrink,
   }
 }

@@ -41,6 +41,8 @@ export interface Author {
    * reuses such a pair.
    */
   frame: Order | null
+  /** The number of the peer's newest change. Bit k of `seen` is set if the change k before that one has arrived. */
+  change: (Order & { readonly seen: number }) | null
   readonly beacon: Beacon | null
   /** Null until the peer's first heartbeat. */
   pace: Pace | null
@@ -104,6 +106,7 @@ export class Authors {
         state: 'connecting',
         heardAtMs: nowMs,
         frame: null,
+        change: null,
         beacon: null,
         pace: null,
         experience: null,

@@ -154,6 +154,7 @@ export const PENALTIES: Readonly<Record<string, number>> = {
   rate_limited: 0.999,
   rate_limited_total: 1,
   quota: 1,
+  left_out: 1,
   far: 0.17,
   far_donor: 0.7,
   stale_beacon: 0.9,

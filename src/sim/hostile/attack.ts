@@ -1,9 +1,12 @@
 /**
  * Attackers for simulations: real peers that send false data. A `lie` replaces the parameters that the peer shows to others, whatever the
- * averaging strategy. A `forge` replaces the parameter frames (messages with encoded parameters) that the peer publishes. Attackers know
+ * averaging strategy; in the gossip of changes, it becomes the piece, and the way from the honest mean to it becomes the change.
+ * A `forge` replaces the parameter frames (messages with encoded parameters) that the peer publishes. Attackers know
  * all honest peers' replicas, and know about each other.
  */
+import type { Blocks } from '../../peer/averaging/changes/blocks.ts'
 import type { Random } from '../../ports/random.ts'
+import type { Change } from '../../wire/change.ts'
 
 export interface Knowledge {
   /** This attacker's index, starting at 0. `attackers` is their total number. */
@@ -12,6 +15,8 @@ export interface Knowledge {
   /** The honest peers' current replicas, each [n]. There is at least one. Do not keep the arrays. */
   honest(): readonly Float32Array[]
   readonly random: Random
+  /** The blocks of the run's changes. */
+  blocks(): Blocks
 }
 
 export interface Attack {
@@ -19,6 +24,10 @@ export interface Attack {
   readonly lie?: (own: Float32Array, knowledge: Knowledge) => Float32Array
   /** Frames to publish instead of `frame`. */
   readonly forge?: (frame: Uint8Array, knowledge: Knowledge) => readonly Uint8Array[]
+  /** Messages to publish instead of `change`. */
+  readonly forgeChange?: (change: Change) => readonly Uint8Array[]
+  /** The change to send, given the way to the lie and the attacker's honest change, both [n]. By default, it is that way. */
+  readonly disguise?: (pull: Float32Array, own: Float32Array) => Float32Array
 }
 
 /** Mean of the honest replicas and, coordinate by coordinate, their standard deviation. */

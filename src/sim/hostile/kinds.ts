@@ -1,8 +1,12 @@
 /** The attacks by name, and the wrappers that turn a simulated peer into an attacker. */
+
+import { pieceOf } from '../../peer/averaging/changes/blocks.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { Network } from '../../ports/network.ts'
+import { type Change, decodeChange, encodeChange } from '../../wire/change.ts'
 import { alie } from './alie.ts'
-import type { Attack, Knowledge } from './attack.ts'
+import { type Attack, honestMoments, type Knowledge } from './attack.ts'
+import { creep } from './creep.ts'
 import { dissensus } from './dissensus.ts'
 import { equivocation } from './equivocation.ts'
 import { huge } from './huge.ts'
@@ -26,6 +30,7 @@ const KINDS: Readonly<Record<string, () => Attack>> = {
   equivocation,
   'weight-inflation': weightInflation,
   sybil,
+  creep,
 }
 
 export const ATTACK_KINDS: readonly string[] = Object.keys(KINDS)
@@ -51,21 +56,30 @@ export function hostileLearner(learner: Learner, attack: Attack, knowledge: Know
   })
 }
 
-/** First bytes of a parameter frame. */
-const FRAME_MAGIC = [0x47, 0x56, 0x50, 0x46]
-
-/** Wraps an attacker's network, so that the parameter frames it publishes are forged. */
+/** Wraps an attacker's network, so that the parameter frames and the changes that it publishes are forged. */
 export function hostileNetwork(network: Network, attack: Attack, knowledge: Knowledge): Network {
-  const { forge } = attack
-  if (forge === undefined) return network
+  const forged = (topic: string, bytes: Uint8Array): readonly Uint8Array[] => {
+    if (!topic.endsWith('/changes')) return (topic.endsWith('/params') && attack.forge?.(bytes, knowledge)) || [bytes]
+    const change = withLie(decodeChange(bytes), network.id, attack, knowledge)
+    return attack.forgeChange?.(change) ?? [encodeChange(change)]
+  }
   return withChanges(network, {
     async publish(topic, bytes) {
-      if (FRAME_MAGIC.some((byte, i) => bytes[i] !== byte)) return network.publish(topic, bytes)
       let handed = 0
-      for (const forged of forge(bytes, knowledge)) handed = Math.max(handed, await network.publish(topic, forged))
+      for (const message of forged(topic, bytes)) handed = Math.max(handed, await network.publish(topic, message))
       return handed
     },
   })
+}
+
+function withLie(change: Change, sender: string, { lie, disguise }: Attack, knowledge: Knowledge): Change {
+  if (lie === undefined) return change
+  const blocks = knowledge.blocks()
+  const { mean } = honestMoments(knowledge)
+  const shown = lie(mean, knowledge)
+  const pull = shown.map((value, i) => value - mean[i]!)
+  const rounded = blocks.round(disguise?.(pull, blocks.add(new Float32Array(mean.length), change)) ?? pull, change)
+  return { ...change, ...rounded, piece: pieceOf(shown, sender, change.sequence, change.piece.length), critic: blocks.criticOf(shown) }
 }
 
 /** `object` with some of its properties replaced. */

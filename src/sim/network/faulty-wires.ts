@@ -69,7 +69,7 @@ export class FaultyWires implements Wires {
   gossip(from: number, to: number, bytes: number): readonly number[] {
     const worst = this.#worst(from, to)
     const afterMs = this.#travel(from, to, bytes)
-    if (this.#isCut(from, to) || this.#happens(worst.loss)) {
+    if (this.isCut(from, to) || this.#happens(worst.loss)) {
       this.counts.lost++
       return []
     }
@@ -83,7 +83,7 @@ export class FaultyWires implements Wires {
 
   stream(from: number, to: number, bytes: number, retransmits = false): StreamFate {
     const afterMs = this.#travel(from, to, bytes)
-    if (this.#isCut(from, to)) {
+    if (this.isCut(from, to)) {
       this.counts.stalled++
       return 'stall'
     }
@@ -99,6 +99,10 @@ export class FaultyWires implements Wires {
     }
     this.counts.stalled++
     return 'stall'
+  }
+
+  queuedMs(from: number): number {
+    return this.#busyUntil[from]! - this.#options.clock.now()
   }
 
   severed(from: number, to: number): boolean {
@@ -139,7 +143,7 @@ export class FaultyWires implements Wires {
     }
   }
 
-  #isCut(from: number, to: number): boolean {
+  isCut(from: number, to: number): boolean {
     for (const cut of this.cuts) if (cut.from.has(from) && cut.to.has(to)) return true
     return false
   }

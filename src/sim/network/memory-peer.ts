@@ -1,7 +1,7 @@
 /**
  * One peer of the in-memory network. The hub's simulated links (`Wires`) decide whether and when a message arrives; nothing else takes
- * time. Gossip travels hop by hop between connected subscribers, to all of them, or with more than FLOOD_NEIGHBOURS connections to only a
- * few after a delay. Each hop validates a message before forwarding it, and ignores a neighbour after a few invalid messages. Beyond
+ * time. Gossip travels hop by hop between connected subscribers, from its author to all of them, and after a delay to
+ * those that lack it. Each hop validates a message before forwarding it, and ignores a neighbour after a few invalid messages. Beyond
  * KEPT_CONNECTIONS, each new connection closes the longest-idle one that no channel (a long-lived stream of one-way messages) depends on.
  * The byte counters cover messages, requests and responses, without framing.
  */
@@ -24,7 +24,7 @@ import type {
 import { joined } from '../../util/bytes.ts'
 import { type Fault, GrapevineError } from '../../util/errors.ts'
 import { MAX_BEACON_BYTES } from '../../wire/limits.ts'
-import { BEACON_BEAT_MS, FLOOD_NEIGHBOURS, FORWARD_HOLD_MS, KEEP_ALIVE_MS, KEPT_CONNECTIONS, MESH_DEGREE } from '../limits.ts'
+import { BEACON_BEAT_MS, FLOOD_NEIGHBOURS, FORWARD_HOLD_MS, KEEP_ALIVE_MS, KEPT_CONNECTIONS, MESH_DEGREE, QUEUE_MS } from '../limits.ts'
 import { Pending } from './pending.ts'
 import { Rejections } from './rejections.ts'
 import type { StreamFate, Wires } from './wires.ts'
@@ -48,9 +48,13 @@ const SEEN_MS = 120_000
 interface Message {
   /** When each peer first saw the message. This is stored on the message, so that it is garbage-collected with the last copy. */
   readonly seenAtMs: Map<MemoryPeer, number>
+  /** The peers to which a copy has been sent without being lost. */
+  readonly underWay: Set<MemoryPeer>
   readonly author: PeerId
   readonly topic: string
   readonly bytes: Uint8Array
+  /** The time that the author's link took for all its copies. */
+  sendingMs: number
 }
 
 export interface Topic {
@@ -130,10 +134,11 @@ export class MemoryPeer implements Network {
         'local',
       )
     this.#mustRun()
-    const message: Message = { seenAtMs: new Map(), author: this.id, topic, bytes: bytes.slice() }
+    const message: Message = { seenAtMs: new Map(), underWay: new Set(), author: this.id, topic, bytes: bytes.slice(), sendingMs: 0 }
     this.#isFirst(message, this.#hub.clock.now())
     const subscribers = this.neighbours().filter((peer) => this.#mayGet(peer, message))
-    for (const peer of subscribers) this.#hand(message, peer)
+    for (const peer of isOfParameters(message) ? this.#rotated(subscribers) : subscribers) this.#hand(message, peer)
+    message.sendingMs = Math.max(0, this.#queuedMs)
     return subscribers.length
   }
 
@@ -268,6 +273,14 @@ export class MemoryPeer implements Network {
     return { bytesIn: this.#bytesIn, bytesOut: this.#bytesOut }
   }
 
+  isCongested(): boolean {
+    return this.#queuedMs > QUEUE_MS.congested
+  }
+
+  get #queuedMs(): number {
+    return this.#hub.wires.queuedMs?.(this.slot) ?? 0
+  }
+
   #mustRun(): void {
     if (this.#state !== 'running') throw failure('closed', 'The network is not running: it was not started, or it is stopping.')
   }
@@ -308,34 +321,46 @@ export class MemoryPeer implements Network {
     return true
   }
 
-  /** Forwards a gossip message that came from the neighbour `from`. */
-  #forward(message: Message, from: PeerId): void {
-    if (this.#links.size <= FLOOD_NEIGHBOURS) {
-      for (const peer of this.neighbours()) if (peer.id !== from && this.#mayGet(peer, message)) this.#hand(message, peer)
+  /** Forwards a gossip message to the neighbours that lack it. Real neighbours say that they have it during a delay. */
+  #forward(message: Message): void {
+    const lacks = (peer: MemoryPeer): boolean => !message.seenAtMs.has(peer) && this.#mayGet(peer, message)
+    if (!this.neighbours().some(lacks)) return
+    if (this.#links.size <= FLOOD_NEIGHBOURS && !isOfParameters(message)) {
+      for (const peer of this.neighbours()) if (lacks(peer) && !message.underWay.has(peer)) this.#hand(message, peer)
       return
     }
     this.#hub.clock.after(this.#holdMs(message), () => {
       if (this.#state !== 'running') return
-      const without = this.neighbours().filter((peer) => !message.seenAtMs.has(peer) && this.#mayGet(peer, message))
-      // Rotate the starting neighbour, so that none is always left out.
-      const first = this.#turn++
-      for (let i = 0; i < Math.min(MESH_DEGREE, without.length); i++) this.#hand(message, without[(first + i) % without.length]!)
+      const degree = this.#links.size <= FLOOD_NEIGHBOURS ? FLOOD_NEIGHBOURS : MESH_DEGREE
+      // Parameters go to a mesh that is chosen blindly. For other messages, choosing those that lack it stands in for gossipsub's announcements.
+      const mesh = this.#rotated(this.neighbours().filter((peer) => isOfParameters(message) || lacks(peer))).slice(0, degree)
+      for (const peer of mesh.filter(lacks)) this.#hand(message, peer)
     })
   }
 
-  #holdMs({ bytes }: Message): number {
-    if (bytes.length > MAX_BEACON_BYTES) return FORWARD_HOLD_MS
+  /** Begins at another peer each time, so that none is always last or left out. */
+  #rotated(peers: readonly MemoryPeer[]): MemoryPeer[] {
+    const first = this.#turn++
+    return peers.map((_, i) => peers[(first + i) % peers.length]!)
+  }
+
+  #holdMs(message: Message): number {
+    if (isOfParameters(message)) return FORWARD_HOLD_MS + Math.min(QUEUE_MS.most, message.sendingMs)
+    if (message.bytes.length > MAX_BEACON_BYTES) return FORWARD_HOLD_MS
     // 617 is coprime with the period, so the peers' timers are spread evenly over it.
     return 2 * BEACON_BEAT_MS - ((this.#hub.clock.now() + 617 * this.slot) % BEACON_BEAT_MS)
   }
 
   #hand(message: Message, peer: MemoryPeer): void {
+    if (isOfParameters(message) && this.#queuedMs > QUEUE_MS.most) return
+    const { clock, wires } = this.#hub
     this.#count(message.bytes)
-    for (const [copy, afterMs] of this.#hub.wires.gossip(this.slot, peer.slot, message.bytes.length).entries()) {
-      // Half of all flooded copies go to peers that already have the message. Count their bytes without the cost of a timer.
-      if (copy === 0 && message.seenAtMs.has(peer)) peer.#bytesIn += message.bytes.length
-      else this.#hub.clock.after(afterMs, () => peer.#admit(() => peer.#receive(message, this.id, copy > 0)))
-    }
+    const arrivals = wires.gossip(this.slot, peer.slot, message.bytes.length)
+    if (arrivals.length > 0) message.underWay.add(peer)
+    // Lost parameters stay lost. Forwarded copies would otherwise hide the loss that a simulation asks for.
+    if (arrivals.length === 0 && isOfParameters(message) && !wires.isCut?.(this.slot, peer.slot)) message.seenAtMs.set(peer, clock.now())
+    for (const [copy, afterMs] of arrivals.entries())
+      clock.after(afterMs, () => peer.#admit(() => peer.#receive(message, this.id, copy > 0)))
   }
 
   /** `again` marks an injected duplicate, which is delivered as if the first copy had expired from the seen cache. */
@@ -348,7 +373,7 @@ export class MemoryPeer implements Network {
     if (topic === undefined || (!this.#isFirst(message, nowMs) && !again)) return
     const verdict = message.bytes.length > topic.maxBytes ? 'reject' : judge(topic.validator, message)
     if (verdict === 'reject') link.rejections.add(nowMs)
-    if (verdict === 'accept') this.#forward(message, from)
+    if (verdict === 'accept') this.#forward(message)
   }
 
   #isRelayed(peer: MemoryPeer): boolean {
@@ -377,6 +402,10 @@ export class MemoryPeer implements Network {
   #announce(change: PeerChange): void {
     for (const listener of [...this.#listeners]) listener(change)
   }
+}
+
+function isOfParameters({ topic }: Message): boolean {
+  return topic.endsWith('/changes') || topic.endsWith('/params')
 }
 
 /** Runs a validator. If the validator throws, the message is ignored and its sender is not penalised. */

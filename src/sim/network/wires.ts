@@ -18,6 +18,10 @@ export interface Wires {
    * that stays open, a loss only delays the message, as with TCP.
    */
   stream(from: number, to: number, bytes: number, retransmits?: boolean): StreamFate
+  /** The milliseconds until a peer has sent all that it has queued. Absent if bandwidth is unlimited. */
+  queuedMs?(from: number): number
+  /** Whether the link carries nothing at all. */
+  isCut?(from: number, to: number): boolean
   /** Whether the link is cut in a way that both peers notice. A connection over such a link is closed after KEEP_ALIVE_MS. */
   severed(from: number, to: number): boolean
 }

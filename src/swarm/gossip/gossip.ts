@@ -98,6 +98,10 @@ export class Gossip {
     return this.#outboxes.load
   }
 
+  get isCongested(): boolean {
+    return this.#outboxes.isCongested
+  }
+
   /** Call once libp2p is running. Joins the topics that were subscribed to before the start. */
   started(): void {
     this.#running = true
@@ -127,6 +131,7 @@ export class Gossip {
       clock: this.#clock,
       stopping: this.#stopping,
       beatMs: () => (this.#isCrowded(name) ? limits.CROWDED_DISCLAIM_MS : limits.DISCLAIM_MS),
+      wayMs: () => this.#outboxes.wayMs,
       disclaim: (ids) => this.#disclaim(name, ids),
     })
     this.#topics.set(name, { maxBytes: Math.min(maxBytes, limits.MAX_GOSSIP_MESSAGE_BYTES), validator, holding })
@@ -173,7 +178,7 @@ export class Gossip {
       return RESULTS.accept
     }
     const earlier = this.#held
-    this.#held = slept(this.#clock, limits.FORWARD_HOLD_MS, this.#stopping).then(() => earlier)
+    this.#held = slept(this.#clock, limits.FORWARD_HOLD_MS + this.#outboxes.wayMs, this.#stopping).then(() => earlier)
     await this.#held
     return RESULTS.accept
   }
@@ -197,6 +202,7 @@ export class Gossip {
     const validator = this.#topics.get(name)?.validator ?? null
     if (validator === null || message.type !== 'signed') return RESULTS.ignore
     if (message.from.type !== 'Ed25519') return RESULTS.reject
+    this.#outboxes.received(neighbour, message.data.length)
     const author = message.from.toString()
     // Ignored rather than rejected, because the neighbour that forwarded a banned author's message may not know about the ban.
     if (!this.#admits(author)) return RESULTS.ignore

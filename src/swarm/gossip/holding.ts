@@ -12,6 +12,8 @@ interface HoldingContext {
   readonly stopping: AbortSignal
   /** The interval between ticks. */
   readonly beatMs: () => number
+  /** The time by which a neighbour's IDONTWANT comes later than on a fast link. */
+  readonly wayMs?: () => number
   /** Sends IDONTWANT for these messages to the mesh neighbours. */
   readonly disclaim: (ids: readonly Uint8Array[]) => void
 }
@@ -43,7 +45,8 @@ export class Holding {
       // A message that is announced in this tick is never released in it. After a long stall of this process, its waiting time may seem to
       // be over, although the neighbours' IDONTWANTs have not been read yet.
       const told = this.#held.slice(0, this.#held.length - this.#untold.length)
-      const due = told.filter(({ sinceMs }) => clock.now() - sinceMs >= beatMs + DISCLAIM_WAY_MS)
+      const wayMs = DISCLAIM_WAY_MS + (this.#context.wayMs?.() ?? 0)
+      const due = told.filter(({ sinceMs }) => clock.now() - sinceMs >= beatMs + wayMs)
       for (const { release } of this.#held.splice(0, due.length)) release()
       if (this.#untold.length > 0) disclaim(this.#untold)
       this.#untold = []

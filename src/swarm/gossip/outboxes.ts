@@ -38,6 +38,10 @@ interface Outbox {
   /** The delivery times of recent snapshots that did not queue behind another of ours, newest first. */
   aloneMs: readonly number[]
   servedAtMs: number
+  /** When the neighbour last acknowledged any data. */
+  advancedAtMs: number
+  /** Until this time, the neighbour counts as sending snapshots to this peer. */
+  sendsUntilMs: number
   restsUntilMs: number
   /** For a browser tab: when its share of the bandwidth allows the next snapshot. */
   turnAtMs: number
@@ -54,7 +58,7 @@ export class Outboxes {
   /** An estimate of how many copies this peer's uplink can carry at once. */
   #most = Number.POSITIVE_INFINITY
   /** The delivery time of the copy that arrived most recently, at any neighbour. */
-  #tookMs = limits.OUTBOX_PATIENCE_MS
+  #tookMs: number | null = null
   #window: { readonly sinceMs: number; wantedBytes: number; sentBytes: number } | null = null
   /** The bytes due and the bytes sent in the last complete LOAD_WINDOW_MS that had snapshots. Null until then. */
   load: Load | null = null
@@ -89,6 +93,27 @@ export class Outboxes {
     return this.#isLate(peer) || this.#clock.now() < this.#outboxOf(peer).restsUntilMs || this.#waits(peer)
   }
 
+  /** Like `isBehind`, for another peer's message. A slow link carries those only while it is idle, since several peers forward the same one. */
+  isBusy(peer: PeerId, bytes = Number.POSITIVE_INFINITY): boolean {
+    const line = this.#lineOf(peer)
+    const outbox = this.#outboxOf(peer)
+    const isTaken = line !== null && outbox.copies.length > 0 && outbox.tookMs.length > 0 && isSlow(outbox, line)
+    return (isTaken && bytes > limits.SMALL_MESSAGE_BYTES) || this.isBehind(peer, bytes)
+  }
+
+  /** Whether most neighbours that respond have an overdue copy, or a backlog of small messages that is still moving. */
+  get isCongested(): boolean {
+    const peers = [...this.#outboxes.keys()].filter((peer) => this.#lineOf(peer) !== null && !this.#isStill(peer))
+    const isMoving = (peer: PeerId): boolean => this.#clock.now() - this.#outboxOf(peer).advancedAtMs < limits.OUTBOX_STILL_MS
+    return peers.filter((peer) => this.#overdue(peer) > 0 || (this.#isPiledUp(peer) && isMoving(peer))).length > peers.length / 2
+  }
+
+  /** About the time that a neighbour needs to receive a message and to say so: that of this peer's last copy to the median neighbour. */
+  get wayMs(): number {
+    const times = [...this.#outboxes].flatMap(([peer, { tookMs }]) => tookMs[0] ?? this.#lineOf(peer)?.roundTripMs ?? [])
+    return Math.min(limits.MOST_WAY_MS, times.sort((a, b) => a - b)[times.length >> 1] ?? 0)
+  }
+
   /** Connected browser tabs. */
   get tabs(): ReadonlySet<PeerId> {
     return this.#tabs()
@@ -107,6 +132,10 @@ export class Outboxes {
     outbox.turnAtMs = Math.max(outbox.servedAtMs - shareMs, outbox.turnAtMs) + shareMs
   }
 
+  received(peer: PeerId, bytes: number): void {
+    if (bytes > limits.SMALL_MESSAGE_BYTES) this.#outboxOf(peer).sendsUntilMs = this.#clock.now() + limits.OUTBOX_STILL_MS
+  }
+
   /** Call when `peer` has a new stream. Whatever was in flight on the old stream is lost. */
   renewed(peer: PeerId): void {
     this.#outboxOf(peer).copies = []
@@ -117,6 +146,7 @@ export class Outboxes {
    */
   advanced(peer: PeerId): void {
     const [line, outbox] = [this.#lineOf(peer), this.#outboxOf(peer)]
+    outbox.advancedAtMs = this.#clock.now()
     let left = (line?.unarrivedBytes ?? 0) - limits.SMALL_MESSAGE_BYTES
     let first = outbox.copies.length
     while (first > 0 && left > 0) left -= outbox.copies[--first]!.bytes
@@ -130,7 +160,8 @@ export class Outboxes {
     outbox.tookMs = [tookMs, ...outbox.tookMs].slice(0, limits.OUTBOX_MEMORY)
     if (!isFirst) return
     outbox.aloneMs = [tookMs, ...outbox.aloneMs].slice(0, limits.OUTBOX_LONG_MEMORY)
-    if (line === null || tookMs < limits.OUTBOX_SHARED_MS || !isSlow(outbox, line)) return
+    const ways = this.#clock.now() < outbox.sendsUntilMs ? 2 : 1
+    if (line === null || tookMs < ways * limits.OUTBOX_SHARED_MS || !isSlow(outbox, line)) return
     // Use the second-fastest delivery as the baseline, because many links allow a brief burst after being idle.
     const quickMs = outbox.aloneMs.toSorted((a, b) => a - b)[Math.min(1, outbox.aloneMs.length - 1)]!
     const sharers = Math.min(limits.OUTBOX_MOST_SHARERS, tookMs / quickMs)
@@ -147,12 +178,21 @@ export class Outboxes {
     const line = this.#lineOf(peer)
     if (line === null) return false
     const outbox = this.#outboxOf(peer)
-    const late = outbox.copies.filter(({ atMs }) => this.#clock.now() - atMs > expectedMs(line)).length
+    // The acknowledgement of one copy may be waiting behind a snapshot that the neighbour is sending to this peer. Until the first
+    // copy has arrived anywhere, that cannot be known yet.
+    const late = this.#overdue(peer) - Number(this.#tookMs === null || this.#clock.now() < outbox.sendsUntilMs)
     return late >= (isSlow(outbox, line) ? 1 : limits.OUTBOX_LATE_COPIES) || this.#isPiledUp(peer)
   }
 
+  /** The number of copies that a connected neighbour should have acknowledged by now. */
+  #overdue(peer: PeerId): number {
+    const sinceMs = this.#clock.now() - expectedMs(this.#lineOf(peer)!)
+    return this.#outboxOf(peer).copies.filter(({ atMs }) => atMs < sinceMs).length
+  }
+
   #isStill(peer: PeerId): boolean {
-    const sinceMs = this.#clock.now() - Math.max(limits.OUTBOX_STILL_MS, limits.OUTBOX_STILL_TIMES * this.#tookMs)
+    const sinceMs =
+      this.#clock.now() - Math.max(limits.OUTBOX_STILL_MS, limits.OUTBOX_STILL_TIMES * (this.#tookMs ?? limits.OUTBOX_PATIENCE_MS))
     return this.#outboxOf(peer).copies.some(({ atMs }) => atMs <= sinceMs)
   }
 
@@ -185,7 +225,7 @@ export class Outboxes {
   #outboxOf(peer: PeerId): Outbox {
     let outbox = this.#outboxes.get(peer)
     if (outbox === undefined) {
-      outbox = { copies: [], tookMs: [], aloneMs: [], servedAtMs: 0, restsUntilMs: 0, turnAtMs: 0 }
+      outbox = { copies: [], tookMs: [], aloneMs: [], servedAtMs: 0, advancedAtMs: 0, sendsUntilMs: 0, restsUntilMs: 0, turnAtMs: 0 }
       this.#outboxes.set(peer, outbox)
     }
     return outbox

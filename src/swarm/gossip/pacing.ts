@@ -81,7 +81,7 @@ export function pace(service: Sending, outboxes: Outboxes, isCrowded: (topic: st
     for (const peer of neighbours) outboxes.sent(peer, bytes)
   }
   service.forwardMessage = (id, message, from, except = new Set()) => {
-    const behind = [...service.streamsOutbound.keys()].filter((peer) => outboxes.isBehind(peer, message.data?.length))
+    const behind = [...service.streamsOutbound.keys()].filter((peer) => outboxes.isBusy(peer, message.data?.length))
     forwardMessage.call(service, id, message, from, new Set([...except, ...behind]))
   }
   // Always forward to subscribed browser tabs. A tab may hear other peers only through us, and there can be more tabs than mesh slots.
@@ -96,7 +96,7 @@ export function pace(service: Sending, outboxes: Outboxes, isCrowded: (topic: st
   service.doEmitGossip = (topic, neighbours, ids) => {
     if (isCrowded(topic) && service.heartbeatTicks % HISTORY_GOSSIP_HEARTBEATS !== 0) return
     const { tabs } = outboxes
-    const told = new Set([...neighbours].filter((peer) => !tabs.has(peer) && !outboxes.isBehind(peer)))
+    const told = new Set([...neighbours].filter((peer) => !tabs.has(peer) && !outboxes.isBusy(peer)))
     doEmitGossip.call(service, topic, told, ids)
   }
 }

@@ -5,6 +5,7 @@
  */
 
 import { requireLength } from '../../../util/shapes.ts'
+import { type Bits, BLOCK_VALUES, blockBytes } from './bits.ts'
 import { type KernelExports, loadKernels } from './load.ts'
 import { createMemory, Heap } from './memory.ts'
 import { type ArrayMaths, plain, SUMMED } from './plain.ts'
@@ -20,6 +21,8 @@ interface ArrayKernels extends KernelExports {
   decodeInt8(q: number, x: number, count: number, scale: number): void
   encodeF16(x: number, h: number, count: number): void
   decodeF16(h: number, x: number, count: number): void
+  roundBlocks(x: number, q: number, count: number, bits: number): void
+  addBlocks(x: number, q: number, count: number, bits: number): void
 }
 
 /** The number of elements per block. The blocks of one operation fit in the L1 cache. */
@@ -53,6 +56,11 @@ class Block {
     this.halves = new Uint16Array(buffer, this.address, BLOCK)
     this.bytes = new Int8Array(buffer, this.address, BLOCK)
   }
+}
+
+/** The rounded form of the BLOCK elements from `at` on. */
+function blocksAt(blocks: Uint8Array, bits: Bits, at: number): Uint8Array {
+  return blocks.subarray((at / BLOCK_VALUES) * blockBytes(bits), ((at + BLOCK) / BLOCK_VALUES) * blockBytes(bits))
 }
 
 class KernelArrays implements ArrayMaths {
@@ -160,6 +168,26 @@ class KernelArrays implements ArrayMaths {
       this.#a.bytes.set(part)
       this.#kernels.decodeInt8(this.#a.address, this.#b.address, part.length, scale)
       x.set(this.#b.floats.subarray(0, part.length), at)
+    }
+  }
+
+  roundBlocks(x: Float32Array, bits: Bits, blocks: Uint8Array): void {
+    for (let at = 0; at < x.length; at += BLOCK) {
+      const part = x.subarray(at, at + BLOCK)
+      const rounded = blocksAt(blocks, bits, at)
+      this.#a.floats.fill(0, part.length).set(part)
+      this.#kernels.roundBlocks(this.#a.address, this.#b.address, part.length, bits)
+      rounded.set(this.#b.bytes.subarray(0, rounded.length))
+    }
+  }
+
+  addBlocks(x: Float32Array, bits: Bits, blocks: Uint8Array): void {
+    for (let at = 0; at < x.length; at += BLOCK) {
+      const part = x.subarray(at, at + BLOCK)
+      this.#a.floats.set(part)
+      this.#b.bytes.set(blocksAt(blocks, bits, at))
+      this.#kernels.addBlocks(this.#a.address, this.#b.address, part.length, bits)
+      part.set(this.#a.floats.subarray(0, part.length))
     }
   }
 

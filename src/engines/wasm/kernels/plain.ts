@@ -1,5 +1,6 @@
 import { fromHalf, halfBits } from '../../../util/halves.ts'
 import { requireLength } from '../../../util/shapes.ts'
+import { addBlocks, type Bits, roundBlocks } from './bits.ts'
 
 /** The array operations that learning and averaging use. */
 export interface ArrayMaths {
@@ -24,9 +25,15 @@ export interface ArrayMaths {
   /** Bits of half precision, ties to even; finite values beyond 65,504 become 65,504, infinities and NaN stay. */
   encodeF16(x: Float32Array, h: Uint16Array): void
   decodeF16(h: Uint16Array, x: Float32Array): void
+  /** Rounds the finite values `x` into `blocks`, which bits.ts describes. */
+  roundBlocks(x: Float32Array, bits: Bits, blocks: Uint8Array): void
+  /** x += the values of `blocks` */
+  addBlocks(x: Float32Array, bits: Bits, blocks: Uint8Array): void
 }
 
 export const plain: ArrayMaths = {
+  roundBlocks,
+  addBlocks,
   axpy(y, a, x) {
     requireLength('x', x, y.length)
     const rate = Math.fround(a)

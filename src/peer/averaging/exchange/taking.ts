@@ -73,11 +73,11 @@ export async function applyHalf(context: StrategyContext, factor: number, own: O
   const { half, norm, moments, mixed } = theirs
   const boosted = context.boosted()
   if (boosted !== null) {
-    // Boosted gossip clips the partner's snapshot by itself, against this peer's start.
+    // The gossip of changes bounds the partner's snapshot by itself.
     const parameters = own.mine.slice()
     arrayMaths().axpy(parameters, 2, half)
     own.release()
-    await boosted.take(() => [{ ...mixed, parameters }])
+    boosted.take({ ...mixed, parameters })
     return half
   }
   const delta = factor === 1 ? half : await compute.pass(scalePass, { values: half, weight: factor }, half.byteLength)

@@ -22,9 +22,11 @@ import type { Moments } from '../../../ports/replica.ts'
 import { equalBytes } from '../../../util/bytes.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { allocateFloats, giveBack, reuseFloats } from '../../../util/memory.ts'
+import type { Change } from '../../../wire/change.ts'
 import { decodeFrame, type Frame } from '../../../wire/frame.ts'
 import { type Author, isNewer, isSame } from '../../membership/authors.ts'
 import { codecUse, type FrameContext } from '../own-frames.ts'
+import { type BlockCounts, openChange, withChange } from './change.ts'
 import { MAX_NORM_RATIO } from './limits.ts'
 import { FrameRates, MixQuota } from './quota.ts'
 
@@ -42,6 +44,8 @@ export type ReceivedFrame =
     }
   /** `verdict` tells the network how to treat the neighbour that delivered the frame. */
   | { readonly ok: false; readonly code: string; readonly verdict: Exclude<Verdict, 'accept'> }
+
+type Refused = Extract<ReceivedFrame, { ok: false }>
 
 export interface VerifyOptions {
   /** Also accepts a frame that is older than the sender's last accepted one. */
@@ -78,14 +82,33 @@ export class Gate {
 
   /** Validates a frame that arrived by gossip, synchronously. */
   receive(id: PeerId, bytes: Uint8Array): ReceivedFrame {
+    const author = this.#heard(id, bytes)
+    return 'ok' in author ? author : this.#judged(author, judgeFrame(id, bytes, this.#context(author)))
+  }
+
+  /** Validates a change. Changes add up, so one that has been overtaken still counts, unless it is repeated or very late. */
+  receiveChange(id: PeerId, bytes: Uint8Array, blocks: BlockCounts): Refused | { ok: true; author: Author; change: Change } {
+    const author = this.#heard(id, bytes)
+    if ('ok' in author) return author
+    const change = openChange(bytes, blocks, this.#options.run)
+    if (change === null) return this.#refuse(author, 'bad_change', 'reject')
+    const order = withChange(author.change, change)
+    if (order === null) return this.#late()
+    if (!this.admits(id)) return this.#refuse(author, 'quota', 'ignore')
+    author.change = order
+    if (!author.beacon?.leaving || change.incarnation > author.beacon.incarnation) this.#options.onHeard(author)
+    return { ok: true, author, change }
+  }
+
+  #heard(id: PeerId, bytes: Uint8Array): Author | Refused {
     const { network, authors, clock, driven } = this.#options
     const nowMs = clock.now()
     if (id === network.id) return { ok: false, code: 'own', verdict: 'ignore' }
     const author = authors.hear(id, nowMs)
     if (authors.isMuted(author, nowMs)) return { ok: false, code: 'muted', verdict: 'ignore' }
     const over = driven ? null : this.#rates.over(id, bytes.length, nowMs)
-    if (over !== null) return this.#refuse(author, 'rate_limited', over)
-    return this.#judged(author, judgeFrame(id, bytes, this.#context(author)))
+    if (over === 'total') return this.#refuse(author, 'rate_limited_total', 'ignore')
+    return over === null ? author : this.#refuse(author, 'rate_limited', over)
   }
 
   /** Whether a frame that `id` offers has this run's frame size. If not, the offer is counted as a rejection and need not be fetched. */
@@ -141,12 +164,12 @@ export class Gate {
     return { runPrefix, codec, parameterCount, normaliserSizes, last: author.frame, ownNorm: ownNorm() }
   }
 
-  #late(): ReceivedFrame {
+  #late(): Refused {
     this.#options.authors.late++
     return { ok: false, code: 'late', verdict: 'ignore' }
   }
 
-  #refuse({ id }: Author, code: string, verdict: Exclude<Verdict, 'accept'>): ReceivedFrame {
+  #refuse({ id }: Author, code: string, verdict: Exclude<Verdict, 'accept'>): Refused {
     this.#options.refuse(id, code)
     return { ok: false, code, verdict }
   }

@@ -32,3 +32,6 @@ export const QUOTA_MEMORY_MS = 60_000
  * rejection.
  */
 export const TOLD_REFUSALS = { perSecond: 5, burst: 50 }
+
+/** A change that is this many behind its sender's newest is dropped, because the pieces have repaired most of its loss by then. */
+export const LATE_CHANGES = 8

@@ -22,11 +22,12 @@ export class FrameRates {
   readonly #floods = new KeyedGcra(FLOOD_BYTE_RATE, MAX_AUTHORS)
   readonly #total = new Gcra(TOTAL_FRAME_BYTE_RATE)
 
-  /** Returns null and counts the frame if it is within the limits. Otherwise returns the verdict for the network. */
-  over(author: PeerId, bytes: number, nowMs: number): 'ignore' | 'excess' | null {
+  /** Returns null and counts the frame if it is within the limits. Otherwise returns the network's verdict, or `total` if no one sender is at fault. */
+  over(author: PeerId, bytes: number, nowMs: number): 'ignore' | 'excess' | 'total' | null {
     const cost = Math.max(bytes, MIN_FRAME_COST_BYTES)
     if (this.#floods.take(author, nowMs, cost) > 0) return 'excess'
-    return this.#perAuthor.take(author, nowMs, cost) > 0 || this.#total.take(nowMs, cost) > 0 ? 'ignore' : null
+    if (this.#perAuthor.take(author, nowMs, cost) > 0) return 'ignore'
+    return this.#total.take(nowMs, cost) > 0 ? 'total' : null
   }
 }
 

@@ -11,7 +11,7 @@
  * every third of these steps. The less a snapshot waits, the closer replicas stay: for random walks, the squared distance is 1.6 times that
  * of lock step with one step per round, 1.2 times with two, and the same with four.
  *
- * Boosted gossip (boosted.ts) takes each snapshot as it arrives, and averages by its own rule.
+ * A peer that gossips changes (changes/changes.ts) takes each snapshot as it arrives, and averages by its own rule.
  */
 import { robustDelta } from '../../../average/combine.ts'
 import { squaredDistance } from '../../../average/distance.ts'
@@ -20,10 +20,10 @@ import { EVEN_ROUNDS } from '../../../average/limits.ts'
 import { isPlainAveraging, NO_OUTER_STEP } from '../../../average/outer.ts'
 import { GRAPH_RULE, graphNamed, graphNeighbours } from '../../../average/partners/graph.ts'
 import { ringNeighbours } from '../../../average/partners.ts'
+import { gossipsChanges } from '../../../cooperation/manifest.ts'
 import type { PeerId, Verdict } from '../../../ports/network.ts'
 import { parameterTopic } from '../../../wire/protocol.ts'
 import type { PendingFrame } from '../../membership/authors.ts'
-import type { Arrival } from '../boosted.ts'
 import { MIXES_PER_ROUND } from '../limits.ts'
 import { weighted } from '../mixing.ts'
 import type { OwnFrame } from '../own-frames.ts'
@@ -51,22 +51,12 @@ export const broadcast: Strategy = {
       (robust !== 'clip' && robust !== 'none') ||
       !isPlainAveraging(run.manifest.averaging.outer ?? NO_OUTER_STEP) ||
       run.manifest.program ||
-      run.manifest.averaging.boost
+      gossipsChanges(run.manifest)
     const mixesPerRound = waits ? 1 : MIXES_PER_ROUND
     // If the codec sends only some coordinates, each is averaged so rarely that the drift within one round does not matter, and snapshots
     // are not extrapolated.
     const whole = codec.coordinates(run.parameterCount) === null
-    const arrived = (): Arrival[] =>
-      authors
-        .takePending(context.clock.now(), MAX_FRAME_AGE_MS)
-        .flatMap(({ author, frame }) => (context.isMate(author.id) ? [] : { ...frame, author }))
-    /** In lock step, snapshots wait until all peers have published. */
-    let takesAtOnce = false
-    network.subscribe(topic, context.frameBytes, (author, bytes) => {
-      const verdict = receive(context, author, bytes)
-      if (verdict === 'accept' && takesAtOnce) context.boosted()?.take(arrived).catch(context.onFailure)
-      return verdict
-    })
+    network.subscribe(topic, context.frameBytes, (author, bytes) => receive(context, author, bytes))
 
     /**
      * The senders whose next snapshot must wait because they were already averaged in this round. The window is one step short of a round,
@@ -98,8 +88,7 @@ export const broadcast: Strategy = {
         }
         await delivered?.()
         if (delivered !== undefined) lately = []
-        takesAtOnce = delivered === undefined
-        await (context.boosted()?.take(arrived) ?? mixAll(own, false))
+        if (context.boosted() === null) await mixAll(own, false)
       },
       ...(waits ? {} : { takeIn }),
       counters: () => ({ published, undelivered }),
@@ -114,7 +103,10 @@ function receive(context: StrategyContext, id: PeerId, bytes: Uint8Array): Verdi
   if (!result.ok) return result.verdict
   const { author, frame, parameters, moments } = result
   const { normalisers, version, epoch } = frame
-  authors.hold(author, { parameters, moments, normalisers, version, epoch, bytes: bytes.length, receivedAtMs: clock.now() })
+  const pending = { parameters, moments, normalisers, version, epoch, bytes: bytes.length, receivedAtMs: clock.now() }
+  const changes = context.boosted()
+  if (changes === null) authors.hold(author, pending)
+  else changes.take({ ...pending, author })
   return 'accept'
 }
 

@@ -13,7 +13,7 @@
  */
 import type { RobustRule } from '../../../average/combine.ts'
 import type { PeerId } from '../../../ports/network.ts'
-import type { Boosted } from '../boosted.ts'
+import type { Changes } from '../changes/changes.ts'
 import type { Clip } from '../clip.ts'
 import type { LedgerEntry } from '../exchange/ledger.ts'
 import type { ReceivedFrame, VerifyOptions } from '../gate/gate.ts'
@@ -72,12 +72,12 @@ export interface StrategyContext extends Pick<FrameContext, SharedWithStrategies
   readonly robust: RobustRule
   /** The sorted ids of all live, participating peers, including this one. */
   view(): readonly PeerId[]
-  /** Whether `peer` is in this peer's synchronous group. If so, the two already have the same parameters and need not average. */
+  /** Whether `peer` needs no snapshots of this peer, because the two are in one synchronous group or exchange changes. */
   isMate(peer: PeerId): boolean
   /** @deprecated Always false. Custom strategies of earlier releases may call it. */
   poolsWith(peer: PeerId): boolean
-  /** If the peer takes part in boosted gossip, what averages the snapshots in place of `apply`. Null for every custom strategy. */
-  boosted(): Pick<Boosted, 'take'> | null
+  /** If the peer gossips changes, what averages the snapshots in place of `apply`. Null for every custom strategy. */
+  boosted(): Pick<Changes, 'take'> | null
   /** The number of the current round, aligned with the other peers' round numbers. */
   epoch(): number
   /**

@@ -3,6 +3,7 @@
  * through ../../workspace.ts).
  */
 export { allFinite, difference, largest, scale, squares } from '../arrays'
+export { addBlocks, roundBlocks } from '../codecs/bits'
 export { decodeF16, encodeF16 } from '../codecs/f16'
 export { decodeInt8, encodeInt8 } from '../codecs/int8'
 export { categorical, categoricalGradient } from './categorical'

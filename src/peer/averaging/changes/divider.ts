@@ -1,12 +1,12 @@
 /** Tells a gossip peer's learner its part of one learner's rollout, from the peers' speeds and from what the link allows. */
-import type { Division } from '../../ports/learner.ts'
-import type { PeerId } from '../../ports/network.ts'
-import { DEFAULT_MIN_PERIOD_MS } from '../../settings/limits.ts'
-import { networkOf } from '../../util/addresses/address-range.ts'
-import type { Pace } from '../membership/authors.ts'
-import { PACE_FADING } from '../membership/limits.ts'
-import { DIVISION, PRIVATE_LINK } from './limits.ts'
-import type { FrameContext } from './own-frames.ts'
+import type { Division } from '../../../ports/learner.ts'
+import type { PeerId } from '../../../ports/network.ts'
+import { DEFAULT_MIN_PERIOD_MS } from '../../../settings/limits.ts'
+import type { Pace } from '../../membership/authors.ts'
+import { PACE_FADING } from '../../membership/limits.ts'
+import type { FrameContext } from '../own-frames.ts'
+import { DIVISION, MESSAGE } from './limits.ts'
+import type { Traffic } from './traffic.ts'
 
 export interface DividerOptions extends FrameContext {
   readonly minPeriodMs: number
@@ -18,17 +18,19 @@ export class Divider {
   /** The least time between two rounds. */
   roundMs: number
   readonly #options: DividerOptions
+  readonly #traffic: Traffic
   #division: Division | null = null
   /** This peer's speed, and its steps when that was last measured. */
   #pace: (Pace & { readonly made: number }) | null = null
 
-  constructor(options: DividerOptions) {
+  constructor(options: DividerOptions, traffic: Traffic) {
+    this.#traffic = traffic
     this.#options = options
     this.roundMs = options.minPeriodMs
   }
 
-  /** Call in each round, with the peers that are being averaged and the `snapshots` that a round brings. Returns `Division.peers`. */
-  divide(others: readonly PeerId[], snapshots: number): number {
+  /** Call in each round, with the peers that are being averaged. Returns `Division.peers`. */
+  divide(others: readonly PeerId[]): number {
     const { authors, learner, run, driven, onFailure } = this.#options
     if (this.#division === null && others.length === 0) return 1
     const speed = driven ? 0 : this.#speed()
@@ -39,21 +41,31 @@ export class Divider {
     })
     const [measured, equal] = [ratios.reduce((sum, ratio) => sum + ratio, 1), 1 + others.length]
     const peers = Math.min(run.manifest.averaging.shrink ?? DIVISION.mostPeers, isNear(measured, equal) ? equal : measured)
-    this.roundMs = this.#roundMs(snapshots)
+    this.roundMs = others.length === 0 ? this.#options.minPeriodMs : this.#roundMs(others.length)
     const [last, leastSteps] = [this.#division, DIVISION.tolerance * speed * this.roundMs]
     const isSame = last !== null && (peers === equal ? last.peers === peers : isNear(last.peers, peers))
     if (isSame && isNear(last.leastSteps, leastSteps)) return last.peers
-    this.#division = { peers, leastSteps }
+    this.#division = { peers, leastSteps, shortens: run.manifest.averaging.divides === true }
     learner.setDivision(this.#division).catch(onFailure)
     return peers
   }
 
-  /** The default of `minPeriodMs` is meant for the Internet. A private network carries more, unless the user has set another value. */
-  #roundMs(snapshots: number): number {
-    const { network, minPeriodMs, frameBytes } = this.#options
-    const isPrivate = ({ observed = '' }): boolean => networkOf(observed)?.isPublic === false
-    if (minPeriodMs !== DEFAULT_MIN_PERIOD_MS || snapshots === 0 || !network.peers().every(isPrivate)) return minPeriodMs
-    return Math.min(minPeriodMs, snapshots * Math.max(PRIVATE_LINK.leastMs, frameBytes / PRIVATE_LINK.bytesPerMs))
+  /** How many times fewer minibatches this peer's part of a preset's rollout has than the whole, and at least 2. */
+  get fewerMinibatches(): number {
+    const { averaging, algorithm } = this.#options.run.manifest
+    if (!averaging.divides || this.#division === null) return 2
+    const { environments, rolloutLength, batchSize } = algorithm!.hyperparameters
+    const rollout = Number(environments) * Number(rolloutLength)
+    return Math.max(2, Math.min(this.#division.peers, rollout / Math.max(Number(batchSize), this.#division.leastSteps)) || 2)
+  }
+
+  /** The default of `minPeriodMs` is meant for whole snapshots. Another value takes the place of the limit on messages. */
+  #roundMs(others: number): number {
+    const { minPeriodMs, run } = this.#options
+    return Math.max(
+      this.#traffic.leastRoundMs,
+      minPeriodMs === DEFAULT_MIN_PERIOD_MS ? messagesMs(others, run.parameterCount) : minPeriodMs,
+    )
   }
 
   /** This peer's steps per millisecond, or 0 until they are known. */
@@ -66,6 +78,11 @@ export class Divider {
       this.#pace = { ...now, steps: PACE_FADING * steps + now.made - made, tookMs: PACE_FADING * tookMs + now.atMs - atMs }
     return this.#pace.steps / Math.max(1, this.#pace.tookMs)
   }
+}
+
+/** The shortest round in which a peer reads the messages of all `others`. */
+export function messagesMs(others: number, parameterCount: number): number {
+  return others * Math.max(MESSAGE.leastMs, parameterCount / MESSAGE.valuesPerMs)
 }
 
 function isNear(a: number, b: number): boolean {

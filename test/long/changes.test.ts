@@ -1,74 +1,19 @@
-/** Boosted gossip: its formulas by hand, and whole peers on virtual time. */
+/** The gossip of changes among whole peers on virtual time. peer/changes.test.ts has its parts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Agreement, boostOf } from '../../src/average/boost.ts'
-import { againstGroup } from '../../src/cooperation/choose.ts'
+import { cooperationText } from '../../src/cooperation/texts.ts'
 import { createLearner } from '../../src/learn/learner.ts'
-import { sizesAlone, sizesInGossip } from '../../src/learn/sizes/sizes.ts'
-import { bounded, differenceOf, medianOf } from '../../src/peer/averaging/statistics.ts'
 import { InlineLearner } from '../../src/platform/inline/learner.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
+import type { SimulatedNode } from '../../src/sim/node.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { runSimulation } from '../../src/sim/simulate.ts'
+import { decodeManifest, encodeManifest } from '../../src/wire/manifest.ts'
 import { machineOf, settingsOfFlags } from '../support/machine.ts'
 import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
 
 const RUN = { env: 'CartPole-v1', algo: 'ppo', preset: 'modern', set: ['layers=8', 'horizonSteps=100000', 'horizonCounts=total'] }
 const PACE = { updateMs: 4_000, sliceUpdates: 1 }
-const CRITIC = {
-  slices: ['hidden', 'value/kernel', 'value/bias'].map((name, offset) => ({ name, offset, length: 1, shape: [1] })),
-  criticNormaliser: 0,
-}
-
-const moments = (count: number, mean: number, variance: number) => ({
-  count,
-  mean: Float64Array.of(mean),
-  m2: Float64Array.of(count * variance),
-})
-
-test('the boost is 1 alone and among peers that agree, and the root of 2 N - 1 among independent ones', () => {
-  assert.deepEqual([boostOf(1, 0), boostOf(8, 1), boostOf(5, 0), boostOf(5, -1), boostOf(5, 0.25)], [1, 1, 3, 3, 2])
-  const agreement = new Agreement(CRITIC.slices)
-  agreement.observe(Float32Array.of(1, 2, 0), Float32Array.of(3, -1, 5))
-  assert.deepEqual([...agreement.cosines], [1, -1, 0])
-})
-
-test('critics are compared in units of return, and their difference is in the larger units', () => {
-  const replica = (parameters: number[], mean: number, deviation: number) => ({
-    parameters: Float32Array.from(parameters),
-    normalisers: [moments(1, 0, 0), moments(4, mean, deviation * deviation)],
-  })
-  // Both critics give 8 h + 12.
-  const mine = replica([1, 4, 1], 10, 2)
-  assert.deepEqual([...differenceOf(CRITIC, replica([3, 2, 0], 12, 4), mine)], [2, 0, 0])
-  assert.deepEqual([...differenceOf(CRITIC, replica([1, 1, 0], 12, 1_024), mine)], [0, 1_016 / 1_024, 0])
-})
-
-test("a guest's statistics have a bounded effect", () => {
-  assert.deepEqual(bounded(moments(1e9, 1e30, 1e30), moments(10, 1, 4)), moments(10, 7, 36))
-  assert.deepEqual(bounded(moments(5, 2, 3), moments(10, 1, 4)), moments(5, 2, 3))
-  const [own, liar] = [moments(1, 1, 4), moments(1, 1e30, 0)]
-  assert.deepEqual(medianOf(own, [liar]), own)
-  assert.deepEqual(medianOf(own, [liar, moments(1, 2, 3)]), moments(1, 2, 3))
-})
-
-test('a rollout is divided down to its floor, as far as workers, shards and the link allow', () => {
-  const rule = { perRoot: 1.6, minibatches: 2, most: { fragment: 65_536, minibatch: 65_536 }, keepsMinibatch: false }
-  const run = { environments: 8, agents: 1, fragment: 256, minibatch: 1_024, traceSteps: Infinity, isRecurrent: false, rule }
-  const rollout = (peers: number, { leastSteps = 0, leastEach = 1, shards = 1 } = {}) =>
-    sizesInGossip(run, { environments: 8, shards }, 1e6, { peers, leastSteps }, leastEach).rollout
-  assert.deepEqual(
-    [1, 2, 8, 16, 1_000].map((peers) => rollout(peers)),
-    [2_048, 1_024, 256, 128, 80],
-  )
-  assert.deepEqual(
-    [{ leastSteps: 512 }, { leastSteps: 1e6 }, { leastEach: 8 }, { shards: 2 }].map((most) => rollout(64, most)),
-    [512, 2_048, 640, 160],
-  )
-  assert.equal(sizesInGossip({ ...run, rule: null }, { environments: 8, shards: 1 }, 1e6, { peers: 64, leastSteps: 0 }, 1).rollout, 256)
-  // With `shrink`, a rollout that is at its floor keeps its minibatches.
-  assert.equal(sizesAlone(run, { environments: 8, shards: 1 }, 0, 8).minibatch, 64)
-})
 
 test('environments that wait side by side all stay in use, because fewer would be slower', async () => {
   const steps = async (more: object) => {
@@ -81,23 +26,26 @@ test('environments that wait side by side all stay in use, because fewer would b
   assert.deepEqual([await steps({}), await steps({ step: { waitsTogether: true } })], [2 * 64, 8 * 40])
 })
 
-test('peers form a group only if it reaches the same return sooner than gossip', () => {
-  const facts = { steps: 2_048, updates: 8, exchanges: 9, values: 10_000, ownMs: 4_000, othersMs: [4_000], overlap: 0 }
-  const against = (latencyMs: number, gossips: boolean) => againstGroup({ ...facts, gossips, link: { latencyMs, msPerByte: 0 } })
-  assert.deepEqual([against(1, true), against(100, true), against(100, false)], [null, 'slow_exchange', null])
-})
-
-test("general defaults get the rule; presets and the user's own averaging settings do not", async () => {
-  const boost = async (flags: object, set = {}) => {
+test("every PPO run gets the rule, and one with the user's own averaging settings says what it gives up", async () => {
+  const rule = async (flags: object, set = {}) => {
     const { peer, leave } = await new VirtualSwarm().add({ ...PACE, flags: { ...RUN, ...flags }, set })
     await leave()
-    return peer.run.manifest.averaging.boost
+    const { boost, divides } = decodeManifest(encodeManifest(peer.run.manifest)).averaging
+    return (
+      boost ??
+      divides ??
+      /with the given (\w+), peers send whole/.exec(cooperationText(peer.run.cooperation, { algorithm: 'ppo', steps: 0 }))?.[1]
+    )
   }
-  for (const flags of [{}, { cooperation: 'gossip' }, { strategy: 'pairwise' }, { expect: 32 }, { period: 8 }])
-    assert.equal(await boost(flags), true)
-  for (const flags of [{ preset: 'default' }, { period: 16 }, { codec: 'int8' }, { outer: 'nesterov' }, { partner: 'ring' }])
-    assert.equal(await boost(flags), undefined)
-  for (const set of [{ rateRule: 'none' }, { shrink: 2 }]) assert.equal(await boost({}, set), undefined)
+  for (const flags of [{}, { cooperation: 'gossip' }, { strategy: 'broadcast' }, { expect: 32 }, { period: 8 }])
+    assert.equal(await rule(flags), true)
+  assert.equal(await rule({}, { layers: '256,256' }), true)
+  for (const flags of [{ preset: 'default' }, { preset: 'classic' }, { env: 'ConnectFour-v0', preset: 'default' }])
+    assert.equal(await rule(flags), true)
+  assert.equal(await rule({ preset: 'default' }, { rolloutLength: 50 }), true)
+  for (const flags of [{ strategy: 'pairwise' }, { period: 16 }, { codec: 'int8' }, { outer: 'nesterov' }, { partner: 'ring' }])
+    assert.equal(await rule(flags), Object.keys(flags)[0])
+  for (const set of [{ rateRule: 'none' }, { shrink: 2 }]) assert.equal(await rule({}, set), Object.keys(set)[0])
 })
 
 test('a simulated learner takes an averaging step after the iteration that is under way, and its snapshots show the step at once', async () => {
@@ -126,10 +74,10 @@ async function stepsPerRound(swarm: VirtualSwarm, peers: VirtualPeer[], ms: numb
   return counts().map(([steps, rounds], i) => (steps - before[i]![0]) / (rounds - before[i]![1]))
 }
 
-for (const strategy of ['broadcast', 'pairwise'])
-  test(`${strategy}: four peers make a quarter of the rollout in each round, and one that is left alone makes all of it`, async () => {
+for (const flags of [{ cooperation: 'gossip' }, { outer: 'none', expect: 32 }])
+  test(`${JSON.stringify(flags)}: four peers make a quarter of the rollout in each round, and one that is left alone makes all of it`, async () => {
     const swarm = new VirtualSwarm()
-    const peers = [await swarm.add({ ...PACE, flags: { ...RUN, cooperation: 'gossip', strategy } })]
+    const peers = [await swarm.add({ ...PACE, flags: { ...RUN, ...flags } })]
     const { network, peer } = peers[0]!
     while (peers.length < 4) peers.push(await swarm.add({ ...PACE, join: network.addresses() }))
     await swarm.clock.run(20_000)
@@ -180,11 +128,22 @@ async function simulated(flags: object) {
   const settings = resolveSimulation({ ...RUN, set, cooperation: 'gossip', mode: 'free', 'update-time': '1s', ...flags })
   const muted: number[] = []
   const means: number[] = []
+  let nodes: readonly SimulatedNode[] = []
+  let last = { rollouts: 0, leftOut: [] as number[][], mixes: 0, published: 0 }
   const { summary } = await runSimulation(settings, {
     onEvent: (event) => void (event.event === 'warning' && event.code === 'muted' && muted.push(event.node)),
+    onSwarm: (all) => {
+      nodes = all
+    },
+    onRound: () => {
+      const authors = nodes.map(({ peer }) => nodes.map(({ id }) => peer?.authors.get(id)))
+      const leftOut = authors.map((all) => all.map((one) => (one?.refusals.get('left_out') ?? 0) / (one?.change?.sequence ?? 1)))
+      const rollouts = nodes.reduce((sum, { core }) => sum + core!.share!, 0)
+      last = { rollouts, leftOut, mixes: authors[0]![1]?.mixes ?? 0, published: nodes[1]?.peer?.counters().published ?? 0 }
+    },
     between: { updates: () => 8, look: ([first]) => void means.push(first!.learner!.progress().returnMean!) },
   })
-  return { summary, muted, means }
+  return { summary, muted, means, ...last }
 }
 
 test('eight peers learn more than one, and when seven vanish at once, the return of the last does not collapse', async () => {
@@ -194,7 +153,44 @@ test('eight peers learn more than one, and when seven vanish at once, the return
   assert.deepEqual(muted, [])
 })
 
-test('every honest peer mutes an attacker that flips signs, and no other peer', async () => {
-  const { muted } = await simulated({ nodes: 5, rounds: 1, hostile: '1:sign-flip' })
-  assert.deepEqual(muted.filter((node) => node < 4).sort(), [0, 1, 2, 3])
+for (const kind of ['sign-flip', 'sybil', 'stale-replay'])
+  test(`every honest peer leaves out most changes of an attacker (${kind}), and few of the other peers`, async () => {
+    const { leftOut, muted } = await simulated({ nodes: 5, rounds: 2, hostile: `1:${kind}` })
+    for (const shares of leftOut.slice(0, 4)) assert.ok(shares[4]! > 0.7 && Math.max(...shares.slice(0, 4)) < 0.2, String(shares))
+    assert.deepEqual(muted, [])
+  })
+
+test('every honest peer mutes an attacker whose messages are malformed, and no other peer', async () => {
+  const { muted } = await simulated({ nodes: 5, rounds: 1, hostile: '1:nan' })
+  assert.deepEqual(muted.sort(), [0, 1, 2, 3])
+})
+
+test('24 peers that were expected collect about one rollout together', async () => {
+  const set = ['layers=8', 'epochs=8', 'horizonSteps=400000', 'horizonCounts=total', 'lambda=0.9']
+  const { rollouts } = await simulated({ nodes: 24, expect: 24, cooperation: undefined, mode: 'lockstep', rounds: 12, set })
+  assert.ok(rollouts > 0.7 && rollouts <= 1.5, String(rollouts))
+})
+
+test('on a slow link a peer sends less, so that nearly all of its changes still arrive', async () => {
+  const run = { nodes: 4, rounds: 3, set: ['horizonSteps=25000', 'horizonCounts=total'] }
+  const fast = await simulated(run)
+  const slow = await simulated({ ...run, bandwidth: '200kbit/s' })
+  assert.ok(slow.summary.bytes < 0.5 * fast.summary.bytes, `${slow.summary.bytes} against ${fast.summary.bytes}`)
+  assert.ok(slow.published > 30 && slow.mixes >= slow.published - 3, `${slow.mixes} of ${slow.published}`)
+})
+
+test('replicas that have stopped learning become equal, also from far apart', async () => {
+  const swarm = new VirtualSwarm()
+  const peers = [await swarm.add({ ...PACE, flags: { ...RUN, cooperation: 'gossip' }, set: { wrappers: 'normaliseObservations' } })]
+  while (peers.length < 4) peers.push(await swarm.add({ ...PACE, join: peers[0]!.network.addresses() }))
+  await swarm.clock.run(10_000)
+  const learners = peers.map(({ peer }) => peer.run.learner)
+  for (const learner of learners) await learner.hold()
+  await swarm.clock.run(1_000)
+  for (const learner of learners.slice(2)) await learner.mix(new Float32Array(peers[0]!.peer.run.parameterCount).fill(1))
+  await swarm.clock.run(60_000)
+  const [first, ...others] = await Promise.all(learners.map(async (learner) => (await learner.snapshot()).parameters))
+  // Half of a difference in the last bit may round to nothing.
+  for (const other of others) assert.ok(other.every((value, i) => Math.abs(value - first![i]!) <= 2e-7 * Math.max(1, Math.abs(value))))
+  for (const peer of peers) await peer.leave()
 })

@@ -1,0 +1,173 @@
+/**
+ * Limits what one sender can do to a replica, by comparing it with the median sender. Every sender's change and piece are bounded. A guest is
+ * also left out while it keeps pushing one way, keeps opposing this peer's own changes, or sends far more often than the others.
+ */
+import { arrayMaths } from '../../../engines/wasm/kernels/arrays.ts'
+import { BLOCK_VALUES, blockBytes, codeOf, scaleOf } from '../../../engines/wasm/kernels/bits.ts'
+import type { PeerId } from '../../../ports/network.ts'
+import type { Random } from '../../../ports/random.ts'
+import { setLatest } from '../../../util/latest.ts'
+import type { Rounded } from '../../../wire/change.ts'
+import { MAX_AUTHORS } from '../../membership/limits.ts'
+import { middleOf } from '../statistics.ts'
+import type { Blocks } from './blocks.ts'
+import { CROWD, LEAST_BLOCK_SHARE, LEFT_OUT, SAMPLED_VALUES, SIZE_TIMES } from './limits.ts'
+
+/** A fading sum of vectors. Its `ratio` is about 1 for independent noise of any size, and larger the more the vectors point one way. */
+export class Drift {
+  ratio = 0
+  #sum: Float32Array | null = null
+  #length = 0
+  #squares = 0
+
+  /** The cosine between the two sums, or 0 while either is empty. */
+  cosine(other: Drift): number {
+    return (this.#sum && other.#sum && arrayMaths().dot(this.#sum, other.#sum) / (this.#length * other.#length)) || 0
+  }
+
+  add(vector: Float32Array): void {
+    const maths = arrayMaths()
+    this.#sum ??= new Float32Array(vector.length)
+    maths.scale(this.#sum, LEFT_OUT.fading)
+    maths.axpy(this.#sum, 1, vector)
+    this.#squares = LEFT_OUT.fading * LEFT_OUT.fading * this.#squares + maths.sumOfSquares(vector)
+    this.#length = Math.sqrt(maths.sumOfSquares(this.#sum))
+    this.ratio = this.#length / Math.sqrt(this.#squares) || 0
+  }
+}
+
+export class Sender {
+  isGuest = false
+  /** The root mean square differences between this peer's replica and the sender's last piece and critic. */
+  piece = 0
+  critic = 0
+  /** The code of each block's last scale. Null unless the sender is in the crowd, and has sent a change. */
+  sizes: Uint8Array | null = null
+  /** A fading count of the messages that were taken. */
+  messages = 0
+  readonly drift = new Drift()
+  /** How far the sender's drift points against this peer's and the replica's. Against this peer's alone, an honest sender's often does. */
+  opposition = 0
+}
+
+export class Guard {
+  readonly own = new Sender()
+  /** The drift of the replica, and a sample of the steps that it has taken in this round. */
+  readonly #swarm = new Drift()
+  readonly #taken = new Float32Array(SAMPLED_VALUES)
+  readonly #blocks: Blocks
+  /** The indices of the sampled parameters, which no other peer knows. */
+  readonly #sampled: Uint32Array
+  readonly #senders = new Map<PeerId, Sender>()
+  /** The senders over which medians are taken. */
+  #crowd = new Set<Sender>()
+  /** The scale of each block in the median sender's changes. */
+  readonly #usual: Float32Array
+
+  /** `firstSize` stands for the size of this peer's own changes until it has made one. */
+  constructor(blocks: Blocks, parameterCount: number, firstSize: number, random: Random) {
+    this.#blocks = blocks
+    this.#sampled = new Uint32Array(SAMPLED_VALUES).map(() => random.uniform() * parameterCount)
+    this.#usual = new Float32Array(blocks.count).fill(firstSize)
+    this.own.sizes = new Uint8Array(blocks.count).fill(codeOf(firstSize))
+  }
+
+  senderOf(id: PeerId, isGuest: boolean): Sender {
+    const sender = this.#senders.get(id) ?? new Sender()
+    setLatest(this.#senders, id, sender, MAX_AUTHORS)
+    if (this.#crowd.size < CROWD) this.#crowd.add(sender)
+    sender.isGuest = isGuest
+    return sender
+  }
+
+  /** Ends a round in which this peer made `change` [n], if it made one. `present` are the peers that it averages with. */
+  next(change: Float32Array | null, present: readonly PeerId[]): void {
+    if (change !== null) this.own.drift.add(this.#sample(change))
+    this.#swarm.add(this.#taken)
+    this.#taken.fill(0)
+    this.#crowd = new Set(present.flatMap((id) => this.#senders.get(id) ?? []).slice(0, CROWD))
+    for (const sender of this.#senders.values()) {
+      sender.messages *= LEFT_OUT.countFading
+      if (!this.#crowd.has(sender)) sender.sizes = null
+    }
+    const all = [this.own, ...this.#crowd].flatMap(({ sizes }) => (sizes ? [sizes] : []))
+    for (const { from, to } of this.#blocks.tensors) {
+      // Only one sender may have seen a rare input, so no block's bound is far below that of its tensor's largest block.
+      const largest = scaleOf(middleOf(all.map((sizes) => sizes.subarray(from, to).reduce((a, b) => Math.max(a, b), 0))))
+      for (let i = from; i < to; i++) this.#usual[i] = Math.max(largest / 2, scaleOf(middleOf(all.map((sizes) => sizes[i]!))))
+    }
+  }
+
+  /** Records the scales of a change, and lowers those of another peer's change to their bounds. Returns whether any was lowered. */
+  bound(sender: Sender, { bits, first, count, blocks }: Rounded): boolean {
+    if (count > 0 && this.#crowd.has(sender)) sender.sizes ??= this.own.sizes!.slice()
+    // Blocks that take turns hold the changes of several rounds.
+    const gathered = 1 / Math.sqrt(Math.max(LEAST_BLOCK_SHARE, count / this.#blocks.count))
+    let isLowered = false
+    for (let i = 0, at = 0; i < count; i++, at += blockBytes(bits)) {
+      const block = (first + i) % this.#blocks.count
+      if (sender.sizes) sender.sizes[block] = codeOf(scaleOf(blocks[at]!) / gathered)
+      const most = codeOf(gathered * this.#most(sender, block))
+      if (sender === this.own || blocks[at]! <= most) continue
+      blocks[at] = most
+      isLowered = true
+    }
+    return isLowered
+  }
+
+  /** Like `bound`, for the step [n] towards a whole snapshot. */
+  boundValues(sender: Sender, step: Float32Array): void {
+    for (const { offset, length, from } of this.#blocks.tensors)
+      for (let i = 0; i < length; i++)
+        step[offset + i] = clamped(step[offset + i]!, this.#most(sender, from + Math.floor(i / BLOCK_VALUES)))
+  }
+
+  /** How far most senders are from this peer. A single guest is believed only within the bound of a change, whose usual `size` is given. */
+  distance(part: 'piece' | 'critic', size: number): number {
+    return this.#median((sender) =>
+      sender.isGuest && this.#crowd.size === 1 ? Math.min(sender[part], SIZE_TIMES.guest * size) : sender[part],
+    )
+  }
+
+  /** Records the bounded `step` [n] that a message asks for, and returns whether to take it. */
+  admits(sender: Sender, step: Float32Array): boolean {
+    if (sender.isGuest && sender.messages > LEFT_OUT.countTimes * (1 + this.#median(({ messages }) => messages))) return false
+    sender.messages++
+    const sample = this.#sample(step)
+    sender.drift.add(sample)
+    sender.opposition = Math.max(0, -(sender.drift.cosine(this.own.drift) + sender.drift.cosine(this.#swarm)) / 2)
+    if (sender.isGuest && this.#isSuspect(sender)) return false
+    arrayMaths().axpy(this.#taken, 1, sample)
+    return true
+  }
+
+  #isSuspect(sender: Sender): boolean {
+    const pushes =
+      sender.drift.ratio >
+      LEFT_OUT.driftTimes *
+        Math.max(
+          1,
+          this.#median(({ drift }) => drift.ratio),
+        )
+    return pushes || sender.opposition > LEFT_OUT.opposition + this.#median(({ opposition }) => opposition)
+  }
+
+  #most({ isGuest }: Sender, block: number): number {
+    return SIZE_TIMES[isGuest ? 'guest' : 'trusted'] * this.#usual[block]!
+  }
+
+  /** The lower median over the crowd. */
+  #median(of: (sender: Sender) => number): number {
+    return Array.from(this.#crowd, of).sort((a, b) => a - b)[(this.#crowd.size - 1) >> 1] ?? 0
+  }
+
+  #sample(values: Float32Array): Float32Array {
+    const sample = new Float32Array(SAMPLED_VALUES)
+    for (let i = 0; i < sample.length; i++) sample[i] = values[this.#sampled[i]!]!
+    return sample
+  }
+}
+
+export function clamped(value: number, most: number): number {
+  return Math.min(most, Math.max(-most, value))
+}

@@ -1,0 +1,112 @@
+/**
+ * The receiving side of the gossip of changes. It keeps the replica, which is the sum of all changes that were sent or taken. The learner's
+ * parameters differ from the replica by what the learner has learned since the round began, and by `pending`.
+ */
+import { arrayMaths } from '../../../engines/wasm/kernels/arrays.ts'
+import type { PeerId } from '../../../ports/network.ts'
+import type { Random } from '../../../ports/random.ts'
+import type { Normaliser } from '../../../ports/replica.ts'
+import type { Change, Rounded } from '../../../wire/change.ts'
+import { differenceOf, type Normalised } from '../statistics.ts'
+import { type Blocks, pieceOf, pieceStart } from './blocks.ts'
+import { clamped, Guard, type Sender } from './guard.ts'
+import { FIRST_SIZE, PULL, REPAIR } from './limits.ts'
+
+export interface Round {
+  /** The critic's last layer at the round's start. */
+  readonly critic: Normalised
+  /** The number of peers that are being averaged, this one included. */
+  readonly peers: number
+  /** The statistics of each sender whose message was taken in this round. */
+  readonly taken: Map<PeerId, readonly Normaliser[]>
+}
+
+export class Inbox {
+  readonly guard: Guard
+  readonly replica: Float32Array
+  /** What has been added to the replica, and not yet handed to the learner. */
+  readonly pending: Float32Array
+  /** The last change that was taken. */
+  latest: Rounded | null = null
+  /** The root mean square of this peer's recent changes. */
+  size: number
+  /** The number of changes that were bounded. */
+  clipped = 0
+  readonly #blocks: Blocks
+  readonly #step: Float32Array
+
+  constructor(blocks: Blocks, parameters: Float32Array, random: Random) {
+    this.#blocks = blocks
+    this.replica = parameters.slice()
+    this.pending = new Float32Array(parameters.length)
+    this.#step = new Float32Array(parameters.length)
+    this.size = FIRST_SIZE * (rootMeanSquare(parameters) || 1)
+    this.guard = new Guard(blocks, parameters.length, this.size, random)
+  }
+
+  /** The length of a piece among so many peers. */
+  pieceValues(peers: number): number {
+    const share = Math.min(REPAIR.most, REPAIR.usual * Math.max(1, this.guard.distance('piece', this.size) / this.size))
+    return Math.ceil((share * this.replica.length) / peers)
+  }
+
+  /** Adds a change, and moves halfway to its piece. Returns false if the sender is left out. */
+  takeChange(id: PeerId, sender: Sender, change: Change, round: Round): boolean {
+    const { guard, replica } = this
+    if (guard.bound(sender, change)) this.clipped++
+    const step = this.#blocks.add(this.#step.fill(0), change)
+    const start = pieceStart(id, change.sequence, replica.length)
+    const length = Math.min(change.piece.length, sender.isGuest ? this.pieceValues(round.peers) : replica.length)
+    const differences = pieceOf(replica, id, change.sequence, length)
+    arrayMaths().axpy(differences, 1, pieceOf(step, id, change.sequence, length))
+    // Both sides are rounded alike, so that equal replicas stay equal.
+    if (change.count > 0) roundToHalves(differences)
+    arrayMaths().difference(differences, change.piece.subarray(0, length), -1)
+    for (const index of this.#blocks.critic) {
+      const at = (index - start + replica.length) % replica.length
+      if (at < length) differences[at] = 0
+    }
+    sender.piece = rootMeanSquare(differences)
+    const most = this.#mostPull('piece')
+    for (let i = 0; i < length; i++) step[(start + i) % replica.length]! += clamped(differences[i]! / 2, most)
+    if (!this.#take(id, sender, { parameters: change.critic, normalisers: change.normalisers }, round)) return false
+    this.latest = change
+    return true
+  }
+
+  /** Moves by `weight` towards the whole snapshot of a peer that sends no changes. Returns false if the sender is left out. */
+  takeSnapshot(id: PeerId, sender: Sender, { parameters, normalisers }: Normalised, weight: number, round: Round): boolean {
+    this.#step.set(parameters)
+    sender.piece = Math.sqrt(arrayMaths().difference(this.#step, this.replica, weight) / parameters.length)
+    this.guard.boundValues(sender, this.#step)
+    return this.#take(id, sender, { parameters: this.#blocks.criticOf(parameters), normalisers }, round)
+  }
+
+  /** Completes `#step` with the critic's, and takes it if the guard admits it. */
+  #take(id: PeerId, sender: Sender, critic: Normalised, round: Round): boolean {
+    const difference = differenceOf(this.#blocks.criticModel, critic, round.critic)
+    if (!arrayMaths().allFinite(difference)) return false
+    sender.critic = rootMeanSquare(difference)
+    const weight = round.taken.has(id) ? 0 : 1 / Math.max(round.peers, 2 + round.taken.size)
+    const factor = weight * Math.min(1, (2 * this.#mostPull('critic')) / sender.critic)
+    for (const [i, index] of this.#blocks.critic.entries()) this.#step[index] = factor * difference[i]!
+    if (!this.guard.admits(sender, this.#step)) return false
+    round.taken.set(id, critic.normalisers)
+    for (const sum of [this.replica, this.pending]) arrayMaths().axpy(sum, 1, this.#step)
+    return true
+  }
+
+  #mostPull(part: 'piece' | 'critic'): number {
+    return Math.max(PULL.ofSize * this.size, PULL.ofDistance * this.guard.distance(part, this.size))
+  }
+}
+
+function roundToHalves(values: Float32Array): void {
+  const halves = new Uint16Array(values.length)
+  arrayMaths().encodeF16(values, halves)
+  arrayMaths().decodeF16(halves, values)
+}
+
+export function rootMeanSquare(values: Float32Array): number {
+  return Math.sqrt(arrayMaths().sumOfSquares(values) / Math.max(1, values.length))
+}

@@ -1,0 +1,57 @@
+/** Limits of the gossip of changes. */
+
+/** With `pairwise`, a peer averages itself and about two others in a round: the partner that it asks, and one that asks it. */
+export const PAIRWISE_PEERS = 3
+
+/**
+ * How gossip peers divide a rollout. Speeds are measured over at least `sampleMs`, and another peer's counts after `timedMs` of heartbeats.
+ * It is believed within the factor `speedRatio` of this peer's. The division follows only changes beyond the factor `tolerance`, because a
+ * new size may restart episodes, and counts at most `mostPeers`.
+ */
+export const DIVISION = { sampleMs: 500, timedMs: 3_000, speedRatio: 4, tolerance: 1.25, mostPeers: 64 }
+
+/** A received message costs CPU time, so a round lasts `leastMs` for each other peer, or a millisecond for each `valuesPerMs` parameters. */
+export const MESSAGE = { leastMs: 20, valuesPerMs: 20_000 }
+
+/**
+ * The bytes per millisecond that a peer sends: 2 Mbit/s at `first`, and at `most` 24 Mbit/s, which is within what receivers accept. The other
+ * values are factors for one round. `firstRise` holds until the link is first congested.
+ */
+export const RATE = { least: 4, first: 250, most: 3_000, firstRise: 1.5, rise: 1.03, fall: 0.7 }
+
+/** A message has at least this share of the blocks. A learner whose changes wait any longer keeps repeating them. */
+export const LEAST_BLOCK_SHARE = 0.25
+
+/** The share of the parameters that all pieces of a round cover. It rises once replicas are more than one change apart. */
+export const REPAIR = { usual: 0.25, most: 1 }
+
+/** A piece moves a value by at most `ofSize` of this peer's own changes, or `ofDistance` times the median sender's distance. */
+export const PULL = { ofSize: 0.5, ofDistance: 1 }
+
+/** A block is bounded at this multiple of the median sender's. An honest peer that is first to find a reward has about three. */
+export const SIZE_TIMES = { guest: 2, trusted: 8 }
+
+/**
+ * A guest is left out while its drift is `driftTimes` the median sender's, or its opposition, a cosine, exceeds that sender's by
+ * `opposition`. Drifts fade by `fading` with each message. Its messages beyond `countTimes` the median sender's are dropped, and that
+ * count fades by `countFading` with each round.
+ */
+export const LEFT_OUT = { driftTimes: 1.5, opposition: 0.12, fading: 0.97, countTimes: 3, countFading: 0.9 }
+
+/** The parameters by which a sender is judged. They give its drift to within a few percent, and take 2 KiB for each sender. */
+export const SAMPLED_VALUES = 512
+
+/** The most senders over which a median is taken. Each takes a byte for every block. */
+export const CROWD = 64
+
+/** Until a peer has learned, its changes are taken to be this share of its parameters' size, as is usual in PPO's first iterations. */
+export const FIRST_SIZE = 0.02
+
+/** The weight of the newest change in the running size of a peer's changes. */
+export const SIZE_WEIGHT = 0.2
+
+/** A move of this many usual changes is no learning: a group's state or a training loop has replaced the parameters. */
+export const JUMP_TIMES = 30
+
+/** A change below this share of the parameters' size is only what float32 rounded when other peers' changes were added. */
+export const ROUNDING = 1e-6

@@ -1,0 +1,34 @@
+/** The gate's checks of a change (wire/change.ts), as pure functions. */
+import { GrapevineError } from '../../../util/errors.ts'
+import { type Change, decodeChange } from '../../../wire/change.ts'
+import type { Author } from '../../membership/authors.ts'
+import type { Run } from '../../run/run.ts'
+import { LATE_CHANGES } from './limits.ts'
+
+export interface BlockCounts {
+  readonly count: number
+  readonly critic: { readonly length: number }
+}
+
+/** Null if no honest peer of this run could have sent `bytes`. */
+export function openChange(bytes: Uint8Array, blocks: BlockCounts, run: Pick<Run, 'parameterCount' | 'normaliserSizes'>): Change | null {
+  try {
+    const change = decodeChange(bytes)
+    const { first, count, piece, critic, normalisers } = change
+    const isInside = first < blocks.count && count <= blocks.count && piece.length <= run.parameterCount
+    const sizes = normalisers.map(({ mean }) => mean.length)
+    return isInside && critic.length === blocks.critic.length && String(sizes) === String(run.normaliserSizes) ? change : null
+  } catch (error) {
+    if (error instanceof GrapevineError) return null
+    throw error
+  }
+}
+
+/** A sender's record after this change, or null if the change is repeated or very late. */
+export function withChange(last: Author['change'], { incarnation, sequence }: Pick<Change, 'incarnation' | 'sequence'>): Author['change'] {
+  if (last === null || incarnation > last.incarnation) return { incarnation, sequence, seen: 1 }
+  const behind = last.sequence - sequence
+  if (incarnation < last.incarnation || behind >= LATE_CHANGES) return null
+  if (behind < 0) return { incarnation, sequence, seen: (last.seen << Math.min(-behind, LATE_CHANGES)) | 1 }
+  return (last.seen >> behind) & 1 ? null : { ...last, seen: last.seen | (1 << behind) }
+}

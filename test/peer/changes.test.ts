@@ -1,0 +1,225 @@
+/** The parts of the gossip of changes, with answers by hand. long/changes.test.ts has whole peers. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Agreement, weightOf } from '../../src/average/boost.ts'
+import { againstGroup } from '../../src/cooperation/choose.ts'
+import { arrayMaths } from '../../src/engines/wasm/kernels/arrays.ts'
+import { plain } from '../../src/engines/wasm/kernels/plain.ts'
+import { sizesAlone, sizesInGossip } from '../../src/learn/sizes/sizes.ts'
+import { Blocks, pieceStart } from '../../src/peer/averaging/changes/blocks.ts'
+import { Inbox } from '../../src/peer/averaging/changes/inbox.ts'
+import { Traffic } from '../../src/peer/averaging/changes/traffic.ts'
+import { openChange, withChange } from '../../src/peer/averaging/gate/change.ts'
+import { bounded, differenceOf, medianOf } from '../../src/peer/averaging/statistics.ts'
+import { seededRandom } from '../../src/util/random.ts'
+import { decodeChange, encodeChange } from '../../src/wire/change.ts'
+
+const CRITIC = {
+  slices: ['hidden', 'value/kernel', 'value/bias'].map((name, offset) => ({ name, offset, length: 1, shape: [1] })),
+  criticNormaliser: 0,
+}
+
+const moments = (count: number, mean: number, variance: number) => ({
+  count,
+  mean: Float64Array.of(mean),
+  m2: Float64Array.of(count * variance),
+})
+
+test('the weight is the root of 2 r over N, and at most 1', () => {
+  assert.deepEqual(
+    [weightOf(1, 0), weightOf(8, 0), weightOf(32, -1), weightOf(8, 1), weightOf(4, 1 / 3)],
+    [1, 0.5, 0.25, Math.SQRT2 / 8, 0.5],
+  )
+  const agreement = new Agreement(CRITIC.slices)
+  agreement.observe(Float32Array.of(1, 2, 0), Float32Array.of(3, -1, 5))
+  assert.deepEqual([...agreement.cosines], [1, -1, 0])
+})
+
+test('critics are compared in units of return, and their difference is in the larger units', () => {
+  const replica = (parameters: number[], mean: number, deviation: number) => ({
+    parameters: Float32Array.from(parameters),
+    normalisers: [moments(1, 0, 0), moments(4, mean, deviation * deviation)],
+  })
+  // Both critics give 8 h + 12.
+  const mine = replica([1, 4, 1], 10, 2)
+  assert.deepEqual([...differenceOf(CRITIC, replica([3, 2, 0], 12, 4), mine)], [2, 0, 0])
+  assert.deepEqual([...differenceOf(CRITIC, replica([1, 1, 0], 12, 1_024), mine)], [0, 1_016 / 1_024, 0])
+})
+
+test("a guest's statistics have a bounded effect", () => {
+  assert.deepEqual(bounded(moments(1e9, 1e30, 1e30), moments(10, 1, 4)), moments(10, 7, 36))
+  assert.deepEqual(bounded(moments(5, 2, 3), moments(10, 1, 4)), moments(5, 2, 3))
+  const [own, liar] = [moments(1, 1, 4), moments(1, 1e30, 0)]
+  assert.deepEqual(medianOf(own, [liar]), own)
+  assert.deepEqual(medianOf(own, [liar, moments(1, 2, 3)]), moments(1, 2, 3))
+})
+
+test('a rollout is divided down to its floor, as far as workers, shards and the link allow', () => {
+  const rule = { perRoot: 1.6, minibatches: 2, most: { fragment: 65_536, minibatch: 65_536 }, keepsMinibatch: false }
+  const run = { environments: 8, agents: 1, fragment: 256, minibatch: 1_024, traceSteps: Infinity, isRecurrent: false, rule }
+  const rollout = (peers: number, { leastSteps = 0, leastEach = 1, shards = 1 } = {}) =>
+    sizesInGossip(run, { environments: 8, shards }, 1e6, { peers, leastSteps }, leastEach).rollout
+  assert.deepEqual(
+    [1, 2, 8, 16, 1_000].map((peers) => rollout(peers)),
+    [2_048, 1_024, 256, 128, 80],
+  )
+  assert.deepEqual(
+    [{ leastSteps: 512 }, { leastSteps: 1e6 }, { leastEach: 8 }, { shards: 2 }].map((most) => rollout(64, most)),
+    [512, 2_048, 640, 160],
+  )
+  assert.equal(sizesInGossip({ ...run, rule: null }, { environments: 8, shards: 1 }, 1e6, { peers: 64, leastSteps: 0 }, 1).rollout, 256)
+  const entry = { ...run, environments: 1, fragment: 512, minibatch: 64, traceSteps: 10, rule: null }
+  assert.equal(sizesInGossip(entry, { environments: 1, shards: 1 }, 1e6, { peers: 8, leastSteps: 0, shortens: true }, 1).rollout, 64)
+  // With `shrink`, a rollout that is at its floor keeps its minibatches.
+  assert.equal(sizesAlone(run, { environments: 8, shards: 1 }, 0, 8).minibatch, 64)
+})
+
+test('peers form a group only if it reaches the same return sooner than gossip', () => {
+  const facts = { steps: 2_048, updates: 8, exchanges: 9, values: 10_000, ownMs: 4_000, othersMs: [4_000], overlap: 0 }
+  const against = (latencyMs: number, gossips: boolean) => againstGroup({ ...facts, gossips, link: { latencyMs, msPerByte: 0 } })
+  assert.deepEqual([against(1, true), against(100, true), against(100, false)], [null, 'slow_exchange', null])
+})
+
+test('a block has its mean magnitude as its scale, and the kernels give the bytes and sums of plain TypeScript', () => {
+  const random = seededRandom(1)
+  const through = (maths: typeof plain, values: Float32Array, bits: 1 | 2) => {
+    const bytes = new Uint8Array(Math.ceil(values.length / 64) * (1 + 8 * bits))
+    const sum = new Float32Array(values.length)
+    maths.roundBlocks(values, bits, bytes)
+    maths.addBlocks(sum, bits, bytes)
+    return { bytes, sum: [...sum] }
+  }
+  assert.deepEqual(through(arrayMaths(), Float32Array.of(1, -4, 1, -2), 1).sum, [2, -2, 2, -2])
+  assert.deepEqual(through(arrayMaths(), Float32Array.of(1, -4, 1, -2), 2).sum, [1.125, -3.75, 1.125, -1.125])
+  for (const bits of [1, 2] as const)
+    for (const length of [1, 63, 64, 65, 2_048, 5_000])
+      for (const size of [0, 1e-20, 1e-3, 1e9]) {
+        const values = new Float32Array(length).map(() => size * (random.uniform() - 0.5))
+        assert.deepEqual(through(arrayMaths(), values, bits), through(plain, values, bits))
+      }
+})
+
+const SIZE = 1_100
+const blocks = new Blocks({
+  slices: [
+    { name: 'a', offset: 0, length: 100, shape: [100] },
+    { name: 'b', offset: 100, length: 1_000, shape: [1_000] },
+  ],
+})
+const filled = (value: number, length = SIZE) => new Float32Array(length).fill(value)
+const changeOf = (values: Float32Array, piece = filled(0, 0)) => ({
+  ...blocks.round(values, { bits: 1, first: 0, count: blocks.count }),
+  incarnation: 1,
+  sequence: 1,
+  version: 1,
+  piece,
+  critic: filled(0, 0),
+  normalisers: [],
+})
+
+test("a part of the blocks continues at the first one, and a sender's pieces cover all parameters", () => {
+  const sum = blocks.add(filled(0), blocks.round(filled(1), { bits: 1, first: 17, count: 2 }))
+  assert.deepEqual(sum, filled(1).fill(0, 64, 1_060))
+  const tenths = Array.from({ length: 21 }, (_, sequence) => Math.floor(pieceStart('a', sequence, 1_000) / 100))
+  assert.equal(new Set(tenths).size, 10)
+})
+
+test('an overtaken change counts once, and one that is very late, cut or of another model does not', () => {
+  let last = withChange(null, { incarnation: 2, sequence: 20 })
+  const taken = [20, 19, 19, 22, 21, 20, 14, 100, 99].map((sequence) => {
+    const next = withChange(last, { incarnation: 2, sequence })
+    last = next ?? last
+    return Number(next !== null)
+  })
+  assert.deepEqual(taken, [0, 1, 0, 1, 1, 0, 0, 1, 1])
+  assert.equal(withChange(last, { incarnation: 1, sequence: 101 }), null)
+  const change = changeOf(filled(1), filled(0.5, 9))
+  const opened = (bytes: Uint8Array) => openChange(bytes, blocks, { parameterCount: SIZE, normaliserSizes: [] })
+  assert.deepEqual(opened(encodeChange(change)), change)
+  assert.equal(opened(encodeChange(change).subarray(0, 60)), null)
+  assert.throws(() => decodeChange(encodeChange(change).subarray(0, 60)), { code: 'bad_change' })
+  for (const fault of [
+    { first: 18 },
+    { piece: filled(0, SIZE + 1) },
+    { piece: filled(Number.NaN, 1) },
+    { critic: filled(0, 1) },
+    { normalisers: [moments(1, 1, 1)] },
+  ])
+    assert.equal(opened(encodeChange({ ...change, ...fault })), null)
+})
+
+/** A replica of zeros, whose changes are taken to have the size 0.02. */
+function receiver() {
+  const inbox = new Inbox(blocks, filled(0), seededRandom(1))
+  const round = { peers: 4, taken: new Map(), critic: { parameters: filled(0, 0), normalisers: [] } }
+  const take = (id: string, change: ReturnType<typeof changeOf>, isGuest = true) =>
+    inbox.takeChange(id, inbox.guard.senderOf(id, isGuest), change, round)
+  return { inbox, take, moved: () => Number(arrayMaths().largest(inbox.replica).toFixed(2)) }
+}
+
+test('an absurd change is bounded at twice the usual size, and at eight times for a trusted sender', () => {
+  const moved = [true, false].map((isGuest) => {
+    const { take, moved } = receiver()
+    take('a', changeOf(filled(1e30)), isGuest)
+    return moved()
+  })
+  assert.deepEqual(moved, [0.04, 0.16])
+})
+
+test("a guest's piece moves a value only a little, until most senders are far", () => {
+  const { take, moved } = receiver()
+  const piece = (value: number) => changeOf(filled(0), filled(value, 5))
+  take('b', piece(0))
+  take('a', piece(8))
+  assert.equal(moved(), 0.01)
+  take('c', piece(8))
+  assert.equal(moved(), 4)
+  const withOneGuest = receiver()
+  withOneGuest.take('a', piece(8))
+  assert.equal(withOneGuest.moved(), 0.04)
+})
+
+test('a guest that pushes one way, opposes, or floods is left out; a large or trusted sender is not', () => {
+  const { inbox, take } = receiver()
+  const random = seededRandom(2)
+  const noisy = (mean: number, size = 0.02) => filled(0).map(() => size * (mean + 2 * random.uniform() - 1))
+  const taken: Record<string, number> = {}
+  for (let round = 0; round < 40; round++) {
+    const sideways = filled(0.02).fill(-0.02, SIZE / 2)
+    const sent = {
+      a: noisy(0.3),
+      b: noisy(0.3),
+      c: noisy(0.3),
+      large: noisy(0.3, 0.06),
+      pushes: sideways,
+      trusted: sideways,
+      opposes: noisy(-0.3),
+    }
+    for (const [id, values] of [...Object.entries(sent), ...Array.from({ length: 10 }, () => ['floods', noisy(0)] as const)])
+      if (take(id, changeOf(values), id !== 'trusted') && round >= 20) taken[id] = (taken[id] ?? 0) + 1
+    inbox.guard.next(noisy(0.3), [...Object.keys(sent), 'floods'])
+  }
+  const { floods, ...others } = taken
+  assert.deepEqual(others, { a: 20, b: 20, c: 20, large: 20, trusted: 20 })
+  assert.ok(floods! < 80, String(floods))
+})
+
+test('with less room a peer sends one bit, then a part of the blocks, and then makes longer rounds', () => {
+  const contents = { blocks: 1_000, pieceValues: 500, otherBytes: 0 }
+  // At first, each of ten receivers gets 25 bytes a millisecond.
+  const forms = [720, 400, 200, 10].map((ms) => Object.values(new Traffic().plan(contents, 10, ms)))
+  assert.deepEqual(forms, [
+    [2, 1],
+    [1, 1],
+    [1, 0.5],
+    [1, 0.25],
+  ])
+  const traffic = new Traffic()
+  const leastRoundMs = Array.from({ length: 200 }, (_, round) => {
+    if (round < 10) traffic.congested()
+    traffic.plan(contents, 10, 1)
+    return traffic.leastRoundMs
+  })
+  assert.ok(leastRoundMs[9]! > 1_000)
+  assert.equal(leastRoundMs[199], 25_000 / 3_000)
+})
