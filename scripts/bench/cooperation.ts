@@ -1,7 +1,8 @@
 /**
  * Real peers in network namespaces learn MuJoCo's Reacher at 100 steps a second each, with no budget: the seconds from their first step
  * until the creator's greedy policy sustains a return. Its replicas are evaluated after the run. With `gossip` the others join by plain
- * address, and with `group` by the invite token. Needs root, a python3 with MuJoCo, and `npm run build`.
+ * address, and with `group` by the invite token. In the task `full-speed`, two peers learn HalfCheetah on a core each.
+ * Needs root, a python3 with MuJoCo, and `npm run build`.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { planHere } from '../../src/cli/compare/task.ts'
@@ -14,7 +15,7 @@ import { withBridge } from './measures/namespaces.ts'
 import { recordedReplicas } from './measures/recorder.ts'
 import { cellOf } from './measures/simulated.ts'
 import { mean } from './runner/statistics.ts'
-import type { Result, Row, Run, Study } from './runner/study.ts'
+import type { Row, Run, Study } from './runner/study.ts'
 
 const LOOK_MS = 250
 const LISTEN = '/ip4/10.77.0.1/tcp/4001'
@@ -26,11 +27,23 @@ const PLOTTED_SECONDS = 4
 
 const LABELS: Readonly<Record<string, string>> = { one: 'one peer', gossip: 'four peers, gossip', group: 'four peers, a group' }
 
-export const study: Study<DaemonRun & Run<'algo' | 'steps' | 'evalEvery' | 'episodes'>> = {
+export const study: Study<DaemonRun & Run<'algo' | 'steps' | 'evalEvery' | 'episodes' | 'threshold'>> = {
   setup: {
     ...{ algo: 'ppo', env: 'gym:Reacher-v5', peers: 4, steps: 20_000, evalEvery: 256, episodes: 8 },
-    flags: { 'set.maxStepsPerSecond': '100', 'set.horizonOpen': 'true' },
+    flags: { 'set.horizonOpen': 'true' },
   },
+  tasks: {
+    paced: { threshold: THRESHOLD, flags: { 'set.maxStepsPerSecond': '100' } },
+    'full-speed': {
+      env: inCheckout('scripts/bench/tasks/cheetah.py'),
+      peers: 2,
+      steps: 200_000,
+      evalEvery: 8_192,
+      episodes: 2,
+      threshold: 1_500,
+    },
+  },
+  defaultTasks: ['paced'],
   sides: { one: { peers: 1 }, gossip: { address: LISTEN, flags: { listen: LISTEN } }, group: { flags: { listen: LISTEN } } },
   seeds: { first: 1, count: 5 },
   figure: { name: 'seconds', better: 'lower' },
@@ -42,13 +55,14 @@ export const study: Study<DaemonRun & Run<'algo' | 'steps' | 'evalEvery' | 'epis
     const { replicas, beganMs, ...figures } = await withBridge(run.peers, (prefixes) =>
       withDaemons({ ...daemons, prefixes }, ([creator]) => watch(creator, run.steps)),
     )
-    const cell = cellOf({ ...run, flags: {}, threshold: THRESHOLD, greedy: true })
+    const cell = cellOf({ ...run, flags: {}, greedy: true })
     const evaluate = await evaluatorFor(await planHere(cell), cell)
     const curve = replicas.map((replica, i) => [(replica.atMs - beganMs) / 1_000, evaluate(replica, i)] as const)
     const finalReturn = mean(curve.slice(-LAST_EVALUATIONS).map(([, value]) => value))
-    return { figures: { finalReturn, startSeconds: (beganMs - startedMs) / 1_000, ...figures }, curve }
+    const returns = new Sustained(run.threshold!)
+    const [seconds = Infinity] = curve.find(([at, value]) => returns.add(at, value)) ?? []
+    return { figures: { seconds, finalReturn, startSeconds: (beganMs - startedMs) / 1_000, ...figures }, curve }
   },
-  derive: (rows) => rows.map((row) => ({ ...row, results: row.results.map(withSeconds) })),
   overall: (rows) => ({
     text: '',
     picture: {
@@ -67,12 +81,6 @@ async function watch(creator: Daemon, steps: number) {
   const { counters, updates, group } = await creator.status()
   const figures = { allSeconds: (Date.now() - beganMs) / 1_000, members: group?.peers ?? 1, updates, published: counters.published ?? 0 }
   return { replicas: await recordedReplicas(creator.dataDir), beganMs, ...figures }
-}
-
-function withSeconds(result: Result): Result {
-  const returns = new Sustained(THRESHOLD)
-  const [seconds = Infinity] = result.curve!.find(([at, value]) => returns.add(at, value)) ?? []
-  return { ...result, figures: { seconds, ...result.figures } }
 }
 
 function curveOf({ side, results }: Row) {

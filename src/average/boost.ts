@@ -1,7 +1,7 @@
 /**
  * The weight with which every gossip peer adds one peer's change. The mean of N changes whose mutual cosine is c is only 1 / sqrt(r) as long as
- * each of them, where r = N / (1 + (N - 1) c). So the mean is boosted by sqrt(m r), where a divided rollout has m times fewer minibatches
- * than a whole one. With PPO's general defaults, m is 2.
+ * each of them, where r = N / (1 + (N - 1) c). So the mean is boosted by sqrt(2 r), which also makes up for the fewer minibatches of a
+ * divided rollout.
  */
 import { arrayMaths } from '../engines/wasm/kernels/arrays.ts'
 import type { Slice } from '../ports/model.ts'
@@ -10,9 +10,9 @@ import type { Slice } from '../ports/model.ts'
 const COSINE_WEIGHT = 0.1
 
 /** The weight of one change among `peers` whose changes have this mutual `cosine`. */
-export function weightOf(peers: number, cosine: number, fewerMinibatches = 2): number {
+export function weightOf(peers: number, cosine: number): number {
   const independent = peers / (1 + (peers - 1) * Math.max(0, cosine))
-  return Math.min(1, Math.sqrt(fewerMinibatches * independent) / peers)
+  return Math.min(1, Math.sqrt(2 * independent) / peers)
 }
 
 export function tensorOf(vector: Float32Array, { offset, length }: Slice): Float32Array {

@@ -22,6 +22,9 @@ const VALUE_MS = 0.000_035
 /** A gossiped snapshot takes about this many times the CPU time of a gradient, because it is also signed, hashed and forwarded. */
 const SNAPSHOT_COST = 4
 
+/** The bytes of a gossiped change for each parameter, with its piece. */
+const CHANGE_BYTES = 0.4
+
 /** N gossip peers are taken to be worth N to this power, if they divide the rollout and if each collects a whole one. */
 const GOSSIP_WORTH = { divided: 0.75, whole: 0.3 }
 
@@ -50,7 +53,7 @@ export interface GroupFacts extends GroupDescription {
   /** The factor by which minibatches are enlarged, and how many times the steps the same return then takes. The default of both is 1. */
   readonly growth?: number
   readonly cost?: number
-  /** True if the same peers would otherwise take part in boosted gossip. */
+  /** True if the same peers would otherwise gossip changes with PPO's general defaults. */
   readonly gossips?: boolean
 }
 
@@ -113,7 +116,7 @@ export function groupMs(aloneMs: readonly number[], facts: GroupFacts): number {
 export function gossipMs(aloneMs: readonly number[], { values, link }: GroupFacts): number {
   const [peers, fastestMs] = [aloneMs.length, Math.min(...aloneMs)]
   const dividedMs = workMs(aloneMs) * pow(peers, 1 - GOSSIP_WORTH.divided) + (peers - 1) * SNAPSHOT_COST * (MEMBER_MS + values * VALUE_MS)
-  const linkMs = transferMs(Float32Array.BYTES_PER_ELEMENT * values, peers - 1, link)
+  const linkMs = transferMs(CHANGE_BYTES * values, peers - 1, link)
   return Math.max(dividedMs, Math.min(linkMs, fastestMs / pow(peers, GOSSIP_WORTH.whole)))
 }
 

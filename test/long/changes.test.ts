@@ -179,6 +179,19 @@ test('on a slow link a peer sends less, so that nearly all of its changes still 
   assert.ok(slow.published > 30 && slow.mixes >= slow.published - 3, `${slow.mixes} of ${slow.published}`)
 })
 
+test('a few values that are far apart are repaired while the peers learn', async () => {
+  const swarm = new VirtualSwarm()
+  const peers = [await swarm.add({ ...PACE, flags: { ...RUN, cooperation: 'gossip' } })]
+  while (peers.length < 4) peers.push(await swarm.add({ ...PACE, join: peers[0]!.network.addresses() }))
+  await swarm.clock.run(10_000)
+  const learners = peers.map(({ peer }) => peer.run.learner)
+  for (const learner of learners.slice(2)) await learner.mix(new Float32Array(peers[0]!.peer.run.parameterCount).fill(4, 0, 2))
+  await swarm.clock.run(60_000)
+  const values = await Promise.all(learners.map(async (learner) => (await learner.snapshot()).parameters[0]!))
+  assert.ok(Math.max(...values) - Math.min(...values) < 0.1, String(values))
+  for (const peer of peers) await peer.leave()
+})
+
 test('replicas that have stopped learning become equal, also from far apart', async () => {
   const swarm = new VirtualSwarm()
   const peers = [await swarm.add({ ...PACE, flags: { ...RUN, cooperation: 'gossip' }, set: { wrappers: 'normaliseObservations' } })]

@@ -69,7 +69,7 @@ test('a rollout is divided down to its floor, as far as workers, shards and the 
   )
   assert.equal(sizesInGossip({ ...run, rule: null }, { environments: 8, shards: 1 }, 1e6, { peers: 64, leastSteps: 0 }, 1).rollout, 256)
   const entry = { ...run, environments: 1, fragment: 512, minibatch: 64, traceSteps: 10, rule: null }
-  assert.equal(sizesInGossip(entry, { environments: 1, shards: 1 }, 1e6, { peers: 8, leastSteps: 0, shortens: true }, 1).rollout, 64)
+  assert.equal(sizesInGossip(entry, { environments: 1, shards: 1 }, 1e6, { peers: 8, leastSteps: 0, shortens: true }, 1).rollout, 256)
   // With `shrink`, a rollout that is at its floor keeps its minibatches.
   assert.equal(sizesAlone(run, { environments: 8, shards: 1 }, 0, 8).minibatch, 64)
 })
@@ -202,6 +202,13 @@ test('a guest that pushes one way, opposes, or floods is left out; a large or tr
   const { floods, ...others } = taken
   assert.deepEqual(others, { a: 20, b: 20, c: 20, large: 20, trusted: 20 })
   assert.ok(floods! < 80, String(floods))
+})
+
+test("a guest's steps are shortened while they keep being longer than the others'", () => {
+  const { inbox, take } = receiver()
+  for (const id of ['a', 'b']) take(id, changeOf(filled(1 / 64)))
+  take('long', changeOf(filled(2 / 64)))
+  assert.ok(Math.abs(64 * inbox.replica[0]! - 2 - 2 * 0.65 ** 3) < 1e-5)
 })
 
 test('with less room a peer sends one bit, then a part of the blocks, and then makes longer rounds', () => {

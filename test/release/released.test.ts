@@ -96,15 +96,20 @@ test("released peers are told that PPO's adaptive defaults need a newer version"
   await creator.terminate()
 })
 
-test('a peer of 2ef14ae averages with boosted gossip', async (context) => {
-  const flags = ['--no-http', '--set', 'maxStepsPerSecond=500']
-  const creator = TestDaemon.spawn(context, ['start', '--preset', 'modern', '--set', 'logBarrier=0', '--cooperation', 'gossip', ...flags])
-  const { addresses } = await creator.event('listening', DEADLINE_MS)
-  const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags], { launcher: installed('2ef14ae').launcher })
-  for (const daemon of [creator, joiner]) await daemon.status(DEADLINE_MS, ({ peers }) => peers.some(({ mixes }) => mixes > 5))
-  assert.deepEqual([creator.all('refused'), joiner.all('refused')], [[], []])
-  await Promise.all([creator.terminate(), joiner.terminate()])
-})
+for (const [release, more] of [
+  ['2ef14ae', ['--set', 'logBarrier=0', '--cooperation', 'gossip']],
+  ['4d3a1b9', ['--cooperation', 'gossip']],
+  ['4d3a1b9', ['--outer', 'none', '--set', 'layers=128,128']],
+] as const)
+  test(`a peer of ${release} averages snapshots with one that gossips changes: ${more.join(' ')}`, async (context) => {
+    const flags = ['--no-http', '--set', 'maxStepsPerSecond=500']
+    const creator = TestDaemon.spawn(context, ['start', '--preset', 'modern', ...more, ...flags])
+    const { addresses } = await creator.event('listening', DEADLINE_MS)
+    const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags], { launcher: installed(release).launcher })
+    for (const daemon of [creator, joiner]) await daemon.status(DEADLINE_MS, ({ peers }) => peers.some(({ mixes }) => mixes > 5))
+    assert.deepEqual([creator.all('refused'), joiner.all('refused')], [[], []])
+    await Promise.all([creator.terminate(), joiner.terminate()])
+  })
 
 test('a peer of 0.4.0 and one with shards train together with the adaptive PPO of 0.4.0, whichever creates the run', async (context) => {
   const before = { launcher: installed('c3625b9').launcher }

@@ -46,6 +46,12 @@ const GROUP_GROWTH = { factors: [1, 1.5, 2, 3, 4, 6, 8, 12, 16, 24], leastIterat
  */
 export const SERIAL_ITERATIONS = 30
 
+/**
+ * A gossip peer's part of a preset's rollout has at least this many minibatches. A preset makes many epochs on small minibatches, and eight
+ * peers with one minibatch each learned HalfCheetah hardly better than one peer.
+ */
+const PRESET_MINIBATCHES = 4
+
 /** The run's time reaches the learner up to this many seconds late. */
 const CLOCK_DELAY_SECONDS = 1
 
@@ -177,7 +183,8 @@ export function sizesAlone(run: RunSizes, layout: Layout, steps: number, shrink 
  */
 export function sizesInGossip(run: RunSizes, layout: Layout, steps: number, division: Division, leastEach: number): IterationSizes {
   const [whole, base] = [sizesAlone(run, layout, steps), baseSizes(run, steps)]
-  const wanted = Math.max(whole.rollout / division.peers, division.leastSteps / run.agents)
+  const leastSteps = Math.max(division.leastSteps, division.shortens ? PRESET_MINIBATCHES * base.minibatch : 0)
+  const wanted = Math.max(whole.rollout / division.peers, leastSteps / run.agents)
   if (wanted >= whole.rollout) return whole
   const all = environmentsOf(layout, whole.shards)
   const isFixed = run.rule === null && (run.isRecurrent || !division.shortens)

@@ -9,7 +9,7 @@ const ROUNDS = 20
 const LOCAL = ['--env', join(import.meta.dirname, '../../release/slow-env.ts'), '--no-http', '--actors', '0', '--wait-for-peers', '1']
 
 for (const [name, algo, flags, stepsPerIteration] of [
-  ['boosted PPO', 'ppo', '--set horizonSteps=5000 --set horizonCounts=total', 64],
+  ['PPO that gossips changes', 'ppo', '--set horizonSteps=5000 --set horizonCounts=total', 64],
   ['PPO with plain averaging', 'ppo', '--set rolloutLength=8 --set batchSize=32 --set rateRule=none', 64],
   ['A2C in pairs', 'a2c', '--set environments=8 --set rolloutLength=8 --period 1 --strategy pairwise', 64],
 ] as const)

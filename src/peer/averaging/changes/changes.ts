@@ -170,8 +170,7 @@ export class Changes {
   #owe(change: Float32Array, learners: number, members: number, share: number): void {
     for (const [i, tensor] of this.#blocks.tensors.entries()) {
       // The noise of a change falls with the root of its steps, so a peer with a smaller part of the rollout weighs that much less.
-      const weight =
-        weightOf(learners, this.#agreement.cosines[i]!, this.divider.fewerMinibatches) * Math.sqrt(members * Math.min(2, share))
+      const weight = weightOf(learners, this.#agreement.cosines[i]!) * Math.sqrt(members * Math.min(2, share))
       arrayMaths().axpy(tensorOf(this.#owed, tensor), (learners === members ? 1 : Math.min(1, weight)) / members, tensorOf(change, tensor))
     }
   }
@@ -211,7 +210,7 @@ export class Changes {
       this.#handOver()
     }
     inbox.guard.bound(inbox.guard.own, rounded)
-    inbox.guard.next(change, others)
+    inbox.guard.next(change && sent, others)
     this.counts.clipped += inbox.clipped
     inbox.clipped = 0
 

@@ -50,15 +50,6 @@ export class Divider {
     return peers
   }
 
-  /** How many times fewer minibatches this peer's part of a preset's rollout has than the whole, and at least 2. */
-  get fewerMinibatches(): number {
-    const { averaging, algorithm } = this.#options.run.manifest
-    if (!averaging.divides || this.#division === null) return 2
-    const { environments, rolloutLength, batchSize } = algorithm!.hyperparameters
-    const rollout = Number(environments) * Number(rolloutLength)
-    return Math.max(2, Math.min(this.#division.peers, rollout / Math.max(Number(batchSize), this.#division.leastSteps)) || 2)
-  }
-
   /** The default of `minPeriodMs` is meant for whole snapshots. Another value takes the place of the limit on messages. */
   #roundMs(others: number): number {
     const { minPeriodMs, run } = this.#options

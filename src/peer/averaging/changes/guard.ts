@@ -11,7 +11,7 @@ import type { Rounded } from '../../../wire/change.ts'
 import { MAX_AUTHORS } from '../../membership/limits.ts'
 import { middleOf } from '../statistics.ts'
 import type { Blocks } from './blocks.ts'
-import { CROWD, LEAST_BLOCK_SHARE, LEFT_OUT, SAMPLED_VALUES, SIZE_TIMES } from './limits.ts'
+import { CROWD, LEAST_BLOCK_SHARE, LEFT_OUT, SAMPLED_VALUES, SIZE_TIMES, SIZE_WEIGHT } from './limits.ts'
 
 /** A fading sum of vectors. Its `ratio` is about 1 for independent noise of any size, and larger the more the vectors point one way. */
 export class Drift {
@@ -38,16 +38,23 @@ export class Drift {
 
 export class Sender {
   isGuest = false
-  /** The root mean square differences between this peer's replica and the sender's last piece and critic. */
+  /** The root mean square differences between this peer's replica and the sender's recent pieces, and its last critic. */
   piece = 0
   critic = 0
   /** The code of each block's last scale. Null unless the sender is in the crowd, and has sent a change. */
   sizes: Uint8Array | null = null
   /** A fading count of the messages that were taken. */
   messages = 0
+  /** The running mean length of its sampled steps. */
+  length = 0
   readonly drift = new Drift()
   /** How far the sender's drift points against this peer's and the replica's. Against this peer's alone, an honest sender's often does. */
   opposition = 0
+
+  record(sample: Float32Array): void {
+    this.drift.add(sample)
+    this.length += (this.length === 0 ? 1 : SIZE_WEIGHT) * (Math.sqrt(arrayMaths().sumOfSquares(sample)) - this.length)
+  }
 }
 
 export class Guard {
@@ -80,9 +87,9 @@ export class Guard {
     return sender
   }
 
-  /** Ends a round in which this peer made `change` [n], if it made one. `present` are the peers that it averages with. */
+  /** Ends a round in which this peer sent `change` [n], if it sent one. `present` are the peers that it averages with. */
   next(change: Float32Array | null, present: readonly PeerId[]): void {
-    if (change !== null) this.own.drift.add(this.#sample(change))
+    if (change !== null) this.own.record(this.#sample(change))
     this.#swarm.add(this.#taken)
     this.#taken.fill(0)
     this.#crowd = new Set(present.flatMap((id) => this.#senders.get(id) ?? []).slice(0, CROWD))
@@ -129,26 +136,33 @@ export class Guard {
     )
   }
 
-  /** Records the bounded `step` [n] that a message asks for, and returns whether to take it. */
+  /** Records the bounded `step` [n] that a message asks for, and returns whether to take it. The step may be shortened in place. */
   admits(sender: Sender, step: Float32Array): boolean {
     if (sender.isGuest && sender.messages > LEFT_OUT.countTimes * (1 + this.#median(({ messages }) => messages))) return false
     sender.messages++
     const sample = this.#sample(step)
-    sender.drift.add(sample)
+    sender.record(sample)
     sender.opposition = Math.max(0, -(sender.drift.cosine(this.own.drift) + sender.drift.cosine(this.#swarm)) / 2)
     if (sender.isGuest && this.#isSuspect(sender)) return false
-    arrayMaths().axpy(this.#taken, 1, sample)
+    const factor = sender.isGuest ? this.#shortening(sender) : 1
+    if (factor < 1) arrayMaths().scale(step, factor)
+    arrayMaths().axpy(this.#taken, factor, sample)
     return true
   }
 
+  /** A guest that keeps filling the bounds of its blocks adds noise. The further its steps exceed the usual length, the shorter they get. */
+  #shortening(sender: Sender): number {
+    const usual = Math.max(
+      this.own.length,
+      this.#median(({ length }) => length),
+    )
+    const room = (SIZE_TIMES.lasting * usual) / sender.length
+    return room < 1 ? room * room * room : 1
+  }
+
   #isSuspect(sender: Sender): boolean {
-    const pushes =
-      sender.drift.ratio >
-      LEFT_OUT.driftTimes *
-        Math.max(
-          1,
-          this.#median(({ drift }) => drift.ratio),
-        )
+    const usual = this.#median(({ drift }) => drift.ratio)
+    const pushes = sender.drift.ratio > LEFT_OUT.driftTimes * Math.max(1, usual)
     return pushes || sender.opposition > LEFT_OUT.opposition + this.#median(({ opposition }) => opposition)
   }
 

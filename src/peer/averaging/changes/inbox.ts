@@ -66,8 +66,8 @@ export class Inbox {
       const at = (index - start + replica.length) % replica.length
       if (at < length) differences[at] = 0
     }
-    sender.piece = rootMeanSquare(differences)
-    const most = this.#mostPull('piece')
+    sender.piece = Math.max(PULL.fading * sender.piece, rootMeanSquare(differences))
+    const most = this.#mostPull('piece', sender.isGuest ? 1 : PULL.ofDistanceIfTrusted)
     for (let i = 0; i < length; i++) step[(start + i) % replica.length]! += clamped(differences[i]! / 2, most)
     if (!this.#take(id, sender, { parameters: change.critic, normalisers: change.normalisers }, round)) return false
     this.latest = change
@@ -96,8 +96,8 @@ export class Inbox {
     return true
   }
 
-  #mostPull(part: 'piece' | 'critic'): number {
-    return Math.max(PULL.ofSize * this.size, PULL.ofDistance * this.guard.distance(part, this.size))
+  #mostPull(part: 'piece' | 'critic', times = 1): number {
+    return Math.max(PULL.ofSize * this.size, times * this.guard.distance(part, this.size))
   }
 }
 

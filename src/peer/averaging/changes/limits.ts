@@ -25,11 +25,18 @@ export const LEAST_BLOCK_SHARE = 0.25
 /** The share of the parameters that all pieces of a round cover. It rises once replicas are more than one change apart. */
 export const REPAIR = { usual: 0.25, most: 1 }
 
-/** A piece moves a value by at most `ofSize` of this peer's own changes, or `ofDistance` times the median sender's distance. */
-export const PULL = { ofSize: 0.5, ofDistance: 1 }
+/**
+ * A piece moves a value by at most `ofSize` of this peer's own changes, or by the median sender's distance. A few values are often much
+ * further apart than the rest, so a trusted piece may move them `ofDistanceIfTrusted` times that far. For the same reason, one piece that
+ * agrees lowers its sender's distance only by the factor `fading`.
+ */
+export const PULL = { ofSize: 0.5, ofDistanceIfTrusted: 8, fading: 0.9 }
 
-/** A block is bounded at this multiple of the median sender's. An honest peer that is first to find a reward has about three. */
-export const SIZE_TIMES = { guest: 2, trusted: 8 }
+/**
+ * A block is bounded at this multiple of the median sender's. An honest peer that is first to find a reward has about three. Over several
+ * messages, a guest's whole steps may be `lasting` times as long as the median sender's.
+ */
+export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3 }
 
 /**
  * A guest is left out while its drift is `driftTimes` the median sender's, or its opposition, a cosine, exceeds that sender's by
