@@ -16,7 +16,7 @@ import { filesOf, filesUnder, ROOT, TIERS, testFiles } from '../test/support/tie
 import { installTools } from '../test/support/tools.ts'
 
 /** For one batch or file on two cores with much else to do. These only end what hangs. */
-const TIMEOUT_MS = { quick: 300_000, e2e: 600_000, release: 1_200_000 }
+const TIMEOUT_MS = { quick: 300_000, e2e: 900_000, release: 1_200_000 }
 const SLOWEST_SHOWN = 10
 
 /** The tests keep all cores busy, so V8's helper threads only add work. */
@@ -29,10 +29,13 @@ const [name, ...parts] = positionals
 const tier = TIERS.find((known) => known === name)
 if (tier === undefined) refuse(`There is no tier '${name}'. Name one of ${TIERS.join(', ')}.`)
 const among = tier === 'quick' || parts.length === 0 ? filesOf(tier) : [...filesOf('e2e'), ...filesOf('release')]
-const files = among.filter((path) => parts.length === 0 || parts.some((part) => path.includes(part.replaceAll('\\', '/'))))
-if (files.length === 0) {
-  const [kind, other] = tier === 'quick' ? ['quick', 'npm run test:release'] : ['slow', 'npm test']
-  refuse(`No ${kind} test file has ${parts.join(' or ')} in its path. To look among the others, run: ${other} -- ${parts.join(' ')}`)
+const has = (path: string, part: string): boolean => path.includes(part.replaceAll('\\', '/'))
+const files = among.filter((path) => parts.length === 0 || parts.some((part) => has(path, part)))
+const unmatched = parts.find((part) => !files.some((path) => has(path, part)))
+if (unmatched !== undefined) {
+  const isElsewhere = TIERS.flatMap(filesOf).some((path) => has(path, unmatched))
+  const hint = `Run it with: ${tier === 'quick' ? 'npm run test:release' : 'npm test'} -- ${unmatched}`
+  refuse(`No test file of this command has ${unmatched} in its path. ${isElsewhere ? hint : 'Check the word, and test/support/tiers.ts.'}`)
 }
 
 process.chdir(ROOT)

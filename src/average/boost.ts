@@ -9,10 +9,13 @@ import type { Slice } from '../ports/model.ts'
 /** The weight of the newest round in the running mean of a tensor's cosine. One cosine of a small tensor is mostly noise. */
 const COSINE_WEIGHT = 0.1
 
-/** The weight of one change among `peers` whose changes have this mutual `cosine`. */
-export function weightOf(peers: number, cosine: number): number {
+/**
+ * The weight of one change among `peers` whose changes have this mutual `cosine`. A change of many `iterations` has already gone most of
+ * its way, so the boost would overshoot, and the weight falls to that of a plain mean.
+ */
+export function weightOf(peers: number, cosine: number, iterations = 1): number {
   const independent = peers / (1 + (peers - 1) * Math.max(0, cosine))
-  return Math.min(1, Math.sqrt(2 * independent) / peers)
+  return Math.min(1, Math.sqrt(Math.max(1, (2 * independent) / Math.max(1, iterations))) / peers)
 }
 
 export function tensorOf(vector: Float32Array, { offset, length }: Slice): Float32Array {

@@ -50,7 +50,7 @@ export const KEPT_CONNECTIONS = 20
 
 /**
  * Forwarding imitates gossipsub (swarm/limits.ts). A peer waits FORWARD_HOLD_MS, and then forwards to the neighbours that lack the message:
- * to all if it has up to FLOOD_NEIGHBOURS, and otherwise to at most MESH_DEGREE. With few neighbours, only parameters wait.
+ * to all if it has up to FLOOD_NEIGHBOURS, and otherwise to at most MESH_DEGREE. With few neighbours, only changes wait.
  */
 export const FLOOD_NEIGHBOURS = 12
 export const FORWARD_HOLD_MS = 400

@@ -30,6 +30,10 @@ test('the weight is the root of 2 r over N, and at most 1', () => {
     [weightOf(1, 0), weightOf(8, 0), weightOf(32, -1), weightOf(8, 1), weightOf(4, 1 / 3)],
     [1, 0.5, 0.25, Math.SQRT2 / 8, 0.5],
   )
+  assert.deepEqual(
+    [0.5, 4, 100].map((iterations) => weightOf(8, 0, iterations)),
+    [0.5, 0.25, 0.125],
+  )
   const agreement = new Agreement(CRITIC.slices)
   agreement.observe(Float32Array.of(1, 2, 0), Float32Array.of(3, -1, 5))
   assert.deepEqual([...agreement.cosines], [1, -1, 0])
@@ -120,6 +124,7 @@ const changeOf = (values: Float32Array, piece = filled(0, 0)) => ({
 test("a part of the blocks continues at the first one, and a sender's pieces cover all parameters", () => {
   const sum = blocks.add(filled(0), blocks.round(filled(1), { bits: 1, first: 17, count: 2 }))
   assert.deepEqual(sum, filled(1).fill(0, 64, 1_060))
+  assert.deepEqual(blocks.within(filled(1), { bits: 1, first: 17, count: 2 }), sum)
   const tenths = Array.from({ length: 21 }, (_, sequence) => Math.floor(pieceStart('a', sequence, 1_000) / 100))
   assert.equal(new Set(tenths).size, 10)
 })

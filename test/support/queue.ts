@@ -46,10 +46,10 @@ export function runQueue(programs: readonly Program[], { timeoutMs, ...options }
         hung.add(program.path)
         end(child)
       }, timeoutMs)
-      child.once('close', () => {
-        clearTimeout(deadline)
+      child.once('exit', () => {
         if (program.files.length === 1) seconds.set(program.files[0]!, (performance.now() - startMs) / 1_000)
       })
+      child.once('close', () => clearTimeout(deadline))
     })
   })
 

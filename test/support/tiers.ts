@@ -125,7 +125,8 @@ export function tierFaults(files: readonly string[]): string[] {
   const unused = TIERS.flatMap((tier) => ENTRIES[tier]).filter((entry) => !files.some((path) => matches(entry, path)))
   return [
     ...stray.map(
-      (path) => `${path} belongs to no tier, so no command runs it. Name it *.test.ts, in a folder that test/support/tiers.ts lists.`,
+      (path) =>
+        `${path} belongs to no tier, so no command runs it. A test must end in .test.ts, and lie in a folder that test/support/tiers.ts lists.`,
     ),
     ...unused.map((entry) => `test/support/tiers.ts lists ${entry}, which matches no test file. Correct or remove that entry.`),
   ]

@@ -20,6 +20,7 @@ import { surveyedSimulation } from '../../session/simulation.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
 import { type Fault, told } from '../../settings/faults.ts'
 import { readHttp } from '../../settings/readers.ts'
+import type { SimulatedNode } from '../../sim/node.ts'
 import { resolveSimulation, type SimulateFlags, type SimulateSettings } from '../../sim/options.ts'
 import { followingSearch } from '../../sim/searched.ts'
 import { type NodeEvent, runSimulation, type SimulationHooks, type SimulationResult } from '../../sim/simulate.ts'
@@ -63,15 +64,13 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
   })
   const startedAtMs = systemClock.now()
   const noticed = attackersNoticed(settings)
-  const shown: SimulationHooks = json
-    ? printed(io, options.verbose)
-    : { onRound: progressShown(settings, io, startedAtMs), onEvent: noticed.onEvent }
+  const shown: SimulationHooks = json ? printed(io, options.verbose) : { onRound: progressShown(settings, io, startedAtMs) }
   try {
     // Write an empty report now, so that an unwritable path fails before the simulation, which may take an hour.
     if (report !== null) await writePage(report, '--report', '')
     const search = new SearchHistory()
     const following = report !== null && searches(settings) ? followingSearch(search) : {}
-    const result = await runSimulation(settings, page?.hooks ?? {}, { ...shown, signal: leaving.signal }, following)
+    const result = await runSimulation(settings, page?.hooks ?? {}, { ...shown, signal: leaving.signal }, noticed.hooks, following)
     page?.end(result.summary.rounds)
     if (json) io.out.write(`${JSON.stringify(result.summary)}\n`)
     else {
@@ -127,19 +126,33 @@ function printed(io: Io, verbose: boolean): SimulationHooks {
 }
 
 /**
- * Counts the messages that honest peers refuse, and the honest peers that mute (stop listening to) another peer. Attackers are the last
+ * Counts the messages that honest peers refuse or leave out, and the honest peers that mute (stop listening to) another peer. Attackers are the last
  * peers of the swarm.
  */
 function attackersNoticed({ hostile, nodes }: SimulateSettings) {
   let refused = 0
   const muting = new Set<number>()
-  return {
+  let swarm: readonly SimulatedNode[] = []
+  let leftOut = 0
+  const hooks: SimulationHooks = {
+    onSwarm: (all) => {
+      swarm = all
+    },
+    onRound: () => {
+      const records = swarm.flatMap(({ id, honest }) =>
+        honest ? [] : swarm.map((node) => (node.honest ? node.peer?.authors.get(id) : undefined)),
+      )
+      leftOut = records.reduce((sum, record) => sum + (record?.refusals.get('left_out') ?? 0), 0)
+    },
     onEvent: (event: NodeEvent): void => {
       if (hostile === null || event.node >= nodes - hostile.count) return
       if (event.event === 'refused') refused++
       if (event.event === 'warning' && event.code === 'muted') muting.add(event.node)
     },
-    soFar: (): AttackersNoticed | null => (hostile === null ? null : { ...hostile, refused, mutedBy: muting.size }),
+  }
+  return {
+    hooks,
+    soFar: (): AttackersNoticed | null => (hostile === null ? null : { ...hostile, refused, leftOut, mutedBy: muting.size }),
   }
 }
 

@@ -53,6 +53,8 @@ export interface AttackersNoticed {
   readonly count: number
   /** Snapshots that honest peers refused. */
   readonly refused: number
+  /** The attackers' changes that honest peers left out. */
+  readonly leftOut?: number
   /** The number of honest peers that muted at least one peer, that is, ignored it because too many of its messages were refused. */
   readonly mutedBy: number
 }
@@ -88,8 +90,9 @@ export function simulationTable(
   return rows.map(([name, value]) => `${name.padEnd(12)} ${value}`)
 }
 
-function attackersOf({ kind, count: attackers, refused, mutedBy }: AttackersNoticed, nodes: number): string {
-  return `${count(attackers)} (${kind}): ${plural(refused, 'snapshot')} refused, muted by ${count(mutedBy)} of ${plural(nodes - attackers, 'honest peer')}`
+function attackersOf({ kind, count: attackers, refused, leftOut, mutedBy }: AttackersNoticed, nodes: number): string {
+  const dropped = leftOut ? `${plural(leftOut, 'change')} left out and ${count(refused)}` : plural(refused, 'snapshot')
+  return `${count(attackers)} (${kind}): ${dropped} refused, muted by ${count(mutedBy)} of ${plural(nodes - attackers, 'honest peer')}`
 }
 
 function distancesOf({ steps, consensusDistance }: SimulationCurves): string {

@@ -325,7 +325,7 @@ export class MemoryPeer implements Network {
   #forward(message: Message): void {
     const lacks = (peer: MemoryPeer): boolean => !message.seenAtMs.has(peer) && this.#mayGet(peer, message)
     if (!this.neighbours().some(lacks)) return
-    if (this.#links.size <= FLOOD_NEIGHBOURS && !isOfParameters(message)) {
+    if (this.#links.size <= FLOOD_NEIGHBOURS && !message.topic.endsWith('/changes')) {
       for (const peer of this.neighbours()) if (lacks(peer) && !message.underWay.has(peer)) this.#hand(message, peer)
       return
     }

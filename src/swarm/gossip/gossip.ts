@@ -178,7 +178,9 @@ export class Gossip {
       return RESULTS.accept
     }
     const earlier = this.#held
-    this.#held = slept(this.#clock, limits.FORWARD_HOLD_MS + this.#outboxes.wayMs, this.#stopping).then(() => earlier)
+    this.#held = slept(this.#clock, this.#outboxes.wayMs, this.#stopping)
+      .then(() => slept(this.#clock, limits.FORWARD_HOLD_MS, this.#stopping))
+      .then(() => earlier)
     await this.#held
     return RESULTS.accept
   }

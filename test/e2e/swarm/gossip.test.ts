@@ -6,7 +6,7 @@ import { systemClock } from '../../../src/platform/node/clock.ts'
 import type { Clock } from '../../../src/ports/clock.ts'
 import type { Network } from '../../../src/ports/network.ts'
 import type { SwarmOptions } from '../../../src/swarm/host.ts'
-import { DISCLAIM_MS, FLOOD_MESSAGE_BYTES, FORWARD_HOLD_MS, MAX_GOSSIP_MESSAGE_BYTES } from '../../../src/swarm/limits.ts'
+import { DISCLAIM_MS, FLOOD_MESSAGE_BYTES, FORWARD_HOLD_MS, MAX_GOSSIP_MESSAGE_BYTES, MOST_WAY_MS } from '../../../src/swarm/limits.ts'
 import { GrapevineError } from '../../../src/util/errors.ts'
 import { rawGossipNode } from '../../swarm/raw-node.ts'
 import { forever, loopbackSwarm, until } from '../../swarm/support.ts'
@@ -175,7 +175,7 @@ test('nor are small ones, of which all that came in a while are named together',
   await everythingArrived()
   // On the first beat they are named, on the second forwarded.
   for (const beat of holds.splice(0)) beat()
-  await sleep(2 * DISCLAIM_MS)
+  await sleep(2 * DISCLAIM_MS + MOST_WAY_MS)
   await everythingArrived()
   for (const beat of holds.splice(0)) beat()
   await everythingArrived()

@@ -59,6 +59,14 @@ export class Blocks {
     return rounded
   }
 
+  /** A copy of `values` [n] that is 0 outside the blocks of `form`. */
+  within(values: Float32Array, form: Omit<Rounded, 'blocks'>): Float32Array {
+    const copy = new Float32Array(values.length)
+    for (const [part] of this.#parts(values, { ...form, blocks: new Uint8Array() }))
+      copy.set(part, (part.byteOffset - values.byteOffset) / values.BYTES_PER_ELEMENT)
+    return copy
+  }
+
   /** Adds `rounded` to `values` [n], and returns `values`. */
   add(values: Float32Array, rounded: Rounded): Float32Array {
     for (const [part, blocks] of this.#parts(values, rounded)) arrayMaths().addBlocks(part, rounded.bits, blocks)

@@ -167,12 +167,18 @@ export class Changes {
   }
 
   /** Adds the weighted `change` to what this peer owes. `learners` peers send changes, and `members` of them have made this same one. */
-  #owe(change: Float32Array, learners: number, members: number, share: number): void {
+  #owe(change: Float32Array, learners: number, members: number, share: number, iterations: number): void {
     for (const [i, tensor] of this.#blocks.tensors.entries()) {
       // The noise of a change falls with the root of its steps, so a peer with a smaller part of the rollout weighs that much less.
-      const weight = weightOf(learners, this.#agreement.cosines[i]!) * Math.sqrt(members * Math.min(2, share))
+      const weight = weightOf(learners, this.#agreement.cosines[i]!, iterations) * Math.sqrt(members * Math.min(2, share))
       arrayMaths().axpy(tensorOf(this.#owed, tensor), (learners === members ? 1 : Math.min(1, weight)) / members, tensorOf(change, tensor))
     }
+  }
+
+  /** The whole iterations of one learner that make so many updates. A training loop's round counts as one. */
+  #iterationsIn(updates: number): number {
+    const { learner } = this.#options
+    return updates / ((learner.progress().iteration ?? learner.describe().group)?.updates ?? updates)
   }
 
   async #publish(parameters: Float32Array, last: OwnRound, round: OwnRound, others: readonly PeerId[]): Promise<void> {
@@ -187,26 +193,25 @@ export class Changes {
     const change = this.#changeOf(parameters, last, round)
     if (change !== null && inbox.latest !== null) this.#agreement.observe(change, blocks.add(new Float32Array(change.length), inbox.latest))
     inbox.latest = null
-    if (change !== null) this.#owe(change, members + outsiders, members, part)
 
     const normalisers = start.ownNormalisers
     const otherBytes = changeBytes(0, blocks.critic.length, normalisers)
     const whole = { blocks: change === null ? 0 : blocks.count, pieceValues: inbox.pieceValues(peers), otherBytes }
     const ms = driven ? Number.POSITIVE_INFINITY : Math.max(1, start.takenAtMs - last.start.takenAtMs)
     const { bits, share } = this.#traffic.plan(whole, Math.max(1, others.length), ms)
-    const rounded = blocks.round(this.#owed, {
-      bits,
-      first: this.#nextBlock,
-      count: Math.floor(share * whole.blocks) || Math.min(1, whole.blocks),
-    })
+    const form = { bits, first: this.#nextBlock, count: Math.floor(share * whole.blocks) || Math.min(1, whole.blocks) }
+    // The learner keeps its change to the other blocks until their turn. It would otherwise learn the same again, and send it several times.
+    const due = change && (outsiders === 0 ? change : blocks.within(change, form))
+    if (due !== null) this.#owe(due, members + outsiders, members, part, this.#iterationsIn(start.version - last.start.version) / share)
+    const rounded = blocks.round(this.#owed, form)
     this.#nextBlock = (rounded.first + rounded.count) % blocks.count
     const sent = blocks.add(new Float32Array(parameters.length), rounded)
     maths.axpy(this.#owed, -1, sent)
-    if (change === null || outsiders === 0) inbox.replica.set(parameters)
+    if (due === null || outsiders === 0) inbox.replica.set(parameters)
     else {
       // A group adds the mean of its members' steps, so each member's step holds its own message once for every member.
       for (const sum of [inbox.replica, inbox.pending]) maths.axpy(sum, members, sent)
-      maths.axpy(inbox.pending, -1, change)
+      maths.axpy(inbox.pending, -1, due)
       this.#handOver()
     }
     inbox.guard.bound(inbox.guard.own, rounded)

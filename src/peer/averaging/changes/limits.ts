@@ -19,7 +19,7 @@ export const MESSAGE = { leastMs: 20, valuesPerMs: 20_000 }
  */
 export const RATE = { least: 4, first: 250, most: 3_000, firstRise: 1.5, rise: 1.03, fall: 0.7 }
 
-/** A message has at least this share of the blocks. A learner whose changes wait any longer keeps repeating them. */
+/** A message has at least this share of the blocks. Below it, the statistics and the header would be most of a small model's message. */
 export const LEAST_BLOCK_SHARE = 0.25
 
 /** The share of the parameters that all pieces of a round cover. It rises once replicas are more than one change apart. */
