@@ -35,7 +35,7 @@ export function dryRun(settings: PeerSettings, sources: Sources, json: boolean, 
   const which = 'join' in run ? { join: run.join } : 'resume' in run ? run : { manifest }
   // The manifest does not record this request, which a saved file needs in order to derive the same defaults.
   const asked = cooperation?.reason === 'gossip' && { cooperation: 'gossip' }
-  const printed = { ...which, settings: { ...local, ...asked }, derived: derivedOf(settings, sources) }
+  const printed = { ...which, settings: { ...local, ...asked }, derived: derivedOf(settings, sources, manifest) }
   if (json) return `${JSON.stringify({ choice, cooperation, machine, ...printed })}\n`
   // Printed as a YAML comment, because editing it would have no effect.
   const comment = cooperation

@@ -4,9 +4,11 @@
  * one counts as given.
  */
 
+import { gossipsChanges } from '../cooperation/manifest.ts'
 import { schedulesOf } from '../learn/algorithms/finals.ts'
 import { hyperparameterRules, resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { planTask } from '../learn/task-plan.ts'
+import type { Manifest } from '../wire/manifest.ts'
 import { type Assigned, earlyAssignments } from './assignments.ts'
 import { flagsOf } from './given.ts'
 import { yesOrNo } from './readers.ts'
@@ -32,6 +34,8 @@ export interface Derived {
   readonly fitted?: Assigned
   /** The algorithm's default search space, centred on the run's values. */
   readonly search?: string
+  /** If peers gossip changes: how they exchange snapshots with earlier releases. */
+  readonly averaging?: Pick<Manifest['averaging'], 'strategy' | 'partner'>
 }
 
 /** What the settings were resolved from. */
@@ -41,7 +45,11 @@ export interface Sources {
   readonly file: { readonly values: unknown; readonly scaled: readonly string[] } | null
 }
 
-export function derivedOf({ run, trust, cores, actors, threads }: PeerSettings, { flags, file }: Sources): Derived {
+export function derivedOf(
+  { run, trust, cores, actors, threads }: PeerSettings,
+  { flags, file }: Sources,
+  manifest?: Pick<Manifest, 'averaging'>,
+): Derived {
   const inFile = flagsOf(Object(file?.values))
   const given = { ...inFile, ...flags }
   const said = yesOrNo(given.trust)
@@ -62,6 +70,8 @@ export function derivedOf({ run, trust, cores, actors, threads }: PeerSettings, 
   const asked = readSearch(given.search)
   return {
     ...local,
+    ...(manifest &&
+      gossipsChanges(manifest) && { averaging: { strategy: manifest.averaging.strategy, partner: manifest.averaging.partner } }),
     ...(names.length === 0 ? {} : { schedules: Object.fromEntries(names.map((name) => [name, values[name]!])) }),
     ...(adapts && { fitted: Object.fromEntries(Object.entries(values).filter(([name]) => isFitted(name))) }),
     ...(search !== undefined && 'value' in asked && asked.value === true ? { search: spaceText(search) } : {}),

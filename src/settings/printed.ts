@@ -109,9 +109,21 @@ function hasOtherLayers(assigned: Assigned): boolean {
   return ['layers', 'criticLayers', 'net_arch', 'convolutions'].some((name) => name in all)
 }
 
-function newRunOf(manifest: Map, settings: Map, { fitted }: Map) {
+function newRunOf(manifest: Map, settings: Map, { fitted, averaging: derived }: Map) {
   const { name, seed, wrappers, network, averaging, environment, algorithm, experience } = manifest
-  const { strategy, codec, robust, partner, period, periodTarget, moments, outer, rate, shrink = 1, stretch } = mapOf(averaging)
+  const {
+    strategy,
+    codec,
+    robust,
+    partner,
+    period,
+    periodTarget,
+    moments,
+    outer,
+    rate,
+    shrink = 1,
+    stretch,
+  } = givenAveraging(mapOf(averaging), derived)
   const hasMarker = outer !== undefined && isPlainAveraging(mapOf(outer) as unknown as OuterSettings)
   const { learningRate, momentum } = mapOf(hasMarker ? {} : outer)
   const { rule = 'none', from, cap } = mapOf(rate)
@@ -146,6 +158,16 @@ function newRunOf(manifest: Map, settings: Map, { fitted }: Map) {
       network: mapOf(network).own === undefined ? network : undefined,
     },
   }
+}
+
+/**
+ * Where peers gossip changes, the printed strategy serves only earlier releases. Given as a setting, `pairwise` would ask for plain
+ * averaging, so it is left out unless the user has edited it. `derived` has the values as they were printed, and is absent up to 0.5.0.
+ */
+function givenAveraging(averaging: Map, derived: unknown = averaging): Map {
+  const { strategy, partner, ...others } = averaging
+  const isUnedited = strategy === mapOf(derived).strategy && partner === mapOf(derived).partner
+  return (averaging.boost || averaging.divides) && strategy === 'pairwise' && isUnedited ? others : averaging
 }
 
 /** If the command line or the file asks for gossip, drops the group or the shared replay that `auto` had chosen for the printed run. */
