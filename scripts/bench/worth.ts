@@ -19,7 +19,7 @@ import { measureWorth, SECONDS, type WorthRun } from './worth/measure.ts'
 /** The budgets of one peer, as multiples of S. */
 const TIMES = [1, 2, 4, 8]
 
-/** 8 S in thousands of steps. The last five tasks were first run with several peers after the rule was fixed. */
+/** 8 S in thousands of steps. */
 const SMALL = {
   Arm: 24,
   Lamps: 24,
