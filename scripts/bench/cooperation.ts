@@ -53,7 +53,7 @@ export const study: Study<DaemonRun & Run<'algo' | 'steps' | 'evalEvery' | 'epis
     const daemons = { ...run, ...programs, flags, suffixes: Array(run.peers).fill(['--cores=1']) }
     const startedMs = Date.now()
     const { replicas, beganMs, ...figures } = await withBridge(run.peers, (prefixes) =>
-      withDaemons({ ...daemons, prefixes }, ([creator]) => watch(creator, run.steps)),
+      withDaemons({ ...daemons, prefixes }, (all) => watch(all, run.steps)),
     )
     const cell = cellOf({ ...run, flags: {}, greedy: true })
     const evaluate = await evaluatorFor(await planHere(cell), cell)
@@ -75,9 +75,12 @@ export const study: Study<DaemonRun & Run<'algo' | 'steps' | 'evalEvery' | 'epis
 }
 
 /** Follows the creator until all peers together have made `steps`. */
-async function watch(creator: Daemon, steps: number) {
+async function watch(all: readonly [Daemon, ...Daemon[]], steps: number) {
+  const [creator] = all
+  // The creator's total would lag by a heartbeat.
+  const made = async () => (await Promise.all(all.map((daemon) => daemon.status()))).reduce((sum, status) => sum + status.steps, 0)
   const beganMs = Date.now()
-  while ((await creator.status()).swarm!.steps < steps) await sleep(LOOK_MS)
+  while ((await made()) < steps) await sleep(LOOK_MS)
   const { counters, updates, group } = await creator.status()
   const figures = { allSeconds: (Date.now() - beganMs) / 1_000, members: group?.peers ?? 1, updates, published: counters.published ?? 0 }
   return { replicas: await recordedReplicas(creator.dataDir), beganMs, ...figures }

@@ -168,6 +168,7 @@ function switchedLearner(learner: Learner, gossip: { readonly on: boolean }): Le
     },
     mix: (delta) => learner.mix(delta),
     mergeNormalisers: (others) => learner.mergeNormalisers(others),
+    raiseVersion: (version) => learner.raiseVersion(version),
     setRunTime: (ms) => learner.setRunTime(ms),
     shortenSchedules: (share) => learner.shortenSchedules(share),
     transitions: () => learner.transitions(),

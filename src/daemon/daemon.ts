@@ -2,8 +2,8 @@
  * The daemon: a peer with sockets, threads and a data folder. This file and process/opening.ts connect the peer's core to libp2p and Node.
  *
  * `start` either leaves a running daemon or nothing at all: after a failure, it closes what it opened, in reverse order. `stop` notifies
- * the other peers, stops the threads, closes the sockets and releases the folder, within STOP_TIMEOUT_MS + STOP_GRACE_MS. It is idempotent,
- * and aborts a start that is in progress. A daemon can be started and stopped only once.
+ * the other peers, stops the threads, closes the sockets and releases the folder, within SETTLE_MS + STOP_TIMEOUT_MS + STOP_GRACE_MS. It is
+ * idempotent, and aborts a start that is in progress. A daemon can be started and stopped only once.
  */
 
 import { hostname } from 'node:os'
@@ -17,7 +17,8 @@ import { contributionsOf, ofWholeRun } from '../observe/whole-run.ts'
 import { withOwnNetwork } from '../peer/joining/create.ts'
 import { obtainRun } from '../peer/joining/obtain.ts'
 import { storeOnceConfirmed } from '../peer/joining/secret.ts'
-import { Keeper } from '../peer/keeper.ts'
+import { Keeper, keepsReplay } from '../peer/keeper.ts'
+import { withNames } from '../peer/membership/names.ts'
 import { Peer } from '../peer/peer.ts'
 import { attributesName, learnerSettings } from '../peer/run/run.ts'
 import { peerStatus } from '../peer/status.ts'
@@ -53,6 +54,7 @@ import { evaluationOf } from './evaluation-choice.ts'
 import { bestInitialWeights, withInitialPolicy } from './initial-policy.ts'
 import { openControl, writeMetrics } from './interfaces.ts'
 import { kernelsInUse } from './kernels.ts'
+import { SETTLE_MS } from './limits.ts'
 import { Listeners } from './listeners.ts'
 import { shownSettings } from './observed.ts'
 import { Life } from './process/life.ts'
@@ -96,7 +98,8 @@ class Daemon implements PeerDaemon {
   readonly #emit = (event: PeerEvent) => {
     // Once another daemon has taken over the data folder, every write fails. An error event has already said so, so drop the warnings.
     if (event.event === 'warning' && isFolderLost(this.#life.failure?.error)) return
-    this.#listeners.tell(event)
+    const isNamed = event.event === 'warning' && this.#peer !== null
+    this.#listeners.tell(isNamed ? { ...event, message: withNames(event.message, this.#peer!.membership.names()) } : event)
   }
   readonly #warn = (code: string, message: string) => this.#emit({ event: 'warning', code, message })
   readonly #record = new RecordKeeper({ clock: systemClock, warn: this.#warn })
@@ -141,15 +144,17 @@ class Daemon implements PeerDaemon {
   }
 
   stop(reason = 'stopped'): Promise<void> {
-    // Emit a last `stats` event, so that even a short run records its figures.
-    if (this.#life.reason === null && this.#peer !== null) {
-      this.#peer.stats.tell()
-      const summary = this.#summariser?.of(this.status(), this.#life.failure === null ? reason : 'failed')
-      if (summary?.reason) this.#emit({ event: 'summary', ...summary })
-    }
-    return this.#life.stop(reason, () => {
-      this.#listeners.tellLast({ event: 'stopped', reason, steps: this.#peer?.run.learner.progress().steps ?? 0 })
-    })
+    const peer = this.#peer
+    const stopped = () => this.#listeners.tellLast({ event: 'stopped', reason, steps: this.#peer?.run.learner.progress().steps ?? 0 })
+    return this.#life.stop(reason, stopped, peer === null ? undefined : () => this.#conclude(peer, reason))
+  }
+
+  /** Ends training first, so that the last figures, the summary and the checkpoint have the same steps. */
+  async #conclude({ run, stats }: Peer, reason: string): Promise<void> {
+    await run.learner.settle?.(keepsReplay(run, this.#settings) ? SETTLE_MS.withReplay : SETTLE_MS.usual)
+    stats.tell()
+    const summary = this.#summariser?.of(this.status(), this.#life.failure === null ? reason : 'failed')
+    if (summary?.reason) this.#emit({ event: 'summary', ...summary })
   }
 
   status(): PeerStatus {
@@ -232,6 +237,7 @@ class Daemon implements PeerDaemon {
       knownSteps,
       endsAtTotal: 'total' in settings.until,
       threshold: (run.manifest.program ? settings : learnerSettings(run.manifest, settings, network.id, run.joined)).threshold,
+      successRate: settings.until.kind === 'success' ? settings.until.rate : null,
       waitForPeers: settings.waitForPeers,
       trust,
       credential: { secret, name },
@@ -300,7 +306,14 @@ class Daemon implements PeerDaemon {
       ...this.#kernels,
     })
     link?.say({
-      ready: { run: run.id, addresses: network.addresses(), invitation: this.invitation, dashboard: http, dataDir: folder },
+      ready: {
+        run: run.id,
+        addresses: network.addresses(),
+        invitation: this.invitation,
+        dashboard: http,
+        dataDir: folder,
+        joined: run.joined,
+      },
     })
     if (joined !== null) {
       this.#emit({ event: 'joined', run: run.id, from: joined.from, version: joined.version, digest: joined.digest })

@@ -308,6 +308,11 @@ export interface VectorEnvironment {
    */
   ignore?(flags: Uint8Array | null): void
   /**
+   * Hands this vector's workers to a vector of `count` environments, which must be reset. Closing this one then does nothing. Returns
+   * undefined, and changes nothing, if the workers cannot step that number.
+   */
+  readonly resized?: ((count: number) => VectorEnvironment | undefined) | undefined
+  /**
    * Begins a new episode in every row whose flag is 1, continuing the row's random stream, and writes its observation; other rows are left
    * as they were.
    */

@@ -46,6 +46,7 @@ export abstract class CalledByName implements LearnerCalls {
   readonly setRateFactor = this.#named('setRateFactor')
   readonly setOthersSteps = this.#named('setOthersSteps')
   readonly setRunTime = this.#named('setRunTime')
+  readonly raiseVersion = this.#named('raiseVersion')
   readonly shortenSchedules = this.#named('shortenSchedules')
   readonly transitions = this.#named('transitions')
   readonly restartEpisodeWindow = this.#named('restartEpisodeWindow')
@@ -105,6 +106,7 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
     setRateFactor: (factor) => core.setRateFactor?.(factor),
     setOthersSteps: (others) => core.setOthersSteps?.(others),
     setRunTime: (ms) => core.setRunTime?.(ms),
+    raiseVersion: (version) => core.raiseVersion?.(version),
     shortenSchedules: (share) => core.shortenSchedules?.(share),
     transitions: () => core.transitions(),
     restartEpisodeWindow: () => core.restartEpisodeWindow?.(),

@@ -112,7 +112,7 @@ export class GroupMember {
     const [sums, [steps = 0]] = [take(first.sums.length), take(1)]
     for (const [i, moments] of this.#normalisers.entries()) {
       const added = take(1 + 2 * moments.size)
-      if (portion.inGroup) replace(moments, withSums(known[i]!.all, added))
+      if (portion.inGroup) moments.replace(withSums(known[i]!.all, added))
       else addToOwn(moments, known[i]!, added)
     }
     this.#takeDemand(take)
@@ -216,7 +216,7 @@ export class GroupMember {
     requireLength('values of a state', values, this.#arenas.length * network.parameterCount)
     const [take, takeValues] = [reading(sums), reading(values)]
     const [version = 0, scheduleSteps = 0, count = 0] = take(3)
-    for (const moments of this.#normalisers) replace(moments, { count: take(1)[0]!, mean: take(moments.size), m2: take(moments.size) })
+    for (const moments of this.#normalisers) moments.replace({ count: take(1)[0]!, mean: take(moments.size), m2: take(moments.size) })
     this.#takeDemand(take)
     for (const arena of this.#arenas) network.write(arena, takeValues(network.parameterCount))
     update.optimiser.count = count
@@ -253,11 +253,6 @@ function addToOwn(moments: RunningMoments, { all, own, others }: Known, sums: Fl
   moments.setOwn(own)
   moments.setOthers([others])
   moments.addOwn(withSums({ count: 0, mean: all.mean, m2: new Float64Array(moments.size) }, sums))
-}
-
-function replace(moments: RunningMoments, by: Moments): void {
-  moments.setOwn(by)
-  moments.setOthers([])
 }
 
 /** The count, then the sums of the deviations from `centre` and of their squares. Unlike means, these can be added across members. */

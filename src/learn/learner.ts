@@ -10,7 +10,7 @@ import type { Engine } from '../engines/engine.ts'
 import { momentKinds } from '../engines/optimisers.ts'
 import { infoStatistics } from '../envs/infos/metrics.ts'
 import { takesTurns } from '../envs/registry.ts'
-import { type RunningMoments, withCount } from '../envs/wrappers/moments.ts'
+import { noMoments, type RunningMoments, withCount } from '../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { SharedExperience } from '../ports/experience.ts'
 import type { GroupDescription } from '../ports/group.ts'
@@ -24,6 +24,7 @@ import { algorithmNamed } from './algorithms/registry.ts'
 import { type Iteration, UpdateStep } from './algorithms/update.ts'
 import { type ActorThreads, NO_FAULTS } from './collect/actors.ts'
 import { makeEnvironments, type StepWatch, watchedEnvironments } from './collect/environments.ts'
+import type { TrainingVector } from './collect/lanes.ts'
 import { Faults } from './faults.ts'
 import type { SelfPlay } from './games/self-play.ts'
 import { GroupMember } from './group-member.ts'
@@ -91,7 +92,6 @@ export class LearnerCore {
    */
   #adoptedVersion = 0
   #adoptedSteps = 0
-  #adoptedNormalisers: readonly Normaliser[] = []
   #others: OthersSteps = { sum: 0, lead: 0 }
   /**
    * `#totalSteps` after the last update, or null before the first. The step limit is checked against this value, so a running learner stops
@@ -197,6 +197,10 @@ export class LearnerCore {
 
   setRunTime(ms: number): void {
     if (!this.#deterministic) this.#runMs = Math.max(this.#runMs, ms)
+  }
+
+  raiseVersion(version: number): void {
+    this.#adoptedVersion += Math.max(0, version - this.version)
   }
 
   shortenSchedules(share: number): void {
@@ -367,10 +371,7 @@ export class LearnerCore {
     return { own: this.#normalisers.map((moments) => moments.own()), all: this.#normalisers.map((moments) => moments.all()) }
   }
 
-  /**
-   * Replaces the normaliser statistics of other peers, given as one list per peer. Throws `moments` if they do not fit. A joiner keeps the
-   * adopted replica's statistics until the peers have reported more samples than those, so that its observations do not change scale.
-   */
+  /** Replaces what other peers have added to the replica's statistics, given as one list per peer. Throws `moments` if they do not fit. */
   mergeNormalisers(others: readonly (readonly Normaliser[])[]): void {
     const { critic } = this.#algorithm
     if (this.#sizer.division === null || !critic) this.#merge(others)
@@ -384,12 +385,7 @@ export class LearnerCore {
   }
 
   #merge(others: readonly (readonly Normaliser[])[]): void {
-    for (const [i, moments] of this.#normalisers.entries()) {
-      const parts = others.flatMap((peer) => peer[i] ?? [])
-      const adopted = this.#adoptedNormalisers[i]
-      const isLess = adopted !== undefined && !moments.fades && parts.reduce((sum, { count }) => sum + count, 0) < adopted.count
-      moments.setOthers(isLess ? [adopted] : parts)
-    }
+    for (const [i, moments] of this.#normalisers.entries()) moments.setReported(others.flatMap((peer) => peer[i] ?? []))
   }
 
   /** Sets the factor for the learning rate of later updates. Throws `rate` unless it is a finite positive number. */
@@ -418,11 +414,7 @@ export class LearnerCore {
   takeCandidate({ parameters, normalisers, steps }: Pick<Replica, 'parameters' | 'normalisers' | 'steps'>): void {
     this.#algorithm.network.write(this.#algorithm.parameters, parameters)
     this.#adoptedSteps = steps - this.steps
-    this.#adoptedNormalisers = []
-    for (const [i, moments] of this.#normalisers.entries()) {
-      moments.setOwn(normalisers[i]!)
-      moments.setOthers([])
-    }
+    for (const [i, moments] of this.#normalisers.entries()) moments.replace(normalisers[i]!)
   }
 
   search(call: SearchCall): SearchAnswer {
@@ -430,8 +422,7 @@ export class LearnerCore {
   }
 
   /**
-   * Replaces the replica, and takes over its position in the schedules. The optimiser's moments are kept. The replica's normaliser
-   * statistics count as another peer's.
+   * Replaces the replica, and takes over its position in the schedules. The optimiser's moments are kept.
    */
   adopt(replica: Replica): void {
     const { network, parameters, target } = this.#algorithm
@@ -439,8 +430,7 @@ export class LearnerCore {
     this.#algorithm.actor?.follow(parameters)
     if (target !== null) network.write(target, replica.target ?? replica.parameters)
     this.place(replica.version, replica.steps)
-    this.#adoptedNormalisers = replica.normalisers
-    this.#merge([])
+    for (const [i, moments] of this.#normalisers.entries()) moments.adopt(replica.normalisers[i] ?? noMoments(moments.size), this.steps > 0)
     this.population?.adopted()
   }
 
@@ -448,7 +438,6 @@ export class LearnerCore {
   place(version: number, scheduleSteps: number): void {
     this.#adoptedVersion = version - this.#updates
     this.#adoptedSteps = scheduleSteps - this.steps
-    this.#adoptedNormalisers = []
   }
 
   #state(fields: StateFields, replay: boolean): void {
@@ -506,6 +495,7 @@ export class LearnerCore {
   /** Restores a learner that has not updated yet. Throws `state` if the saved state does not fit, after which the learner is unusable. */
   restoreState(state: LearnerState): void {
     restoreFields(this.#fitted(state), (fields) => this.#state(fields, false))
+    for (const moments of this.#normalisers) moments.keepOthers()
   }
 
   dispose(): void {
@@ -541,9 +531,20 @@ export async function createLearner(
   const game = takesTurns(settings.environment.id, settings.environment.options)
     ? (await import('./games/self-play.ts')).selfPlay(firstEnvironment)
     : null
-  const make = (count: number, again = false) => {
+  let last: TrainingVector | undefined
+  const make = (count: number, close?: () => void) => {
+    const again = close !== undefined
+    const running = again ? last?.resized?.(count) : undefined
+    close?.()
     if (again) [first, environments.length] = [firstEnvironment, 0]
-    const own = makeEnvironments(settings, count, { first, tell, warn, stepped: () => watch?.stepped() }, again ? moments : undefined)
+    const own = makeEnvironments(
+      settings,
+      count,
+      { first, tell, warn, stepped: () => watch?.stepped() },
+      again ? moments : undefined,
+      running,
+    )
+    last = own
     const made = game === null ? own : { ...own, rival: game.rival }
     first += count
     sizer.setAgents(made.count / count)
@@ -559,14 +560,14 @@ export async function createLearner(
     settings,
     engine: used,
     threads: settings.actors > 0 ? (threads ?? null) : null,
-    makeEnvironments: make,
+    makeEnvironments: (count) => make(count),
     warn,
     overlap: {
       tempo: watch?.tempo,
       isParallel: settings.machine?.overlaps === true,
       needsMore: (): boolean => (link ? core.member!.portion!.needsMore : core.needsMoreAfter(0)),
     },
-    remaking: { least: sizer.leastEach, make: (count) => make(count, true) },
+    remaking: { least: sizer.leastEach, make },
     sizer,
     makeUpdateStep: (network, parameters) => new UpdateStep(network, parameters, optimiser(hyperparameters), settings.algorithm),
   })

@@ -54,6 +54,8 @@ export type PeerEvent =
    * `served` event.
    */
   | { readonly event: 'joined'; readonly run: string; readonly from: string; readonly version: number; readonly digest: string }
+  /** The running peer was far behind a trusted one, and took its replica. `kept` is the former replica's file in the data folder. */
+  | { readonly event: 'caught_up'; readonly from: string; readonly version: number; readonly before: number; readonly kept: string }
   | { readonly event: 'served'; readonly peer: string; readonly version: number; readonly digest: string }
   | { readonly event: 'peer'; readonly id: string; readonly state: PeerState }
   | ({
@@ -226,6 +228,11 @@ export interface PeerStatus extends InfoMetrics {
     readonly state: PeerState
     readonly steps: number | null
     readonly returnMean: number | null
+    /** `stepsPerSecond`, `paused` and `mixedBytes` are absent from the status of older daemons. */
+    readonly stepsPerSecond?: number | null
+    readonly paused?: boolean
+    /** The bytes of the peer's parameters, changes and gradients that this peer has averaged in. */
+    readonly mixedBytes?: number
     readonly mixes: number
     readonly refused: number
     /** The peer's trust score, from 1 (no faults seen) down to 0. While the peer is `muted`, the weights that it sends are ignored. */

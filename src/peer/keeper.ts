@@ -44,6 +44,15 @@ export interface KeeperOptions {
   readonly emit: (event: PeerEvent) => void
 }
 
+/** From this step time on, in milliseconds, checkpoints have the replay buffer by default. Refilling it takes far longer than saving it. */
+const SLOW_STEP_MS = 2
+
+/** Whether the run has a replay buffer that its checkpoints should hold. */
+export function keepsReplay({ learner }: Run, { checkpointReplay }: KeeperOptions['settings']): boolean {
+  const isWanted = checkpointReplay === null ? (learner.describe().machine?.step?.stepMs ?? 0) >= SLOW_STEP_MS : checkpointReplay
+  return isWanted && 'replay/size' in learner.progress().statistics
+}
+
 export class Keeper implements BestStore {
   readonly #options: KeeperOptions
   readonly #writer: CheckpointWriter
@@ -57,6 +66,8 @@ export class Keeper implements BestStore {
   #owesLast = false
   #learnerFailed = false
   #replayFits = true
+  /** Whether the last checkpoint has a replay buffer from which the learner has learned. */
+  #hasReplay = false
 
   constructor(options: KeeperOptions) {
     this.#options = options
@@ -79,7 +90,7 @@ export class Keeper implements BestStore {
   /** Saves a checkpoint now if checkpoints include a replay buffer, because `end` does not have time to copy a large one. */
   async saveReplay(): Promise<void> {
     const { run, settings } = this.#options
-    if (settings.checkpointReplay && run.learner.progress().statistics['replay/size'] && !this.#ending.signal.aborted)
+    if (keepsReplay(run, settings) && run.learner.progress().statistics['replay/size'] && !this.#ending.signal.aborted)
       await this.checkpoint()
   }
 
@@ -183,11 +194,15 @@ export class Keeper implements BestStore {
       const isSame = steps === this.#saved.steps && version === this.#saved.version && !isLater
       // The state that a failed learner left behind may be older than the last checkpoint.
       if (steps < this.#saved.steps || isSame) return
+      const hasReplay = 'algorithm/replay/counters' in state && facts.updates > 0
+      if (this.#hasReplay && this.#replayFits && !hasReplay)
+        return this.#saveFailed('The environment did not finish its step, so a new checkpoint would lack the replay buffer.', isLast)
       // Read the returns before `sealTensors`, which transfers the state's buffers to another thread.
       const returns = isMostlyLuck(run.manifest) ? savedReturns(state) : null
       const bytes = await ports.workers.compute.sealTensors(checkpointFile({ facts, manifestBytes: run.manifestBytes, state }))
       const name = await this.#writer.write(bytes, facts, returns === null ? 0 : EQUAL_WITHIN_ERRORS * meanAndError(returns).error)
       this.#saved = { version, steps }
+      this.#hasReplay = hasReplay
       emit({ event: 'checkpoint', path: pathOf(name) })
       await saveSteps(ports.storage, run.id, othersSteps?.() ?? {})
     } catch (error) {
@@ -198,7 +213,7 @@ export class Keeper implements BestStore {
   /** A replay buffer that has outgrown a checkpoint is left out, so that the policy is still saved. */
   async #state(): Promise<LearnerState> {
     const { run, settings } = this.#options
-    const replay = settings.checkpointReplay && this.#replayFits
+    const replay = (settings.checkpointReplay || keepsReplay(run, settings)) && this.#replayFits
     const state = await run.learner.saveState({ replay }, this.#ending.signal)
     if (!replay || Object.values(state).reduce((sum, { byteLength }) => sum + byteLength, 0) <= MAX_STATE_BYTES) return state
     this.#replayFits = false

@@ -25,6 +25,7 @@ import { untilPlateau } from './evaluating/plateau.ts'
 import { Evaluations } from './evaluations.ts'
 import { GradientAveraging, gradientsOf } from './gradients/gradients.ts'
 import type { Adopted } from './joining/adopt.ts'
+import { CatchUp } from './joining/catch-up.ts'
 import { compareLater } from './joining/source-check.ts'
 import { StateServer } from './joining/state-server.ts'
 import { LOOPS_END_MS } from './limits.ts'
@@ -80,6 +81,8 @@ export interface PeerOptions {
   readonly endsAtTotal?: boolean
   /** The mean return at which the episodes of all trusted peers solve the run. Without it, only the learner decides. */
   readonly threshold?: number | null
+  /** Like `threshold`, for the share of successful episodes. If absent, this peer does not report its successes either. */
+  readonly successRate?: number | null
   /** Training does not start until this many other peers are alive. */
   readonly waitForPeers: number
   /** Who is trusted without proof. If false, only peers that prove the secret in `credential` are trusted. */
@@ -123,6 +126,8 @@ export class Peer {
   readonly ways: readonly Way[]
   readonly swarmSteps: SwarmSteps
   readonly solved: Solved
+  /** Like `solved`, for the success rate. */
+  readonly succeeded: Solved
   /** null: the run's schedules do not follow the clock. */
   readonly runClock: RunClock | null
   readonly evaluations: Evaluations | null
@@ -173,7 +178,23 @@ export class Peer {
     })
     this.swarmSteps = new SwarmSteps(context, options.knownSteps)
     this.solved = new Solved(context, options.threshold)
+    this.succeeded = new Solved(context, options.successRate, 'successes')
     this.runClock = run.manifest.algorithm?.horizonSeconds === undefined ? null : new RunClock(context)
+    const isGuest = (id: PeerId): boolean => options.guardsAll === true || !context.trusted.has(id)
+    // Peers in lock step cannot fall behind, and a caller that keeps deltas accounts for every move of a replica.
+    const staysApart = driven || observing || options.keepDeltas || run.manifest.averaging.strategy === 'none'
+    const catchUp = staysApart
+      ? null
+      : new CatchUp({
+          ...context,
+          isGuest,
+          view: () => this.averaging.view(),
+          isInGroup: () => Boolean(this.way(GradientAveraging)?.otherMembers().length),
+          heartbeatMs: () => this.membership.beacons.longestMs,
+          whileHeld: (work) => this.training.whileHeld(work),
+          onReplaced: () => this.averaging.restart(),
+        })
+    if (options.adopted) catchUp?.copied(options.adopted.source.from, options.adopted.source.version)
     this.membership = new Membership({
       ...context,
       knownAddresses: options.knownAddresses,
@@ -185,6 +206,7 @@ export class Peer {
         for (const way of this.ways) way.onAlive?.()
         this.training.begin().catch(() => undefined)
       },
+      onBeacon: (author, beacon) => catchUp?.hear(author, beacon),
       onDisconnected: (peer) => this.#stateServer.forget(peer),
       onUsurped: () => options.onUsurped?.(),
     })
@@ -194,7 +216,8 @@ export class Peer {
       stretch: options.stretch,
       strictQuotas: options.strictQuotas === true,
       keepDeltas: options.keepDeltas === true,
-      isGuest: (id) => options.guardsAll === true || !context.trusted.has(id),
+      isGuest,
+      catchUp,
       driven,
       view: options.view,
       collectsAlone: () => run.cooperation.way === 'rollouts' && this.cooperation().way !== 'rollouts',
@@ -211,10 +234,14 @@ export class Peer {
       view: () => this.averaging.view(),
       admits: (id) => this.averaging.admits(id),
     }
-    this.ways = [this.averaging, ...WAYS.flatMap((create) => create(shared) ?? [])]
+    this.ways = [this.averaging, ...(catchUp ? [catchUp] : []), ...WAYS.flatMap((create) => create(shared) ?? [])]
     this.training = new Training({ ...context, isReady: () => this.alive >= options.waitForPeers, onLearning: options.onLearning })
     this.#observer = observing ? new Observer(context) : null
-    this.#stateServer = new StateServer({ ...context, order: () => ({ epoch: this.averaging.epoch, sequence: this.averaging.sequence }) })
+    this.#stateServer = new StateServer({
+      ...context,
+      order: () => ({ epoch: this.averaging.epoch, sequence: this.averaging.sequence }),
+      onServed: (id, version) => catchUp?.copied(id, version),
+    })
     this.evaluations =
       evaluation == null
         ? null
@@ -243,13 +270,14 @@ export class Peer {
     for (const way of this.ways) way.start?.()
     this.#stateServer.serve()
     this.#releases = [this.membership.watch(), this.training.watch(this.solved), this.solved.watch()]
+    if (this.#options.successRate !== undefined) this.#releases.push(this.succeeded.watch())
     if (this.evaluations !== null) this.#releases.push(this.evaluations.watch())
     this.#loops = [...this.membership.run(), this.stats.run()]
     if (!driven) this.#loops.push(...this.ways.flatMap((way) => way.run?.() ?? []))
     if (!driven && this.#observer !== null) this.#loops.push(this.#observer.run())
     if (this.#options.knownSteps) this.#loops.push(this.swarmSteps.exchange())
     for (const loop of this.#loops) loop.catch((error: unknown) => this.#loopFailed(error))
-    this.averaging.begin((await this.#context.snapshots.take()).parameters)
+    await this.averaging.begin()
     this.#arrive()
     const { manifest } = this.run
     if (this.#options.endsAtTotal || manifest.algorithm?.horizonCounts !== undefined)

@@ -10,6 +10,7 @@ import type { PeerStatus } from '../observe/events.ts'
 import { algorithmOf, taskOf } from '../wire/manifest.ts'
 import { AGENT_VERSION } from '../wire/protocol.ts'
 import type { Author } from './membership/authors.ts'
+import { speedOf } from './membership/totals.ts'
 import { trustAt } from './membership/trust.ts'
 import type { Peer } from './peer.ts'
 import type { PeerPorts } from './run/run.ts'
@@ -29,6 +30,9 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     state: author.state,
     steps: author.beacon?.steps ?? null,
     returnMean: author.beacon?.returnMean ?? null,
+    stepsPerSecond: speedOf(author),
+    paused: author.beacon?.holding === true,
+    mixedBytes: author.mixedBytes,
     mixes: author.mixes,
     refused: [...author.refusals.values()].reduce((sum, count) => sum + count, 0),
     version: author.beacon?.version ?? null,

@@ -60,6 +60,18 @@ export class Training {
     await this.#options.learner.hold()
   }
 
+  /** Runs `work` between two updates. A learner that was not training stays so. */
+  async whileHeld(work: () => Promise<void>): Promise<void> {
+    const { learner, signal } = this.#options
+    const wasTraining = !learner.progress().holding
+    await learner.hold()
+    try {
+      await work()
+    } finally {
+      if (wasTraining && !this.#paused && !signal.aborted) await learner.run()
+    }
+  }
+
   async resume(): Promise<void> {
     this.#paused = false
     if (this.#begun) await this.#run()

@@ -47,8 +47,8 @@ export interface Progress extends TrainingInfo {
   readonly lengthMean: number | null
   /** The step count and the mean return when the 100-episode mean first reached the threshold. Null until then. */
   readonly solved: { readonly steps: number; readonly returnMean: number } | null
-  /** The ring buffer of the returns in `returnMean`, and how many have entered it. */
-  readonly recent?: { readonly returns: Float64Array; readonly recorded: number }
+  /** The ring buffer of the returns in `returnMean`, and how many have entered it. `successes` has those episodes' `is_success`. */
+  readonly recent?: { readonly returns: Float64Array; readonly successes?: Float64Array; readonly recorded: number }
   readonly holding: boolean
   /** The steps of all trusted peers, as counted for `untilTotal`. Absent if that limit is not set. */
   readonly totalSteps?: number
@@ -142,6 +142,8 @@ export interface LearnerCalls {
    * ignored.
    */
   setRunTime(ms: number): Promise<void>
+  /** Raises the replica's version to that of a replica with which it is being averaged. */
+  raiseVersion(version: number): Promise<void>
   /**
    * Sets the fraction of the schedules' remaining steps that is skipped, so that a run can anneal early. Each call replaces the previous
    * `share`, which starts at 0 and is not saved in checkpoints.
@@ -201,6 +203,11 @@ export interface Learner extends LearnerCalls {
   inGroup?(call: GroupCall, allReduce?: AllReduce): Promise<GroupResult | null>
   /** Asks the learner to end the rollout of its group's current iteration with the steps that it has. */
   hurry?(): void
+  /**
+   * Ends training for good, so that the progress and the saved state agree from then on. An iteration that takes longer than `waitMs` is
+   * given up, and its steps do not count.
+   */
+  settle?(waitMs: number): Promise<void>
   progress(): Progress
   /**
    * Calls `listener` at most every 100 ms, and immediately when `solved` is first set, the learner pauses, or it fails. The returned

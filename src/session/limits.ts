@@ -22,7 +22,7 @@ export const PLAIN_PERIOD_MS = 5_000
 export const SPARKLINE_WIDTH = 16
 
 /** The longest time from Ctrl-C to exit, in milliseconds, even if something hangs. */
-export const LEAVE_MS = 2_000
+export const LEAVE_MS = 5_000
 
 /**
  * A second signal within this many milliseconds counts as the same one, because npm forwards the Ctrl-C that the terminal has already sent.

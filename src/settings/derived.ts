@@ -35,7 +35,7 @@ export interface Derived {
   /** The algorithm's default search space, centred on the run's values. */
   readonly search?: string
   /** If peers gossip changes: how they exchange snapshots with earlier releases. */
-  readonly averaging?: Pick<Manifest['averaging'], 'strategy' | 'partner'>
+  readonly averaging?: Pick<Manifest['averaging'], 'strategy' | 'partner' | 'period'>
 }
 
 /** What the settings were resolved from. */
@@ -71,7 +71,9 @@ export function derivedOf(
   return {
     ...local,
     ...(manifest &&
-      gossipsChanges(manifest) && { averaging: { strategy: manifest.averaging.strategy, partner: manifest.averaging.partner } }),
+      gossipsChanges(manifest) && {
+        averaging: { strategy: manifest.averaging.strategy, partner: manifest.averaging.partner, period: manifest.averaging.period },
+      }),
     ...(names.length === 0 ? {} : { schedules: Object.fromEntries(names.map((name) => [name, values[name]!])) }),
     ...(adapts && { fitted: Object.fromEntries(Object.entries(values).filter(([name]) => isFitted(name))) }),
     ...(search !== undefined && 'value' in asked && asked.value === true ? { search: spaceText(search) } : {}),

@@ -42,6 +42,7 @@ type Flags = Readonly<Record<string, Flag>>
 /** The flags that the run's creator decides. `join` and `--resume` refuse them. */
 export const RUN_FLAGS = {
   env: { value: '<id>', type: 'environment', help: 'one of `grapevine envs`, or ./my-env.ts', default: 'CartPole-v1' },
+  'usual-period': { value: '<n>', type: 'count', help: 'the default period of a printed run', hidden: true },
   algo: { value: '<id>', type: 'algorithm', help: 'algorithm', otherwise: 'chosen for the environment' },
   preset: { value: '<name>', type: 'preset', help: 'tuned hyperparameters; classic: the earlier defaults', default: 'default' },
   seed: { value: '<n>', type: { min: 0, max: MAX_SEED }, help: 'seed of the weights and of the run', otherwise: 'random' },
@@ -177,7 +178,12 @@ export const LOCAL_FLAGS = {
   'strict-quotas': { type: 'switch', help: 'apply per-address peer quotas to private addresses too', inherited: true },
   continue: { type: 'switch', help: 'resume the run in the data folder, if there is one', setting: 'continues' },
   observe: { type: 'switch', help: 'follow the run without learning or averaging' },
-  'checkpoint-replay': { type: 'switch', help: 'include the replay buffer in checkpoints', inherited: true },
+  'checkpoint-replay': {
+    type: 'switch',
+    help: 'include the replay buffer in checkpoints',
+    otherwise: 'if steps are slow',
+    inherited: true,
+  },
   'max-memory': {
     value: '<size>',
     type: 'size',
@@ -248,7 +254,7 @@ export function settingOf(name: string): string {
  * `CopiedSettings`.
  */
 export function copiedSettings(given: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
-  const unset = ({ type }: Flag) => (type === 'switch' ? false : LISTS.includes(type) ? [] : null)
+  const unset = ({ type, otherwise }: Flag) => (type === 'switch' && otherwise === undefined ? false : LISTS.includes(type) ? [] : null)
   const rows = Object.entries<Flag>(LOCAL_FLAGS).filter(([, row]) => !row.combined)
   return Object.fromEntries(rows.map(([name, row]) => [settingOf(name), given[name] ?? row.default ?? unset(row)]))
 }

@@ -151,7 +151,13 @@ export type GivenSettings = { -readonly [Name in keyof Rows]?: Value<Rows[Name][
 
 type CamelCase<Name> = Name extends `${infer First}-${infer Rest}` ? `${First}${Capitalize<CamelCase<Rest>>}` : Name
 type Field<Name, Row> = Row extends { combined: true } ? never : Row extends { setting: infer Own extends string } ? Own : CamelCase<Name>
-type OrNull<T, Row> = Row extends { default: unknown } ? T : [T] extends [boolean | readonly unknown[]] ? T : T | null
+type OrNull<T, Row> = Row extends { default: unknown }
+  ? T
+  : Row extends { type: 'switch'; otherwise: string }
+    ? T | null
+    : [T] extends [boolean | readonly unknown[]]
+      ? T
+      : T | null
 
 /** What `copiedSettings` returns. */
 export type CopiedSettings = {

@@ -232,10 +232,10 @@ function proposeFor(asked: Asked, { given: typed, environment, options, randomSe
   const search = searched ? chosenSpace(algorithm, centre, searched, EXTRA_ASSIGNMENTS, faults) : undefined
   const averaging = averagingChoice(given, assigned, task, randomSeed, faults, {
     strategy: base?.swarm?.strategy ?? 'auto',
-    period: (base?.period ?? 1) * (share === 0 ? 1 : SHARING_PERIOD_TIMES),
+    period: given['usual-period'] ?? (base?.period ?? 1) * (share === 0 ? 1 : SHARING_PERIOD_TIMES),
     target: consensusLevels(algorithm).target,
     // Peers that share all their transitions each make the same updates as one learner, so their learning rate is not scaled.
-    rate: sharesAll(share) ? null : (base?.swarm?.rate ?? null),
+    rate: sharesAll(share) || given['usual-period'] !== undefined ? null : (base?.swarm?.rate ?? null),
     shrink: 1,
     name: environment,
   })

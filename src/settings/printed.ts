@@ -144,6 +144,8 @@ function newRunOf(manifest: Map, settings: Map, { fitted, averaging: derived }: 
     preset: base,
     cooperation: settings.cooperation,
     ...{ env: mapOf(module).file ?? mapOf(environment).id, algo, name, seed, strategy, codec, robust, moments, ...served, expect: stretch },
+    // An rl-zoo3 entry has its own period and no rule for the rate. Beside a preset's, these would count as asking for plain averaging.
+    'usual-period': mapOf(averaging).divides && rate === undefined ? mapOf(derived).period : undefined,
     period: periodTarget === undefined ? period : 'auto',
     outer: outer === undefined ? undefined : hasMarker ? 'rounds' : 'nesterov',
     'share-experience': mapOf(experience).auto === true ? 'adaptive' : (mapOf(experience).share ?? unshared),

@@ -20,6 +20,8 @@ export interface FaultRecord {
     | 'heal'
     | 'crash'
     | 'restart'
+    | 'checkpoint'
+    | 'resume'
     | 'pause'
     | 'slow'
     | 'latency'
@@ -84,6 +86,12 @@ export class Faults {
         })
       case 'restart':
         for (const peer of peers) this.#go(nodes[peer]!.restart())
+        return null
+      case 'checkpoint':
+        for (const peer of peers) nodes[peer]!.checkpoint()
+        return null
+      case 'resume':
+        for (const peer of peers) this.#go(nodes[peer]!.resume())
         return null
       case 'pause':
         return this.#each(peers, ({ clock }) => {

@@ -15,6 +15,7 @@ import type { Clock } from '../ports/clock.ts'
 import type { Learner } from '../ports/learner.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { Network, PeerId } from '../ports/network.ts'
+import type { LearnerState } from '../ports/replica.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { peerIdText } from '../util/addresses/peer-id.ts'
 import { messageOf } from '../util/errors.ts'
@@ -72,6 +73,7 @@ export class SimulatedNode {
   #madeBefore = { steps: 0, updates: 0 }
   /** The network of the node's last restart, so that a crash can stop it even before the node has joined. */
   #joining: Network | null = null
+  #saved: { readonly run: Run; readonly state: LearnerState; readonly addresses: readonly string[] } | null = null
 
   /** By default, `id` is derived from the seed and `index`. */
   constructor(context: NodeContext, index: number, id = simulatedPeerId(context.seed, index)) {
@@ -260,6 +262,27 @@ export class SimulatedNode {
     await network.stop()
     await life.peer.stop()
     await workers.stop()
+  }
+
+  /** Saves the learner for `resume`, unless the node is down. */
+  checkpoint(): void {
+    if (this.#life === null || !this.#context.learning) return
+    const { run, peer } = this.#life
+    this.#saved = { run, state: this.#core!.saveState({ replay: true }), addresses: peer.membership.addressBook() }
+  }
+
+  /** Restarts the node from its last checkpoint, or without one, as a joiner. */
+  async resume(): Promise<void> {
+    if (this.#saved === null) return this.restart()
+    if (this.#life !== null || this.#joining !== null) return
+    const { state, addresses } = this.#saved
+    const ports = await this.open()
+    const run = await this.ownCopy(this.#saved.run, ports)
+    await run.learner.restoreState(state)
+    this.begin(run, ports, addresses)
+    // The checkpoint's steps and updates were counted before the crash.
+    this.#madeBefore = { steps: this.#madeBefore.steps - this.#core!.steps, updates: this.#madeBefore.updates - this.pacedUpdates }
+    await this.peer!.start()
   }
 
   /** Restarts the node as a joiner, retrying until it gets into the swarm. */

@@ -13,6 +13,7 @@ import * as z from 'zod'
 import { graphNamed } from '../average/partners/graph.ts'
 import { chooseCooperation } from '../cooperation/choose.ts'
 import type { TaskTimes } from '../cooperation/types.ts'
+import type { Replica } from '../ports/replica.ts'
 import { earlyAssignments } from '../settings/assignments.ts'
 import { hasEvalEnv } from '../settings/eval-env.ts'
 import type { Fault } from '../settings/faults.ts'
@@ -67,6 +68,8 @@ export interface SimulateSettings {
   /** The last `count` peers are attackers of this `kind`. */
   readonly hostile: { readonly count: number; readonly kind: string } | null
   readonly scenario: readonly ScenarioStep[]
+  /** A trained policy from which all peers begin. */
+  readonly initial?: Replica
   /** Whether peers average along a graph, whose vertices are the simulated peers' indices. */
   readonly graph: boolean
   /** The settings of every peer, including the run to create. */
@@ -118,7 +121,7 @@ type Given = z.output<typeof simulationSchema>
 
 /** The flags of `start` that a simulation accepts: those that define a run and how it learns. */
 const OF_START: readonly string[] = [
-  ...NEW_RUN_NAMES.filter((name) => name !== 'demonstrations' && name !== 'init-from'),
+  ...NEW_RUN_NAMES.filter((name) => !['demonstrations', 'init-from', 'usual-period'].includes(name)),
   'set',
   'threshold',
 ]

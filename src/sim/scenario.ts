@@ -33,6 +33,8 @@ function stepSchema(nodes: number) {
     z.strictObject({ do: z.literal('heal'), at }),
     z.strictObject({ do: z.literal('crash'), ...who }),
     z.strictObject({ do: z.literal('restart'), at, peers }),
+    z.strictObject({ do: z.literal('checkpoint'), at, peers }),
+    z.strictObject({ do: z.literal('resume'), at, peers }),
     z.strictObject({ do: z.literal('pause'), ...who, for: required((value) => readDuration(value)) }),
     z.strictObject({ do: z.literal('slow'), ...who, times: required(readTimes) }),
     z.strictObject({ do: z.literal('latency'), ...whose, latency: required(readLatency) }),

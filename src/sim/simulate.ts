@@ -124,6 +124,7 @@ async function measure(
   recorder.record(clock.now())
   for (const { onRound } of watchers) onRound?.(0, curves, recorder.replicas)
   const ended = () => watchers.some(({ signal }) => signal?.aborted)
+  const startMs = clock.now()
   let rounds = 0
   while (rounds < settings.rounds && !ended()) {
     await Promise.all(watchers.map(({ held }) => held?.()))
@@ -135,8 +136,13 @@ async function measure(
     const reached = curves.returnMean.at(-1) ?? null
     if (settings.untilReturn !== null && reached !== null && reached >= settings.untilReturn) break
     const steps = swarm.nodes.reduce((sum, node) => sum + (node.honest ? node.made.steps : 0), 0)
-    // A swarm whose peers are all down makes no more steps, because a restarted peer needs another to join.
-    if (settings.untilSteps !== undefined && (steps >= settings.untilSteps || swarm.nodes.every(({ peer }) => peer === null))) break
+    // A swarm whose peers are all down makes no more steps, unless one resumes, because a restarted peer needs another to join.
+    const willResume = settings.scenario.some((step) => step.do === 'resume' && step.at > clock.now() - startMs)
+    if (
+      settings.untilSteps !== undefined &&
+      (steps >= settings.untilSteps || (!willResume && swarm.nodes.every(({ peer }) => peer === null)))
+    )
+      break
   }
   for (const { onEnd } of watchers) onEnd?.(swarm.nodes)
   const summary: SimulationSummary = {

@@ -83,6 +83,7 @@ export async function populate(context: SwarmContext, { known, ...surroundings }
     const run: Run = first === null ? await createRun(settings.peer, settings.peer.run.newRun, ports) : await node.ownCopy(first, ports)
     first ??= run
     if (settings.init === 'independent') await adoptOwn(seed, node.index, run)
+    if (settings.initial) await run.learner.adopt(settings.initial)
     node.begin(run, ports, known(node))
   }
   return nodes

@@ -37,7 +37,7 @@ export async function loadCheckpoint(storage: Storage, folder: string, digits = 
     const runs = [...new Set(all.map(({ run }) => run))].join(', ')
     const message =
       runs === ''
-        ? `There is no checkpoint in ${folder}; name the data folder of a run that has trained.`
+        ? `There is no checkpoint in ${folder}; name the data folder of a run that has trained. If a peer was stopped just after it joined, repeat its join command.`
         : `There is no checkpoint of run ${digits} in ${folder}, only of ${runs}; name one of these, or another ${flag('data-dir')}.`
     throw new GrapevineError('no_checkpoint', 'local', message, { folder })
   }

@@ -71,9 +71,9 @@ export function credentialTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/credential`
 }
 
-/** Gossip topic of the returns of a run's training episodes: see peer/membership/solved.ts. */
-export function returnsTopic(run: string): string {
-  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/returns`
+/** Gossip topic of the returns or successes of a run's training episodes: see peer/membership/solved.ts. */
+export function returnsTopic(run: string, score: 'returns' | 'successes' = 'returns'): string {
+  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/${score}`
 }
 
 /** Gossip topic of a run's parameter frames; `run` is the run id in hex. */

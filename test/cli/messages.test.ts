@@ -200,7 +200,10 @@ describe('what is right in form and cannot be done ends with 1', () => {
     ],
     [`keygen ${nothing}/x`, `The key could not be written to ${nothing}/x: ENOENT: no such file or directory, open '${nothing}/x'.`],
     [`eval ${nothing}`, `There is nothing at ${nothing}; name a data folder, a checkpoint or an export.`],
-    [`eval ${empty}`, `There is no checkpoint in ${empty}; name the data folder of a run that has trained.`],
+    [
+      `eval ${empty}`,
+      `There is no checkpoint in ${empty}; name the data folder of a run that has trained. If a peer was stopped just after it joined, repeat its join command.`,
+    ],
     [
       `export ${words} --out ${words}`,
       `${words} is no checkpoint or export that can be used (it has no checksum); name a data folder, a checkpoint or an export.`,
@@ -236,7 +239,7 @@ test('all that is wrong with a scenario comes at once, each with its line', asyn
     'line 3: "at" must be a time with one of the units ms, s, min, h, not "3 apples".',
     'line 3: "peers" must name peers, such as 3, 0-31 or [1, 4-5], not "x".',
     'line 3: "for" is missing.',
-    'line 4: "do" is missing: there are partition, flap, half-open, heal, crash, restart, pause, slow, latency, bandwidth, loss, duplicate, reorder, skew.',
+    'line 4: "do" is missing: there are partition, flap, half-open, heal, crash, restart, checkpoint, resume, pause, slow, latency, bandwidth, loss, duplicate, reorder, skew.',
     'line 5: A step is a map with at, do and what belongs to it.',
   ])
 })

@@ -145,7 +145,12 @@ test('until success records the rate that met the goal, although the last iterat
     onProgress: (listener: (progress: object) => void) => listeners.push(listener),
     hold: async () => recorded(Array(20).fill({ is_success: false }), episodes),
   }
-  const peer = { run: { learner }, evaluations: { conclude() {} }, stats: { tell: () => seen.push(episodes.infos.successRate) } }
+  const peer = {
+    run: { learner },
+    succeeded: { on() {} },
+    evaluations: { conclude() {} },
+    stats: { tell: () => seen.push(episodes.infos.successRate) },
+  }
   const stop = (reason: string) => seen.push(reason, episodes.infos.successRate)
   watchUntil({ kind: 'success', rate: 0.9 }, null as never, peer as never, null as never, { stop } as never)
   recorded(Array(100).fill({ is_success: true }), episodes)

@@ -203,7 +203,7 @@ test('moments: a mix leaves them alone, or makes the optimiser begin anew where 
   }
 })
 
-test('what a joiner took over of a normaliser counts until others together have seen as much', async () => {
+test('what a joiner took over of a normaliser stays, also in a checkpoint, and the others add to it', async () => {
   const wrappers = [{ id: 'normaliseObservations', options: {} }]
   const learner = await createLearner(toySettings('Toy/Choice', {}, { wrappers }))
   const seen = (count: number, mean: number) => [{ count, mean: Float64Array.of(mean, mean), m2: Float64Array.of(count, count) }]
@@ -214,6 +214,8 @@ test('what a joiner took over of a normaliser counts until others together have 
     learner.mergeNormalisers(others)
     return learner.normalisers().all[0]!.count - own
   }
-  assert.deepEqual([countWith(), countWith(seen(20, 5)), countWith(seen(600, 5), seen(600, 5))], [1_000, 1_000, 1_200])
+  assert.deepEqual([countWith(), countWith(seen(20, 5)), countWith(seen(600, 5), seen(600, 5))], [1_000, 1_020, 2_200])
+  learner.restoreState(learner.saveState({ replay: false }))
+  assert.equal(countWith(seen(1, 5)) + own - learner.normalisers().own[0]!.count, 2_201)
   learner.dispose()
 })

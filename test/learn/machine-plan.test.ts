@@ -88,3 +88,13 @@ test('a step costs its mean without the slowest one, and its share of the quicke
   assert.equal(stepCostOf({ steps: noisy, resets: [], episodes: 0, workerBytes: 7 }, null, 'linux')?.stepMs, 0.02)
   assert.equal(stepCostOf({ steps: [], resets, episodes: 0, workerBytes: 7 }, null, 'linux'), null)
 })
+
+test('a member of a group steps every numbered instance, however small its share', () => {
+  const stepsAll = (workload: Workload, steps: number) => {
+    const plan = choose(workload)
+    const sizes = sizesInGroup(workload.run, plan, steps, { share: 0.05, demand: [0, plan.environments], leastEach: 1, keepsAll: true })
+    const each = environmentsOf(plan, 1)
+    assert.deepEqual([sizes.shards, steppedEnvironments(sizes, each, 1)], [sizesAlone(workload.run, plan, steps).shards, each])
+  }
+  fc.assert(fc.property(workloads, between(1e3, 1e10), stepsAll), RUNS)
+})

@@ -10,7 +10,10 @@ const COUNT = LARGE_BYTES / 2
 /** The nth snapshot is filled with n. */
 function counting(): Snapshots {
   const parameters = new Float32Array(COUNT)
-  const learner = { snapshot: async () => ({ parameters: parameters.fill(parameters[0]! + 1), target: null }) }
+  const learner = {
+    snapshot: async () => ({ parameters: parameters.fill(parameters[0]! + 1), target: null }),
+    progress: () => ({ updates: 0 }),
+  }
   return new Snapshots(learner as unknown as Learner, { now: () => 0 } as Clock)
 }
 

@@ -96,6 +96,19 @@ class Callback(WithPeers):
             model.learn(10**9, callback=[self.callback(), watching])
         self.assertIn((1, {"cost": 2.5}), [(event.get("successRate"), event.get("info")) for event in events])
 
+    def test_processes_with_one_seed_play_different_episodes(self):
+        starts, address = [], None
+        for name in "abc":
+            model, callback = ppo(1), self.callback(name, join=address)
+
+            def look():
+                nonlocal address
+                address = address or callback.swarm.address
+                starts.append(model.get_env().get_original_obs().tobytes())
+
+            model.learn(1, callback=[callback, Watching(look)])
+        self.assertEqual(len(set(starts)), 3)
+
     def test_a_second_model_joins_and_every_tensor_is_averaged_target_networks_too(self):
         # Nothing is learned and no target network is updated, so only a mix changes a tensor.
         for made, settings, target in [

@@ -94,7 +94,8 @@ test('none, or none whole of the last run, is an error and no fresh start', asyn
   assert.equal(refusal(() => decodeCheckpoint(new Uint8Array(3))).message, 'A checkpoint cannot be used: it has no checksum.')
   await assert.rejects(loadCheckpoint(new MemoryStorage(), '/data'), {
     code: 'no_checkpoint',
-    message: 'There is no checkpoint in /data; name the data folder of a run that has trained.',
+    message:
+      'There is no checkpoint in /data; name the data folder of a run that has trained. If a peer was stopped just after it joined, repeat its join command.',
   })
   const { storage, writer } = await stored(1, 2)
   for (const name of storage.files.keys()) storage.files.set(name, new Uint8Array(3))

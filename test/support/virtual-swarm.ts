@@ -122,6 +122,7 @@ export class VirtualSwarm {
       knownSteps: await loadSteps(ports.storage, run.id),
       endsAtTotal: 'total' in settings.until,
       threshold: learnerSettings(run.manifest, settings, network.id, run.joined).threshold,
+      ...(settings.until.kind === 'success' && { successRate: settings.until.rate }),
       waitForPeers: settings.waitForPeers,
       trust: await grantedTrust(settings, run.id, ports.storage),
       ...(options.credential === undefined ? {} : { credential: options.credential }),

@@ -99,10 +99,14 @@ export class Daemon {
     for (const pid of [this.#child.pid!, ...descendants(this.#child.pid)]) process.kill(pid, name)
   }
 
-  /** Kills the daemon, and runs its command again on the same folder. */
-  async restarted(): Promise<Daemon> {
+  async kill(): Promise<void> {
     this.signal('SIGKILL')
     await this.#ended
+  }
+
+  /** Kills the daemon, and runs its command again on the same folder. */
+  async restarted(): Promise<Daemon> {
+    await this.kill()
     return new Daemon(this.#words, this.dataDir)
   }
 

@@ -3,7 +3,7 @@ import { type Flag, LOCAL_FLAGS, RUN_FLAGS } from '../../settings/flag-table.ts'
 import { type AddCommand, examples, givenFlags } from '../command.ts'
 import { addHelpAll, optionOf } from '../peer-options.ts'
 
-const { server: _, 'init-from': __, demonstrations: ___, ...OF_RUN } = RUN_FLAGS
+const { server: _, 'init-from': __, demonstrations: ___, 'usual-period': _period, ...OF_RUN } = RUN_FLAGS
 
 /** The flags that `simulate` shares with `start`. */
 const SHARED: Readonly<Record<string, Flag>> = {

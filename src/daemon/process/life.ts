@@ -46,10 +46,10 @@ export class Life {
     return this.#starting
   }
 
-  /** `onStopped` is called when everything is closed, before `finished` settles. */
-  stop(reason: string, onStopped: () => void): Promise<void> {
+  /** `conclude` runs before anything is closed. `onStopped` is called when everything is closed, before `finished` settles. */
+  stop(reason: string, onStopped: () => void, conclude?: () => Promise<void>): Promise<void> {
     this.reason ??= reason
-    this.#stopping ??= this.#stop(reason, onStopped)
+    this.#stopping ??= conclude?.().finally(() => this.#stop(reason, onStopped)) ?? this.#stop(reason, onStopped)
     return this.#stopping
   }
 

@@ -100,10 +100,12 @@ export function watchUntil(
   if (until.kind === 'solved') ends.push(peer.solved.on(() => void stop('solved')))
   if (until.kind === 'success') {
     const stopAtGoal = (reason: string) => {
+      if (isLeaving) return
       // Record the rate that met the goal. The learner still finishes its iteration, whose episodes can lower the rate again.
       peer.stats.tell()
       void stop(reason)
     }
+    ends.push(peer.succeeded.on(() => stopAtGoal('success')))
     ends.push(learner.onProgress(successWatch(until.rate, learner.progress(), { stop: stopAtGoal, ...others })))
   }
   // This rejects if the peer stops for another reason.

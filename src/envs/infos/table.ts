@@ -69,6 +69,11 @@ export class InfoTable {
     return this.#total(0)
   }
 
+  /** Each slot's `is_success`, or 0 where it is missing. */
+  eachSuccess(): Float64Array {
+    return new Float64Array(this.#there.length / COLUMNS).map((_, slot) => this.#there[slot * COLUMNS]! * this.#values[slot * COLUMNS]!)
+  }
+
   #total(column: number): { readonly sum: number; readonly count: number } {
     let [sum, count] = [0, 0]
     for (let at = column; at < this.#there.length; at += COLUMNS) {

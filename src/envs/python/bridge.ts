@@ -148,10 +148,18 @@ export class Bridge implements Transport {
     return false
   }
 
-  /** Only rows that are whole environments with one player can be skipped. */
-  ignore(flags: Uint8Array | null): void {
+  /** Only rows that are whole environments with one player can be skipped, and only in direct steps. */
+  get skipsIgnored(): boolean {
+    return this.#hasWholeRows && this.#plan.lanes.every(({ words }) => Atomics.load(words, READY) === 1)
+  }
+
+  get #hasWholeRows(): boolean {
     const { description } = this.#plan
-    if (!description.vector && !description.players && !isTeam(description)) this.#direct.ignored = flags
+    return !description.vector && !description.players && !isTeam(description)
+  }
+
+  ignore(flags: Uint8Array | null): void {
+    if (this.#hasWholeRows) this.#direct.ignored = flags
   }
 
   poll(): void {

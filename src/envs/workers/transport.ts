@@ -43,6 +43,8 @@ export interface Transport extends Pick<VectorEnvironment, 'observationSpace' | 
    */
   poll?(): void
   ignore?: VectorEnvironment['ignore']
+  /** True if ignored rows take no time. */
+  readonly skipsIgnored?: boolean
   isDone(lane: number): boolean
   /** Whether the lane may be hung, in which case the caller must wait for it before any other lane. */
   isOverdue?(lane: number): boolean

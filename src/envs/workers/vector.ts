@@ -8,6 +8,7 @@ import { allocateMasks, allocateMovers, checkBuffers, checkLength } from '../buf
 import type { Picture } from '../picture.ts'
 import { checkActions, choicesOf, sizeOf } from '../spaces.ts'
 import type { ActionMasks, BoxSpace, Lanes, Movers, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
+import { firstRows } from './first-rows.ts'
 import type { Transport } from './transport.ts'
 
 interface Lane {
@@ -38,7 +39,11 @@ export class WorkerVector implements VectorEnvironment {
   /** The position of the round robin in which `next` looks for a lane that has finished. */
   #turn = -1
 
-  constructor(transport: Transport) {
+  /** The transport with all its rows. Null once another vector has taken it. */
+  #whole: Transport | null
+
+  constructor(transport: Transport, whole = transport) {
+    this.#whole = whole
     this.#transport = transport
     this.observationSpace = transport.observationSpace
     this.actionSpace = transport.actionSpace
@@ -105,6 +110,14 @@ export class WorkerVector implements VectorEnvironment {
     this.#transport.ignore?.(flags)
   }
 
+  readonly resized = (count: number): VectorEnvironment | undefined => {
+    const whole = this.#whole
+    if (!whole?.skipsIgnored || count < whole.lanes || count > whole.infos.length) return undefined
+    this.#settled()
+    this.#whole = null
+    return new WorkerVector(firstRows(whole, count), whole)
+  }
+
   finalInfo(row: number): EpisodeInfo | undefined {
     return this.#transport.infos[row]
   }
@@ -114,7 +127,7 @@ export class WorkerVector implements VectorEnvironment {
   }
 
   close(): void {
-    this.#transport.close()
+    this.#whole?.close()
   }
 
   #begin(lane: Lane, actions: Int32Array | Float32Array): void {

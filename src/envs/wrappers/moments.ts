@@ -29,12 +29,29 @@ export function pooled(parts: readonly Moments[], size: number): Moments {
   return { count: parts.reduce((sum, part) => (part.count > 0 ? merge(mean, m2, sum, part.mean, part.m2, part.count) : sum), 0), mean, m2 }
 }
 
+/** The moments of the samples of `all` that are not in `part`. If `all` does not hold `part`, a variance that would be negative is 0. */
+export function without(all: Moments, part: Moments): Moments {
+  if (part.count === 0) return all
+  if (part.count >= all.count) return noMoments(all.mean.length)
+  const mean = all.mean.slice()
+  const m2 = all.m2.slice()
+  const count = merge(
+    mean,
+    m2,
+    all.count,
+    part.mean,
+    part.m2.map((value) => -value),
+    -part.count,
+  )
+  return { count, mean, m2: m2.map((value) => Math.max(0, value)) }
+}
+
 export class RunningMoments {
   readonly size: number
   /** While true, `add` does nothing. This is used for evaluation. */
   frozen = false
-  /** Whether `fade` has been called. */
-  fades = false
+  /** The part of the other peers' moments that was inherited, adopted or restored. Their reports are added to it. */
+  #kept: readonly Moments[] = []
   /**
    * True while the next rollout is being collected before the learner has finished with the previous one. `add` then keeps its samples
    * apart until `commit`, and `read` and `all` include those samples only while this is true.
@@ -105,13 +122,37 @@ export class RunningMoments {
     this.#othersM2.set(m2)
   }
 
+  /** Replaces what other peers have reported since `keepOthers`. Throws like `setOthers`. */
+  setReported(parts: readonly Moments[]): void {
+    this.setOthers([...this.#kept, ...parts])
+  }
+
+  keepOthers(): void {
+    this.#kept = [this.others()]
+  }
+
+  /** Takes another replica's statistics. If they hold this peer's own samples (`holdsOwn`), `all` equals them afterwards. */
+  adopt(moments: Moments, holdsOwn: boolean): void {
+    this.#check(moments)
+    const rest = holdsOwn ? without(moments, this.own()) : moments
+    const fits = moments.count === 0 || (rest.count > 0 && rest.m2.every((value, i) => value > 0 || moments.m2[i] === 0))
+    if (!fits) this.setOwn(noMoments(this.size))
+    this.setOthers([fits ? rest : moments])
+    this.keepOthers()
+  }
+
+  /** Makes `moments` this peer's own, and drops all others. */
+  replace(moments: Moments): void {
+    this.setOwn(moments)
+    this.setOthers([])
+    this.#kept = []
+  }
+
   /** Merges all moments into the own part and caps its count at `samples`, so that later samples weigh more. */
   fade(samples: number): void {
     const { count, mean, m2 } = this.all()
     const kept = Math.min(count, samples)
-    this.fades = true
-    this.setOwn({ count: kept, mean, m2: m2.map((value) => (count === 0 ? 0 : (value * kept) / count)) })
-    this.setOthers([])
+    this.replace({ count: kept, mean, m2: m2.map((value) => (count === 0 ? 0 : (value * kept) / count)) })
   }
 
   /** Adds the first `rows` samples of `values` [rows, size]. */

@@ -4,7 +4,8 @@ import { ATTRIBUTES_FILE, takesAttributes } from '../../envs/python/tasks/attrib
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
 import { usedFor } from '../../envs/role.ts'
 import { sourceOf } from '../../envs/source.ts'
-import type { FaultTeller } from '../../envs/types.ts'
+import { hasTrials } from '../../envs/trials/option.ts'
+import type { FaultTeller, VectorEnvironment } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
@@ -17,21 +18,26 @@ import type { Tempo } from './tempo.ts'
 /**
  * Creates `count` environments as one vector. With `faults`, instances that throw are recreated. If several workers step the vector, it is
  * split into lanes (sets of rows that step at their own pace), unless the run is deterministic or the environments save their state. Throws
- * the errors of the registry and the wrappers, and `network_mismatch`.
+ * the errors of the registry and the wrappers, and `network_mismatch`. A `running` vector is wrapped in the place of a new one.
  */
 export function makeEnvironments(
   settings: LearnerSettings,
   count: number,
   faults?: FaultTeller,
   moments?: WrappedVector['moments'],
+  running?: VectorEnvironment,
 ): TrainingVector {
   const { environment, network, wrappers, deterministic } = settings
   const { id } = environment
   const { input } = network
   const options = usedFor(id, trainingOptions(settings), { ...settings.files, role: settings.observes ? 'check' : 'train' })
-  const inner = created(id, () => makeVectorEnv(id, count, options, faults, workersEach(settings)))
+  const inner = running ?? created(id, () => makeVectorEnv(id, count, options, faults, workersEach(settings)))
   const training = { warn: faults?.warn ?? ((): void => undefined) }
-  const made = { ...wrapFor(input, inner, wrappers, moments, training), ...(inner.hasAnswer && { hasAnswer: inner.hasAnswer.bind(inner) }) }
+  const made = {
+    ...wrapFor(input, inner, wrappers, moments, training),
+    resized: hasTrials(options) ? undefined : inner.resized,
+    ...(inner.hasAnswer && { hasAnswer: inner.hasAnswer.bind(inner) }),
+  }
   const { shape } = made.observationSpace
   if (shape.length === input.length && shape.every((size, i) => size === input[i])) {
     // Hindsight replay reads each step's infos from the whole vector, which is therefore not split into lanes.

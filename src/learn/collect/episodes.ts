@@ -87,8 +87,12 @@ export class Episodes {
     return { count: returns.length, std: Math.sqrt(squares / Math.max(1, returns.length - 1)) }
   }
 
-  get recent(): { readonly returns: Float64Array; readonly recorded: number } {
-    return { returns: this.#lastReturns.slice(), recorded: this.#recorded }
+  get recent(): { readonly returns: Float64Array; readonly successes?: Float64Array; readonly recorded: number } {
+    return {
+      returns: this.#lastReturns.slice(),
+      ...(this.#lastInfos && { successes: this.#lastInfos.eachSuccess() }),
+      recorded: this.#recorded,
+    }
   }
 
   /** True if the window has episodes, and all of them have the same return. */

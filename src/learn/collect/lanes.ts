@@ -17,6 +17,8 @@ export interface Split {
 /** The environment that a collector steps. If it has `split`, only those lanes are stepped, never the vector itself. */
 export interface TrainingVector extends WrappedVector {
   readonly split?: Split
+  /** That of the vector below the wrappers. */
+  readonly resized?: VectorEnvironment['resized']
   /** Set for hindsight replay, which also needs the final observations of terminated episodes, and each step's info. */
   readonly keepsTerminal?: true
 }

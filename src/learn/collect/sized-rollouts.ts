@@ -1,6 +1,6 @@
 /**
  * Rollouts whose size may change from one iteration to the next (sizes/sizes.ts). A peer with a part of a rollout steps fewer environments
- * rather than very short fragments. Changing their number recreates the environments and restarts their episodes, so the number rises only
+ * rather than very short fragments. Changing their number restarts their episodes, so the number rises only
  * after a delay.
  */
 import type { Arena } from '../../engines/engine.ts'
@@ -24,8 +24,8 @@ const LEAST_GIVEN = 0.25
 export interface Remaking {
   /** The fewest environments that keep this shard's workers busy. */
   readonly least: number
-  /** Creates `count` environments in place of the previous ones, which the caller has closed. The normalisers are carried over. */
-  make(count: number): TrainingVector
+  /** Creates `count` environments in place of the previous ones, which it closes with `close`. Normalisers and Python workers stay. */
+  make(count: number, close: () => void): TrainingVector
 }
 
 type Options = RolloutOptions & { readonly episodes: Episodes; readonly tempo?: Tempo | undefined }
@@ -82,9 +82,8 @@ export class SizedRollouts {
 
   #remake(count: number): void {
     const { episodes: all, random, environment: first } = this.#whole
-    this.#rollout.dispose()
     all.forget(0, first.count)
-    const made = this.#remaking.make(count)
+    const made = this.#remaking.make(count, () => this.#rollout.dispose())
     // Do not save the state of a reduced set: a resumed learner begins with all environments, which that state would not fit.
     const { saveState: _, ...unsaved } = made
     const episodes: EpisodeRecord = { signs: all.signs, record: (...step) => all.recordFrom(0, ...step) }

@@ -38,6 +38,8 @@ export class Sizer {
   readonly leastEach: number
   /** Whether gossip steps all environments: the user numbers, counts or steps them, they play trials, or they wait side by side. */
   readonly #keepsAll: boolean
+  /** Whether the instances have `{index}` in their arguments. Each may then have other data, so a group's member steps them all too. */
+  readonly #isNumbered: boolean
   readonly #horizon: Horizon
   readonly #runFor: (agents: number) => RunSizes
 
@@ -47,8 +49,9 @@ export class Sizer {
     const { environments = this.run.environments, shards = 1, workers = 1, wholeVectors } = settings.machine ?? {}
     this.layout = { environments, shards }
     this.leastEach = wholeVectors ? environments / shards : Math.max(workers / shards, Number(settings.environment.options.processes) || 1)
-    this.demand = [workers > 1 ? environments : 0, this.leastEach]
-    const isGiven = hasIndex(settings.environment.options) || settings.algorithm.sizing?.given.includes('environments') === true
+    this.#isNumbered = hasIndex(settings.environment.options)
+    this.demand = [workers > 1 ? environments : 0, this.#isNumbered ? environments : this.leastEach]
+    const isGiven = this.#isNumbered || settings.algorithm.sizing?.given.includes('environments') === true
     const isDriven = sourceOf(settings.environment.id).kind === 'program'
     this.#keepsAll = isGiven || isDriven || hasTrials(settings.environment.options) || settings.machine?.step?.waitsTogether === true
     this.#horizon = settings.algorithm
@@ -91,7 +94,13 @@ export class Sizer {
   /** `scheduleAt` is the schedules' position that the members have agreed on. */
   inGroup(share: number, scheduleAt = this.position()[1], growth = 1): IterationSizes {
     const steps = expectedSteps(this.#horizon, this.position()[0], scheduleAt)
-    return sizesInGroup(this.run, this.layout, steps, { share, growth, demand: this.groupDemand, leastEach: this.leastEach })
+    return sizesInGroup(this.run, this.layout, steps, {
+      share,
+      growth,
+      demand: this.groupDemand,
+      leastEach: this.leastEach,
+      keepsAll: this.#isNumbered,
+    })
   }
 
   state(fields: StateFields): void {

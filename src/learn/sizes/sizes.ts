@@ -246,11 +246,13 @@ export interface Membership {
   readonly demand: Demand
   /** The fewest environments that one of this member's shards can step. */
   readonly leastEach: number
+  /** Whether the member steps all the environments that it would step alone. */
+  readonly keepsAll?: boolean
 }
 
 /** The sizes of a member of a group. `fragment` may be fractional, and holds if the member's shards step all their environments. */
 export function sizesInGroup(run: RunSizes, layout: Layout, steps: number, membership: Membership): IterationSizes {
-  const { share, demand, leastEach, growth = 1 } = membership
+  const { share, demand, leastEach, keepsAll = false, growth = 1 } = membership
   const base = baseSizes(run, steps)
   const floor = fragmentFloor(run, base)
   const { usualFragment, shards: mostShards } = sizesAlone(run, layout, steps)
@@ -258,11 +260,11 @@ export function sizesInGroup(run: RunSizes, layout: Layout, steps: number, membe
   const rollout = Math.max(Math.floor(growth * run.environments * base.fragment), Math.floor(demanded) * floor)
   const kept = run.rule !== null ? floor : run.isRecurrent ? usualFragment : Math.min(usualFragment, FLOOR.most)
   const shortFragment = SLOW_FRAGMENT_SHARE * kept
-  const shards = within(Math.floor((share * rollout) / shortFragment / leastEach), 1, mostShards)
+  const shards = keepsAll ? mostShards : within(Math.floor((share * rollout) / shortFragment / leastEach), 1, mostShards)
   const fragment = (share * rollout) / environmentsOf(layout, shards)
   const leastFragment = run.rule === null ? 1 : Math.ceil(shortFragment)
   const dealt = dealing(run, rollout, { ...base, minibatch: Math.ceil(growth * base.minibatch) })
-  return { shards, fragment, usualFragment, shortFragment, leastFragment, ...dealt }
+  return { shards, fragment, usualFragment, shortFragment: keepsAll ? 0 : shortFragment, leastFragment, ...dealt }
 }
 
 /** How many of its `all` environments a shard steps: it halves them while fragments would be short, but keeps `least`. */

@@ -1,6 +1,9 @@
 /** Records one peer's curves and events for the dashboard, and streams updates to the pages that are open. */
+
+import type { Manifest } from '../../wire/manifest.ts'
 import type { PeerStatus } from '../events.ts'
 import { STATUS_EVERY_PERIODS, STREAM_PERIOD_MS } from '../limits.ts'
+import { exchangesOf } from './exchanges.ts'
 import { Curves, Journal, MixMeans, type Point, pointOf, Returns, type TimedEvent } from './history.ts'
 import type { Link, Observed } from './source.ts'
 import type { Streams } from './streams.ts'
@@ -8,6 +11,7 @@ import type { Streams } from './streams.ts'
 /** A status together with the connections between peers. */
 export interface LinkedStatus extends PeerStatus {
   readonly links: readonly Link[]
+  readonly exchanges: readonly Link[]
 }
 
 export class Recorder {
@@ -58,7 +62,9 @@ export class Recorder {
   #linkedStatus(): LinkedStatus {
     const status = this.#observed.status()
     const own = status.peers.filter((peer) => peer.connected).map((peer) => ({ a: status.peer, b: peer.id }))
-    return { ...status, links: this.#observed.links?.() ?? own }
+    const all = this.#observed.links?.()
+    const { partner = 'all' } = (this.#observed.facts.manifest as Partial<Manifest>).averaging ?? {}
+    return { ...status, links: all ?? own, exchanges: all ?? exchangesOf(status, partner) }
   }
 
   close(): void {

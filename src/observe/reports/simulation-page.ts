@@ -113,7 +113,7 @@ function averagingData({ curves, faults, axis }: SimulationReport): ReportData {
 
 /** Whether a fault of this kind is instantaneous. */
 function isMoment(kind: string): boolean {
-  return kind === 'heal' || kind === 'restart' || kind === 'skew'
+  return ['heal', 'restart', 'checkpoint', 'resume', 'skew'].includes(kind)
 }
 
 const MAX_NAMED_PEERS = 4

@@ -184,6 +184,8 @@ export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | u
   switch (event.event) {
     case 'joined':
       return `took over the weights of peer ${shortId(event.from)} at version ${count(event.version)}`
+    case 'caught_up':
+      return `took over the weights of peer ${peerLabel({ id: event.from, name: nameOf(event.from) })}, which was ${count(event.version - event.before)} updates ahead; the former weights are in the data folder as ${event.kept}`
     case 'served':
       return `gave the weights to peer ${shortId(event.peer)}`
     case 'peer':

@@ -12,6 +12,7 @@ import { Sketcher } from '../../average/sketch.ts'
 import { boostsLoop, gossipsChanges } from '../../cooperation/manifest.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { encodedFrameBytes } from '../../wire/frame.ts'
+import type { CatchUp } from '../joining/catch-up.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { relayedPeers } from '../membership/relayed.ts'
 import type { Beside } from './beside.ts'
@@ -23,6 +24,7 @@ import { Gate, type GateOptions } from './gate/gate.ts'
 import { Laggards } from './laggards.ts'
 import { MAX_GOSSIP_FRAME_BYTES, MOST_AUTO_PERIOD_UPDATES, PROGRAM_ROUND_MS } from './limits.ts'
 import { Mixing } from './mixing.ts'
+import { NewSamples } from './new-samples.ts'
 import { type FrameContext, OwnFrames } from './own-frames.ts'
 import { OwnMoves } from './own-moves.ts'
 import { Rounds } from './rounds.ts'
@@ -37,6 +39,7 @@ interface AveragingOptions extends PeerContext, Pick<GateOptions, 'strictQuotas'
   /** The number of peers above which `broadcast` rounds get longer. It applies if the manifest gives none. */
   readonly stretch: number | undefined
   readonly keepDeltas: boolean
+  readonly catchUp: CatchUp | null
   readonly isGuest: (id: PeerId) => boolean
   /** Whether this peer currently uses only its own transitions, in a run where each peer decides whether to share them. */
   readonly collectsAlone: () => boolean
@@ -58,6 +61,7 @@ export class Averaging {
   readonly #consensus: Consensus
   readonly #frames: OwnFrames
   readonly #gate: Gate
+  readonly #samples: NewSamples
   #strategy: RunningStrategy | null = null
   #changes: Changes | null = null
   #rounds: Rounds | null = null
@@ -82,6 +86,7 @@ export class Averaging {
       bounds: { least: 1, most: Math.max(period, MOST_AUTO_PERIOD_UPDATES) },
       onDanger: (relative) => emit(farApart(relative)),
     })
+    this.#samples = new NewSamples(learner.describe())
     this.#frames = new OwnFrames(this.#context)
     this.#gate = new Gate({ ...options, ...this.#context, ownNorm: () => this.#frames.norm })
     this.#scaler = new Scaler({
@@ -99,7 +104,7 @@ export class Averaging {
     const { run, network, authors, keepDeltas, driven, refuse, onFailure, beside } = this.#options
     const { averaging } = run.manifest
     const [frames, consensus, gate, scaler] = [this.#frames, this.#consensus, this.#gate, this.#scaler]
-    const mixing = new Mixing({ ...this.#context, consensus, scaler, peers: () => this.view().length, beside })
+    const mixing = new Mixing({ ...this.#context, consensus, scaler, samples: this.#samples, peers: () => this.view().length, beside })
     const otherMembers = () => beside()?.otherMembers() ?? []
     this.#strategy = strategyNamed(averaging.strategy).start({
       ...this.#context,
@@ -141,6 +146,7 @@ export class Averaging {
         mixing.periodEnded()
         return this.view().every((id) => id === network.id || otherMembers().includes(id))
       },
+      isBehind: () => this.#options.catchUp?.isWaiting === true,
       onAlone: () => scaler.mixed([]),
       ahead: () => (driven ? [] : authors.sample().flatMap((author) => author.ahead ?? [])),
     })
@@ -157,14 +163,26 @@ export class Averaging {
     const applies = manifest.program ? boostsLoop(manifest) && learner.describe().iterates : gossipsChanges(manifest)
     if (this.#changes !== null || !applies) return this.#changes
     learner.setRateFactor(1).catch(onFailure)
-    this.#changes = new Changes({ ...this.#options, ...this.#context, gate: this.#gate, scaler: this.#scaler })
+    this.#changes = new Changes({ ...this.#options, ...this.#context, gate: this.#gate, scaler: this.#scaler, samples: this.#samples })
     this.onAlive()
     return this.#changes
   }
 
-  /** Records the parameters before this peer's first update. */
-  begin(parameters: Float32Array): void {
-    this.#context.moves.begin(parameters)
+  /** Records the replica from which this peer trains. */
+  async begin(): Promise<void> {
+    const snapshot = await this.#options.snapshots.take()
+    this.#context.moves.begin(snapshot.parameters)
+    this.#samples.begin(snapshot)
+  }
+
+  /** Call when the replica has been replaced. What other peers had sent is in the new replica, or does not fit it. */
+  async restart(): Promise<void> {
+    for (const author of this.#options.authors.values()) {
+      author.pending = null
+      author.normalisers = null
+    }
+    await this.#changes?.forget()
+    await this.begin()
   }
 
   /** Runs rounds periodically until the peer stops. */
@@ -255,7 +273,7 @@ export class Averaging {
   #distrust(id: PeerId): void {
     const { authors, clock } = this.#options
     const author = authors.get(id)
-    if (author !== undefined) authors.refuse(author, 'far', clock.now())
+    if (author !== undefined && this.#options.isGuest(id)) authors.refuse(author, 'far', clock.now())
   }
 
   #isThere(id: PeerId): boolean {

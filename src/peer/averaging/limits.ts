@@ -1,10 +1,7 @@
 /** Limits of averaging rounds. */
 
-/**
- * The most peers whose normaliser statistics are merged with ours, and for how long after a peer was last heard its statistics are used.
- */
+/** The most peers whose normaliser statistics are merged with ours. */
 export const MAX_NORMALISER_AUTHORS = 64
-export const NORMALISER_AGE_MS = 600_000
 
 /**
  * The largest parameter frame (a peer's encoded weights) that is gossiped, in bytes. libp2p's gossipsub silently drops anything over 4 MiB.

@@ -14,7 +14,8 @@ import type { PeerContext } from '../membership/context.ts'
 import type { TakenSnapshot } from '../run/snapshots.ts'
 import { type Beside, mostBeside } from './beside.ts'
 import type { Consensus } from './consensus.ts'
-import { MAX_NORMALISER_AUTHORS, MOMENT_REACH, NORMALISER_AGE_MS } from './limits.ts'
+import { MAX_NORMALISER_AUTHORS, MOMENT_REACH } from './limits.ts'
+import type { NewSamples } from './new-samples.ts'
 import type { FrameContext, OwnFrame } from './own-frames.ts'
 import type { Scaler } from './scaler.ts'
 import { lasting } from './statistics.ts'
@@ -42,6 +43,7 @@ export function weighted(moments: Moments | null, draw: number, weight: number):
 interface MixingOptions extends FrameContext {
   readonly consensus: Consensus
   readonly scaler: Scaler
+  readonly samples: NewSamples
   /** The number of peers in the swarm, including this one. */
   readonly peers: () => number
   readonly beside: () => Beside | null
@@ -120,10 +122,10 @@ export class Mixing {
    */
   #mergeNormalisers(own: readonly Normaliser[], mixed: readonly Mixed[]): void {
     if (own.length === 0) return
-    const { authors, clock, learner, onFailure } = this.#options
+    const { authors, samples, learner, onFailure } = this.#options
     for (const { author, normalisers } of mixed)
-      author.normalisers = normalisers.map((theirs, i) => withCount(theirs, Math.min(theirs.count, own[i]!.count)))
-    learner.mergeNormalisers(authors.normalisers(clock.now(), NORMALISER_AGE_MS, MAX_NORMALISER_AUTHORS)).catch(onFailure)
+      author.normalisers = samples.of(author, normalisers).map((theirs, i) => withCount(theirs, Math.min(theirs.count, own[i]!.count)))
+    learner.mergeNormalisers(authors.normalisers(MAX_NORMALISER_AUTHORS)).catch(onFailure)
     for (const { author } of mixed) author.normalisers = lasting(learner.describe(), author.normalisers!)
   }
 }
@@ -136,6 +138,7 @@ export function tellMixed(
 ): void {
   const nowMs = clock.now()
   authors.mixed(author, nowMs)
+  author.mixedBytes += bytes
   emit({
     event: 'mix',
     with: author.id,

@@ -35,6 +35,8 @@ export interface RoundsOptions extends Pick<PeerContext, 'clock' | 'learner' | '
    * average.
    */
   readonly isCovered?: () => boolean
+  /** Whether this peer is about to take another's replica, and so has nothing worth sending. */
+  readonly isBehind?: () => boolean
   /** Called instead of a round if there is no other peer. */
   readonly onAlone: () => Promise<void>
 }
@@ -116,6 +118,7 @@ export class Rounds {
     const { clock, inCompany, isCovered, onAlone, ahead, strategy } = this.#options
     const changes = this.#options.changes?.()
     if (!inCompany()) return changes ? changes.rest() : onAlone()
+    if (this.#options.isBehind?.()) return changes?.forget()
     this.count++
     this.#arrivedAtMs ??= clock.now() + ARRIVING_MS
     this.#shift = nextShift(this.#shift, ahead(), clock.now() < this.#arrivedAtMs)

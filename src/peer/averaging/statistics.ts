@@ -15,7 +15,7 @@ export type Model = Pick<LearnerDescription, 'slices' | 'criticNormaliser'>
 /** Parameters, and the statistics that give the units of their critic. */
 export type Normalised = Pick<Replica, 'parameters' | 'normalisers'>
 
-function isOfCritic({ criticNormaliser: first }: Model, index: number): boolean {
+export function isOfCritic({ criticNormaliser: first }: Model, index: number): boolean {
   return first !== undefined && (index === first || index === first + 1)
 }
 

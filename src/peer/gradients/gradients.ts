@@ -13,6 +13,7 @@ import { MAX_GROUP_PEERS, type MemberStatus } from '../../wire/group/messages.ts
 import type { Exchange } from '../group/exchange.ts'
 import { Group, type StateSummary } from '../group/group.ts'
 import { DEADLINE, GATHERING, MAX_PARAMETERS, PATIENCE, STATE_BYTES_PER_PARAMETER } from '../group/limits.ts'
+import { keepReplaced } from '../joining/replaced.ts'
 import type { Way, WayContext } from '../way.ts'
 import { GroupChoice } from './choice.ts'
 import { agreeOnState, learnInGroup, mixOutsiders } from './iteration.ts'
@@ -195,7 +196,11 @@ export class GradientAveraging extends Group {
       if (!(await this.#stand())) return false
     }
     let expectedMs = this.#setDeadline(exchange)
-    if (cardOf(network.id)!.digest !== tag.digest) this.#counts.groupCopies++
+    if (cardOf(network.id)!.digest !== tag.digest) {
+      this.#counts.groupCopies++
+      // The group does not wait for the disk.
+      if (isNew && !driven) keepReplaced(await this.options.snapshots.take(), this.options.run, this.options).catch(this.options.onFailure)
+    }
     if (!(await agreeOnState(this.options, exchange, this.mailbox))) return false
     if (isNew) {
       // The group's state may have larger rollouts than this peer's had.

@@ -184,7 +184,10 @@ export abstract class Group implements Way, Beside {
   protected report({ otherMembers, bytes }: Exchange): void {
     const { clock, authors, minPeriodMs } = this.options
     const receivedAtMs = clock.now()
-    if (receivedAtMs - this.#reportedAtMs < minPeriodMs) return
+    if (receivedAtMs - this.#reportedAtMs < minPeriodMs) {
+      for (const id of otherMembers) authors.hear(id, receivedAtMs).mixedBytes += bytes.get(id) ?? 0
+      return
+    }
     this.#reportedAtMs = receivedAtMs
     for (const id of otherMembers) {
       const author = authors.hear(id, receivedAtMs)

@@ -35,7 +35,7 @@ export interface Adopted {
   readonly heard: ReadonlyMap<PeerId, Uint8Array>
 }
 
-interface Downloaded extends SketchedSnapshot {
+export interface Downloaded extends SketchedSnapshot {
   readonly replica: Replica
 }
 

@@ -38,6 +38,7 @@ import {
 } from './limits.ts'
 import { replicaRule } from './own-trust.ts'
 import { cannotJoin, programRun } from './program-run.ts'
+import { keepReplaced } from './replaced.ts'
 import { isAnswer, retryJoin } from './retry.ts'
 import { invitedSecret } from './secret.ts'
 import { FAR_SOURCE, farSource, SourceCheck } from './source-check.ts'
@@ -89,9 +90,10 @@ export async function buildRun(
 
 /**
  * Adopts the snapshot of the first peer at `addresses` that is in this run and passes `mayGive`, if that snapshot has more updates than
- * `version`. Returns null if it does not, or if no peer responds. Throws only if `signal` aborts.
+ * `version`. Returns null if it does not, or if no peer responds; the running peer then tries again (catch-up.ts). Throws only if
+ * `signal` aborts.
  */
-export async function catchUp(
+export async function adoptNewer(
   addresses: readonly string[],
   version: number,
   run: Run,
@@ -118,6 +120,7 @@ export async function catchUp(
       warn(FAR_SOURCE, farSource(peer, 'not taken: this peer resumes from its own checkpoint'))
       return null
     }
+    await keepReplaced(await run.learner.snapshot(), run, ports)
     return await adopt(snapshot, run, ports, check)
   } catch (error) {
     signal.throwIfAborted()

@@ -117,3 +117,25 @@ export const BUSY_PATIENCE_MS = 2_000
  * that time it starts and times its environments.
  */
 export const CREATING_MS = 300_000
+
+/** When a replica is far behind another (standings.ts). Versions are counted in the run's averaging periods. */
+export const BEHIND = {
+  /** Averaging closes a smaller gap as fast as a download would. */
+  leastPeriods: 4,
+  /** Without a common past, the gap must also exceed this share of the higher version or `mostPeriods`, because heartbeats are seconds old. */
+  share: 0.1,
+  mostPeriods: 500,
+  /** Unless one side has made this many times the other's updates while they were apart, both count as having learned, and average. */
+  gainTimes: 4,
+  /** One lost heartbeat is no silence. */
+  silentHeartbeats: 2.5,
+  /** A waking peer reads the messages that waited for it within this time. */
+  meetingMs: 5_000,
+  /** A peer that is behind is ignored for at most this long, because guests and earlier releases never take another's replica. */
+  ignoredMs: 30_000,
+  /** The lag at which a slow peer raises its version. It is below `leastPeriods`. */
+  followedPeriods: 2,
+}
+
+/** A peer looks every `lookMs` whether it is behind. Each failed attempt adds `retryMs`, and after `attemptsAlone` the peer averages again. */
+export const CATCH_UP = { lookMs: 250, retryMs: 1_000, longestMs: 30_000, attemptsAlone: 5 }

@@ -1,6 +1,7 @@
 /** Obtains a daemon's run by creating, joining or resuming one, as its settings say. Fails as `createRun`, `joinRun` and `resumeRun` do. */
 
 import { inheritedWeights } from '../../learn/defaults/inherited.ts'
+import { savedRunMs } from '../../learn/state.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
@@ -27,6 +28,7 @@ import { createProgramRun } from './program-run.ts'
 import { requireProposed } from './proposed.ts'
 import { resumeRun } from './resume.ts'
 import { createSecret, knownSecret, storeInvitedSecret } from './secret.ts'
+import { standingOf } from './standings.ts'
 import { type TimeTask, withTimes } from './timed.ts'
 
 interface Obtaining {
@@ -88,7 +90,17 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
     ? joinOrGoOn(choice, context)
     : joinProposed(choice.join, choice.proposed, stored, context))
   if (stored !== null && stored.facts.run !== run.id) warn('run_left', await leftBehind(stored, folder, settings, ports.storage))
-  return { run, joined }
+  if (stored?.facts.run !== run.id || joined === null || !(await isNewer(stored, joined.version, run, context))) return { run, joined }
+  await run.learner.restoreState(stored.state)
+  warn('kept_weights', `The data folder has newer weights of this run than peer ${joined.from}, so this peer continues from its own.`)
+  return { run: { ...run, resumedAtMs: savedRunMs(stored.state) }, joined: null }
+}
+
+/** Whether the peer that was joined, whose replica has `version`, is far behind the stored replica. Only trusted peers' versions compare. */
+async function isNewer({ facts }: Checkpoint, version: number, { id, manifest }: Run, { settings, ports }: Context): Promise<boolean> {
+  if (standingOf({ mine: facts.version, theirs: version }, null, manifest.averaging.period) !== 'behind') return false
+  if (settings.observe || manifest.averaging.strategy === 'none') return false
+  return (await grantedTrust(settings, id, ports.storage)) !== false || (await knownSecret(settings.run, id, ports.storage)) !== null
 }
 
 type Context = Pick<Obtaining, 'settings' | 'ports' | 'folder' | 'signal' | 'warn'>

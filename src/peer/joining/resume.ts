@@ -16,7 +16,7 @@ import { loadCheckpoint } from '../../store/checkpoints.ts'
 import { leadingFetched } from '../../store/hosts.ts'
 import { loadRunAccess } from '../../store/run-access.ts'
 import type { PeerPorts } from '../run/run.ts'
-import { buildRun, catchUp, type ObtainedRun } from './join.ts'
+import { adoptNewer, buildRun, type ObtainedRun } from './join.ts'
 import { grantedTrust, replicaRule } from './own-trust.ts'
 import { knownSecret } from './secret.ts'
 
@@ -58,6 +58,6 @@ export async function resumeRun(
   const resumedAtMs = Math.max(savedRunMs(state), savedRunMs(fetched?.state ?? {}))
   return {
     run: { ...run, resumedAtMs },
-    joined: await catchUp(addresses, (fetched?.facts ?? facts).version, run, ports, signal, warn, mayGive),
+    joined: await adoptNewer(addresses, (fetched?.facts ?? facts).version, run, ports, signal, warn, mayGive),
   }
 }

@@ -18,6 +18,7 @@ import { answerDownload, type Offered, offerOf, refusal } from './offered.ts'
 interface StateServerOptions extends PeerContext {
   /** This peer's current averaging round, and the number of snapshots that it has encoded for averaging. */
   readonly order: () => { readonly epoch: number; readonly sequence: number }
+  readonly onServed?: (peer: PeerId, version: number) => void
 }
 
 /** A copy that one joiner is downloading. */
@@ -113,6 +114,7 @@ export class StateServer {
     if (frozen === undefined || !equalBytes(frozen.offer.body, body)) return refusal('gone')
     this.#frozen.delete(peer)
     this.served++
+    this.#options.onServed?.(peer, frozen.offer.version)
     this.#tellServed(peer, frozen.offer)
     return { kind: 'done' }
   }

@@ -50,11 +50,14 @@ export interface Author {
   experience: Order | null
   /** The number of the last list of returns accepted from the peer. */
   returns: Order | null
+  successes: Order | null
   pending: PendingFrame | null
   /** The normaliser statistics from the peer's last averaged frame, or null if there has been none. */
   normalisers: readonly Normaliser[] | null
   lastMixMs: number | null
   mixes: number
+  /** The bytes of the peer's messages that were averaged in. */
+  mixedBytes: number
   /** Whether the peer has downloaded our weights. */
   served: boolean
   /**
@@ -111,10 +114,12 @@ export class Authors {
         pace: null,
         experience: null,
         returns: null,
+        successes: null,
         pending: null,
         normalisers: null,
         lastMixMs: null,
         mixes: 0,
+        mixedBytes: 0,
         served: false,
         relayed: null,
         proposed: null,
@@ -199,12 +204,11 @@ export class Authors {
     return this.values().some((author) => author.pending !== null && !others.includes(author.id))
   }
 
-  /**
-   * The normaliser statistics of the `limit` most recently heard peers, leaving out those that have been silent for longer than `maxAgeMs`.
-   */
-  normalisers(nowMs: number, maxAgeMs: number, limit: number): (readonly Normaliser[])[] {
-    const fresh = this.values().filter((author) => nowMs - author.heardAtMs <= maxAgeMs)
-    return fresh.flatMap(({ normalisers }) => (normalisers === null ? [] : [normalisers])).slice(-limit)
+  /** The normaliser statistics of the `limit` most recently heard peers. Those of a peer that has left stay, since the replica learned with them. */
+  normalisers(limit: number): (readonly Normaliser[])[] {
+    return this.values()
+      .flatMap(({ normalisers }) => (normalisers === null ? [] : [normalisers]))
+      .slice(-limit)
   }
 
   /** Counts a rejected message from this peer, and lowers its trust score. */

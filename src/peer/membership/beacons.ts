@@ -45,6 +45,8 @@ export interface BeaconsOptions extends PeerContext {
   readonly onState: (author: Author, state: PeerState) => void
   /** Called if a process that started later uses this peer's identity. Other peers then accept only that process's messages. */
   readonly onUsurped: () => void
+  /** Called for each new heartbeat of another peer. */
+  readonly onBeacon?: (author: Author, beacon: Beacon) => void
   /** Called for each heartbeat that this peer publishes. */
   readonly onPublished: (bytes: Uint8Array) => void
 }
@@ -96,7 +98,7 @@ export class Beacons {
       await clock.sleep(dueMs - waitedMs, signal)
       waitedMs = dueMs
     }
-    for (; ownRounds() < dueRounds && waitedMs < jitter * this.#longestMs; waitedMs += CALM_LOOK_MS) await clock.sleep(CALM_LOOK_MS, signal)
+    for (; ownRounds() < dueRounds && waitedMs < jitter * this.longestMs; waitedMs += CALM_LOOK_MS) await clock.sleep(CALM_LOOK_MS, signal)
   }
 
   /** Brings the next heartbeat forward, for example after a new connection, but stays within the rate that other peers accept. */
@@ -146,6 +148,7 @@ export class Beacons {
     author.ahead = Math.min(beacon.epoch, MAX_EPOCH) - this.#options.ownRounds()
     if (beacon.leaving) author.pending = null
     this.setState(author, beacon.leaving ? 'left' : 'alive')
+    this.#options.onBeacon?.(author, beacon)
     return 'accept'
   }
 
@@ -194,7 +197,7 @@ export class Beacons {
   }
 
   /** The longest time between two heartbeats, which applies while a peer makes no rounds. */
-  get #longestMs(): number {
+  get longestMs(): number {
     const { authors, isCalm } = this.#options
     return Math.max(this.periodMs, isCalm ? Math.min(CALM_LONGEST_MS, CALM_LONGEST_PER_PEER_MS * (authors.aliveCount + 1)) : 0)
   }
@@ -251,7 +254,7 @@ export class Beacons {
 
   #markSilent(): void {
     const { authors, clock } = this.#options
-    const limitMs = SILENT_AFTER_PERIODS * this.#longestMs
+    const limitMs = SILENT_AFTER_PERIODS * this.longestMs
     for (const author of authors.alive()) {
       if (clock.now() - author.heardAtMs > limitMs) this.setState(author, 'silent')
     }

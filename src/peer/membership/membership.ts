@@ -19,7 +19,7 @@ import { distinctNames } from './names.ts'
 import { Redialler } from './redial.ts'
 import { Relayed } from './relayed.ts'
 
-interface MembershipOptions extends PeerContext, Pick<BeaconsOptions, 'epoch' | 'ownRounds' | 'onUsurped'> {
+interface MembershipOptions extends PeerContext, Pick<BeaconsOptions, 'epoch' | 'ownRounds' | 'onUsurped' | 'onBeacon'> {
   /** Addresses to keep trying besides those that others announce. */
   readonly knownAddresses: readonly string[]
   /** If absent, this peer neither sends nor reads credentials. */

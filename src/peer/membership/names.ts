@@ -16,3 +16,8 @@ export function distinctNames(names: readonly (readonly [PeerId, string | null])
   for (const [, name] of named) uses.set(name, (uses.get(name) ?? 0) + 1)
   return new Map(named.map(([id, name]) => [id, uses.get(name) === 1 ? name : `${name}-${id.slice(-ID_CHARACTERS)}`]))
 }
+
+/** Puts each known name in the place of the id in "peer ID". Ids in addresses and commands stay. */
+export function withNames(message: string, names: ReadonlyMap<PeerId, string>): string {
+  return message.replace(/(?<=\b[Pp]eer )\w+/g, (id) => names.get(id) ?? id)
+}

@@ -1,6 +1,7 @@
 /**
  * Decides when the run is solved: the last 100 episodes of all trusted peers together reach the threshold, or those of one of them do.
  * Peers gossip their new returns, and also the mean that solved the run, because each receives the returns in a different order.
+ * A success rate is judged in the same way, on a topic of its own, with each episode's `is_success` in the place of its return.
  *
  * A message is a list of little-endian float64: incarnation, sequence, that mean (NaN while unsolved), and the returns.
  */
@@ -17,10 +18,12 @@ import { BEACON_PERIOD_MS, BEACON_PERIOD_PER_PEER_MS, TOTAL_BEACON_RATE } from '
 
 const HEAD_BYTES = 24
 
+type Score = 'returns' | 'successes'
 type Listener = (solved: NonNullable<Progress['solved']>) => void
 
 export class Solved {
   readonly #context: PeerContext
+  readonly #score: Score
   readonly #threshold: number | null
   /** False in an observer, and where the replicas are meant to differ, so that one's returns say nothing of another's. */
   readonly #pools: boolean
@@ -31,23 +34,27 @@ export class Solved {
   #othersMean: number | undefined
   /** A peer without a threshold reports its returns only once another peer does. */
   #isWanted: boolean
+  /** The episodes from before this start, which alone do not meet a success rate again. */
+  readonly #firstEpisodes: number
   #reported = 0
   #sequence = 0
   #dueAtMs = 0
 
-  constructor(context: PeerContext, threshold: number | null = null) {
+  constructor(context: PeerContext, threshold: number | null = null, score: Score = 'returns') {
+    this.#score = score
     const { search, averaging } = context.run.manifest
     this.#context = context
     this.#threshold = threshold
     this.#pools = !context.observing && search === undefined && averaging.strategy !== 'none'
     this.#window = new Episodes(0, threshold)
+    this.#firstEpisodes = context.learner.progress().episodes
     this.#isWanted = threshold !== null
   }
 
   /** The returned function stops watching the learner. */
   watch(): () => void {
     const { network, run, learner, clock, onFailure } = this.#context
-    network.subscribe(returnsTopic(run.id), HEAD_BYTES + 8 * EPISODE_WINDOW, (author, bytes) => this.#receive(author, bytes))
+    network.subscribe(returnsTopic(run.id, this.#score), HEAD_BYTES + 8 * EPISODE_WINDOW, (author, bytes) => this.#receive(author, bytes))
     return learner.onProgress((progress) => {
       this.#judge(progress)
       if (clock.now() >= this.#dueAtMs && this.#isHeard) this.#report(progress).catch(onFailure)
@@ -64,14 +71,22 @@ export class Solved {
     return this.#pools && this.#isWanted && this.#context.trusted.alive().length > 0
   }
 
-  #judge({ solved, steps }: Progress): void {
+  #judge(progress: Progress): void {
+    const { steps } = progress
     if (this.#solved === null) {
       const returnMean = this.#window.solved?.returnMean ?? this.#othersMean
-      this.#solved = solved ?? (returnMean === undefined || steps === 0 ? null : { steps, returnMean })
+      this.#solved = this.#ownVerdict(progress) ?? (returnMean === undefined || steps === 0 ? null : { steps, returnMean })
       if (this.#solved === null) return
       if (this.#isHeard) this.#publish([]).catch(this.#context.onFailure)
     }
     for (const listener of this.#listeners) listener(this.#solved)
+  }
+
+  #ownVerdict({ solved, steps, episodes, successes }: Progress): Progress['solved'] {
+    if (this.#score === 'returns') return solved
+    const returnMean = (successes?.count ?? 0) / EPISODE_WINDOW
+    const isFresh = episodes >= EPISODE_WINDOW && episodes > this.#firstEpisodes
+    return isFresh && this.#threshold !== null && returnMean >= this.#threshold ? { steps, returnMean } : null
   }
 
   async #report({ recent }: Progress): Promise<void> {
@@ -81,7 +96,7 @@ export class Solved {
     // The learner has emptied its window, because its environment has changed.
     if (recorded < this.#reported) this.#window.clear()
     const length = Math.min(EPISODE_WINDOW, recorded < this.#reported ? recorded : recorded - this.#reported)
-    const returns = Array.from({ length }, (_, i) => recent!.returns[(recorded - length + i) % EPISODE_WINDOW]!)
+    const returns = Array.from({ length }, (_, i) => recent![this.#score]?.[(recorded - length + i) % EPISODE_WINDOW] ?? 0)
     this.#reported = recorded
     await this.#publish(returns)
     this.#count(returns)
@@ -91,7 +106,7 @@ export class Solved {
     const { network, run, incarnation } = this.#context
     const writer = new Writer(HEAD_BYTES + 8 * returns.length)
     for (const value of [incarnation, ++this.#sequence, this.#solved?.returnMean ?? Number.NaN, ...returns]) writer.f64(value)
-    await network.publish(returnsTopic(run.id), writer.bytes)
+    await network.publish(returnsTopic(run.id, this.#score), writer.bytes)
   }
 
   #receive(id: PeerId, bytes: Uint8Array): Verdict {
@@ -104,8 +119,8 @@ export class Solved {
     const [incarnation = 0, sequence = 0, mean = 0, ...returns] = Array.from({ length: bytes.length / 8 }, (_, i) =>
       view.getFloat64(8 * i, true),
     )
-    if (!isNewer({ incarnation, sequence }, author.returns)) return 'ignore'
-    author.returns = { incarnation, sequence }
+    if (!isNewer({ incarnation, sequence }, author[this.#score])) return 'ignore'
+    author[this.#score] = { incarnation, sequence }
     this.#isWanted = true
     if (this.#threshold !== null && Number.isFinite(mean) && mean >= this.#threshold && trusted.may(id, 'give', 'totals'))
       this.#othersMean = mean

@@ -8,9 +8,9 @@ import type { Beacon } from '../../wire/beacon.ts'
 import type { Author, Authors, Pace } from './authors.ts'
 import { PACE_FADING } from './limits.ts'
 
-/** Updates a peer's speed estimate with its new heartbeat. The estimate starts again if the peer has restarted. */
-export function paceAfter({ pace, beacon: last }: Pick<Author, 'pace' | 'beacon'>, beacon: Beacon, atMs: number): Pace {
-  if (pace === null || last?.incarnation !== beacon.incarnation) return { atMs, steps: 0, tookMs: 0 }
+/** Updates a peer's speed estimate with its new heartbeat. The estimate starts again if the peer has restarted or was silent. */
+export function paceAfter({ pace, state, beacon: last }: Pick<Author, 'pace' | 'state' | 'beacon'>, beacon: Beacon, atMs: number): Pace {
+  if (pace === null || state === 'silent' || last?.incarnation !== beacon.incarnation) return { atMs, steps: 0, tookMs: 0 }
   return {
     atMs,
     steps: PACE_FADING * pace.steps + Math.max(0, beacon.steps - last.steps),
@@ -26,12 +26,18 @@ export function swarmTotals(own: SwarmTotals, trusted: StepsByPeer, authors: Aut
   let { steps, stepsPerSecond } = own
   for (const made of Object.values(trusted)) steps += made
   for (const author of authors.values()) {
-    const { state, beacon, pace } = author
+    const { state, beacon } = author
     if (beacon === null || state === 'banned' || authors.isMuted(author, nowMs)) continue
     if (!(author.id in trusted)) steps += beacon.steps
-    if (state === 'alive' && pace !== null && pace.tookMs > 0) stepsPerSecond = (stepsPerSecond ?? 0) + (1_000 * pace.steps) / pace.tookMs
+    const speed = speedOf(author)
+    if (speed !== null) stepsPerSecond = (stepsPerSecond ?? 0) + speed
   }
   return { steps, stepsPerSecond: stepsPerSecond === null ? null : roundedRate(stepsPerSecond) }
+}
+
+/** A live peer's steps per second, or null if they are unknown. */
+export function speedOf({ state, pace }: Author): number | null {
+  return state === 'alive' && pace !== null && pace.tookMs > 0 ? (1_000 * pace.steps) / pace.tookMs : null
 }
 
 /** Rounds to an integer, or to one decimal below 10. */

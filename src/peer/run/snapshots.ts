@@ -20,6 +20,8 @@ export class Snapshots {
   /** The snapshots that `recent` has handed out for reuse. Its callers may keep them, so their memory is never recycled. */
   readonly #shared = new WeakSet<TakenSnapshot>()
   #isLatestReleased = false
+  /** The replica's updates that this peer did not make. */
+  #othersUpdates = 0
 
   constructor(learner: Learner, clock: Clock) {
     this.#learner = learner
@@ -29,6 +31,16 @@ export class Snapshots {
   /** The update count of the last snapshot taken, however old it is. */
   get latest(): Pick<TakenSnapshot, 'version'> | null {
     return this.#latest
+  }
+
+  /** The replica's present version, to within an iteration. */
+  get version(): number {
+    return this.#othersUpdates + this.#learner.progress().updates
+  }
+
+  raiseVersion(version: number): Promise<void> {
+    this.#othersUpdates += version - this.version
+    return this.#learner.raiseVersion(version)
   }
 
   /** A copy of the replica, taken after all earlier averaging steps have been applied. */
@@ -47,6 +59,7 @@ export class Snapshots {
         takenAtMs: this.#clock.now(),
       }
       this.#latest = taken
+      this.#othersUpdates = taken.version - this.#learner.progress().updates
       return taken
     })
   }

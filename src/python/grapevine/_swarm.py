@@ -174,6 +174,7 @@ class Swarm:
         self._data_dir, self._named = data_dir, data_dir is not None
         #: Id of the run, once it is known.
         self._run: str | None = None
+        self._has_joined = False
         self._due = 0.0
         #: When `updated` was called last, and the seconds that this exchange with the daemon has taken so far.
         self._called, self._spent = -math.inf, 0.0
@@ -434,6 +435,7 @@ class Swarm:
         elif "ready" in message:
             ready = message["ready"]
             self._run = ready["run"]
+            self._has_joined = ready.get("joined", False)
             self.address = ready["addresses"][0] if ready["addresses"] else ""
             self.invitation, self.dashboard, self._data_dir = ready["invitation"], ready["dashboard"], ready["dataDir"]
         elif "stopped" in message:

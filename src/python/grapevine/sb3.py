@@ -17,6 +17,7 @@ import copy
 import math
 import operator
 import threading
+import zlib
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
@@ -84,14 +85,14 @@ class Swarm(BaseCallback):
         self._updates, self._steps = self.model._n_updates, self.num_timesteps
         self._returns: list[float] = []
         self._infos: list[dict[str, float]] = []
-        if _launched.rank() > 0 and not self._is_reused:
-            self._reseed()
-        elif self.verbose > 0 and not self._is_reused:
+        if (_launched.rank() > 0 or self.swarm._has_joined) and not self._is_reused:
+            self._reseed(0 if _launched.rank() > 0 else zlib.crc32(self.swarm.address.encode()))
+        if _launched.rank() == 0 and self.verbose > 0 and not self._is_reused:
             print(_introduced(self.swarm))
 
-    def _reseed(self) -> None:
+    def _reseed(self, salt: int) -> None:
         """Copies of a script with one seed would play the same episodes. Environments take a seed at their next reset."""
-        self.model.set_random_seed(_launched.own_seed(int(np.random.randint(2**31))))
+        self.model.set_random_seed(_launched.own_seed(salt + int(np.random.randint(2**31))))
         self.model._last_obs = self.training_env.reset()  # type: ignore[assignment]
         self.model._last_episode_starts = np.ones(self.training_env.num_envs, dtype=bool)
         if self.model._vec_normalize_env is not None:

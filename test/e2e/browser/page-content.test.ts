@@ -109,7 +109,7 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
       }),
     }))
     assert.deepEqual(await texts(page, '.lead .head p'), ['0.947', '87.5%'])
-    const [, , unnamed] = await texts(page, '#peers .name')
+    const [, , , unnamed] = await texts(page, '#peers .name')
     assert.match(unnamed!, /^\.\.\w{8}$/)
     assert.deepEqual(await texts(page, '#returns .names span'), [
       'atlas (this peer) 0.947',

@@ -148,7 +148,7 @@ describe('the page', { skip: skipWithoutBrowser }, () => {
 
   test('the swarm is drawn, and every peer is a row', async () => {
     await changes(() => pixels('#swarm'))
-    assert.equal(await page.locator('#peers tr').count(), PEERS)
+    assert.equal(await page.locator('#peers tr').count(), 1 + PEERS)
     assert.match((await page.textContent('#peers')) ?? '', /digest 2/)
   })
 
@@ -165,7 +165,7 @@ describe('the page', { skip: skipWithoutBrowser }, () => {
   })
 
   test('without the token nothing is banned; with it, by keyboard alone, it is', async () => {
-    const row = page.locator('#peers tr').first()
+    const row = page.locator('#peers tr').nth(1)
     await row.locator('button').focus()
     await page.keyboard.press('Enter')
     await page.waitForSelector('#ask-dialog[open]')

@@ -26,6 +26,25 @@ function makeOwn(context: TestContext, name: string, rows = 2) {
 }
 
 describe('Gymnasium', { skip: withoutGymnasium() }, () => {
+  test('running workers step fewer environments, and then all again', (context) => {
+    let env = makeVectorEnv('gym:CartPole-v1', 4, { processes: 2 })
+    context.after(() => env.close())
+    const play = () => {
+      const out = buffers(env.count, 4)
+      env.reset(5, out.observations)
+      for (let step = 0; step < 30; step++) env.step(new Int32Array(env.count).fill(1), out)
+      return [...out.observations]
+    }
+    const all = play()
+    const workers = children()
+    for (const expected of [[...all.slice(0, 4), ...all.slice(8, 12)], all]) {
+      const before = env
+      env = before.resized!(expected.length / 4)!
+      before.close()
+      assert.deepEqual([play(), children()], [expected, workers])
+    }
+  })
+
   test('an environment that draws nothing says why there is no picture', (context) => {
     const env = makeVectorEnv('gym:Integers-v0', 1, { ...ownEnvironments(), render_mode: 'rgb_array' })
     context.after(() => env.close())

@@ -27,6 +27,7 @@ const SECOND_LINE = /** @type {const} */ ({ colour: '--muted', dash: 'dotted' })
 const DRAW_MS = 100
 /** Beyond, every second of the older points goes; a reload shows the daemon's. */
 const MOST_POINTS = 4_000
+const MOST_MARKS = 200
 
 const axisChoice = /** @type {HTMLSelectElement} */ (byId('curves-axis'))
 const smoothing = /** @type {HTMLInputElement} */ (byId('curves-smoothing'))
@@ -36,6 +37,8 @@ export class Curves {
   /** @type {Point[]} */
   #points = []
   #returns = new Returns()
+  /** @type {import('./absences.js').Mark[]} */
+  #marks = []
   #self = ''
   #inEvalEnv = false
   /** @type {readonly Chart[]} */
@@ -85,6 +88,14 @@ export class Curves {
     // In tenths of a second, like the daemon's.
     this.#returns.add(standing, Math.round(10 * last.seconds) / 10)
     this.#later(['returns'])
+  }
+
+  /** Marks where peers came and left. @param {readonly import('../history.ts').TimedEvent[]} events */
+  mark(events) {
+    for (const { event, seconds } of events)
+      if (event.event === 'peer' && event.state !== 'connecting')
+        this.#marks.push({ seconds, colour: peerLook(event.id).colour, hasCome: event.state === 'alive' })
+    this.#marks = this.#marks.slice(-MOST_MARKS)
   }
 
   /** The last value of a statistic. @param {string} key */
@@ -144,7 +155,7 @@ export class Curves {
     /** @type {Chart} */
     const returns = {
       place: 'returns',
-      question: { title: 'Mean return of each peer', scale: 'linear', lines: peers, show: mean },
+      question: { title: 'Mean return of each peer', scale: 'linear', lines: peers, show: mean, marks: () => this.#marks },
       table: (axis, smoothed) => this.#returns.table(axis, smoothed),
     }
     const own = [{ name: peerLabel(this.#self), ...peerLook(this.#self) }]

@@ -75,6 +75,8 @@ function describe(event) {
       return event.addresses.join(' ')
     case 'joined':
       return `took over the weights of ${peerLabel(event.from)} at version ${event.version}`
+    case 'caught_up':
+      return `took over the weights of ${peerLabel(event.from)}, which was ${count(event.version - event.before)} updates ahead`
     case 'served':
       return `gave the weights to ${peerLabel(event.peer)}`
     case 'peer':

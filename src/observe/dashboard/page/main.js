@@ -44,6 +44,7 @@ async function begin() {
     if (standing.search !== undefined) search ??= new (await import('./search/panel.js')).SearchPanel(curves)
     curves.start(points, returns, standing.peer)
     events.start(journal)
+    curves.mark(journal)
     show(standing)
     showFacts('manifest', facts.manifest)
     showFacts('settings', facts.settings)
@@ -64,6 +65,7 @@ async function begin() {
 /** @param {TimedEvent[]} list */
 function take(list) {
   events.add(list)
+  curves.mark(list)
   for (const { event } of list) {
     if (event.event === 'mix') swarm.mixed(event.with)
     if (event.event === 'warning' || event.event === 'error') notice(event.message)
@@ -99,7 +101,7 @@ function show(standing) {
   swarm.show(standing)
   curves.show(standing)
   if (standing.search !== undefined) void search?.show(standing.search)
-  table.show(standing.peers, commands.includes('ban'))
+  table.show(standing, commands.includes('ban'))
   showState()
 }
 

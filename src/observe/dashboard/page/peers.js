@@ -1,13 +1,22 @@
-/** The table of the other peers. Rows stay where they are, so that a button keeps the keyboard's focus. */
-import { ago, byId, compact, count, element, mean, write } from './format.js'
-import { peerLabel, peerLook } from './names.js'
+/** The table of all peers, present or gone, and what they gain over one. Rows stay where they are, so that a button keeps the focus. */
+import { ago, byId, compact, element, mean, percent, write } from './format.js'
+import { inOrder, peerLabel, peerLook } from './names.js'
 import { lineMark } from './plot.js'
 
-/** @typedef {import('../recorder.ts').LinkedStatus['peers'][number]} Peer */
+/** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
+/** @typedef {LinkedStatus['peers'][number]} Heard */
+/** @typedef {{ name: string, state: string, steps: number, speed: number | null, returnMean: number | null, heard?: Heard }} Row */
+
+/** The captions of the figures. On a narrow screen, each stands above its figure. */
+const FIGURES = ['Steps/s', 'Steps', 'Share', 'Return', 'Traffic', 'Contributed']
+/** Traffic is a mean over at least this many seconds, because messages come in rounds. */
+const TRAFFIC_SECONDS = 3
 
 export class PeerTable {
   /** @type {Map<string, { row: HTMLElement, texts: HTMLElement[], dot: HTMLElement, ban: HTMLElement }>} */
   #rows = new Map()
+  /** @type {Map<string, { seconds: number, bytes: number, text: string }>} */
+  #traffic = new Map()
   #ban
 
   /** @param {(id: string) => void} ban */
@@ -15,63 +24,121 @@ export class PeerTable {
     this.#ban = ban
   }
 
-  /** @param {readonly Peer[]} peers @param {boolean} bans whether the daemon takes that command */
-  show(peers, bans) {
-    for (const peer of peers) {
-      const { texts, dot, ban } = this.#rows.get(peer.id) ?? this.#add(peer.id)
-      const cells = cellsOf(peer)
+  /** @param {LinkedStatus} status @param {boolean} bans whether the daemon takes that command */
+  show(status, bans) {
+    const rows = rowsOf(status)
+    const total = [...rows.values()].reduce((sum, { steps }) => sum + steps, 0) || 1
+    byId('peers-card').hidden = [...rows.keys()].every((id) => id === status.peer)
+    showGain([...rows.values()], (rows.get(status.peer)?.steps ?? 0) / total)
+    for (const id of inOrder(rows.keys())) {
+      const { name, state, steps, speed, returnMean, heard } = /** @type {Row} */ (rows.get(id))
+      const { texts, dot, ban } = this.#rows.get(id) ?? this.#add(id)
+      const traffic = this.#trafficOf(id, id === status.peer && !status.stopped ? status.counters.bytesOut : heard?.mixedBytes)
+      const figures = [compact(speed), compact(steps), percent(steps / total), mean(returnMean), traffic, ago(heard?.mixedSecondsAgo ?? null)]
+      const cells = [name, state, ...figures, heard ? remarksOn(heard) : '']
       for (const [i, text] of texts.entries()) write(text, cells[i] ?? '')
-      dot.className = `dot ${peer.state}`
-      ban.hidden = !bans || peer.state === 'banned'
-      ban.setAttribute('aria-label', `Ban ${peerLabel(peer.id)}`)
+      dot.className = `dot ${state}`
+      ban.hidden = !bans || heard === undefined || state === 'banned'
+      ban.setAttribute('aria-label', `Ban ${name}`)
     }
-    const ids = new Set(peers.map((peer) => peer.id))
     for (const [id, { row }] of this.#rows) {
-      if (ids.has(id)) continue
+      if (rows.has(id)) continue
       row.remove()
       this.#rows.delete(id)
+      this.#traffic.delete(id)
     }
+  }
+
+  /** @param {string} id @param {number | undefined} bytes */
+  #trafficOf(id, bytes) {
+    if (bytes === undefined) return '–'
+    const seconds = performance.now() / 1_000
+    let last = this.#traffic.get(id) ?? { seconds, bytes, text: '–' }
+    if (seconds - last.seconds >= TRAFFIC_SECONDS)
+      last = { seconds, bytes, text: `${compact(Math.max(0, bytes - last.bytes) / (seconds - last.seconds)).replace(/[kMG]?$/, ' $&')}B/s` }
+    this.#traffic.set(id, last)
+    return last.text
   }
 
   /** @param {string} id */
   #add(id) {
     const row = document.createElement('tr')
-    const [name, state, dot] = [element('span', 'name'), element('span'), element('span', 'dot')]
+    const name = element('span', 'name')
+    const state = element('span')
+    const dot = element('span', 'dot')
     name.title = id
     row.insertCell().append(lineMark(peerLook(id)), name)
     row.insertCell().append(dot, state)
-    const cells = ['number', 'number', 'number', 'number', '', ''].map((kind) => row.appendChild(element('td', kind)))
+    const figures = FIGURES.map((caption) => {
+      const cell = row.appendChild(element('td', 'number'))
+      cell.dataset.caption = caption
+      return cell
+    })
+    const remarks = row.appendChild(element('td', 'remarks'))
     const ban = element('button', 'small danger', 'Ban')
     ban.addEventListener('click', () => this.#ban(id))
     row.insertCell().append(ban)
     byId('peers').append(row)
-    const made = { row, texts: [name, state, ...cells], dot, ban }
+    const made = { row, texts: [name, state, ...figures, remarks], dot, ban }
     this.#rows.set(id, made)
     return made
   }
 }
 
-/** @param {import('../recorder.ts').LinkedStatus} standing */
+/** One row for each peer, from the run's records and from heartbeats. @param {LinkedStatus} status */
+function rowsOf({ peer, peers, contributions = [], stopped, observing, paused, steps, stepsPerSecond, returnMean }) {
+  /** @type {Map<string, Row>} */
+  const rows = new Map()
+  for (const { id, name, state, ...figures } of contributions)
+    rows.set(id ?? name ?? '', {
+      ...figures,
+      name: (id !== peer && name) || peerLabel(id ?? ''),
+      state: state === 'unknown' ? 'not heard' : state,
+      speed: null,
+    })
+  if (stopped) return rows
+  const ownState = observing ? 'observing' : paused ? 'paused' : 'running'
+  rows.set(peer, { name: peerLabel(peer), state: ownState, steps, speed: stepsPerSecond, returnMean })
+  for (const heard of peers) {
+    const known = rows.get(heard.id)
+    rows.set(heard.id, {
+      heard,
+      name: peerLabel(heard.id),
+      state: known?.state === 'failed' || known?.state === 'frozen' ? known.state : stateOf(heard),
+      steps: heard.state === 'banned' || heard.muted ? (known?.steps ?? 0) : (heard.steps ?? known?.steps ?? 0),
+      speed: heard.stepsPerSecond ?? null,
+      returnMean: heard.returnMean ?? known?.returnMean ?? null,
+    })
+  }
+  return rows
+}
+
+/** @param {Heard} heard */
+function stateOf({ state, muted, observing, paused }) {
+  if (state !== 'alive') return state
+  return muted ? 'muted' : observing ? 'observing' : paused ? 'paused' : 'running'
+}
+
+/** @param {Heard} heard */
+function remarksOn({ trusted, trust, causes }) {
+  const refusals = Object.entries(causes).map(([code, times]) => `${code} ${times}`)
+  return [...(trusted === false ? ['untrusted'] : []), ...(trust >= 0.995 ? [] : [`trust ${trust.toFixed(2)}`]), ...refusals].join(', ')
+}
+
+/** @param {readonly Row[]} rows @param {number} ownShare */
+function showGain(rows, ownShare) {
+  const speeds = rows.flatMap(({ state, speed }) => (state === 'running' && speed ? speed : []))
+  const times = speeds.reduce((sum, speed) => sum + speed, 0) / Math.max(...speeds)
+  const isSwarm = speeds.length > 1
+  const others = ownShare === 0 ? 'This machine has not trained.' : `The other peers made ${percent(1 - ownShare)} of the run's steps.`
+  write(byId('peers-gain'), isSwarm ? `${speeds.length} peers make ${times.toFixed(1)} times the steps of the fastest one` : '')
+  write(byId('peers-about'), isSwarm ? `This counts steps per second; learning usually gains less. ${others}` : others)
+}
+
+/** @param {LinkedStatus} status */
 export function showFailed({ launched = [] }) {
   const lines = launched.filter(({ state }) => state === 'failed').map(({ name, cause = 'failed' }) => `${name}: ${cause}`)
   const list = byId('failed-peers')
   byId('failed').hidden = lines.length === 0
   if (list.textContent !== lines.join('')) list.replaceChildren(...lines.map((line) => element('li', '', line)))
-}
-
-/** @param {Peer} peer */
-function cellsOf(peer) {
-  const trusted = peer.trusted === undefined ? [] : [peer.trusted ? 'trusted' : 'untrusted']
-  const score = peer.trust >= 0.995 ? [] : [`trust ${peer.trust.toFixed(2)}${peer.muted ? ', muted' : ''}`]
-  const causes = Object.entries(peer.causes).map(([code, times]) => `${code} ${times}`)
-  return [
-    peerLabel(peer.id),
-    peer.observing && peer.state === 'alive' ? 'observing' : peer.state,
-    mean(peer.returnMean),
-    compact(peer.steps),
-    compact(peer.version),
-    count(peer.mixes),
-    ago(peer.mixedSecondsAgo),
-    [...trusted, ...score, ...causes].join(', ') || '–',
-  ]
 }

@@ -1,4 +1,5 @@
 /** One plot: its lines, and for each the value under the cursor, or the latest. */
+import { drawMarks, gapsOf } from './absences.js'
 import { clock, colour, element, mark, percent, short, write } from './format.js'
 import uPlot from './uplot.js'
 
@@ -8,7 +9,7 @@ import uPlot from './uplot.js'
  * `colour`: a variable of the style sheet. A plot's only line needs no name. `stepped`: a value holds until the next.
  * @typedef {{ name: string, colour: string, dash?: keyof typeof DASHES, width?: number, stepped?: boolean }} Line
  */
-/** @typedef {{ title: string, scale: keyof typeof SCALES, lines: readonly Line[], show?: (value: number | null | undefined) => string }} Question */
+/** @typedef {{ title: string, scale: keyof typeof SCALES, lines: readonly Line[], show?: (value: number | null | undefined) => string, marks?: () => readonly import('./absences.js').Mark[] }} Question */
 /** x, and for each line its value there. @typedef {readonly [readonly number[], ...(readonly (number | null | undefined)[])[]]} Table */
 
 /** Distances between two marks of the time axis, seconds. */
@@ -102,7 +103,7 @@ export class Plot {
   #options() {
     const look = { stroke: colour('--muted'), grid: { stroke: colour('--line'), width: 1 }, ticks: { show: false }, font: '11px system-ui' }
     const time = this.#axis === 'time'
-    const { scale, lines } = this.#question
+    const { scale, lines, marks } = this.#question
     return {
       ...this.#size(),
       legend: { show: false },
@@ -120,6 +121,7 @@ export class Plot {
       },
       hooks: {
         setCursor: [(plot) => this.#tell(plot.cursor.idx ?? null)],
+        draw: [(plot) => time && marks && drawMarks(plot, marks())],
         setSelect: [(plot) => this.#dragged(plot)],
       },
       padding: [8, 14, 0, 0],
@@ -142,7 +144,8 @@ export class Plot {
         ...lines.map(({ colour: name, dash = 'solid', width = 1.8, stepped }) => ({
           ...(stepped && uPlot.paths.stepped && { paths: uPlot.paths.stepped({ align: 1 }) }),
           ...{ stroke: colour(name), width, dash: DASHES[dash].map((pixels) => pixels * devicePixelRatio) },
-          ...{ spanGaps: true, points: { show: isOneValue, fill: colour(name) } },
+          ...(time && !stepped ? { gaps: gapsOf } : { spanGaps: true }),
+          points: { show: isOneValue, fill: colour(name) },
         })),
       ],
     }

@@ -1,5 +1,5 @@
 /**
- * The swarm as a picture: peers on a ring in the colours of their curves, hollow unless alive, a line for each connection, and a spark for each mix from its author to the
+ * The swarm as a picture: peers on a ring in the colours of their curves, hollow unless alive, a line between peers that exchange, and a spark for each mix from its author to the
  * peer that mixed it. It draws only while something moves or has changed.
  */
 import { byId, colour } from './format.js'
@@ -81,7 +81,7 @@ export class Swarm {
     pen.strokeStyle = palette.line
     pen.lineWidth = 1.5
     pen.beginPath()
-    for (const { a, b } of this.#standing.links) {
+    for (const { a, b } of this.#standing.exchanges) {
       const [from, to] = [this.#nodes.get(a), this.#nodes.get(b)]
       if (from === undefined || to === undefined) continue
       pen.moveTo(from.x, from.y)

@@ -1,6 +1,5 @@
-/** The run as a whole: its summary, and what each trusted peer has contributed, whether that peer is running or has finished. */
-import { byId, compact, element, mean, percent, write } from './format.js'
-import { peerLabel } from './names.js'
+/** The run as a whole: its summary, return and state. */
+import { byId, element, write } from './format.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
 
@@ -18,11 +17,11 @@ export function returnOfRun({ contributions = [], returnMean }) {
 }
 
 /** What the run is doing if this peer does not train, or null if it does. @param {LinkedStatus} standing */
-export function stateOfOthers({ stopped, observing, contributions, summary }) {
+export function stateOfOthers({ stopped, observing, contributions, summary, launched }) {
   if (!stopped && !(observing && contributions)) return null
   const states = (contributions ?? []).map(({ state }) => state)
   if (states.includes('running')) return observing && !stopped ? 'following, not learning' : 'training on other machines'
-  if (states.includes('unknown')) return 'unknown'
+  if (states.includes('unknown') && (launched || !summary?.reason)) return 'unknown'
   if (states.includes('frozen')) return 'frozen'
   return (summary?.reason ? summary.reason === 'failed' : states.includes('failed')) ? 'failed' : 'finished'
 }
@@ -31,37 +30,11 @@ export function stateOfOthers({ stopped, observing, contributions, summary }) {
 export function showWholeRun({ summary, contributions, peer, stopped }) {
   byId('tile-rate').parentElement?.toggleAttribute('hidden', stopped === true)
   byId('summary').hidden = summary === undefined
-  replace('summary-lines', summary?.lines ?? [], (line) => element('p', '', line))
+  const lines = summary?.lines ?? []
+  // Unchanged text is not replaced, so that a selection stays.
+  if (byId('summary-lines').textContent !== lines.join('')) byId('summary-lines').replaceChildren(...lines.map((line) => element('p', '', line)))
   byId('evaluation-card').hidden = !summary?.inEvalEnv
   if (summary?.inEvalEnv) write(byId('returns-title'), 'Training return')
-  byId('contributions').hidden = contributions === undefined
-  if (contributions === undefined) return
-  const total = Math.max(
-    1,
-    contributions.reduce((sum, { steps }) => sum + steps, 0),
-  )
-  const own = contributions.find(({ id }) => id === peer)?.steps ?? 0
-  const others = `The other peers made ${percent(1 - own / total)} of the run's steps.`
-  write(byId('contributions-about'), own === 0 ? 'This machine has not trained.' : others)
-  if (stopped && own === 0) write(byId('training-title'), 'Training of the peer with the most steps')
-  const rows = contributions.map(({ id, name, state, steps, returnMean }) => [
-    id === null || id !== peer ? (name ?? peerLabel(id ?? '')) : peerLabel(id),
-    state,
-    mean(returnMean),
-    compact(steps),
-    percent(steps / total),
-  ])
-  replace('contributions-rows', rows, (cells) => {
-    const row = element('tr')
-    row.append(...cells.map((text, i) => element('td', i > 1 ? 'number' : '', text)))
-    return row
-  })
-}
-
-/**
- * Replaces the children of `id`, unless their text is unchanged, so that a selection stays.
- * @template {string | string[]} Item @param {string} id @param {readonly Item[]} items @param {(item: Item) => HTMLElement} make
- */
-function replace(id, items, make) {
-  if (byId(id).textContent !== items.flat().join('')) byId(id).replaceChildren(...items.map(make))
+  if (stopped && contributions && !contributions.find(({ id }) => id === peer)?.steps)
+    write(byId('training-title'), 'Training of the peer with the most steps')
 }

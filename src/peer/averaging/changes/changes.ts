@@ -21,8 +21,9 @@ import type { Author } from '../../membership/authors.ts'
 import type { TakenSnapshot } from '../../run/snapshots.ts'
 import type { Beside } from '../beside.ts'
 import type { Gate } from '../gate/gate.ts'
-import { MAX_GOSSIP_FRAME_BYTES, MAX_NORMALISER_AUTHORS, NORMALISER_AGE_MS } from '../limits.ts'
+import { MAX_GOSSIP_FRAME_BYTES, MAX_NORMALISER_AUTHORS } from '../limits.ts'
 import { type Mixed, tellMixed } from '../mixing.ts'
+import type { NewSamples } from '../new-samples.ts'
 import type { Scaler } from '../scaler.ts'
 import { bounded, convertCritic, lasting, withCritics } from '../statistics.ts'
 import { Blocks, pieceOf } from './blocks.ts'
@@ -34,6 +35,7 @@ import { Traffic } from './traffic.ts'
 interface ChangesOptions extends DividerOptions {
   readonly gate: Gate
   readonly scaler: Scaler
+  readonly samples: NewSamples
   readonly beside: () => Beside | null
   readonly isGuest: (id: PeerId) => boolean
 }
@@ -44,6 +46,8 @@ type Arrival = Omit<Mixed, 'distance' | 'moments'> & ({ readonly parameters: Flo
 interface OwnRound extends Round {
   readonly inbox: Inbox
   readonly start: Omit<TakenSnapshot, 'parameters'>
+  /** This peer's own updates at the round's start. The version also rises with those of faster peers. */
+  readonly updates: number
   /** The senders of this round, also those that were left out. */
   readonly heard: Set<PeerId>
   /** The root mean square of the parameters. */
@@ -95,8 +99,13 @@ export class Changes {
 
   /** Call instead of `next` while there is no peer to average with. */
   rest(): Promise<void> {
+    this.divider.divide([])
+    return this.forget()
+  }
+
+  /** Drops the round and what this peer owes. The next round begins from the learner's parameters. */
+  forget(): Promise<void> {
     return this.#inTurn(async () => {
-      this.divider.divide([])
       if (this.#round !== null) this.#owed.fill(0)
       this.#round = null
     })
@@ -104,7 +113,7 @@ export class Changes {
 
   take(arrival: Arrival): void {
     const { learner, authors, clock, run, beside, isGuest } = this.#options
-    const { author, normalisers } = arrival
+    const { author } = arrival
     const round = this.#round
     if (round === null || beside()?.otherMembers().includes(author.id) || ('parameters' in arrival && sendsChanges(author))) return
     const { inbox } = round
@@ -121,6 +130,7 @@ export class Changes {
       authors.refuse(author, 'left_out', clock.now())
       return
     }
+    const normalisers = this.#options.samples.of(author, arrival.normalisers)
     const given = sender.isGuest ? normalisers.map((each, i) => bounded(each, round.start.ownNormalisers[i]!)) : normalisers
     author.normalisers = lasting(learner.describe(), given)
     tellMixed({ ...arrival, distance: round.magnitude === 0 ? null : sender.piece / round.magnitude }, strategy, this.#options)
@@ -128,7 +138,7 @@ export class Changes {
   }
 
   async #next(): Promise<void> {
-    const { snapshots, authors, clock, scaler, run, beside, random } = this.#options
+    const { snapshots, authors, scaler, run, beside, random } = this.#options
     const snapshot = await snapshots.take()
     const { parameters: shared, ...start } = snapshot
     const parameters = shared.slice()
@@ -138,11 +148,12 @@ export class Changes {
     const inbox = last?.inbox ?? new Inbox(this.#blocks, parameters, random)
     arrayMaths().axpy(parameters, 1, inbox.pending)
     const others = [...new Set([...(beside()?.otherMembers() ?? []), ...scaler.averaged([...(last?.heard ?? [])])])]
-    const heard = authors.normalisers(clock.now(), NORMALISER_AGE_MS, MAX_NORMALISER_AUTHORS)
+    const heard = authors.normalisers(MAX_NORMALISER_AUTHORS)
     const ofOthers = (index: number): Normaliser[] => heard.map((each) => each[index]!)
     this.#round = {
       inbox,
       start,
+      updates: this.#options.learner.progress().updates,
       magnitude: rootMeanSquare(parameters),
       peers: 1 + others.length,
       critic: { parameters: this.#blocks.criticOf(parameters), normalisers: start.normalisers },
@@ -178,7 +189,7 @@ export class Changes {
   /** The whole iterations of one learner that make so many updates. A training loop's round counts as one. */
   #iterationsIn(updates: number): number {
     const { learner } = this.#options
-    return updates / ((learner.progress().iteration ?? learner.describe().group)?.updates ?? updates)
+    return updates / ((learner.progress().iteration ?? learner.describe().group)?.updates ?? updates) || 1
   }
 
   async #publish(parameters: Float32Array, last: OwnRound, round: OwnRound, others: readonly PeerId[]): Promise<void> {
@@ -202,7 +213,7 @@ export class Changes {
     const form = { bits, first: this.#nextBlock, count: Math.floor(share * whole.blocks) || Math.min(1, whole.blocks) }
     // The learner keeps its change to the other blocks until their turn. It would otherwise learn the same again, and send it several times.
     const due = change && (outsiders === 0 ? change : blocks.within(change, form))
-    if (due !== null) this.#owe(due, members + outsiders, members, part, this.#iterationsIn(start.version - last.start.version) / share)
+    if (due !== null) this.#owe(due, members + outsiders, members, part, this.#iterationsIn(round.updates - last.updates) / share)
     const rounded = blocks.round(this.#owed, form)
     this.#nextBlock = (rounded.first + rounded.count) % blocks.count
     const sent = blocks.add(new Float32Array(parameters.length), rounded)

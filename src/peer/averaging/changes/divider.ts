@@ -20,6 +20,8 @@ export class Divider {
   readonly #options: DividerOptions
   readonly #traffic: Traffic
   #division: Division | null = null
+  /** The division in force, the number of peers for which it was made, and when it last fitted their speeds. */
+  #held = { peers: 1, equal: 1, fittedAtMs: 0 }
   /** This peer's speed, and its steps when that was last measured. */
   #pace: (Pace & { readonly made: number }) | null = null
 
@@ -40,14 +42,25 @@ export class Divider {
       return Math.min(DIVISION.speedRatio, Math.max(1 / DIVISION.speedRatio, ratio))
     })
     const [measured, equal] = [ratios.reduce((sum, ratio) => sum + ratio, 1), 1 + others.length]
-    const peers = Math.min(run.manifest.averaging.shrink ?? DIVISION.mostPeers, isNear(measured, equal) ? equal : measured)
+    const peers = Math.min(
+      run.manifest.averaging.shrink ?? DIVISION.mostPeers,
+      this.#steady(isNear(measured, equal) ? equal : measured, equal),
+    )
     this.roundMs = others.length === 0 ? this.#options.minPeriodMs : this.#roundMs(others.length)
     const [last, leastSteps] = [this.#division, DIVISION.tolerance * speed * this.roundMs]
-    const isSame = last !== null && (peers === equal ? last.peers === peers : isNear(last.peers, peers))
-    if (isSame && isNear(last.leastSteps, leastSteps)) return last.peers
+    if (last?.peers === peers && isNear(last.leastSteps, leastSteps)) return last.peers
     this.#division = { peers, leastSteps, shortens: run.manifest.averaging.divides === true }
     learner.setDivision(this.#division).catch(onFailure)
     return peers
+  }
+
+  /** The division follows the number of peers (`equal`) at once, and their speeds only when those have differed for a while. */
+  #steady(wanted: number, equal: number): number {
+    const nowMs = this.#options.clock.now()
+    const held = this.#held
+    if (wanted === equal ? held.peers === wanted : isNear(held.peers, wanted)) this.#held = { ...held, equal, fittedAtMs: nowMs }
+    else if (held.equal !== equal || nowMs - held.fittedAtMs >= DIVISION.steadyMs) this.#held = { peers: wanted, equal, fittedAtMs: nowMs }
+    return this.#held.peers
   }
 
   /** The default of `minPeriodMs` is meant for whole snapshots. Another value takes the place of the limit on messages. */

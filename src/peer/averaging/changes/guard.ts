@@ -70,14 +70,12 @@ export class Guard {
   #crowd = new Set<Sender>()
   /** The scale of each block in the median sender's changes. */
   readonly #usual: Float32Array
-  readonly #firstLength: number
 
   /** `firstSize` stands for the size of this peer's own changes until it has made one. */
   constructor(blocks: Blocks, parameterCount: number, firstSize: number, random: Random) {
     this.#blocks = blocks
     this.#sampled = new Uint32Array(SAMPLED_VALUES).map(() => random.uniform() * parameterCount)
     this.#usual = new Float32Array(blocks.count).fill(firstSize)
-    this.#firstLength = firstSize * Math.sqrt(SAMPLED_VALUES)
     this.own.sizes = new Uint8Array(blocks.count).fill(codeOf(firstSize))
   }
 
@@ -155,9 +153,11 @@ export class Guard {
   /** A guest that keeps filling the bounds of its blocks adds noise. The further its steps exceed the usual length, the shorter they get. */
   #shortening(sender: Sender): number {
     const usual = Math.max(
-      this.own.length || this.#firstLength,
+      this.own.length,
       this.#median(({ length }) => length),
     )
+    // While most senders are far, long steps are what brings this peer back.
+    if (usual === 0 || this.#median(({ piece }) => piece) * Math.sqrt(SAMPLED_VALUES) > SIZE_TIMES.trusted * usual) return 1
     const room = (SIZE_TIMES.lasting * usual) / sender.length
     return room < 1 ? room * room * room : 1
   }

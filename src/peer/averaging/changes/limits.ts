@@ -5,10 +5,10 @@ export const PAIRWISE_PEERS = 3
 
 /**
  * How gossip peers divide a rollout. Speeds are measured over at least `sampleMs`, and another peer's counts after `timedMs` of heartbeats.
- * It is believed within the factor `speedRatio` of this peer's. The division follows only changes beyond the factor `tolerance`, because a
- * new size may restart episodes, and counts at most `mostPeers`.
+ * It is believed within the factor `speedRatio` of this peer's. The division follows only changes beyond the factor `tolerance` that last
+ * `steadyMs`, because a new size may restart episodes, and counts at most `mostPeers`.
  */
-export const DIVISION = { sampleMs: 500, timedMs: 3_000, speedRatio: 4, tolerance: 1.25, mostPeers: 64 }
+export const DIVISION = { sampleMs: 500, timedMs: 3_000, speedRatio: 4, tolerance: 1.25, steadyMs: 6_000, mostPeers: 64 }
 
 /** A received message costs CPU time, so a round lasts `leastMs` for each other peer, or a millisecond for each `valuesPerMs` parameters. */
 export const MESSAGE = { leastMs: 20, valuesPerMs: 20_000 }

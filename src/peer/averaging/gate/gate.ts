@@ -15,6 +15,7 @@
  * Every rejection has a code. It lowers the sender's trust score and is reported, unless the sender is not at fault, as when gossip
  * delivers frames out of order.
  */
+
 import { type Codec, payloadBytes } from '../../../average/codecs.ts'
 import { type InspectedPayload, inspectPayload, payloadPass } from '../../../average/threaded-passes.ts'
 import type { PeerId, Verdict } from '../../../ports/network.ts'
@@ -24,6 +25,7 @@ import { GrapevineError } from '../../../util/errors.ts'
 import { allocateFloats, giveBack, reuseFloats } from '../../../util/memory.ts'
 import type { Change } from '../../../wire/change.ts'
 import { decodeFrame, type Frame } from '../../../wire/frame.ts'
+import type { CatchUp } from '../../joining/catch-up.ts'
 import { type Author, isNewer, isSame } from '../../membership/authors.ts'
 import { codecUse, type FrameContext } from '../own-frames.ts'
 import { type BlockCounts, openChange, withChange } from './change.ts'
@@ -68,6 +70,7 @@ export interface GateOptions extends FrameContext {
   readonly driven: boolean
   /** Called for the sender of each accepted frame, which proves that it is in the run even before its first heartbeat arrives. */
   readonly onHeard: (author: Author) => void
+  readonly catchUp: Pick<CatchUp, 'hear' | 'ignores'> | null
 }
 
 export class Gate {
@@ -97,7 +100,7 @@ export class Gate {
     if (!this.admits(id)) return this.#refuse(author, 'quota', 'ignore')
     author.change = order
     if (!author.beacon?.leaving || change.incarnation > author.beacon.incarnation) this.#options.onHeard(author)
-    return { ok: true, author, change }
+    return this.#ifBehind(author, change, false) ?? { ok: true, author, change }
   }
 
   #heard(id: PeerId, bytes: Uint8Array): Author | Refused {
@@ -155,7 +158,14 @@ export class Gate {
     if (draw !== undefined && frame.epoch !== draw) return this.#refuse(author, 'wrong_draw', 'ignore')
     if (isNewer(frame, author.frame)) author.frame = { incarnation: frame.incarnation, sequence: frame.sequence }
     this.#options.onHeard(author)
-    return { ok: true, author, frame, parameters, distance, moments }
+    return this.#ifBehind(author, frame, draw !== undefined) ?? { ok: true, author, frame, parameters, distance, moments }
+  }
+
+  /** Leaves out a sound message while its sender or this peer is far behind the other, which is no offence. */
+  #ifBehind(author: Author, message: Pick<Change, 'version' | 'incarnation'>, isExchange: boolean): Refused | null {
+    const { catchUp } = this.#options
+    catchUp?.hear(author, message)
+    return catchUp?.ignores(author.id, isExchange) ? this.#late() : null
   }
 
   #context(author: Author): GateContext {

@@ -55,7 +55,7 @@ import { plainError } from '../threads/thread-errors.ts'
 const { port, mailbox } = workerData as LearnerThreadData
 
 /** Calls that change the learner's state. */
-const CHANGING: readonly ThreadCallName[] = ['mix', 'mergeNormalisers', 'adopt', 'restoreState']
+const CHANGING: readonly ThreadCallName[] = ['mix', 'mergeNormalisers', 'raiseVersion', 'adopt', 'restoreState']
 
 /** Calls that return the learner's state, so the state need not also be published in shared memory. */
 const TELLING: readonly ThreadCallName[] = ['snapshot', 'saveState']

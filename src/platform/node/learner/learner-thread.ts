@@ -12,14 +12,16 @@ import { ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../../../en
 import { isEnvironmentGivenUp } from '../../../envs/singles/patience.ts'
 import { stepPatienceMs } from '../../../envs/source.ts'
 import { type CallAnswer, type CallArguments, CalledByName, type CallName, requireMix } from '../../../learn/calls.ts'
-import { withNewEpisodes } from '../../../learn/state.ts'
+import { savedCounters, withNewEpisodes } from '../../../learn/state.ts'
 import type { AllReduce, GroupCall, GroupResult } from '../../../ports/group.ts'
 import type { Learner, LearnerDescription, Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { LearnerState } from '../../../ports/replica.ts'
 import { unlessAborted } from '../../../util/abort.ts'
 import { checking } from '../../../util/advice.ts'
+import { within } from '../../../util/deadline.ts'
 import { GrapevineError } from '../../../util/errors.ts'
+import { systemClock } from '../clock.ts'
 import { LEARNER_HANG_MS, LEARNER_STOP_MS, WAITING_MIXES } from '../limits.ts'
 import { ShardThreads } from '../shards/shard-threads.ts'
 import { shareKernelRanking } from '../threads/kernel-ranking.ts'
@@ -70,6 +72,9 @@ class ThreadLearner extends CalledByName implements Learner {
   #progress!: Progress
   /** Whether the learner was told to run. */
   #running = false
+  #isSettling = false
+  /** The last state and its progress, once `settle` has given up an iteration. */
+  #settled: { readonly state: LearnerState; readonly progress: Progress } | null = null
   /** The last call of each kind that sets something which no saved state holds. */
   readonly #settingCalls = new Map<string, ThreadCall>()
   #allReduce: AllReduce | undefined
@@ -105,7 +110,7 @@ class ThreadLearner extends CalledByName implements Learner {
     this.call('mix', [delta.slice()]).catch((error: GrapevineError) => this.#crash(error))
   }
   override readonly saveState: Learner['saveState'] = (options, hurry) =>
-    this.#state.saveState(options, hurry).then(
+    (this.#settled ? Promise.resolve(structuredClone(this.#settled.state)) : this.#state.saveState(options, hurry)).then(
       (state) => ({ ...state, ...this.#thread.followersState() }),
       (error: unknown) => {
         const left = isEnvironmentGivenUp(error) ? this.#state.last() : null
@@ -147,8 +152,19 @@ class ThreadLearner extends CalledByName implements Learner {
     thread.leader.signal(REDUCED, 1)
   }
 
+  async settle(waitMs: number): Promise<void> {
+    this.#isSettling = true
+    await within(
+      systemClock,
+      waitMs,
+      this.hold().catch(() => undefined),
+    )
+    const state = this.#progress.holding ? null : this.#state.last()
+    if (state !== null) this.#settled = { state, progress: { ...this.#progress, steps: savedCounters(state).steps } }
+  }
+
   progress(): Progress {
-    return this.#progress
+    return this.#settled?.progress ?? this.#progress
   }
 
   onProgress(listener: (progress: Progress) => void): () => void {
@@ -162,6 +178,7 @@ class ThreadLearner extends CalledByName implements Learner {
   }
 
   protected override async call<Name extends CallName>(name: Name, args: CallArguments<Name>): Promise<CallAnswer<Name>> {
+    if (name === 'run' && this.#isSettling) return undefined as CallAnswer<Name>
     const answer = await this.#calls.make(name, args)
     this.#remember({ name, args } as ThreadCall)
     return answer as CallAnswer<Name>

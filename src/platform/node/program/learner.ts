@@ -160,7 +160,7 @@ export class ProgramLearner implements Learner {
   }
 
   async mergeNormalisers(others: readonly (readonly Normaliser[])[]): Promise<void> {
-    for (const [i, moments] of this.#normalisers.entries()) moments.setOthers(others.map((peer) => peer[i]!))
+    for (const [i, moments] of this.#normalisers.entries()) moments.setReported(others.map((peer) => peer[i]!))
     this.#isNewsOfOthers = this.#normalisers.length > 0
   }
 
@@ -183,6 +183,10 @@ export class ProgramLearner implements Learner {
   /** Does nothing, because a user's training loop has its own schedules and decides itself when it ends. */
   async setOthersSteps(): Promise<void> {}
 
+  async raiseVersion(version: number): Promise<void> {
+    this.#adopted.version = Math.max(this.#adopted.version, version - this.#updates)
+  }
+
   async setRunTime(): Promise<void> {}
   async shortenSchedules(): Promise<void> {}
 
@@ -200,8 +204,11 @@ export class ProgramLearner implements Learner {
   }
 
   async adopt({ parameters, version, steps, normalisers }: Replica): Promise<void> {
-    if (normalisers.length > 0) await this.mergeNormalisers([normalisers])
+    for (const [i, moments] of normalisers.entries()) this.#normalisers[i]!.adopt(moments, this.#episodes.steps > 0)
+    this.#isNewsOfOthers ||= normalisers.length > 0
     this.#adopted = { version: version - this.#updates, steps: steps - this.#episodes.steps }
+    // A running loop takes only differences.
+    if (this.#begun) return this.mix(parameters.map((value, i) => value - this.#replica[i]!))
     if (this.#offer.goesOn) return
     this.#replica.set(parameters)
     this.#isTaken = true
@@ -214,6 +221,7 @@ export class ProgramLearner implements Learner {
   async restoreState(state: LearnerState): Promise<void> {
     const parameters = this.#replica.slice()
     restoreFields(state, (fields) => this.#state(fields))
+    for (const moments of this.#normalisers) moments.keepOthers()
     if (this.#offer.goesOn) this.#replica.set(parameters)
     else this.#isTaken = true
     this.#isRestored = !this.#offer.goesOn

@@ -45,6 +45,8 @@ export interface ProgramRun {
   readonly invitation: string | null
   readonly dashboard: string | null
   readonly dataDir: string
+  /** True if another peer created the run. */
+  readonly joined?: boolean
 }
 
 interface Others {

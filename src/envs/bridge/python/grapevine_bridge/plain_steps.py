@@ -33,11 +33,14 @@ class PlainSteps:
         is_flat = isinstance(observations, spaces.Box) and len(observations.shape) == 1
         self._views = [memoryview(row) for row in rows.observations] if is_flat else None
 
-    def advance(self, payload: bytes) -> None:
+    def advance(self, payload: bytes, ignored: bytes | None = None) -> None:
         rows, rewards, views, turn = self._rows, self._rewards, self._views, instances.turn
         worlds, infos, write = rows.worlds, rows.infos, rows.writers[0]
         actions: Iterable[Any] = map(self._choices.__getitem__, memoryview(payload).cast("i")) if self._choices else rows.form.read(payload, worlds)
         for at, action in zip(range(len(worlds)), actions):
+            if ignored and ignored[at]:
+                rewards[at] = 0.0
+                continue
             turn(at)
             try:
                 answer = worlds[at].env.step(action)

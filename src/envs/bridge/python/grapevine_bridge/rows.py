@@ -173,10 +173,10 @@ class Rows:
         self.ended = False
         if self.is_team:
             self.over[:] = 0
-        if self.plain is None or overdue or ignored:
+        if self.plain is None or overdue:
             self.advance_all(self.form.read(payload, self.worlds), overdue, ignored)
         else:
-            self.plain.advance(payload)
+            self.plain.advance(payload, ignored)
         if self.checks and not surely_numbers(self.seen):
             for at in range(len(self.worlds)):
                 try:

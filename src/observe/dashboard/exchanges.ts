@@ -1,0 +1,24 @@
+/** Who exchanges parameters or gradients with whom. A peer sees only its own exchanges, and takes the others' from the run's rule. */
+import { graphNamed, graphNeighbours } from '../../average/partners/graph.ts'
+import { ringNeighbours } from '../../average/partners.ts'
+import type { PeerStatus } from '../events.ts'
+import type { Link } from './source.ts'
+
+/** With more peers, the lines between all of them would fill the graph, and only this peer's are drawn. */
+const MOST_PEERS = 16
+
+/** `partner` is the manifest's partner rule, or with the strategy `server`, that peer's id. */
+export function exchangesOf({ peer: self, peers, strategy, observing }: PeerStatus, partner: string): Link[] {
+  const present = peers.filter(({ state, observing, relayed }) => state === 'alive' && !observing && !relayed)
+  const own = present.filter(({ mixes, muted }) => mixes > 0 && !muted).map(({ id }) => ({ a: self, b: id }))
+  if (strategy === 'none' || present.length >= MOST_PEERS) return own
+  const others = present.map(({ id }) => id)
+  const view = (observing ? [...others] : [self, ...others]).sort()
+  const graph = graphNamed(partner)
+  const partnersOf = (id: string): readonly string[] => {
+    if (strategy === 'server') return id === partner ? view : [partner]
+    if (graph !== null) return graphNeighbours(graph, view, id)
+    return partner === 'ring' ? ringNeighbours(view, id) : view
+  }
+  return [...own, ...others.flatMap((a) => partnersOf(a).flatMap((b) => (a < b && others.includes(b) ? { a, b } : [])))]
+}

@@ -1,0 +1,47 @@
+/** What a peer leaves behind when it is stopped in the middle of its work. */
+import assert from 'node:assert/strict'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { folderStorage } from '../../src/platform/node/storage.ts'
+import { loadCheckpoint } from '../../src/store/checkpoints.ts'
+import { TestDaemon } from '../support/daemon.ts'
+import { scratchFolder } from '../support/scratch.ts'
+
+const DEADLINE_MS = 60_000
+const SLOW = `export default class {
+  observationSpace = { kind: 'box', shape: [1], low: -1, high: 1 }
+  actionSpace = { kind: 'box', shape: [1], low: -1, high: 1 }
+  reset() { return { observation: [0] } }
+  step([action]) {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 30)
+    return { observation: [0], reward: action, terminated: true, truncated: false }
+  }
+}`
+
+for (const algo of ['ppo', 'sac'])
+  test(`${algo}: the last line, the summary and the checkpoint have one count of steps, and a replay buffer is kept`, async (context) => {
+    const env = join(scratchFolder(), 'slow.mjs')
+    writeFileSync(env, SLOW)
+    const sizes = ['--set', 'environments=1', '--set', 'rolloutLength=32']
+    const peer = TestDaemon.spawn(context, ['start', '--env', env, '--algo', algo, '--no-http', '--eval-every', '0', ...sizes])
+    await peer.event('listening', DEADLINE_MS)
+    while (!peer.events.some((event) => event.event === 'stats' && event.steps > 64)) await sleep(50)
+    await peer.terminate()
+    const { facts, state } = await loadCheckpoint(folderStorage(peer.dataDir), peer.dataDir)
+    const reported = peer.events.flatMap((event) => (event.event === 'summary' || event.event === 'stopped' ? event.steps : []))
+    assert.deepEqual(reported, [facts.steps, facts.steps])
+    assert.equal('algorithm/replay/counters' in state, algo === 'sac')
+  })
+
+test('a folder whose first checkpoint was cut short joins again', async (context) => {
+  const creator = TestDaemon.spawn(context, ['start', '--no-http'], { stepsPerSecond: 100 })
+  const { addresses, run } = await creator.event('listening', DEADLINE_MS)
+  const dataDir = scratchFolder()
+  mkdirSync(join(dataDir, 'checkpoints'))
+  writeFileSync(join(dataDir, `checkpoints/00000001-${run.slice(0, 16)}.safetensors`), '')
+  const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, '--no-http'], { dataDir, stepsPerSecond: 100 })
+  await joiner.event('checkpoint', DEADLINE_MS)
+  assert.equal((await loadCheckpoint(folderStorage(dataDir), dataDir)).facts.run, run)
+})

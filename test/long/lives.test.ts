@@ -1,0 +1,87 @@
+/** Swarms go through sleeps, kills, stale resumes and partitions. test/learning/lives.test.ts draws many more histories. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { MemoryStorage } from '../../src/platform/inline/storage.ts'
+import { loadOwnModule } from '../../src/platform/node/modules/own-module.ts'
+import { decodeCheckpoint } from '../../src/store/checkpoint-file.ts'
+import { checkLife, drawLife, type Life } from '../support/lives.ts'
+import { VirtualSwarm } from '../support/virtual-swarm.ts'
+
+for (const seed of [0, 1, 3, 9]) test(`the drawn history ${seed}`, async () => void (await checkLife(drawLife(seed))))
+
+async function caughtUp(steps: Life['steps'], more: Partial<Life> = {}) {
+  const { events } = await checkLife({ seed: 1, way: 'gossip', nodes: 2, steps, seconds: 25, ...more })
+  return events.flatMap((event) => (event.event === 'caught_up' ? event.node : []))
+}
+
+test("a sleeper takes the others' replica, and two parts that both learned average", async () => {
+  assert.deepEqual(await caughtUp([{ at: 2, do: 'pause', peers: 1, for: '20s' }]), [1])
+  assert.deepEqual(await caughtUp([{ at: 2, do: 'partition', peers: 1, for: '20s' }]), [])
+})
+
+test('an old checkpoint that resumes first gives way to the newest, and inherited statistics stay', async () => {
+  const steps = [
+    { at: 1, do: 'checkpoint', peers: 0 },
+    { at: 20, do: 'checkpoint', peers: 1 },
+    { at: 21, do: 'crash', peers: [0, 1] },
+    { at: 22, do: 'resume', peers: 0 },
+    { at: 25, do: 'resume', peers: 1 },
+  ]
+  assert.deepEqual(await caughtUp(steps, { isTrained: true }), [0])
+})
+
+/** A peer that has hardly trained resumes alone, and then the creator, which has trained on. */
+async function staleFirst(secret: Uint8Array | null, prepare = (_: MemoryStorage) => {}) {
+  const swarm = new VirtualSwarm()
+  const own = {
+    storage: new MemoryStorage(),
+    credential: { secret: new Uint8Array(16).fill(1), name: null },
+    updateMs: 100,
+    sliceUpdates: 1,
+  }
+  const other = { ...own, storage: new MemoryStorage(), credential: { secret, name: null } }
+  const creator = await swarm.add(own)
+  const joiner = await swarm.add({ ...other, join: creator.network.addresses() })
+  await swarm.clock.run(3_000)
+  await joiner.leave()
+  await swarm.clock.run(60_000)
+  await creator.leave()
+  const stale = await swarm.add({ ...other, resume: { as: 2 } })
+  prepare(other.storage)
+  const trained = await swarm.add({ ...own, resume: { as: 1 } })
+  await swarm.clock.run(20_000)
+  return { swarm, stale, trained, storage: other.storage }
+}
+
+test('a replica is replaced only once it is saved, however many attempts that takes', async () => {
+  const { swarm, stale, trained, storage } = await staleFirst(new Uint8Array(16).fill(1), (storage) => {
+    const write = storage.write.bind(storage)
+    let failures = 2
+    storage.write = (name, bytes) =>
+      name.startsWith('replaced/') && failures-- > 0 ? Promise.reject(new Error('full')) : write(name, bytes)
+  })
+  await swarm.until(() => stale.of('caught_up').length > 0, 60_000, 'it catches up')
+  const { kept, before } = stale.of('caught_up')[0]!
+  assert.equal(decodeCheckpoint((await storage.read(kept))!).facts.version, before)
+  assert.deepEqual([stale.peer.counters().catchUpsFailed, trained.of('caught_up')], [2, []])
+})
+
+test('a peer that is not trusted replaces nothing by being ahead', async () => {
+  const { swarm, stale } = await staleFirst(null)
+  await swarm.until(() => stale.of('mix').length > 5, 60_000, 'it averages')
+  assert.deepEqual(stale.of('caught_up'), [])
+})
+
+test("a success rate is met by the swarm's episodes before any peer has a hundred", async () => {
+  const { id } = await loadOwnModule(`${import.meta.dirname}/../support/sorter.ts`, {})
+  const swarm = new VirtualSwarm()
+  const flags = { until: 'success=0.15' }
+  const first = await swarm.add({ flags: { ...flags, env: id, cooperation: 'gossip' }, set: { layers: 8 }, stepsPerSecond: 30 })
+  await swarm.add({ flags, join: first.network.addresses(), stepsPerSecond: 30 })
+  let episodes = 0
+  first.peer.succeeded.on(() => {
+    episodes ||= first.peer.run.learner.progress().episodes
+  })
+  await swarm.until(() => episodes > 0, 60_000, 'the rate is met')
+  assert.ok(episodes > 30 && episodes < 80, String(episodes))
+})
