@@ -68,9 +68,10 @@ export function diagnose(progress: Progress, situation: Situation): LearningWarn
 
 function withoutEpisodes(steps: number, spent: number, { hasTimeLimit }: Situation): LearningWarning | null {
   if (spent < 1 && (hasTimeLimit || steps < ENDLESS_STEPS)) return null
-  const what = `No episode has ended in ${count(steps)} steps over all environments, so no return is known yet.`
+  const restarts = spent < 1 ? '' : ' Continuing a run restarts the episodes of an environment that cannot save its state.'
+  const what = `No episode has ended in ${count(steps)} steps over all environments, so no return is known yet.${restarts}`
   if (hasTimeLimit) return { code: 'no_episodes', text: `${what} The run is too short to reach their time limit: train for longer.` }
-  const text = `${what} If episodes are long, nothing is wrong; if they never end, give them a time limit`
+  const text = `${what} If episodes are long, ${spent < 1 ? 'nothing is wrong' : 'train for longer at a time'}; if they never end, give them a time limit`
   return { code: 'no_episodes', text, set: { 'env.maxEpisodeSteps': NOT_LEARNING.timeLimit } }
 }
 

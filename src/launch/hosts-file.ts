@@ -15,6 +15,9 @@ import { messageOf, usageError } from '../util/errors.ts'
  */
 const ENTRY = /(?:\[[^[\]]*\]|="[^"]*"|='[^']*'|=[^\s:]*[/\\]|[^,])+/g
 
+/** The titles that a spreadsheet or a scheduler gives a column of hosts. */
+const HEADER = /^"?((host|node)[ _]?(names?|list)|hosts?|nodes|machines|servers|name|ip|(ip[ _]?)?address)"?$/i
+
 /** Returns the flags or settings-file values with each hosts file's name replaced by its entries. */
 export async function withHostsFiles<Values>(values: Values): Promise<Values> {
   const { hosts } = Object(values) as { readonly hosts?: unknown }
@@ -35,13 +38,20 @@ async function readHostsFile(path: string): Promise<Host[]> {
   const text = await readTextFile(path).catch((error: unknown) => {
     throw refusal(`Cannot read the hosts in ${path} (${flag('hosts')}): ${messageOf(error)}.`)
   })
+  let isFirst = true
   return text.split('\n').flatMap((line, i) => {
     const faulty = (fault: string) => refusal(`Line ${i + 1} of ${path} (${flag('hosts')}) ${fault}.`)
     const entries =
       line
         .replace(/(^|\s)#.*/, '')
+        // A path in a field may have a # of its own.
+        .replace(/^([^=#]*|[^#]*cores=\d+)#.*/, '$1')
         .replaceAll('\t', ' ')
         .match(ENTRY) ?? []
+    const first = entries[0]?.trim() ?? ''
+    if (isFirst && HEADER.test(first))
+      throw faulty(`has ${first}, which may be a header or a host; put # before a header, and write a host of that name as ${first}:1`)
+    isFirst &&= first === ''
     return entries.flatMap((entry) => {
       if (entry.trim() === '') return []
       // CSV exports put a value in quotes.

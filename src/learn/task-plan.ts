@@ -28,6 +28,7 @@ import { withDemonstrations } from './defaults/demonstrated.ts'
 import { entryPreset, entryWrappers, withNatureCnn } from './defaults/entry.ts'
 import { forLargeGoals } from './defaults/goals.ts'
 import { inheritedNetwork, inheritedWrappers } from './defaults/inherited.ts'
+import { withActionRanges } from './defaults/inherited-units.ts'
 import {
   hasNarrowBounds,
   type Normalisers,
@@ -151,7 +152,7 @@ export function planTask(task: Task): TaskPlan {
     const usual = [...tables, ...(tuned ? (own ?? []) : untuned)]
     // If the user's network has other inputs than the source policy's, it cannot inherit that policy's wrappers.
     const source = task.network === undefined || String(task.network.input) === String(task.source?.network.input) ? task.source : undefined
-    const given = source === undefined ? usual : inheritedWrappers(source, usual, inner)
+    const given = source === undefined ? usual : withActionRanges(inheritedWrappers(source, usual, inner), usual, source, inner.actionSpace)
     const { innerWrappers = [] } = task
     const outer = (task.wrappers ?? given).filter(({ id }) => !innerWrappers.some((wrapper) => wrapper.id === id))
     const framed = withFrames(withNormalisers([...innerWrappers, ...outer], task.normalisers, algorithm, normalisation), task.frameStack)

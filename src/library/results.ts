@@ -90,7 +90,8 @@ export async function resultOf(job: Job, warn?: Warn): Promise<JobResult<Job>> {
   const { format = formatOf(job.path), of } = job.choice
   const policy = await saved()
   const engine = await registerSavedNetwork(policy.facts.network, network)
-  await exportPolicy(policy, format, job.path, { engine, played: of === 'mean' ? policy : null })
+  const { lacking } = await exportPolicy(policy, format, job.path, { engine, played: of === 'mean' ? policy : null })
+  if (lacking !== null && format === 'onnx') process.emitWarning(lacking, 'Grapevine')
   if (policy.manifest !== undefined) await writeSettings(job.path, policy.manifest, policy, { network: network ?? undefined, options: {} })
   return undefined
 }

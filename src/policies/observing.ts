@@ -34,7 +34,7 @@ export function observedWidth({ observationShape, trialEpisodes, action }: Polic
 }
 
 /** Builds the stages in the order in which they are applied. `width` is the number of floats that the first stage takes. */
-export function stagesOf(observe: readonly ObservationStage[], width: number): readonly Stage[] {
+export function stagesOf(observe: readonly ObservationStage[], width: number, warn: Warn = () => undefined): readonly Stage[] {
   let wide = width
   return observe.map((stage) => {
     if (stage.kind === 'transpose') return copying(wide, (values, source) => interleave(stage, source, values))
@@ -44,8 +44,9 @@ export function stagesOf(observe: readonly ObservationStage[], width: number): r
       wide += size
       return copying(wide, (values, source) => values.copyWithin(source.length, from, from + size))
     }
-    if (stage.kind === 'normaliseRows') return rowNormalisation(stage, wide)
-    const made = stage.kind === 'stack' ? stack(stage, wide) : stage.kind === 'scale' ? scaling(stage, wide) : normalisation(stage, wide)
+    if (stage.kind === 'normaliseRows') return rowNormalisation(stage, wide, warn)
+    const made =
+      stage.kind === 'stack' ? stack(stage, wide) : stage.kind === 'scale' ? scaling(stage, wide) : normalisation(stage, wide, warn)
     wide = made.width
     return made
   })
@@ -64,30 +65,62 @@ function copying(width: number, change: (values: Float32Array, source: Float32Ar
   }
 }
 
+type Normalising = StageOf<'normalise' | 'normaliseRows'>
+type Warn = (message: string) => void
+
+/** A smaller change of a constant input, as a share of its value, is rounding. */
+const ROUNDING = 1e-6
+
+export function scalesOf({ variance, epsilon, constants = [] }: Normalising): number[] {
+  const scales = variance.map((value) => 1 / Math.sqrt(value + epsilon))
+  for (const { at } of constants) scales[at] = 0
+  return scales
+}
+
+/** Normalises input `k`, and warns once if a constant input has changed. A policy of 0.5.0 or earlier lists none, and still reads them. */
+function normaliser(stage: Normalising, warn: Warn): (value: number, k: number) => number {
+  const { mean, variance, clip, constants } = stage
+  const scales = scalesOf(stage)
+  const watched = variance.map((value, k) => (constants === undefined && value === 0 ? `observation[${k}]` : null))
+  for (const { at, name } of constants ?? []) watched[at] = name
+  const shown = (value: number): number => Number(value.toPrecision(7))
+  return (value, k) => {
+    if (watched[k] !== null && Math.abs(value - mean[k]!) > ROUNDING * Math.abs(mean[k]!)) {
+      const effect = constants ? 'The policy ignores it' : "The policy's actions may be far off"
+      warn(
+        `The input ${watched[k]} was always ${shown(mean[k]!)} in training, and is ${shown(value)} now. ${effect}; if it matters, train with values that vary.`,
+      )
+      watched.fill(null)
+    }
+    return Math.min(Math.max((value - mean[k]!) * scales[k]!, -clip), clip)
+  }
+}
+
 /** Equivalent to the wrapper normaliseObservations. */
-function normalisation({ mean, variance, clip, epsilon, runs }: StageOf<'normalise'>, width: number): Stage {
+function normalisation(stage: StageOf<'normalise'>, width: number, warn: Warn): Stage {
+  const { mean, variance, runs } = stage
   const spans = runs ?? [{ from: 0, size: width }]
   const count = spans.reduce((sum, { size }) => sum + size, 0)
   requireLength('mean', mean, count)
   requireLength('variance', variance, count)
-  const scale = variance.map((value) => 1 / Math.sqrt(value + epsilon))
+  const normalised = normaliser(stage, warn)
   return copying(width, (values) => {
     let k = 0
     for (const { from, size } of spans) {
-      for (let i = from; i < from + size; i++, k++) values[i] = Math.min(Math.max((values[i]! - mean[k]!) * scale[k]!, -clip), clip)
+      for (let i = from; i < from + size; i++, k++) values[i] = normalised(values[i]!, k)
     }
   })
 }
 
-function rowNormalisation({ sequence, from, rows, mean, variance, clip, epsilon }: StageOf<'normaliseRows'>, width: number): Stage {
+function rowNormalisation(stage: StageOf<'normaliseRows'>, width: number, warn: Warn): Stage {
+  const { sequence, from, rows, mean } = stage
   const columns = mean.length
-  const scale = variance.map((value) => 1 / Math.sqrt(value + epsilon))
-  const normalised = (value: number, k: number) => Math.fround(Math.min(Math.max((value - mean[k]!) * scale[k]!, -clip), clip))
+  const normalised = normaliser(stage, warn)
   return copying(width, (values, _, beyond) => {
     const end = from + presentRows(values, from, { most: rows, columns, isSequence: true }) * (columns + 1)
     for (let at = from; at < end; at += columns + 1) for (let k = 0; k < columns; k++) values[at + k] = normalised(values[at + k]!, k)
     const more = beyond?.[sequence] ?? []
-    for (let i = 0; i < more.length; i++) more[i] = normalised(more[i]!, i % columns)
+    for (let i = 0; i < more.length; i++) more[i] = Math.fround(normalised(more[i]!, i % columns))
   })
 }
 

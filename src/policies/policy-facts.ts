@@ -8,9 +8,9 @@ import { declaredSpacesOf } from '../envs/module/stored-spaces.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
 import { hasTrials, TRIAL_EPISODES, withoutTrials } from '../envs/trials/option.ts'
 import type { BoxSpace, Space } from '../envs/types.ts'
-import { boundsWithin } from '../envs/wrappers/actions.ts'
+import { type ActionBounds, boundsWithin, type Reach, UNBOUNDED } from '../envs/wrappers/actions.ts'
 import { wrapFor } from '../envs/wrappers/channels-first.ts'
-import { resolveColumns, sampleSize } from '../envs/wrappers/columns.ts'
+import { isConstant, resolveColumns, sampleSize } from '../envs/wrappers/columns.ts'
 import { copiedRun } from '../envs/wrappers/copy-part.ts'
 import { gridOf, type Planes } from '../envs/wrappers/grid.ts'
 import { type Moments, noMoments } from '../envs/wrappers/moments.ts'
@@ -49,13 +49,14 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
   const { input } = replica.network
   const spaces = wrappers.map((_, i) => spacesWith(id, options, wrappers.slice(0, i), input))
   const whole = spacesWith(id, options, wrappers, input)
+  const names = findEnvironment(id, options).observationNames ?? []
   const observe: ObservationStage[] = []
   const act: ActionStage[] = []
   const kept = normalisersByWrapper(wrappers, normalisers)
   let units: Pick<PolicyFacts, 'rewardScale' | 'valueOffset'> = {}
   for (const [i, wrapper] of wrappers.entries()) {
     const inner = spaces[i]!
-    if (wrapper.id === 'normaliseObservations') observe.push(...normalisations(wrapper, inner.observationSpace, kept[i]![0]))
+    if (wrapper.id === 'normaliseObservations') observe.push(...normalisations(wrapper, inner.observationSpace, kept[i]![0], names))
     if (wrapper.id === 'scalePictures') observe.push({ kind: 'scale', pictures: brightnesses(inner.observationSpace) })
     if (wrapper.id === 'copyPart') observe.push({ kind: 'append', ...copiedRun(inner.observationSpace, wrapper.options) })
     const shapeOf = wrapper.id === 'grid' ? gridOf : wrapper.id === 'table' ? tableOf : null
@@ -64,7 +65,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     if (wrapper.id === 'frameStack') observe.push(stacking(wrapper, inner.observationSpace))
     if (wrapper.id === 'normaliseRewards') units = { rewardScale: deviation(wrapper, kept[i]![0]) }
     if (wrapper.id === 'normaliseValues') units = valueFacts(kept[i]!, readValueOptions(wrapper.options))
-    if (wrapper.id === 'clipAction' || 'reach' in wrapper.options) act.unshift(clipping(inner.actionSpace))
+    if (wrapper.id === 'clipAction' || wrapper.id === 'boundAction' || 'reach' in wrapper.options) act.unshift(clipping(inner.actionSpace))
     if (wrapper.id === 'rescaleAction') act.unshift(rescaling(wrapper, inner.actionSpace))
   }
   const { actionSpace } = whole
@@ -116,7 +117,12 @@ function sequencesIn(space: BoxSpace): SequenceFacts[] {
 }
 
 /** One stage for all that has a fixed size, in which a table repeats the statistics of its columns, and one for each Sequence. */
-function normalisations({ options }: WrapperUse, space: BoxSpace, moments: Moments | undefined): ObservationStage[] {
+function normalisations(
+  { options }: WrapperUse,
+  space: BoxSpace,
+  moments: Moments | undefined,
+  names: readonly string[],
+): ObservationStage[] {
   const { clip = 10, epsilon = 1e-8 } = options as { clip?: number; epsilon?: number }
   const { count, mean: sampled, m2 } = moments ?? noMoments(0)
   // Before the first sample, the mean is 0 and the variance is 1, as in RunningMoments.
@@ -128,10 +134,19 @@ function normalisations({ options }: WrapperUse, space: BoxSpace, moments: Momen
     const own = [...all.subarray(first, first + (span.rows?.columns ?? span.size))]
     return span.rows?.isSequence === false ? Array.from({ length: span.rows.most }, () => own).flat() : own
   }
-  const statistics = (of: readonly Span[]) => ({
-    ...{ clip, epsilon },
-    ...{ mean: of.flatMap((span) => statisticsOf(span, mean)), variance: of.flatMap((span) => statisticsOf(span, variance)) },
-  })
+  const statistics = (of: readonly Span[]) => {
+    const own = {
+      clip,
+      epsilon,
+      mean: of.flatMap((span) => statisticsOf(span, mean)),
+      variance: of.flatMap((span) => statisticsOf(span, variance)),
+    }
+    const inputs = of.flatMap((span) => statisticsOf(span, mean).map((_, index) => ({ span, index })))
+    const constants = inputs.flatMap(({ span, index }, at) =>
+      isConstant(own.mean[at]!, own.variance[at]!, span.rows !== undefined) ? { at, name: inputName(space, span, index, names) } : [],
+    )
+    return constants.length === 0 ? own : { ...own, constants }
+  }
   const fixed = spans.filter(({ rows }) => !rows?.isSequence)
   const isWhole = fixed[0]?.size === space.low.length && fixed[0].rows === undefined
   const runs = isWhole ? {} : { runs: fixed.map(({ from, size, rows }) => ({ from, size, ...(rows && { columns: rows.columns }) })) }
@@ -140,6 +155,14 @@ function normalisations({ options }: WrapperUse, space: BoxSpace, moments: Momen
     return own.length === 0 ? [] : [{ kind: 'normaliseRows', sequence, from, rows, ...statistics(own) }]
   })
   return fixed.length === 0 ? ofSequences : [{ kind: 'normalise', ...runs, ...statistics(fixed) }, ...ofSequences]
+}
+
+/** `names` are those that the environment gives the values of a flat observation. */
+function inputName(space: BoxSpace, { from, size, rows }: Span, index: number, names: readonly string[]): string {
+  const part = space.parts?.[spansOf(space).findIndex((span) => span.from === from)]
+  const name = part?.name || 'observation'
+  if (rows !== undefined) return `${name}[:, ${part?.columns?.[index % rows.columns] ?? index % rows.columns}]`
+  return names.length === space.low.length ? names[from + index]! : size === 1 ? name : `${name}[${index}]`
 }
 
 /** What the wrapper normaliseRewards divides rewards by. */
@@ -164,6 +187,15 @@ function actionFacts(space: Space, stages: readonly ActionStage[], isSquashed: b
   return space.kind === 'box' ? { kind: 'box', ...numbers } : { kind: 'composite', choices: space.choices, ...numbers }
 }
 
+/** The bounds of a policy's continuous actions, which are those of its last stage. */
+export function boundsOfPolicy(action: PolicyFacts['action']): ActionBounds {
+  const stages = action.kind === 'discrete' ? [] : action.stages.filter((stage) => stage.kind !== 'squash')
+  const clip = stages.findLast(({ kind }) => kind === 'clip')
+  const { low = [], high = [] } = stages.at(-1) ?? {}
+  const isOpen = (bound: number | null | undefined): boolean => bound === null || Math.abs(bound ?? 0) >= UNBOUNDED
+  return low.map((least, i) => (isOpen(clip?.low[i]) || isOpen(clip?.high[i]) ? null : [least!, high[i]!]))
+}
+
 function clipping(space: Space): ActionStage {
   const { low, high } = boundsOf(space)
   const bounds = (values: Float32Array) => [...values].map((value) => (Number.isFinite(value) ? value : null))
@@ -171,7 +203,7 @@ function clipping(space: Space): ActionStage {
 }
 
 function rescaling({ options }: WrapperUse, space: Space): ActionStage {
-  const { low: from = -1, high: to = 1, reach } = options as { low?: number; high?: number; reach?: number }
+  const { low: from = -1, high: to = 1, reach } = options as { low?: number; high?: number; reach?: Reach }
   // Unbounded action dimensions are not rescaled.
   const bounds = boundsWithin(space, reach).map((pair) => pair ?? [from, to])
   return { kind: 'rescale', from: [from, to], low: bounds.map(([low]) => low), high: bounds.map(([, high]) => high) }

@@ -133,7 +133,8 @@ class NetworkPolicy implements TrainedPolicy {
     this.#forward = forward
     this.#width = product(facts.observationShape)
     this.#observed = new Float32Array(observedWidth(facts))
-    this.#stages = stagesOf(facts.observe, this.#observed.length)
+    // A policy without a run's id acts for a learner, whose statistics are still being gathered.
+    this.#stages = stagesOf(facts.observe, this.#observed.length, facts.run ? (message) => warnOnce(this, message) : undefined)
     const { action } = facts
     this.#sampled = new Float32Array(action.kind === 'discrete' ? 0 : action.size)
     this.#choices = choicesIn(action)

@@ -24,6 +24,8 @@ export interface StatedSpaces {
   readonly timeLimit?: number | null
   readonly observationRange?: string
   readonly actionRange?: string
+  /** The bounds of each continuous action, or null for none. Present only if `actionRange` does not show them. */
+  readonly actionBounds?: readonly (readonly [number, number] | null)[]
   /** Set if the environment lists its parts in another order, because the run began with a policy that has this one. */
   readonly reordered?: true
 }

@@ -39,6 +39,8 @@ export type ObservationStage =
       readonly epsilon: number
       readonly mean: readonly number[]
       readonly variance: readonly number[]
+      /** The inputs that never varied, by their index in `mean`. They become 0. */
+      readonly constants?: readonly { readonly at: number; readonly name: string }[]
     }
   /**
    * Like `normalise`, for the Sequence whose `rows` rows begin at `from`. A row has one value for each element of `mean`, and then its flag.
@@ -53,6 +55,8 @@ export type ObservationStage =
       readonly epsilon: number
       readonly mean: readonly number[]
       readonly variance: readonly number[]
+      /** The inputs that never varied, by their index in `mean`. They become 0. */
+      readonly constants?: readonly { readonly at: number; readonly name: string }[]
     }
   /** Scales the values of each image from [`low`, `high`] to [0, 1]. */
   | {

@@ -14,6 +14,8 @@ export interface Architecture {
   readonly network: NetworkSpec
   /** The wrappers, innermost first. */
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
+  /** The bounds of the continuous actions in training, where they are known. */
+  readonly actionBounds?: readonly (readonly [number, number] | null)[] | undefined
 }
 
 /**

@@ -5,6 +5,7 @@ import { createEngine } from '../engines/create.ts'
 import { layout } from '../engines/layout/layout.ts'
 import { findOwnModel } from '../engines/own-models.ts'
 import { folderStorage } from '../platform/node/storage.ts'
+import { boundsOfPolicy } from '../policies/policy-facts.ts'
 import type { EngineName } from '../ports/learner-settings.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import { sealTensors } from '../store/formats/sealed-tensors.ts'
@@ -36,7 +37,7 @@ export interface ExportOptions {
 
 export interface ExportOutcome {
   readonly evaluation: PolicyEvaluation | null
-  /** A message for the user about what the exported file lacks, or null. */
+  /** A message for the user about what the exported file lacks or how it must be read, or null. */
   readonly lacking: string | null
 }
 
@@ -62,7 +63,14 @@ export async function exportPolicy(
     const path = resolve(out)
     await folderStorage(dirname(path), dirname(path)).write(basename(path), await encoded(evaluated, format))
   }
-  return { evaluation, lacking }
+  return { evaluation, lacking: lacking ?? (format === 'onnx' ? changedOutput(facts) : null) }
+}
+
+/** Two meanings of SAC's output `action` have been released. Returns null where they agree. */
+function changedOutput({ action }: PolicyFacts): string | null {
+  if (action.kind === 'discrete' || action.stages[0]?.kind !== 'squash') return null
+  if (boundsOfPolicy(action).every((pair) => pair?.[0] === -1 && pair[1] === 1)) return null
+  return "The ONNX output `action` is in the environment's units, so do not rescale it. Before 0.5.0 it lay in [-1, 1], as `unit_action` does now."
 }
 
 /** Adds the layer graph of a custom model to `facts`. The TensorFlow.js format already holds the layers and needs no graph. */

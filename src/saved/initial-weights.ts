@@ -7,12 +7,15 @@
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { layout } from '../engines/layout/layout.ts'
+import { statedBounds } from '../envs/fit/bounds.ts'
 import { trainedEnvironment } from '../envs/fit/spaces.ts'
+import { continuousActions } from '../learn/defaults/inherited-units.ts'
 import { normalisersOf } from '../learn/state.ts'
 import { readTensorFile } from '../platform/node/bounded-file.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import { savedNormalisers, statisticsIn } from '../policies/saved-statistics.ts'
-import type { InitialWeights } from '../ports/tensors.ts'
+import type { NetworkSpec } from '../ports/model.ts'
+import type { Architecture, InitialWeights } from '../ports/tensors.ts'
 import type { Checkpoint } from '../store/checkpoint-file.ts'
 import { decodeSafetensors } from '../store/formats/safetensors.ts'
 import { CRITICS_PREFIX, decodePolicy, isPolicy } from '../store/policy-file.ts'
@@ -41,7 +44,7 @@ export async function readInitialWeights(path: string, choose = lastIn): Promise
       tensors: Object.fromEntries(Object.entries(file.tensors).filter(([name]) => !name.startsWith(CRITICS_PREFIX))),
       normalisers: statisticsIn(facts.observe).length > 0 && facts.steps > 0 ? savedNormalisers(facts, facts.steps) : [],
       environment: facts.environment && trainedEnvironment(facts),
-      ...(Array.isArray(wrappers) && { architecture: { network, wrappers } }),
+      ...(Array.isArray(wrappers) && { architecture: architectureOf(network, wrappers, facts.environment) }),
     }
   } catch (error) {
     const reason = messageOf(error).replace(/\.$/, '')
@@ -54,5 +57,19 @@ function ofCheckpoint({ manifestBytes, state }: Checkpoint): InitialWeights {
   const parameters = state.parameters as Float32Array
   const { slices } = layout(network)
   const tensors = slices.map(({ name, shape, offset, length }) => [name, { shape, data: parameters.slice(offset, offset + length) }])
-  return { tensors: Object.fromEntries(tensors), normalisers: normalisersOf(state), environment, architecture: { network, wrappers } }
+  return {
+    tensors: Object.fromEntries(tensors),
+    normalisers: normalisersOf(state),
+    environment,
+    architecture: architectureOf(network, wrappers, environment),
+  }
+}
+
+function architectureOf(
+  network: NetworkSpec,
+  wrappers: Architecture['wrappers'],
+  environment: InitialWeights['environment'],
+): Architecture {
+  const count = continuousActions(network)
+  return { network, wrappers, ...(count > 0 && { actionBounds: statedBounds(environment?.spaces, count) }) }
 }

@@ -5,6 +5,7 @@
 
 import { listFiles } from '../envs/files/listing.ts'
 import { withCurrentDigest } from '../envs/files/pickled.ts'
+import { statedBounds, withinBounds } from '../envs/fit/bounds.ts'
 import { clausesOf, differencesOf } from '../envs/fit/fit.ts'
 import { inOrderOf, probeSpaces, trainedEnvironment } from '../envs/fit/spaces.ts'
 import { MAX_ROWS_OPTION } from '../envs/max-rows.ts'
@@ -16,8 +17,10 @@ import { findEnvironment } from '../envs/registry.ts'
 import { usedFor } from '../envs/role.ts'
 import { sourceOf } from '../envs/source.ts'
 import { TRIAL_EPISODES } from '../envs/trials/option.ts'
+import { continuousActions } from '../learn/defaults/inherited-units.ts'
 import { networkFor } from '../learn/evaluate/more-rows.ts'
 import { networkFault } from '../learn/networks/fit.ts'
+import { boundsOfPolicy } from '../policies/policy-facts.ts'
 import type { StatedEnvironment } from '../ports/files.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -86,10 +89,30 @@ export function playedHere<Policy extends PolicyFile>(
     played: {
       ...policy,
       ...(isKept && { keptLimit }),
-      facts: { ...policy.facts, network: networkFor(policy.facts.network, options), environment: { ...environment, ...played, options } },
+      facts: {
+        ...policy.facts,
+        wrappers: playedWrappers(policy.facts, played),
+        network: networkFor(policy.facts.network, options),
+        environment: { ...environment, ...played, options },
+      },
     },
     differences,
   }
+}
+
+/** The wrappers with which a policy acts in the units of its training. Throws `network_mismatch` if those have changed and are not known. */
+export function playedWrappers(
+  { environment, wrappers, network, action }: Trained & Partial<Pick<PolicyFacts, 'action'>>,
+  { id, options }: { id: string; options: Options },
+): PolicyFacts['wrappers'] {
+  const count = continuousActions(network)
+  const before = environment.spaces?.actionRange
+  const now = count === 0 ? before : probeSpaces(id, options).spaces.actionRange
+  if (before === now || (before === undefined && (action === undefined || sourceOf(id).kind === 'builtin'))) return wrappers
+  const bounds = action ? boundsOfPolicy(action) : statedBounds(environment.spaces, count)
+  if (bounds !== undefined) return withinBounds(wrappers, bounds)
+  const message = `The range of actions is ${now} here and was ${before} in training, and this checkpoint does not list each action's bounds; export its policy in the environment of training, and use that file.`
+  throw new GrapevineError('network_mismatch', 'local', message, { id })
 }
 
 /** Describes the local environment as a manifest would, as far as it can be compared with `trained`. */

@@ -29,7 +29,7 @@ import { actingState, checkedPolicy, type KnownPeer, loadRoster, policyName, riv
 import { GrapevineError } from '../util/errors.ts'
 import { sha256Hex } from '../util/sha256.ts'
 import { decodeManifest, type Manifest, requireOwn } from '../wire/manifest.ts'
-import { type EnvironmentChoice, playedEnvironment } from './played-environment.ts'
+import { type EnvironmentChoice, playedEnvironment, playedWrappers } from './played-environment.ts'
 import { contendersOf, contendersOfPeer, type RunCheckpoint, runCheckpoints } from './run-checkpoints.ts'
 
 /** Which replica of a data folder to load: the best, the run's last (`self`), or the mean of the kept checkpoints. */
@@ -204,14 +204,14 @@ export function policyOfState(
   choice: EnvironmentChoice,
 ): PolicyFile {
   const manifest = requireOwn(decodeManifest(manifestBytes))
-  const { environment, wrappers, algorithm, network } = manifest
+  const { environment, algorithm, network } = manifest
   const normalisers = normalisersOf(state)
   const parameters = state.parameters as Float32Array
   const { run, version, steps, returnMean } = origin
   const played = playedEnvironment(manifest, choice, true)
   const described = policyFacts({
     environment: played,
-    wrappers,
+    wrappers: playedWrappers(manifest, played),
     algorithm: algorithm.id,
     ...trainedInstances(environment.id, algorithm),
     network: networkFor(network, played.options),

@@ -6,13 +6,14 @@ import type { Origin } from '../settings/asked.ts'
 import type { Assigned } from '../settings/assignments.ts'
 import { FLAGS } from '../settings/flag-table.ts'
 import { scaledIn, settingsIn } from '../settings/printed.ts'
-import { isCount } from '../settings/readers.ts'
+import { isCount, isRoundedInteger } from '../settings/readers.ts'
 import { fromZoo } from '../settings/sb3/zoo-file.ts'
 import { separatorFault } from '../settings/values.ts'
 import { flag, snakeCase } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { parseBounded } from './bounded-yaml.ts'
 import { type GraphNote, withPartnerGraph } from './partner-graph.ts'
+import { meantPath, TAKES_PATH } from './typed-path.ts'
 
 /** Accepts `!!float 20000`, which rl-zoo3 uses and PyYAML accepts. */
 const WHOLE_FLOAT = { tag: 'tag:yaml.org,2002:float', default: true, test: /^[-+]?\d+$/, resolve: Number }
@@ -51,7 +52,7 @@ export async function readConfigFile(
     const maps = [entry && document.get(entry.id, true), document.contents, isMap(document.contents) && document.get('set', true)]
     return {
       path,
-      values: await withPartnerGraph(settingsIn(values, assigned, beside.search, beside.cooperation), note),
+      values: await withPartnerGraph(settingsIn(withHome(values), assigned, beside.search, beside.cooperation), note),
       entry,
       lines: Object.fromEntries(maps.flatMap((map) => linesOf(map, document, lineCounter))),
       scaled: Object.keys(scaledIn(parsed, assigned)),
@@ -67,8 +68,23 @@ export async function readConfigFile(
   }
 }
 
+/** Expands `~` in the settings that are paths, as on the command line. */
+function withHome(values: unknown): unknown {
+  if (typeof values !== 'object' || values === null || Array.isArray(values)) return values
+  const expanded = (value: unknown): unknown =>
+    Array.isArray(value) ? value.map(expanded) : typeof value === 'string' ? meantPath(value, process.platform) : value
+  return Object.fromEntries(
+    Object.entries(values).map(([key, value]) => {
+      const name = snakeCase(key).replaceAll('_', '-')
+      return [key, TAKES_PATH.test(`--${name} ${FLAGS[name]?.value}`) ? expanded(value) : value]
+    }),
+  )
+}
+
 /** YAML reads 100.000 as 100. A flag or a count gets the text instead, as on the command line, so that its reader can refuse it. */
 function keepAmbiguousText({ key, value }: Pair): void {
+  if (isScalar(value) && /^(env|evalEnv)\./.test(String(key)) && isRoundedInteger(value.source))
+    value.value = typeof value.value === 'string' ? `'${value.source}'` : value.source
   if (!isScalar(value) || separatorFault(value.source) === null) return
   if (isCount(String(key)) || Object.hasOwn(FLAGS, snakeCase(String(key)).replaceAll('_', '-'))) value.value = value.source
 }

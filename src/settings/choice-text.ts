@@ -8,7 +8,7 @@ import { presetSubject } from '../learn/trial-plan.ts'
 import type { Horizon } from '../ports/learner-settings.ts'
 import type { HeadSpec, LayerSpec, NetworkSpec, PartSpec } from '../ports/model.ts'
 import type { Architecture } from '../ports/tensors.ts'
-import { flag } from '../util/advice.ts'
+import { assignedName, flag } from '../util/advice.ts'
 import type { NewRun } from './new-run.ts'
 import { isEntry } from './sb3/entry.ts'
 
@@ -20,12 +20,15 @@ export interface ChoiceText {
   readonly schedule?: string
 }
 
-export function choiceText(newRun: NewRun, { network, wrappers }: Architecture): ChoiceText {
+function rangeText(wrappers: Architecture['wrappers']): string {
+  if (wrappers.some(({ id }) => id === 'boundAction')) return '; actions stay within the bounds with which the initial policy was trained'
   const reach = wrappers.find(({ id }) => id === 'rescaleAction')?.options.reach
-  const narrowed =
-    reach === undefined
-      ? ''
-      : `; exploration begins within ${reach} of the action nearest to 0, since wider random actions scored far worse`
+  if (reach === undefined) return ''
+  const within = Array.isArray(reach) ? `[${reach.map((one) => one ?? 'any distance').join(', ')}]` : reach
+  return `; exploration begins within ${within} of the action nearest to 0, since wider random actions scored far worse (${assignedName('logStdInit')} explores the whole range)`
+}
+
+export function choiceText(newRun: NewRun, { network, wrappers }: Architecture): ChoiceText {
   const isTimed = newRun.asked.given.until?.minutes !== undefined || newRun.horizonSeconds !== undefined
   const hasRows = newRun.survey?.contents?.some((part) => part !== null) === true
   const isDense = network.own === undefined && !isConvolutional(network) && !hasTables(network)
@@ -33,7 +36,7 @@ export function choiceText(newRun: NewRun, { network, wrappers }: Architecture):
   const isFlattened = newRun.lacksTables && hasRows && isDense && !isWindow
   return {
     algorithm: `${newRun.algorithm}, ${reasonText(newRun)}`,
-    settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}${narrowed}`,
+    settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}${rangeText(wrappers)}`,
     ...(isTimed && { schedule: scheduleText(newRun) }),
   }
 }

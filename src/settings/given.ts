@@ -21,6 +21,11 @@ export function flagsOf(values: object): Record<string, unknown> {
   )
 }
 
+/** Turns the advice NAME=VALUE into an entry of the map `set`, with the value that the user wrote. */
+function withValue(advice: string, value: unknown): string {
+  return advice.replace(/^(\w+)=VALUE$/, (_, name) => `{ ${name}: ${JSON.stringify(value)} }`)
+}
+
 /** Reads flags, or the values of the settings file at `path`. Invalid settings are added to `faults`, and the valid ones are returned. */
 export function readGiven(values: unknown, command: 'start' | 'join', path: string | null, faults: Faults): GivenSettings {
   if (values === null || typeof values !== 'object' || Array.isArray(values)) {
@@ -40,7 +45,11 @@ export function readGiven(values: unknown, command: 'start' | 'join', path: stri
     else if (Object.hasOwn(COMMAND_FLAGS, name)) refuse(name, 'usage', `is for the command line only; write ${flag(name)} there.`)
     else {
       const meant = settingMeant(name, suggested)
-      refuse(name, 'usage', `is no setting; ${meant === null ? hint(name, suggested) : `write ${meant.name}: ${meant.value}`}`)
+      refuse(
+        name,
+        'usage',
+        `is no setting; ${meant === null ? hint(name, suggested) : `write ${meant.name}: ${withValue(meant.value, given[name])}`}`,
+      )
     }
   }
   const read = settingsSchema.safeParse(given)

@@ -199,6 +199,10 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
     const [key, written] = pair
     const ambiguity = separatorFault(written)
     if (ambiguity !== null && isCount(key)) return { fault: `${key} ${ambiguity}` }
+    if (/^(env|evalEnv)\./.test(key) && isRoundedInteger(written))
+      return {
+        fault: `${key} has more digits than a number holds; write "'${written}'" for the text, or ${Number(written).toExponential()} for the rounded number`,
+      }
     const isNested = TASK_ASSIGNMENTS.includes(key) || NESTED.test(key)
     // Python's True, False and None are translated here, except in environment options, which have their own rules.
     const word = /^(env|evalEnv)\./.test(key) ? undefined : (PYTHON_WORDS.get(written) ?? withoutSuffix(written))
@@ -246,6 +250,11 @@ function splitAssignment(text: unknown): [string, HyperValue] | unknown {
   const [, key, value] = typeof text === 'string' ? (/^([^=]+)=(.*)$/s.exec(text) ?? []) : []
   if (key === undefined || value === undefined) return text
   return [key, value]
+}
+
+/** Whether `text` is an integer that reading it as a number would change. */
+export function isRoundedInteger(text: unknown): boolean {
+  return typeof text === 'string' && /^-?\d{16,300}$/.test(text) && BigInt(text) !== BigInt(Number(text)) && String(Number(text)) !== text
 }
 
 function plainValue(text: string): HyperValue {

@@ -80,7 +80,16 @@ function isObservationStage(stage: unknown): stage is object {
   if (runs !== undefined && !isListOf(runs, (run) => isRun(run) && isSize(Object(run).columns ?? 1))) return false
   const positive = (value: unknown) => isNumber(value) && value >= 0
   const isKnown = kind === 'normalise' || (kind === 'normaliseRows' && isRun({ from: stage.from, size: stage.rows }))
-  return isKnown && positive(clip) && positive(epsilon) && isListOf(mean, isNumber) && isListOf(variance, positive)
+  const isInput = (each: unknown): boolean =>
+    typeof Object(each).name === 'string' && isNumber(Object(each).at) && Object(each).at in Object(mean)
+  return (
+    isKnown &&
+    isListOf(stage.constants ?? [], isInput) &&
+    positive(clip) &&
+    positive(epsilon) &&
+    isListOf(mean, isNumber) &&
+    isListOf(variance, positive)
+  )
 }
 
 function isActionStage(stage: unknown, size: number): stage is object {

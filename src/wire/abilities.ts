@@ -63,6 +63,7 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'timed-exploration': ({ algorithm }) => algorithm?.hyperparameters?.prolongsExploration !== undefined,
   'log-barrier': ({ algorithm }) => algorithm?.hyperparameters?.logBarrier !== undefined,
   'action-reach': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'rescaleAction' && 'reach' in options),
+  'action-ranges': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'boundAction' || Array.isArray(options.reach)),
   'table-views': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'copyPart' || (id === 'table' && 'turned' in options)),
   'log-std-rate': ({ algorithm }) => algorithm?.hyperparameters?.logStdRate !== undefined,
   'reported-ends': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseValues' && 'keepsEnds' in options),

@@ -255,6 +255,7 @@ export const spacesSchema = z.strictObject({
   timeLimit: z.exactOptional(z.nullable(count)),
   observationRange: z.exactOptional(text),
   actionRange: z.exactOptional(text),
+  actionBounds: z.exactOptional(z.array(z.nullable(z.tuple([z.number(), z.number()])))),
   reordered: z.exactOptional(z.literal(true)),
 })
 

@@ -11,11 +11,15 @@ import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { addBarrierGradient } from '../../src/learn/maths/barrier.ts'
 import { assertClose } from './helpers.ts'
 
-/** `reward` gets the first action, a uniform number, and all actions. */
-function vectorOf(actions: BoxSpace, reward: (first: number, drawn: number, all: Float32Array) => number) {
+/** `reward` gets the first action, a uniform number, all actions, and the step of the episode. */
+function vectorOf(actions: BoxSpace, reward: (first: number, drawn: number, all: Float32Array, step: number) => number, length = 20) {
   registerEnv(
     'Toy/Wide',
-    episodic(readings(1), actions, (random) => ({ look: () => [0], act: (first, _, all) => reward(first, random(), all) })),
+    episodic(readings(1), actions, (random) => ({
+      look: () => [0],
+      act: (first, step, all) => reward(first, random(), all, step),
+      isOver: (step) => step === length,
+    })),
   )
   return makeVectorEnv('Toy/Wide', 1, {})
 }
@@ -48,6 +52,22 @@ test('a reach is found only where wide actions are ruinous and narrow ones matte
   assert.equal(
     reach((_, noise) => noise),
     undefined,
+  )
+})
+
+test('an action keeps its whole range if it must be large late in an episode, rarely, or beside a sensitive one', () => {
+  const reach = (size: number, reward: Parameters<typeof vectorOf>[1], length?: number) =>
+    usefulReach(vectorOf(boxSpace([size], 0, 1_000), reward, length), { seed: 1, nowMs: () => 0 })
+  const miss = (action: number, drawn: number, isLarge = false) => -Math.abs(action - (isLarge ? 600 : 10 * drawn))
+  assert.deepEqual(
+    [
+      reach(1, (action, drawn) => miss(action, drawn), 300),
+      reach(1, (action, drawn, _, step) => miss(action, drawn, step > 290), 300),
+      reach(1, (action, drawn) => miss(action, drawn, drawn < 0.004)),
+      reach(1, (action, drawn) => miss(action, drawn), Infinity),
+      reach(2, (dose, drawn, [, speed]) => miss(dose, drawn) + miss(speed!, drawn, true) / 100),
+    ],
+    [12, undefined, undefined, undefined, [12, null]],
   )
 })
 

@@ -1,45 +1,50 @@
-/** Values that people type in the habits of another country or language. */
+/** Values that people type, and that could be read in two ways. */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
+import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { comparableOptions } from '../../src/envs/python/tasks/arguments.ts'
-import { named } from '../../src/library/environments.ts'
-import { earlyAssignments, environmentOptions } from '../../src/settings/assignments.ts'
-import { environmentSet } from '../../src/settings/printed.ts'
-import { said } from '../cli/fake.ts'
+import { readArguments } from '../../src/envs/python/tasks/arguments.ts'
+import { withHostsFiles } from '../../src/launch/hosts-file.ts'
+import { readConfigFile } from '../../src/session/config-file.ts'
+import { hostsList, readHosts } from '../../src/settings/machines/hosts.ts'
+import { readAssignments } from '../../src/settings/readers.ts'
+import { resolveSettings } from '../../src/settings/settings.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
-const file = join(scratchFolder(), 'run.yaml')
-const start = (...words: string[]) => said(['start', '--dry-run', ...words])
+function fileWith(text: string): string {
+  const path = join(scratchFolder(), 'file.txt')
+  writeFileSync(path, text)
+  return path
+}
 
-test('an ambiguous count is refused with both readings, in a flag and in a file', async () => {
-  const flags = [
-    '--until=steps=',
-    '--until=plateau,total=',
-    '--until=minutes=',
-    '--eval-every=',
-    '--set=horizonSteps=',
-    '--set=buffer_size=',
-  ]
-  for (const number of ['100.000', '100,000']) {
-    for (const flag of flags) assert.match((await start(flag + number)).err, /may mean 100 or 100000;/, flag)
-    for (const key of ['eval-every', 'set:\n  n_timesteps']) {
-      writeFileSync(file, `${key}: ${number}`)
-      assert.match((await start('--config', file)).err, /may mean 100 or 100000;/, key)
-    }
-  }
-  assert.match((await start('--until=steps=1,000,000,minutes=5')).err, /write "1,000,000" as 1000000/)
-  writeFileSync(file, 'threshold: 100.000\nset:\n  gamma: 1.000')
-  const decimals = await start('--config', file, '--until=steps=1.500M,minutes=1.125', '--set=maxGradientNorm=1.000', '--set=layers=64,128')
-  assert.equal(decimals.code, 0, decimals.err)
+test('host:22 gets both readings, and 22 peers can still be asked for', () => {
+  assert.match(JSON.stringify(readHosts('me@alpha:22')), /ssh:\/\/me@alpha:22, and for 22 peers me@alpha:11,me@alpha:11/)
+  const value = [{ name: 'a', peers: 22 }]
+  for (const text of ['a:11,a:11', hostsList(value)]) assert.deepEqual(readHosts(text), { value })
 })
 
-test("Python's words are values for a module, and text in quotes", () => {
-  const read = (set: unknown) => environmentOptions(earlyAssignments([set]), false)
-  const options = { a: false, b: true, c: null, d: 'None', e: '[1]' }
-  assert.deepEqual(read(['env.a=False', 'env.b=True', 'env.c=None', 'env.d="None"', 'env.e=[1]']), options)
-  assert.deepEqual(read(environmentSet(options, false)), options)
-  assert.deepEqual(read(named(import.meta.filename, options).options.map((option) => `env.${option}`)), options)
-  assert.deepEqual(comparableOptions({ a: 'False', b: 'False' }, 'Task-v0', { a: false, b: true }), { a: 'False', b: true })
+test('a hosts file may have an attached comment, and its header is no host', async () => {
+  const { hosts } = await withHostsFiles({ hosts: fileWith('alpha#old\nbeta:2 python=/c#/python\n') })
+  assert.deepEqual(hosts, [
+    { name: 'alpha', peers: 1 },
+    { name: 'beta', peers: 2, python: '/c#/python' },
+  ])
+  await assert.rejects(withHostsFiles({ hosts: fileWith('\nHostname\nalpha') }), /Line 2 .* may be a header or a host/)
+})
+
+test('~ in a settings file is the home folder in paths, and a hyperparameter is shown its place', async () => {
+  assert.deepEqual((await readConfigFile(fileWith('data_dir: ~/a\nname: ~/a'))).values, { data_dir: `${homedir()}/a`, name: '~/a' })
+  const file = await readConfigFile(fileWith('learning_rate: 0.002'))
+  assert.throws(
+    () => resolveSettings({ command: 'start', addresses: [], flags: {}, file, randomSeed: 1 }),
+    /set: \{ learningRate: 0.002 \}/,
+  )
+})
+
+test("a module's list may have Python's words, and a long integer is never rounded silently", () => {
+  const digits = '12345678901234567891'
+  const typed = { a: '[True, None]', b: '["True"]', c: `'${digits}'` }
+  assert.deepEqual(readArguments(typed, false), { a: '[true,null]', b: '["True"]', c: digits })
+  assert.match(JSON.stringify(readAssignments(`env.id=${digits}`)), /for the text, or 1.2345678901234567e\+19 for the rounded number/)
 })

@@ -57,6 +57,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'python/records',
     'python/loops',
     'python/policy',
+    'python/deployed',
     // The dashboard, and a browser tab
     'e2e/browser/page',
     'e2e/browser/two-tabs',

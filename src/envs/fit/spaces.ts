@@ -9,6 +9,8 @@ import { findEnvironment, lookedOnce, makeVectorEnv } from '../registry.ts'
 import { sourceOf } from '../source.ts'
 import { withoutTrials } from '../trials/option.ts'
 import type { Space } from '../types.ts'
+import { actionBounds } from '../wrappers/actions.ts'
+import { statedBounds } from './bounds.ts'
 import { PART_ORDER } from './order.ts'
 
 /** Bounds beyond this count as infinite, because Gymnasium's versions write either infinity or the largest float. */
@@ -16,6 +18,9 @@ const UNBOUNDED = 1e38
 
 /** The most characters of a list that are kept. Two such lists fit into one text of a manifest. */
 const SHOWN_CHARACTERS = 70
+
+/** The most actions whose bounds a manifest lists, in 20 bytes each. */
+const LISTED_ACTIONS = 128
 
 const probed = new WeakMap()
 
@@ -34,7 +39,9 @@ export function probeSpaces(id: string, options: Options): Pick<StatedEnvironmen
       observationRange: shortened([...new Set(rangesIn(vector.observationSpace))]),
       actionRange: shortened(rangesIn(vector.actionSpace)),
     }
-    return { spaces, players: vector.movers && 2 }
+    const bounds = actionBounds(vector.actionSpace)
+    const isListed = bounds.length > 0 && bounds.length <= LISTED_ACTIONS && statedBounds(spaces, bounds.length) === undefined
+    return { spaces: isListed ? { ...spaces, actionBounds: bounds } : spaces, players: vector.movers && 2 }
   })
 }
 

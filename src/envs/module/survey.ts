@@ -10,6 +10,7 @@ import { SEPARATE_RANDOM } from '../python/tasks/options.ts'
 import { findEnvironment, makeVectorEnv } from '../registry.ts'
 import { sourceOf } from '../source.ts'
 import type { VectorEnvironment } from '../types.ts'
+import type { Reach } from '../wrappers/actions.ts'
 import type { Outside } from './bounds.ts'
 import type { Contents } from './contents.ts'
 import { hasWideActions, REACH_STEPS, usefulReach } from './reach.ts'
@@ -33,7 +34,7 @@ export interface Survey {
   /** The default `maxRows`, with which the other findings were made. Set if the observation has a Sequence and the options gave none. */
   readonly maxRows?: number
   /** Set if the bounds of continuous actions are far wider than is useful (reach.ts). */
-  readonly reach?: number
+  readonly reach?: Reach
   /** Milliseconds of one step. */
   readonly stepMs: number
   /** The default number of instances, if they wait side by side for so long that more than the usual number pay. */
@@ -52,9 +53,12 @@ export interface Surveying {
 }
 
 /** The recording of one instance. `tookMs` includes the instance's creation. */
-export type Alone = Recording & { readonly tookMs: number; readonly reach?: number | undefined }
+export type Alone = Recording & { readonly tookMs: number; readonly reach?: Reach | undefined }
 
-/** The most milliseconds for the steps that look for the useful range of wide actions. A slower environment keeps its whole range. */
+/**
+ * The milliseconds for the steps that look for the useful range of wide actions. A slower environment keeps its whole range. Long episodes
+ * and many actions may take twice as long.
+ */
 const REACH_MS = 8_000
 
 /** How often a module's shared state must show again. An environment that tosses one coin is then blamed once in 500 starts. */
@@ -77,7 +81,10 @@ export function surveyEnvironment(id: string, options: Options, how: Surveying):
   const alone = closing(first, () => {
     const recording = record(first, { nowMs, isPatient })
     const hasTime = isPatient || REACH_STEPS * recording.sample.stepMs < REACH_MS
-    return { ...recording, reach: hasTime ? usefulReach(first, { seed: SEED, nowMs }) : undefined }
+    return {
+      ...recording,
+      reach: hasTime ? usefulReach(first, { seed: SEED, nowMs, ...(!isPatient && { continues: forMs(2 * REACH_MS, nowMs) }) }) : undefined,
+    }
   })
   return surveyRecorded(id, options, how, { ...alone, tookMs: nowMs() - beganMs })
 }

@@ -27,10 +27,12 @@ export function clipActions(inner: VectorEnvironment, options: Options): Layer {
 }
 
 /** A bound of this magnitude or more counts as infinite, because some environments write the largest float32 for infinity. */
-const UNBOUNDED = 1e30
+export const UNBOUNDED = 1e30
 
 /** The [low, high] bounds of each continuous action dimension, or null for a dimension that is unbounded. */
-export function actionBounds(space: Space): readonly (readonly [number, number] | null)[] {
+export type ActionBounds = readonly (readonly [number, number] | null)[]
+
+export function actionBounds(space: Space): ActionBounds {
   if (space.kind === 'discrete') return []
   return Array.from(space.low, (low, i) => {
     const high = space.high[i]!
@@ -38,13 +40,52 @@ export function actionBounds(space: Space): readonly (readonly [number, number] 
   })
 }
 
+/** How far exploration reaches at first: one distance for all continuous actions, or one for each, where null is the whole range. */
+export type Reach = number | readonly (number | null)[]
+
+export function reachOfAction(reach: Reach | undefined, action: number): number {
+  return (typeof reach === 'number' ? reach : reach?.[action]) ?? Number.POSITIVE_INFINITY
+}
+
 /** The part of each action's bounds that lies within `reach` of its value nearest to 0. */
-export function boundsWithin(space: Space, reach = Number.POSITIVE_INFINITY): ReturnType<typeof actionBounds> {
-  return actionBounds(space).map((pair) => {
+export function narrowed(bounds: ActionBounds, reach?: Reach): ActionBounds {
+  return bounds.map((pair, i) => {
     if (pair === null) return null
     const rest = Math.max(pair[0], Math.min(pair[1], 0))
-    return [Math.max(pair[0], rest - reach), Math.min(pair[1], rest + reach)]
+    return [Math.max(pair[0], rest - reachOfAction(reach, i)), Math.min(pair[1], rest + reachOfAction(reach, i))]
   })
+}
+
+export function boundsWithin(space: Space, reach?: Reach): ActionBounds {
+  return narrowed(actionBounds(space), reach)
+}
+
+/** The wrapper boundAction: shows the `bounds` with which a policy was trained, and clips its actions to the environment's own. */
+export function boundActions(inner: VectorEnvironment, { bounds, ...others }: Options): Layer {
+  refuseOptions('boundAction', others)
+  const space = inner.actionSpace.kind === 'composite' ? inner.actionSpace : requireBox('boundAction', inner)
+  const isPair = (pair: unknown): boolean => Array.isArray(pair) && pair.every(Number.isFinite) && pair[0] <= pair[1]
+  if (!Array.isArray(bounds) || bounds.length !== space.low.length || !bounds.every((pair) => pair === null || isPair(pair)))
+    throw wrongOption('boundAction', 'bounds', 'must have [low, high] or null for each continuous action')
+  const width = sizeOf(space)
+  const clipped = new Float32Array(inner.count * width)
+  const clip = (actions: Int32Array | Float32Array): Float32Array => {
+    requireLength(actions, clipped)
+    for (let i = 0; i < clipped.length; i++) {
+      const k = (i % width) - (width - bounds.length)
+      clipped[i] = k < 0 ? actions[i]! : Math.max(space.low[k]!, Math.min(space.high[k]!, actions[i]!))
+    }
+    return clipped
+  }
+  const low = Float32Array.from(bounds, (pair) => pair?.[0] ?? Number.NEGATIVE_INFINITY)
+  const high = Float32Array.from(bounds, (pair) => pair?.[1] ?? Number.POSITIVE_INFINITY)
+  return {
+    environment: overlay(inner, {
+      actionSpace: { ...space, low, high },
+      step: (actions, out) => inner.step(clip(actions), out),
+      begin: (actions) => inner.begin!(clip(actions)),
+    }),
+  }
 }
 
 /**
@@ -52,12 +93,13 @@ export function boundsWithin(space: Space, reach = Number.POSITIVE_INFINITY): Re
  * components and unbounded dimensions are unchanged. With `reach`, that range maps to `boundsWithin`, and the action space extends beyond
  * it as far as the environment's bounds, so every action stays possible.
  */
-export function rescaleActions(inner: VectorEnvironment, options: Options): Layer {
-  const { reach, ...bounds } = readOptions('rescaleAction', options, { low: -1, high: 1, reach: Number.POSITIVE_INFINITY })
-  if (reach <= 0) throw wrongOption('rescaleAction', 'reach', 'must be above 0')
+export function rescaleActions(inner: VectorEnvironment, { reach, ...options }: Options): Layer {
+  const bounds = readOptions('rescaleAction', options, { low: -1, high: 1 })
+  if (![reach ?? []].flat().every((one) => one === null || (typeof one === 'number' && one > 0)))
+    throw wrongOption('rescaleAction', 'reach', 'must be above 0')
   const space = inner.actionSpace.kind === 'composite' ? inner.actionSpace : requireBox('rescaleAction', inner)
   if (!(bounds.low < bounds.high)) throw wrongOption('rescaleAction', 'low', 'must be below its option "high"')
-  const own = boundsWithin(space, reach)
+  const own = boundsWithin(space, reach as Reach | undefined)
   if (own.every((pair) => pair === null))
     throw new GrapevineError('wrapper', 'local', 'The wrapper rescaleAction needs an environment whose actions have finite bounds.')
   const width = sizeOf(space)
@@ -71,7 +113,7 @@ export function rescaleActions(inner: VectorEnvironment, options: Options): Laye
       if (pair == null) scaled[i] = actions[i]!
       else scaled[i] = pair[0] + ((pair[1] - pair[0]) * (actions[i]! - bounds.low)) / (bounds.high - bounds.low)
       // The extended bounds are rounded, and may lie just outside the environment's.
-      if (pair && Number.isFinite(reach)) scaled[i] = Math.max(space.low[k]!, Math.min(space.high[k]!, scaled[i]!))
+      if (pair && reach !== undefined) scaled[i] = Math.max(space.low[k]!, Math.min(space.high[k]!, scaled[i]!))
     }
     return scaled
   }

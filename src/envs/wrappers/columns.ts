@@ -6,6 +6,13 @@ import type { Rows, Span } from './spans.ts'
 
 /** Sums of squares are this exact, as a share of the squared mean. A smaller variance is rounding error. */
 const ROUNDING = 1e-13
+/** The same for an input outside a table, whose variance is not taken from such sums. Two neighbouring float32 values have more. */
+const PLAIN_ROUNDING = 5e-16
+
+/** Whether an input has had only one value. */
+export function isConstant(mean: number, variance: number, isColumn = false): boolean {
+  return variance <= (isColumn ? ROUNDING : PLAIN_ROUNDING) * mean * mean
+}
 
 /** The numbers that `spans` take in a sample of the moments. */
 export function sampleSize(spans: readonly Span[]): number {

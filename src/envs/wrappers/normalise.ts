@@ -6,7 +6,7 @@
 import { type Options, readOptions, requirePositive, wrongOption } from '../options.ts'
 import { sizeOf } from '../spaces.ts'
 import type { VectorEnvironment } from '../types.ts'
-import { presentRows, resolveColumns, sampleSize, strideOf, writeSums } from './columns.ts'
+import { isConstant, presentRows, resolveColumns, sampleSize, strideOf, writeSums } from './columns.ts'
 import { changingObservations, forEnded, type Layer, overlay, type Scaling, type WrapContext } from './layer.ts'
 import { RunningMoments } from './moments.ts'
 import { normalisedSpans } from './spans.ts'
@@ -22,6 +22,7 @@ export const MOST_MEAN_RETURN = 5
  * (default 1e-8) is added to the variance. Each observation updates the statistics before it is normalised; final observations are
  * normalised but not counted. In an observation with several parts, images and parts bounded by 0 and 1 are left unchanged, unless there
  * are no other parts. A table has statistics for each column, and a Sequence's flags and padding are neither counted nor changed.
+ * An input that has never varied becomes 0, whatever it reads.
  */
 export function normaliseObservations(inner: VectorEnvironment, options: Options, { shared }: WrapContext): Layer {
   const { clip, epsilon } = readOptions('normaliseObservations', options, { clip: 10, epsilon: 1e-8 })
@@ -32,6 +33,7 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   const spans = normalisedSpans(observationSpace)
   const size = sampleSize(spans)
   const hasTables = spans.some(({ rows }) => rows !== undefined)
+  const ofTable = spans.flatMap((span) => Array<boolean>(sampleSize([span])).fill(span.rows !== undefined))
   const moments = shared[0] ?? new RunningMoments(size)
   const mean = new Float64Array(size)
   const scale = new Float64Array(size)
@@ -41,7 +43,7 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   const readMoments = (): void => {
     moments.read(mean, scale)
     if (hasTables) resolveColumns(spans, mean, scale)
-    for (let i = 0; i < size; i++) scale[i] = 1 / Math.sqrt(scale[i]! + epsilon)
+    for (let i = 0; i < size; i++) scale[i] = isConstant(mean[i]!, scale[i]!, ofTable[i]) ? 0 : 1 / Math.sqrt(scale[i]! + epsilon)
   }
   /** Adds the rows whose flag is 1 to the statistics. Null `flags` mean all rows. */
   const learnFrom = (observations: Float32Array, flags: Uint8Array | null): void => {

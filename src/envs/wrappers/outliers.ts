@@ -31,9 +31,10 @@ const UNKNOWN_RANGE = 10_000
 
 /**
  * Outliers are accepted as real once they have appeared on `real` separate occasions. All outliers within `steps` steps of an occasion's
- * start count as that one occasion, like the steps of one diverged episode.
+ * start count as that one occasion, like the steps of one diverged episode. A high reward needs only `jackpot` occasions, because a
+ * policy that is not paid for an action soon stops trying it.
  */
-const OCCASION = { real: 3, steps: 100 }
+const OCCASION = { real: 3, jackpot: 2, steps: 100 }
 
 /**
  * The steps after which earlier occasions of an outlier are forgotten. Rewards are remembered longer, because a rare reward can decide the
@@ -133,7 +134,11 @@ class Ranges {
     // least 1.
     const range = Math.max(this.#kind === 'observation' ? 1 : 0, high - low || UNKNOWN_RANGE)
     const { ranges, kept } = OUTLIER[this.#kind]
-    if (low > high || distance <= ranges * range || this.#isReal(i)) {
+    if (
+      low > high ||
+      distance <= ranges * range ||
+      this.#isReal(i, this.#kind === 'reward' && value > high ? OCCASION.jackpot : OCCASION.real)
+    ) {
       this.#low[i] = Math.min(low, value)
       this.#high[i] = Math.max(high, value)
       return false
@@ -145,12 +150,14 @@ class Ranges {
   }
 
   /** Counts an outlier of element `i`, and returns true if outliers have recurred often enough to be real. */
-  #isReal(i: number): boolean {
+  #isReal(i: number, occasions: number): boolean {
     const passed = this.#steps[0]! - this.#since[i]!
     if (passed < OCCASION.steps) return false
     this.#since[i] = this.#steps[0]!
     this.#occasions[i] = passed > REMEMBERED_STEPS[this.#kind] ? 1 : (this.#occasions[i]! % OCCASION.real) + 1
-    return this.#occasions[i] === OCCASION.real
+    if (this.#occasions[i]! < occasions) return false
+    this.#occasions[i] = 0
+    return true
   }
 
   #text(value: number, i: number, element: number): string {

@@ -7,7 +7,7 @@
 import { GrapevineError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
-import { clipActions, rescaleActions, stickActions } from './actions.ts'
+import { boundActions, clipActions, rescaleActions, stickActions } from './actions.ts'
 import { clipRewards } from './clip-rewards.ts'
 import { copyPart } from './copy-part.ts'
 import { type EpisodeStatistics, keepEpisodes } from './episode-statistics.ts'
@@ -47,6 +47,7 @@ const wrappers: Readonly<Record<string, Wrap>> = {
   table: asTable,
   copyPart,
   clipAction: clipActions,
+  boundAction: boundActions,
   rescaleAction: rescaleActions,
   stickyActions: stickActions,
   episodeStatistics: keepEpisodes,

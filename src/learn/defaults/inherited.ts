@@ -13,7 +13,7 @@ import { isConvolutional } from '../networks/pictures.ts'
 import { hasTables, sequencesOf, withRowsOf } from '../networks/tables.ts'
 
 const OF_OBSERVATIONS = ['table', 'copyPart', 'grid', 'scalePictures', 'normaliseObservations', 'frameStack']
-const OF_ACTIONS = ['rescaleAction', 'clipAction']
+const OF_ACTIONS = ['boundAction', 'rescaleAction', 'clipAction']
 
 /**
  * `usual`, with the source policy's observation and action wrappers in place of its own, if they give the shapes that the source was

@@ -99,5 +99,6 @@ async function save(policy: PolicyFile, given: string | URL): Promise<void> {
     const stem = basename(path, extname(path)) || 'policy'
     throw usageError(`A policy is saved as .safetensors or .onnx, not as "${basename(path)}"; write "${stem}.safetensors".`)
   }
-  await exportPolicy(policy, formatOf(path), path, { engine: null, played: null })
+  const { lacking } = await exportPolicy(policy, formatOf(path), path, { engine: null, played: null })
+  if (lacking !== null && formatOf(path) === 'onnx') process.emitWarning(lacking, 'Grapevine')
 }

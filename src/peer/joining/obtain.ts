@@ -1,6 +1,7 @@
 /** Obtains a daemon's run by creating, joining or resuming one, as its settings say. Fails as `createRun`, `joinRun` and `resumeRun` do. */
 
 import { inheritedWeights } from '../../learn/defaults/inherited.ts'
+import { inUnitsOf, withoutConstantInputs } from '../../learn/defaults/inherited-units.ts'
 import { savedRunMs } from '../../learn/state.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
 import type { Storage } from '../../ports/storage.ts'
@@ -16,7 +17,7 @@ import { digitsOf } from '../../store/numbered-files.ts'
 import { isLoopback, readAddress } from '../../util/addresses/address.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
-import { decodeManifest, runId, taskOf } from '../../wire/manifest.ts'
+import { decodeManifest, requireOwn, runId, taskOf } from '../../wire/manifest.ts'
 import type { Granted } from '../membership/trusted.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import { checkCompatible } from './compatible.ts'
@@ -81,8 +82,11 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
     const { run: chosen } = await withTimes(settings, timeTask)
     const newRun = 'newRun' in chosen ? chosen.newRun : choice.newRun
     const run = await createRun(settings, newRun, ports)
-    if (weights !== null)
-      await initialiseFrom(run, inheritedWeights(weights, run.manifest.wrappers ?? [], newRun.logStdInit), settings.initFrom ?? '', warn)
+    if (weights !== null) {
+      const manifest = requireOwn(run.manifest)
+      const converted = inUnitsOf(withoutConstantInputs(weights), manifest, manifest.environment.spaces)
+      await initialiseFrom(run, inheritedWeights(converted, manifest.wrappers, newRun.logStdInit), settings.initFrom ?? '', warn)
+    }
     return created(run)
   }
   const context = { settings, ports, folder, signal, warn }

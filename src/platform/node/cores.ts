@@ -8,5 +8,9 @@ export function availableCores(allowed = availableParallelism(), read: Read = re
   // libuv applies a quota too, but rounds it down or misreads it, so under a quota the mask is counted here.
   const mask = Number.isFinite(quota) ? /^Cpus_allowed:\s+([\da-f,]+)/m.exec(read('/proc/self/status') ?? '')?.[1] : undefined
   const bits = mask && BigInt(`0x${mask.replaceAll(',', '')}`).toString(2)
-  return Math.min(quota, bits ? bits.replaceAll('0', '').length : allowed)
+  if (!bits) return Math.min(quota, allowed)
+  // The mask may include processors that are absent.
+  const online = (read('/sys/devices/system/cpu/online') ?? `0-${bits.length}`).split(',').map((range) => range.split('-').map(Number))
+  const isOnline = (cpu: number): boolean => online.some(([from = 0, to = from]) => cpu >= from && cpu <= to)
+  return Math.min(quota, [...bits].reverse().filter((bit, cpu) => bit === '1' && isOnline(cpu)).length || allowed)
 }

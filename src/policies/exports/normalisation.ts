@@ -3,7 +3,7 @@ import { interleave, type Planes } from '../../envs/wrappers/grid.ts'
 import { type StackedRun, stackedConstants } from '../../envs/wrappers/time.ts'
 import type { ObservationStage, PolicyFacts, SequenceFacts } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { observedWidth } from '../observing.ts'
+import { observedWidth, scalesOf } from '../observing.ts'
 
 /** Computes (x - mean) * scale per input value, clipped to +-clip. An infinite `clip` means no clipping. */
 export interface InputNormalisation {
@@ -94,13 +94,15 @@ function nothing(width: number) {
   return { mean: all(0), scale: all(1), clip: all(Number.POSITIVE_INFINITY) }
 }
 
-function normalisation({ mean, variance, clip, epsilon, runs }: StageOf<'normalise'>, width: number): InputNormalisation {
+function normalisation(stage: StageOf<'normalise'>, width: number): InputNormalisation {
+  const { mean, clip, runs } = stage
+  const scales = scalesOf(stage)
   const made = nothing(runs === undefined ? mean.length : width)
   let k = 0
   for (const { from, size } of runs ?? [{ from: 0, size: mean.length }]) {
     for (let i = from; i < from + size; i++, k++) {
       made.mean[i] = mean[k]!
-      made.scale[i] = 1 / Math.sqrt(variance[k]! + epsilon)
+      made.scale[i] = scales[k]!
       made.clip[i] = clip
     }
   }

@@ -1,7 +1,11 @@
 /** The output `action` of an ONNX model: the greedy action, as `predict` gives it. The parts of a Dict or Tuple lie side by side in one row. */
 import type { ActionStage, PolicyFacts, StoredSpace } from '../../ports/policy.ts'
 import { numberCount, restoredActions, shapeOf } from '../forms/restored-spaces.ts'
+import { boundsOfPolicy } from '../policy-facts.ts'
 import { FLOAT, type Graph, INT64, int } from './onnx-graph.ts'
+
+/** The largest distance between two neighbouring float32 values, as a share of their size. */
+const FLOAT32_STEP = 1.2e-7
 
 /** `scores` are the masked outputs for discrete actions. A custom algorithm's network may lack them or `mean`, and then gets no action. */
 export function addAction(graph: Graph, facts: PolicyFacts, scores: string | undefined, mean: string | undefined): void {
@@ -13,7 +17,10 @@ export function addAction(graph: Graph, facts: PolicyFacts, scores: string | und
     end += n
     return graph.node('Cast', [graph.node('ArgMax', [graph.cut(scores!, end - n, end)], [int('axis', 1)])], [int('to', FLOAT)])
   })
-  const numbers = size === 0 ? '' : stages.reduce((x: string, stage) => staged(graph, x, stage), mean!)
+  // In float32, a rescaled action can lie just outside its bounds.
+  const bounds = boundsOfPolicy(action)
+  const inside: ActionStage = { kind: 'clip', low: bounds.map((pair) => pair?.[0] ?? null), high: bounds.map((pair) => pair?.[1] ?? null) }
+  const numbers = size === 0 ? '' : [...stages, inside].reduce((x: string, stage) => staged(graph, x, stage), mean!)
   const joined = (parts: readonly string[]) => graph.node('Concat', parts, [int('axis', 1)])
   let taken = 0
   const rowOf = (space: StoredSpace): string => {
@@ -23,7 +30,13 @@ export function addAction(graph: Graph, facts: PolicyFacts, scores: string | und
     if (isInteger.length === 0) return graph.node('Add', [joined(columns.splice(0, count)), vector(graph, start)])
     taken += count
     const own = graph.cut(numbers, taken - count, taken)
-    return isInteger[0] ? graph.node('Round', [own]) : own
+    if (isInteger[0]) return graph.node('Round', [own])
+    if (space.kind !== 'Box' || space.dtype !== 'float64' || !space.low || !space.high) return own
+    return staged(graph, own, {
+      kind: 'clip',
+      low: space.low.map((bound) => inwards(bound, 1)),
+      high: space.high.map((bound) => inwards(bound, -1)),
+    })
   }
   const space = roles ? undefined : (spaces ?? (forms === 'own' ? declaredSpaces : undefined))?.[0]?.action
   const row = space ? rowOf(space) : joined(size === 0 ? columns : [...columns, numbers])
@@ -31,6 +44,13 @@ export function addAction(graph: Graph, facts: PolicyFacts, scores: string | und
   const shape = space && !('parts' in space) ? shapeOf(space) : flat
   const type = (space ? restoredActions(space).isInteger.every(Boolean) : size === 0) ? INT64 : FLOAT
   graph.output('action', graph.node('Cast', [graph.reshaped(row, shape)], [int('to', type)]), ['batch', ...shape], type)
+}
+
+/** A float32 at a float64 bound, or just beside it in `direction`. Null if the bound is infinite. */
+function inwards(text: string, direction: 1 | -1): number | null {
+  const bound = Number(text)
+  if (!Number.isFinite(Math.fround(bound))) return null
+  return direction * Math.fround(bound) >= direction * bound ? bound : bound + direction * FLOAT32_STEP * Math.abs(bound)
 }
 
 function staged(graph: Graph, x: string, stage: ActionStage): string {

@@ -124,6 +124,11 @@ class Spaces:
 
     def actions(self, actions: np.ndarray) -> Any:
         """From choices counted from 0 and numbers to what the environment takes, one for each row."""
+        boxes = self._actions.numbers
+        if boxes:
+            # The environment's bounds may be narrower than those of training.
+            low, high = np.concatenate([box.low for box in boxes]), np.concatenate([box.high for box in boxes])
+            actions = np.concatenate([actions[:, : -len(low)], actions[:, -len(low) :].clip(low, high)], axis=1)
         return self._actions.read(actions.astype("<i4" if self._actions.is_discrete else "<f4").tobytes(), len(actions))
 
 

@@ -13,6 +13,8 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
+from ._constants import ConstantWatch, scales_of
+
 Array = NDArray[Any]
 Spec = Mapping[str, Any]
 
@@ -43,10 +45,13 @@ def cut_to_capacity(x: Array, facts: Spec) -> tuple[Array, list[Array]]:
 class NormaliseRows:
     """The stage `normaliseRows`."""
 
+    # Set once the policy has been loaded and tried.
+    _watch: ConstantWatch | None = None
+
     def __init__(self, stage: Spec) -> None:
         self._stage = stage
         self._mean = np.asarray(stage["mean"], np.float64)
-        self._scale = 1 / np.sqrt(np.asarray(stage["variance"], np.float64) + stage["epsilon"])
+        self._scale = scales_of(stage)
 
     def __call__(self, x: Array, beyond: Sequence[Array]) -> Array:
         """Changes `beyond` in place."""
@@ -55,6 +60,8 @@ class NormaliseRows:
         places = np.s_[:, start : start + rows * (len(self._mean) + 1)]
         table = out[places].reshape(len(x), rows, len(self._mean) + 1)
         for each in [table, beyond[self._stage["sequence"]]] if beyond else [table]:
+            if self._watch is not None:
+                self._watch.see(each[_present(each)[:, :, 0]][:, :-1])
             each[:, :, :-1] = np.where(_present(each), np.clip((each[:, :, :-1] - self._mean) * self._scale, -clip, clip), each[:, :, :-1])
         out[places] = table.reshape(out[places].shape)
         return out

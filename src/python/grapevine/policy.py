@@ -20,6 +20,7 @@ from typing import Any, Mapping, Sequence
 
 import numpy as np
 
+from ._constants import ConstantWatch, scales_of
 from ._fit import fitted
 from ._inputs import is_plain, without_tables
 from ._inside import BEYOND, INPUT, OBSERVED, gaussian_of, probabilities_of, q_values_of, values_of
@@ -82,6 +83,9 @@ def policy_of(data: bytes, seed: int | None = None) -> Policy:
             policy.value(np.zeros(policy.facts["observationShape"]))
         # What does not fit together shows on the first observation.
         policy.predict(np.zeros(policy.facts["observationShape"]), deterministic=True)
+        for stage, described in zip(policy._stages, policy.facts["observe"]):
+            if isinstance(stage, (_Normalise, NormaliseRows)):
+                stage._watch = ConstantWatch(described)
         policy._read_spaces()
     except BadPolicy:
         raise
@@ -394,14 +398,19 @@ class Policy:
 
 
 class _Normalise:
+    # Set once the policy has been loaded and tried.
+    _watch: ConstantWatch | None = None
+
     def __init__(self, stage: Mapping[str, Any]) -> None:
         runs = stage.get("runs")
         self._places = slice(None) if runs is None else np.concatenate([np.arange(run["from"], run["from"] + run["size"]) for run in runs])
         self._mean = np.asarray(stage["mean"], np.float64)
-        self._scale = 1 / np.sqrt(np.asarray(stage["variance"], np.float64) + stage["epsilon"])
+        self._scale = scales_of(stage)
         self._clip = stage["clip"]
 
     def __call__(self, x: np.ndarray) -> np.ndarray:
+        if self._watch is not None:
+            self._watch.see(x[:, self._places])
         out = x.copy()
         out[:, self._places] = np.clip((x[:, self._places] - self._mean) * self._scale, -self._clip, self._clip)
         return out

@@ -23,6 +23,8 @@ export interface Host {
 /** This machine, which needs no ssh. */
 const LOCALHOST = 'localhost'
 
+const SSH_PORT = 22
+
 const FIELDS = ['python', 'node', 'cores']
 
 const BEFORE_FIELD = /\s+(?=\w+=)/
@@ -104,7 +106,7 @@ export function hostsList(hosts: readonly Host[]): string {
   }
   const entries = hosts.flatMap(({ name, peers, ...fields }) => {
     // After a name with a colon, `:PEERS` could be a port or part of an address, so the entry is repeated instead.
-    const targets = peers === 1 || name.includes(':') ? Array<string>(peers).fill(name) : [`${name}:${peers}`]
+    const targets = peers === 1 || peers === SSH_PORT || name.includes(':') ? Array<string>(peers).fill(name) : [`${name}:${peers}`]
     return targets.map((target) => target + Object.entries(fields).map(field).join(''))
   })
   return entries.join(',')
@@ -142,6 +144,10 @@ export function readHost(entry: unknown): Read<Host> {
     return { fault: `has the path ${shown(name)} where a host is expected; give the entries of that file as a list` }
   const [, before, number] = /^(\S+)\s+(\d+)$/.exec(name) ?? []
   if (number !== undefined) return { fault: `has ${shown(name)}; for ${number} peers on that host write ${before}:${number}` }
+  if (typeof entry === 'string' && peers === String(SSH_PORT) && !name.startsWith('ssh://'))
+    return {
+      fault: `has ${shown(entry)}, which may name a port or a number of peers; for the port write ssh://${name}:22, and for 22 peers ${name}:11,${name}:11`,
+    }
   const count = wholeNumber(peers, 1, MAX_PEERS_PER_HOST)
   if ('fault' in count)
     return { fault: `has ${shown(entry)}, whose number of peers ${count.fault}; for a port of ssh write ssh://${name}:PORT` }

@@ -6,8 +6,10 @@
  * word for a Gymnasium id. Every other argument (a path, a class name, any argument of a custom environment) must be typed by each
  * participant, and is only compared with the manifest.
  */
+
 import { statSync } from 'node:fs'
 import { GrapevineError } from '../../../util/errors.ts'
+import { parsedJson } from '../../../util/json.ts'
 import { EARLIER_FORMS } from '../../files/limits.ts'
 import { argumentDigest, isOutput } from '../../files/listing.ts'
 import { PART_ORDER } from '../../fit/order.ts'
@@ -36,7 +38,7 @@ export function isPythonWord(value: unknown): value is string {
 
 /** Parses the typed option values as Python literals. */
 export function readArguments(options: Options, inPython = true): Options {
-  const read = (value: unknown) => (typeof value === 'string' && (inPython || isPythonWord(value)) ? readLiteral(value) : value)
+  const read = (value: unknown) => (typeof value !== 'string' ? value : inPython ? readLiteral(value) : forModule(value))
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [name, read(value)]))
 }
 
@@ -171,4 +173,11 @@ export function isDigest(value: unknown): boolean {
 function isHarmless(value: Argument): boolean {
   if (value !== null && typeof value === 'object') return Object.entries(value).every(([name, one]) => isHarmless(name) && isHarmless(one))
   return typeof value !== 'string' || /^[\w +-]*$/.test(value)
+}
+
+/** A module gets a list or a map as JSON, so Python's words in one are translated. Quotes keep a long integer's digits as text. */
+function forModule(text: string): unknown {
+  if (isPythonWord(text) || /^(["'])-?\d{16,}\1$/.test(text)) return readLiteral(text)
+  const read = /^\s*[[({].*\b(True|False|None)\b/s.test(text) && parsedJson(text) == null ? readLiteral(text) : text
+  return read === text ? text : JSON.stringify(read)
 }

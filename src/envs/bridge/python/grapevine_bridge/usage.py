@@ -17,6 +17,9 @@ def children_s() -> tuple[float, float]:
     """The CPU time of all descendants, and the time that those which still run have waited for a core."""
     threads = [path for pid in _descendants() for path in glob(f"/proc/{pid}/task/*/schedstat")]
     ended = os.times().children_user + os.times().children_system
+    for pid in _descendants():
+        # After the command's name, the fields 13 and 14 hold the ticks of that process's own ended children.
+        ended += sum(map(int, _read(f"/proc/{pid}/stat").rpartition(b")")[2].split()[13:15])) / os.sysconf("SC_CLK_TCK")
     return ended + sum(_field(path, 0) for path in threads) / 1e9, sum(_field(path, 1) for path in threads) / 1e9
 
 

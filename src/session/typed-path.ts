@@ -1,0 +1,16 @@
+/** Paths as people type them, on the command line and in a settings file. */
+import { existsSync } from 'node:fs'
+import { homeFolder } from '../platform/node/data-folder.ts'
+
+/** Matches the placeholders of paths, and the flags that also accept a path although their placeholder says otherwise. */
+export const TAKES_PATH = /[<[|](file|folder|module|path)\b|^--(env|check|partner) /
+
+/** Expands a leading `~`, unless a path with that literal name exists. Earlier releases created such folders. */
+export function meantPath(typed: string, platform: string): string {
+  // Drop a trailing quote, which no Windows file name can contain. cmd and PowerShell 5.1 produce it from the final backslash that
+  // completion adds to "a folder\".
+  const text = platform === 'win32' ? typed.replace(/^([^"]+)"$/, '$1') : typed
+  const [, prefix = '', path = ''] = /^(graph:)?(.*)$/s.exec(text)!
+  const isInHome = (platform === 'win32' ? /^~([/\\]|$)/ : /^~(\/|$)/).test(path)
+  return isInHome && !existsSync(path) ? prefix + homeFolder() + path.slice(1) : text
+}
