@@ -16,7 +16,7 @@ import { messageOf, usageError } from '../util/errors.ts'
 const ENTRY = /(?:\[[^[\]]*\]|="[^"]*"|='[^']*'|=[^\s:]*[/\\]|[^,])+/g
 
 /** The titles that a spreadsheet or a scheduler gives a column of hosts. */
-const HEADER = /^"?((host|node)[ _]?(names?|list)|hosts?|nodes|machines|servers|name|ip|(ip[ _]?)?address)"?$/i
+const HEADER = /^"?((host|node)[ _]?(names?|list)|hosts?|nodes|machines|servers|name|ip|(ip[ _]?)?address)"?$|^\[[a-z_]+\]$/i
 
 /** Returns the flags or settings-file values with each hosts file's name replaced by its entries. */
 export async function withHostsFiles<Values>(values: Values): Promise<Values> {
@@ -50,7 +50,9 @@ async function readHostsFile(path: string): Promise<Host[]> {
         .match(ENTRY) ?? []
     const first = entries[0]?.trim() ?? ''
     if (isFirst && HEADER.test(first))
-      throw faulty(`has ${first}, which may be a header or a host; put # before a header, and write a host of that name as ${first}:1`)
+      throw faulty(
+        `has ${first}, which may be a header or a host; put # before a header, and write a host of that name as ${first.replace(/["[\]]/g, '')}:1`,
+      )
     isFirst &&= first === ''
     return entries.flatMap((entry) => {
       if (entry.trim() === '') return []

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { isDeepStrictEqual } from 'node:util'
 import type { AnyEnvironment } from '../envs/module/declared.ts'
 import { type Exported, moduleParts } from '../envs/module/module.ts'
-import { isPythonWord, readArguments } from '../envs/python/tasks/arguments.ts'
+import { isModuleLiteral, readArguments } from '../envs/python/tasks/arguments.ts'
 import { registeredEntry } from '../envs/registry.ts'
 import { namedSource } from '../envs/source.ts'
 import type { Source } from '../platform/node/modules/remote/owner.ts'
@@ -73,7 +73,7 @@ export function named(env: unknown, kwargs: Kwargs = {}, keyword = 'envKwargs'):
 }
 
 function written([name, value]: readonly [string, unknown]): string {
-  return `${name}=${typeof value === 'object' && value !== null ? '' : isPythonWord(value) ? `"${value}"` : String(value)}`
+  return `${name}=${typeof value === 'object' && value !== null ? '' : isModuleLiteral(value) ? JSON.stringify(value) : String(value)}`
 }
 
 /** Whether the option comes back unchanged from the text of a setting. */

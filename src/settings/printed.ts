@@ -6,7 +6,7 @@
  */
 
 import { isPlainAveraging, type OuterSettings } from '../average/outer.ts'
-import { isPythonWord } from '../envs/python/tasks/arguments.ts'
+import { isModuleLiteral } from '../envs/python/tasks/arguments.ts'
 import { isRange } from '../envs/singles/varying.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import type { Preset } from '../learn/algorithms/definition.ts'
@@ -267,7 +267,7 @@ export function environmentSet(options: unknown, inPython: boolean, prefix = ENV
     if (isRange(value))
       return [value.drawnFrom, value.drawnTo].map((end) => (value.whole || !/^-?\d+$/.test(String(end)) ? end : `${end}.0`)).join('..')
     const isReadBack = () => earlyOptions([{ 'env.option': value }]).option === value
-    return (inPython || isPythonWord(value)) && !isReadBack() ? literalOf(value) : value
+    return (inPython || isModuleLiteral(value)) && !isReadBack() ? literalOf(value) : value
   }
   return Object.fromEntries(Object.entries(mapOf(options)).map(([name, value]) => [prefix + name, typed(value)]))
 }

@@ -199,9 +199,10 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
     const [key, written] = pair
     const ambiguity = separatorFault(written)
     if (ambiguity !== null && isCount(key)) return { fault: `${key} ${ambiguity}` }
-    if (/^(env|evalEnv)\./.test(key) && isRoundedInteger(written))
+    const rounded = /^(env|evalEnv)\./.test(key) && wordsIn(written).find(isRoundedInteger)
+    if (rounded)
       return {
-        fault: `${key} has more digits than a number holds; write "'${written}'" for the text, or ${Number(written).toExponential()} for the rounded number`,
+        fault: `${key} has more digits than a number holds; write '${rounded}' with its quotes for the text, or ${Number(rounded).toExponential()} for the rounded number`,
       }
     const isNested = TASK_ASSIGNMENTS.includes(key) || NESTED.test(key)
     // Python's True, False and None are translated here, except in environment options, which have their own rules.
@@ -250,6 +251,11 @@ function splitAssignment(text: unknown): [string, HyperValue] | unknown {
   const [, key, value] = typeof text === 'string' ? (/^([^=]+)=(.*)$/s.exec(text) ?? []) : []
   if (key === undefined || value === undefined) return text
   return [key, value]
+}
+
+/** The words outside quotes in a typed list or map, or else the value itself. */
+function wordsIn(written: unknown): unknown[] {
+  return typeof written === 'string' && /^[[({]/.test(written) ? written.split(/"[^"]*"|'[^']*'|[\s[\](){},:]/) : [written]
 }
 
 /** Whether `text` is an integer that reading it as a number would change. */

@@ -45,6 +45,7 @@ test('~ in a settings file is the home folder in paths, and a hyperparameter is 
 test("a module's list may have Python's words, and a long integer is never rounded silently", () => {
   const digits = '12345678901234567891'
   const typed = { a: '[True, None]', b: '["True"]', c: `'${digits}'` }
-  assert.deepEqual(readArguments(typed, false), { a: '[true,null]', b: '["True"]', c: digits })
-  assert.match(JSON.stringify(readAssignments(`env.id=${digits}`)), /for the text, or 1.2345678901234567e\+19 for the rounded number/)
+  assert.deepEqual(readArguments(typed, false), { a: [true, null], b: ['True'], c: digits })
+  for (const text of [digits, `[1, ${digits}]`])
+    assert.match(JSON.stringify(readAssignments(`env.id=${text}`)), /for the text, or 1.2345678901234567e\+19 for the rounded number/)
 })

@@ -9,9 +9,9 @@ const ROUNDING = 1e-13
 /** The same for an input outside a table, whose variance is not taken from such sums. Two neighbouring float32 values have more. */
 const PLAIN_ROUNDING = 5e-16
 
-/** Whether an input has had only one value. */
+/** Whether an input has had only one value. A column's variance is never below ROUNDING, and is rounded again in a saved policy. */
 export function isConstant(mean: number, variance: number, isColumn = false): boolean {
-  return variance <= (isColumn ? ROUNDING : PLAIN_ROUNDING) * mean * mean
+  return variance <= (isColumn ? 2 * ROUNDING : PLAIN_ROUNDING) * mean * mean
 }
 
 /** The numbers that `spans` take in a sample of the moments. */

@@ -9,7 +9,6 @@
 
 import { statSync } from 'node:fs'
 import { GrapevineError } from '../../../util/errors.ts'
-import { parsedJson } from '../../../util/json.ts'
 import { EARLIER_FORMS } from '../../files/limits.ts'
 import { argumentDigest, isOutput } from '../../files/listing.ts'
 import { PART_ORDER } from '../../fit/order.ts'
@@ -31,14 +30,14 @@ export const LOCAL_OPTIONS: readonly string[] = ['python', 'processes', 'startTi
 /** Options that Grapevine handles itself, and never passes to the environment. */
 const OURS = ['maxEpisodeSteps', TRIAL_EPISODES, MAX_ROWS_OPTION]
 
-/** The only Python literals that are parsed for a module. In quotes, these words stay text. */
-export function isPythonWord(value: unknown): value is string {
-  return typeof value === 'string' && /^(["']?)(True|False|None)\1$/.test(value)
+/** The literals that are parsed for a module: three words, lists and maps. In quotes these stay text, as does a long integer. */
+export function isModuleLiteral(value: unknown): value is string {
+  return typeof value === 'string' && /^(["']?)(True|False|None|-?\d{16,}|\[.*\]|\{.*:.*\})\1$/s.test(value)
 }
 
 /** Parses the typed option values as Python literals. */
 export function readArguments(options: Options, inPython = true): Options {
-  const read = (value: unknown) => (typeof value !== 'string' ? value : inPython ? readLiteral(value) : forModule(value))
+  const read = (value: unknown) => (typeof value === 'string' && (inPython || isModuleLiteral(value)) ? readLiteral(value) : value)
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [name, read(value)]))
 }
 
@@ -61,7 +60,9 @@ export function comparableOptions(trained: Options, id: string, options: Options
       isTheirs(value) ||
       isTheirs(options[name]) ||
       (isDigest(trained[name]) && isOutput(String(value)) && digestOf(String(value)) !== null) ||
-      (sourceOf(id).inPython ? Array.from({ length: EARLIER_FORMS }).some(isEarlier) : readArguments(trained, false)[name] === value)
+      (sourceOf(id).inPython
+        ? Array.from({ length: EARLIER_FORMS }).some(isEarlier)
+        : sameButOffsets(readArguments(trained, false)[name], value))
     return [name, isSame ? trained[name] : value]
   })
   return Object.fromEntries(entries)
@@ -173,11 +174,4 @@ export function isDigest(value: unknown): boolean {
 function isHarmless(value: Argument): boolean {
   if (value !== null && typeof value === 'object') return Object.entries(value).every(([name, one]) => isHarmless(name) && isHarmless(one))
   return typeof value !== 'string' || /^[\w +-]*$/.test(value)
-}
-
-/** A module gets a list or a map as JSON, so Python's words in one are translated. Quotes keep a long integer's digits as text. */
-function forModule(text: string): unknown {
-  if (isPythonWord(text) || /^(["'])-?\d{16,}\1$/.test(text)) return readLiteral(text)
-  const read = /^\s*[[({].*\b(True|False|None)\b/s.test(text) && parsedJson(text) == null ? readLiteral(text) : text
-  return read === text ? text : JSON.stringify(read)
 }
