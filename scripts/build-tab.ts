@@ -3,13 +3,23 @@
  * "browser" in package.json names the substitutes of our modules that need Node, and `alias` below those of Node's own. Exits with code 1 where the
  * peer's core imports another one. `--largest` lists what weighs most.
  */
-import { readdirSync, rmSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { build } from 'esbuild'
+import { build, type Plugin } from 'esbuild'
 
 const root = join(import.meta.dirname, '..')
 const out = 'src/platform/browser/built'
 const standIn = (name: string) => join(root, 'src/platform/browser/substitutes', name)
+
+/** Leaves out gossipsub's table of Prometheus metrics (21 kB), which it reads only if it is given a register. Its other exports stay. */
+const withoutGossipMetrics: Plugin = {
+  name: 'without-gossip-metrics',
+  setup(bundler) {
+    bundler.onLoad({ filter: /gossipsub.dist.src.metrics\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace('export function getMetrics(', 'export const getMetrics = null; function unused('),
+    }))
+  },
+}
 
 const { metafile } = await build({
   absWorkingDir: root,
@@ -29,6 +39,7 @@ const { metafile } = await build({
     'node:path': standIn('files.ts'),
     'node:perf_hooks': standIn('perf-hooks.ts'),
   },
+  plugins: [withoutGossipMetrics],
   metafile: true,
   logLevel: 'warning',
 })

@@ -240,7 +240,7 @@ export class Peer {
     this.#stateServer = new StateServer({
       ...context,
       order: () => ({ epoch: this.averaging.epoch, sequence: this.averaging.sequence }),
-      onServed: (id, version) => catchUp?.copied(id, version),
+      onServed: (id, version) => catchUp?.served(id, version),
     })
     this.evaluations =
       evaluation == null

@@ -126,6 +126,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
   const showEnd = () => {
     endProgress()
     if (!io.out.isTerminal && !options.quiet && last !== null && last.steps > shownSteps) print(`${plainLine(last)}\n`)
+    shownSteps = last?.steps ?? shownSteps
     last = null
   }
 

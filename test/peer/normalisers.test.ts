@@ -22,7 +22,8 @@ test('normalisers ride along: each peer knows its own samples and the newest of 
   assert.equal(a.own.mean.length, 4)
   // Each takes over the other's new samples, but never more of them than it saw itself.
   assert.equal(a.all.count, a.own.count + Math.min(a.own.count, b.own.count))
-  assert.equal(b.all.count, b.own.count + a.own.count)
+  const adopted = joined.all.count - joined.own.count
+  assert.equal(b.all.count, b.own.count + adopted + Math.min(b.own.count, a.own.count - adopted))
   // The founder saw more, so it holds all of the joiner's samples: Chan's merge of two parts, by hand.
   assert.ok(a.own.count > b.own.count)
   const total = a.own.count + b.own.count

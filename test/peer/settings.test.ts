@@ -270,7 +270,7 @@ test('all faults are reported at once, each naming its place and the nearest cho
 
 test('names of other programs are answered with those here', () => {
   assert.deepEqual(faults({ file: file({ lr: 0.1, total_timesteps: 5 }), flags: { workers: 2 } }).lines, [
-    '"lr" in run.yaml is no setting; write set: learningRate=VALUE.',
+    '"lr" in run.yaml is no setting; write set: { learningRate: 0.1 }.',
     '"total_timesteps" in run.yaml is no setting; write until: steps=N.',
     '--workers is no setting; write actors: N.',
   ])

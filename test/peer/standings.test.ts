@@ -8,6 +8,7 @@ import { NewSamples } from '../../src/peer/averaging/new-samples.ts'
 import { Standings, standingOf } from '../../src/peer/joining/standings.ts'
 import { Authors } from '../../src/peer/membership/authors.ts'
 import { withNames } from '../../src/peer/membership/names.ts'
+import { countingSleep } from '../../src/util/sleep-time.ts'
 
 test('a peer is behind if it hardly learned while the other did, and both see it so', () => {
   for (const [mine, theirs, from, expected] of [
@@ -30,6 +31,24 @@ test('a slow peer is never behind while it is heard, and a sleeper is, although 
   assert.equal(standings.of('a'), 'level')
   for (let i = 1; i <= 50; i++) standings.hear('a', { mine: 10, theirs: 1_000 + 10 * i }, 60_000 + i, false)
   assert.equal(standings.of('a'), 'ahead')
+})
+
+test('a joiner that has kept its own newer weights is ahead of the peer that it joined', () => {
+  const standings = new Standings(8, () => 5_000)
+  for (const id of ['kept', 'copied']) standings.serve(id, 100, 0)
+  standings.hear('kept', { mine: 101, theirs: 900 }, 500, false)
+  standings.hear('copied', { mine: 200, theirs: 100 }, 500, false)
+  assert.deepEqual([standings.of('kept'), standings.of('copied')], ['ahead', 'level'])
+})
+
+test("a sleep counts as silence, although the machine's monotonic clock stood still", () => {
+  const time = { ms: 0, seconds: 1_000 }
+  const now = countingSleep({ now: () => time.ms, unixSeconds: () => time.seconds })
+  const at = (ms: number, seconds: number) => {
+    Object.assign(time, { ms, seconds })
+    return now()
+  }
+  assert.deepEqual([at(10, 1_001), at(1_010, 1_062), at(2_010, 500)], [10, 61_010, 62_010])
 })
 
 function momentsOf(...values: number[]) {

@@ -85,7 +85,7 @@ function trainedPolicy(): Promise<Replica> {
   return trained
 }
 
-export async function live({ seed, way, nodes: count, steps, seconds, isTrained }: Life) {
+async function live({ seed, way, nodes: count, steps, seconds, isTrained }: Life) {
   const { algo, ...ofWay } = WAYS[way]
   const scenario = JSON.stringify(steps.map((step) => ({ ...step, at: `${Math.round(1_000 * step.at)}ms` })))
   const sizes = { 'set.layers': '16', 'set.environments': '4', ...(algo === 'ppo' && { 'set.rolloutLength': '8', 'set.epochs': '2' }) }

@@ -7,10 +7,10 @@ import { Sketcher } from '../../average/sketch.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { countingSleep } from '../../util/sleep-time.ts'
 import type { Author } from '../membership/authors.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { reachPeer } from '../membership/reach-peer.ts'
-import type { Way } from '../way.ts'
 import { type Downloaded, download, maxBodyBytes } from './adopt.ts'
 import { freezeMs, requestOffer } from './download.ts'
 import { BEHIND, CATCH_UP, JOIN_TIMEOUT_MS } from './limits.ts'
@@ -30,9 +30,10 @@ interface CatchUpOptions extends PeerContext {
   readonly onReplaced: () => Promise<void>
 }
 
-export class CatchUp implements Way {
+export class CatchUp {
   readonly #options: CatchUpOptions
   readonly #standings: Standings
+  readonly #now: () => number
   readonly #incarnations = new WeakMap<Author, number>()
   /** The trusted peers that were ahead when they were last heard. */
   readonly #ahead = new Set<Author>()
@@ -43,6 +44,7 @@ export class CatchUp implements Way {
 
   constructor(options: CatchUpOptions) {
     this.#options = options
+    this.#now = countingSleep(options.clock)
     this.#standings = new Standings(options.run.manifest.averaging.period, () => BEHIND.silentHeartbeats * options.heartbeatMs())
   }
 
@@ -51,17 +53,22 @@ export class CatchUp implements Way {
     return this.#failuresInARow < CATCH_UP.attemptsAlone && this.#sources().length > 0
   }
 
-  /** Call when one of the two peers has copied the other's replica at this version. */
+  /** Call when this peer has copied the replica of `id` at this version. */
   copied(id: PeerId, version: number): void {
-    this.#standings.level(id, { mine: version, theirs: version }, this.#options.clock.now())
+    this.#standings.level(id, { mine: version, theirs: version }, this.#now())
+  }
+
+  /** Call when `id` has downloaded this peer's replica at this version. */
+  served(id: PeerId, version: number): void {
+    this.#standings.serve(id, version, this.#now())
   }
 
   /** Call for each heartbeat, snapshot and change of another peer. */
   hear(author: Author, { version, incarnation }: { readonly version: number; readonly incarnation: number }): void {
-    const { clock, snapshots, isGuest } = this.#options
+    const { snapshots, isGuest } = this.#options
     if (snapshots.latest === null || author.beacon?.observing) return
     const { id } = author
-    const nowMs = clock.now()
+    const nowMs = this.#now()
     const versions = { mine: Math.max(this.#reached, snapshots.version), theirs: version }
     this.#standings.hear(id, versions, nowMs, incarnation > (this.#incarnations.get(author) ?? incarnation))
     this.#incarnations.set(author, incarnation)

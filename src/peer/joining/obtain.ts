@@ -2,7 +2,7 @@
 
 import { inheritedWeights } from '../../learn/defaults/inherited.ts'
 import { inUnitsOf, withoutConstantInputs } from '../../learn/defaults/inherited-units.ts'
-import { savedRunMs } from '../../learn/state.ts'
+import { savedRunMs, savedSnapshot } from '../../learn/state.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
@@ -27,6 +27,7 @@ import { memoryWarning } from './memory-need.ts'
 import { grantedTrust, rememberAccess } from './own-trust.ts'
 import { createProgramRun } from './program-run.ts'
 import { requireProposed } from './proposed.ts'
+import { keepReplaced } from './replaced.ts'
 import { resumeRun } from './resume.ts'
 import { createSecret, knownSecret, storeInvitedSecret } from './secret.ts'
 import { standingOf } from './standings.ts'
@@ -94,7 +95,11 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
     ? joinOrGoOn(choice, context)
     : joinProposed(choice.join, choice.proposed, stored, context))
   if (stored !== null && stored.facts.run !== run.id) warn('run_left', await leftBehind(stored, folder, settings, ports.storage))
-  if (stored?.facts.run !== run.id || joined === null || !(await isNewer(stored, joined.version, run, context))) return { run, joined }
+  if (stored?.facts.run !== run.id || joined === null || stored.facts.version <= joined.version || settings.observe) return { run, joined }
+  if (!(await isNewer(stored, joined.version, run, context))) {
+    await keepReplaced(savedSnapshot(stored.state, {}), run, ports)
+    return { run, joined }
+  }
   await run.learner.restoreState(stored.state)
   warn('kept_weights', `The data folder has newer weights of this run than peer ${joined.from}, so this peer continues from its own.`)
   return { run: { ...run, resumedAtMs: savedRunMs(stored.state) }, joined: null }
@@ -102,8 +107,9 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
 
 /** Whether the peer that was joined, whose replica has `version`, is far behind the stored replica. Only trusted peers' versions compare. */
 async function isNewer({ facts }: Checkpoint, version: number, { id, manifest }: Run, { settings, ports }: Context): Promise<boolean> {
-  if (standingOf({ mine: facts.version, theirs: version }, null, manifest.averaging.period) !== 'behind') return false
-  if (settings.observe || manifest.averaging.strategy === 'none') return false
+  // Both versions are exact, unlike those in heartbeats, so no allowance is made for the averaging period.
+  if (standingOf({ mine: facts.version, theirs: version }, null, 1) !== 'behind') return false
+  if (manifest.averaging.strategy === 'none') return false
   return (await grantedTrust(settings, id, ports.storage)) !== false || (await knownSecret(settings.run, id, ports.storage)) !== null
 }
 

@@ -25,6 +25,7 @@ interface Pair {
   heardAtMs: number
   /** When the peers last met after a silence. */
   metAtMs: number
+  wasServed?: boolean
 }
 
 /** `period` is the run's number of updates between two rounds of plain averaging. */
@@ -55,11 +56,19 @@ export class Standings {
     setLatest(this.#pairs, id, { together, standing: 'level', goal: 0, heardAtMs: nowMs, metAtMs: Number.NEGATIVE_INFINITY }, MAX_AUTHORS)
   }
 
+  /** Records that `id` has downloaded this replica. Its next message shows whether it has kept a newer one of its own instead. */
+  serve(id: PeerId, version: number, nowMs: number): void {
+    this.level(id, { mine: version, theirs: version }, nowMs)
+    this.#pairs.get(id)!.wasServed = true
+  }
+
   /** Records a message of `id`. `hasRestarted` is true for the first message of a new process, which may have any checkpoint. */
   hear(id: PeerId, versions: Versions, nowMs: number, hasRestarted: boolean): void {
     const pair: Pair = this.#pairs.get(id) ?? { together: null, standing: 'level', goal: 0, heardAtMs: nowMs, metAtMs: nowMs }
     setLatest(this.#pairs, id, pair, MAX_AUTHORS)
-    if (hasRestarted || nowMs - pair.heardAtMs > this.#silenceMs()) {
+    const hasKeptOwn = pair.wasServed && standingOf(versions, pair.together, this.#period) === 'ahead'
+    pair.wasServed = false
+    if (hasRestarted || hasKeptOwn || nowMs - pair.heardAtMs > this.#silenceMs()) {
       pair.metAtMs = nowMs
       pair.standing = 'level'
     }

@@ -34,7 +34,14 @@ export class PeerTable {
       const { name, state, steps, speed, returnMean, heard } = /** @type {Row} */ (rows.get(id))
       const { texts, dot, ban } = this.#rows.get(id) ?? this.#add(id)
       const traffic = this.#trafficOf(id, id === status.peer && !status.stopped ? status.counters.bytesOut : heard?.mixedBytes)
-      const figures = [compact(speed), compact(steps), percent(steps / total), mean(returnMean), traffic, ago(heard?.mixedSecondsAgo ?? null)]
+      const figures = [
+        compact(speed),
+        compact(steps),
+        percent(steps / total),
+        mean(returnMean),
+        traffic,
+        ago(heard?.mixedSecondsAgo ?? null),
+      ]
       const cells = [name, state, ...figures, heard ? remarksOn(heard) : '']
       for (const [i, text] of texts.entries()) write(text, cells[i] ?? '')
       dot.className = `dot ${state}`

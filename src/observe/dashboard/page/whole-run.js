@@ -32,7 +32,8 @@ export function showWholeRun({ summary, contributions, peer, stopped }) {
   byId('summary').hidden = summary === undefined
   const lines = summary?.lines ?? []
   // Unchanged text is not replaced, so that a selection stays.
-  if (byId('summary-lines').textContent !== lines.join('')) byId('summary-lines').replaceChildren(...lines.map((line) => element('p', '', line)))
+  if (byId('summary-lines').textContent !== lines.join(''))
+    byId('summary-lines').replaceChildren(...lines.map((line) => element('p', '', line)))
   byId('evaluation-card').hidden = !summary?.inEvalEnv
   if (summary?.inEvalEnv) write(byId('returns-title'), 'Training return')
   if (stopped && contributions && !contributions.find(({ id }) => id === peer)?.steps)

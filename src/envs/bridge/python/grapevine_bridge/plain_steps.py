@@ -24,7 +24,7 @@ STEP_VALUES = 5
 class PlainSteps:
     def __init__(self, rows: Any) -> None:
         self._rows = rows
-        self._rewards = memoryview(rows.rewards)
+        self._rewards: Any = memoryview(rows.rewards)
         observations, actions = rows.worlds[0].spaces[0]
         is_small = isinstance(actions, spaces.Discrete) and actions.n <= CHOICES_MAX
         # Each discrete action as the NumPy integer that the space would sample.
