@@ -2,6 +2,7 @@
 import { consensusLevels } from '../average/period.ts'
 import { sourceOf } from '../envs/source.ts'
 import type { Observed } from '../observe/dashboard/source.ts'
+import { exchangesOf } from '../peer/averaging/exchange-graph.ts'
 import { learnerSettings } from '../peer/run/run.ts'
 import { PLAY_REPLICA_MS } from '../platform/node/limits.ts'
 import { playPolicy } from '../platform/node/threads/play-thread.ts'
@@ -43,6 +44,7 @@ export function observedPeer(running: Running): Observed {
       return { line, word, beyondThisMachine: !addresses.every(isLoopback) }
     },
     links: null,
+    exchanges: (now) => exchangesOf(now, manifest.averaging.partner),
     on,
     commands: {
       pause: () => peer.training.pause(),

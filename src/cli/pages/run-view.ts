@@ -10,12 +10,14 @@ import type { Point } from '../../observe/dashboard/history.ts'
 import type { Observed } from '../../observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../../observe/events.ts'
 import { liveStatus } from '../../observe/terminal/terminal.ts'
+import { exchangesOf } from '../../peer/averaging/exchange-graph.ts'
 import { MemoryStorage } from '../../platform/inline/storage.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { Io } from '../../session/io.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import type { Manifest } from '../../wire/manifest.ts'
 import { hostsOf, tellProblems } from '../hosts/whole-run.ts'
 import { curvesOfRun, recordedRun, statusOfRun } from './recorded-run.ts'
 
@@ -86,6 +88,7 @@ export async function viewRun(folder: string, typed: string, io: Io, signal: Abo
     invitation: () => null,
     past: pastOf(record, peer),
     links: null,
+    exchanges: (now) => exchangesOf(now, (own.run!.manifest as Partial<Manifest>).averaging?.partner ?? 'all'),
     on(listener) {
       listeners.add(listener)
       return () => listeners.delete(listener)

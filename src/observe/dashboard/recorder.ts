@@ -1,9 +1,7 @@
 /** Records one peer's curves and events for the dashboard, and streams updates to the pages that are open. */
 
-import type { Manifest } from '../../wire/manifest.ts'
 import type { PeerStatus } from '../events.ts'
 import { STATUS_EVERY_PERIODS, STREAM_PERIOD_MS } from '../limits.ts'
-import { exchangesOf } from './exchanges.ts'
 import { Curves, Journal, MixMeans, type Point, pointOf, Returns, type TimedEvent } from './history.ts'
 import type { Link, Observed } from './source.ts'
 import type { Streams } from './streams.ts'
@@ -62,9 +60,8 @@ export class Recorder {
   #linkedStatus(): LinkedStatus {
     const status = this.#observed.status()
     const own = status.peers.filter((peer) => peer.connected).map((peer) => ({ a: status.peer, b: peer.id }))
-    const all = this.#observed.links?.()
-    const { partner = 'all' } = (this.#observed.facts.manifest as Partial<Manifest>).averaging ?? {}
-    return { ...status, links: all ?? own, exchanges: all ?? exchangesOf(status, partner) }
+    const links = this.#observed.links?.() ?? own
+    return { ...status, links, exchanges: this.#observed.exchanges?.(status) ?? links }
   }
 
   close(): void {

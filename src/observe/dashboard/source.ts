@@ -42,6 +42,8 @@ export interface Observed {
   readonly past?: Past | undefined
   /** The connections between all peers. If null, only this peer's own connections are drawn, from its status. */
   readonly links: (() => readonly Link[]) | null
+  /** The pairs of peers that exchange parameters or gradients. If absent, the graph shows the connections. */
+  readonly exchanges?: (status: PeerStatus) => readonly Link[]
   on(listener: (event: PeerEvent) => void): () => void
   /** The available commands. The page shows buttons only for these. */
   readonly commands: Readonly<Partial<Record<CommandName, Command>>>

@@ -12,7 +12,6 @@ import { Sketcher } from '../../average/sketch.ts'
 import { boostsLoop, gossipsChanges } from '../../cooperation/manifest.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { encodedFrameBytes } from '../../wire/frame.ts'
-import type { CatchUp } from '../joining/catch-up.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { relayedPeers } from '../membership/relayed.ts'
 import type { Beside } from './beside.ts'
@@ -20,7 +19,7 @@ import { Changes, sendsChanges, sendsOnlySnapshots } from './changes/changes.ts'
 import { NO_CLIP, SelfCentredClip } from './clip.ts'
 import { Consensus, farApart } from './consensus.ts'
 import type { LedgerEntry } from './exchange/ledger.ts'
-import { Gate, type GateOptions } from './gate/gate.ts'
+import { type CatchingUp, Gate, type GateOptions } from './gate/gate.ts'
 import { Laggards } from './laggards.ts'
 import { MAX_GOSSIP_FRAME_BYTES, MOST_AUTO_PERIOD_UPDATES, PROGRAM_ROUND_MS } from './limits.ts'
 import { Mixing } from './mixing.ts'
@@ -39,7 +38,7 @@ interface AveragingOptions extends PeerContext, Pick<GateOptions, 'strictQuotas'
   /** The number of peers above which `broadcast` rounds get longer. It applies if the manifest gives none. */
   readonly stretch: number | undefined
   readonly keepDeltas: boolean
-  readonly catchUp: CatchUp | null
+  readonly catchUp: CatchingUp | null
   readonly isGuest: (id: PeerId) => boolean
   /** Whether this peer currently uses only its own transitions, in a run where each peer decides whether to share them. */
   readonly collectsAlone: () => boolean

@@ -13,7 +13,7 @@ import { MAX_GROUP_PEERS, type MemberStatus } from '../../wire/group/messages.ts
 import type { Exchange } from '../group/exchange.ts'
 import { Group, type StateSummary } from '../group/group.ts'
 import { DEADLINE, GATHERING, MAX_PARAMETERS, PATIENCE, STATE_BYTES_PER_PARAMETER } from '../group/limits.ts'
-import { keepReplaced } from '../joining/replaced.ts'
+import { keepReplaced } from '../run/replaced.ts'
 import type { Way, WayContext } from '../way.ts'
 import { GroupChoice } from './choice.ts'
 import { agreeOnState, learnInGroup, mixOutsiders } from './iteration.ts'

@@ -11,10 +11,11 @@ import { countingSleep } from '../../util/sleep-time.ts'
 import type { Author } from '../membership/authors.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { reachPeer } from '../membership/reach-peer.ts'
+import { keepReplaced } from '../run/replaced.ts'
+import type { Way } from '../way.ts'
 import { type Downloaded, download, maxBodyBytes } from './adopt.ts'
 import { freezeMs, requestOffer } from './download.ts'
 import { BEHIND, CATCH_UP, JOIN_TIMEOUT_MS } from './limits.ts'
-import { keepReplaced } from './replaced.ts'
 import { FAR_SOURCE, farSource, judgeSource } from './source-check.ts'
 import { Standings } from './standings.ts'
 
@@ -30,7 +31,7 @@ interface CatchUpOptions extends PeerContext {
   readonly onReplaced: () => Promise<void>
 }
 
-export class CatchUp {
+export class CatchUp implements Way {
   readonly #options: CatchUpOptions
   readonly #standings: Standings
   readonly #now: () => number

@@ -11,6 +11,7 @@ import { createLearner } from '../../learn/learner.ts'
 import { Recorder } from '../../observe/dashboard/recorder.ts'
 import type { Observed } from '../../observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../../observe/events.ts'
+import { exchangesOf } from '../../peer/averaging/exchange-graph.ts'
 import { joinRun } from '../../peer/joining/join.ts'
 import { Keeper } from '../../peer/keeper.ts'
 import { Peer } from '../../peer/peer.ts'
@@ -148,6 +149,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     },
     invitation: () => null,
     links: null,
+    exchanges: (now) => exchangesOf(now, manifest.averaging.partner),
     on: (listener) => {
       listeners.add(listener)
       return () => listeners.delete(listener)

@@ -25,7 +25,6 @@ import { GrapevineError } from '../../../util/errors.ts'
 import { allocateFloats, giveBack, reuseFloats } from '../../../util/memory.ts'
 import type { Change } from '../../../wire/change.ts'
 import { decodeFrame, type Frame } from '../../../wire/frame.ts'
-import type { CatchUp } from '../../joining/catch-up.ts'
 import { type Author, isNewer, isSame } from '../../membership/authors.ts'
 import { codecUse, type FrameContext } from '../own-frames.ts'
 import { type BlockCounts, openChange, withChange } from './change.ts'
@@ -70,7 +69,14 @@ export interface GateOptions extends FrameContext {
   readonly driven: boolean
   /** Called for the sender of each accepted frame, which proves that it is in the run even before its first heartbeat arrives. */
   readonly onHeard: (author: Author) => void
-  readonly catchUp: Pick<CatchUp, 'hear' | 'ignores'> | null
+  readonly catchUp: CatchingUp | null
+}
+
+/** What averaging needs of joining/catch-up.ts, so that a peer that is far behind pulls nobody back. */
+export interface CatchingUp {
+  readonly isWaiting: boolean
+  hear(author: Author, message: { readonly version: number; readonly incarnation: number }): void
+  ignores(id: PeerId, isExchange: boolean): boolean
 }
 
 export class Gate {

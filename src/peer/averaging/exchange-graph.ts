@@ -1,8 +1,8 @@
 /** Who exchanges parameters or gradients with whom. A peer sees only its own exchanges, and takes the others' from the run's rule. */
 import { graphNamed, graphNeighbours } from '../../average/partners/graph.ts'
 import { ringNeighbours } from '../../average/partners.ts'
-import type { PeerStatus } from '../events.ts'
-import type { Link } from './source.ts'
+import type { Link } from '../../observe/dashboard/source.ts'
+import type { PeerStatus } from '../../observe/events.ts'
 
 /** With more peers, the lines between all of them would fill the graph, and only this peer's are drawn. */
 const MOST_PEERS = 16

@@ -4,7 +4,7 @@ import type { Replica } from '../../ports/replica.ts'
 import { checkpointFile } from '../../store/checkpoint-file.ts'
 import { KEPT_CHECKPOINTS } from '../../store/limits.ts'
 import { digitsOf, listNumbered, nextName } from '../../store/numbered-files.ts'
-import type { PeerPorts, Run } from '../run/run.ts'
+import type { PeerPorts, Run } from './run.ts'
 
 const FOLDER = 'replaced'
 const ENDING = 'safetensors'
