@@ -177,7 +177,13 @@ function ofSequences(network: NetworkSpec, action: PolicyFacts['action'], more: 
   const own =
     action.kind === 'discrete'
       ? ({ kind: 'Discrete', n: action.n, start: 0, dtype: 'int64' } as const)
-      : ({ kind: 'Box', shape: [action.size], dtype: 'float32', image: false } as const)
+      : ({
+          kind: 'Box',
+          shape: [action.size],
+          dtype: 'float32',
+          low: Array(action.size).fill('-1'),
+          high: Array(action.size).fill('1'),
+        } as const)
   return {
     network,
     action,
