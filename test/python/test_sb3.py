@@ -97,16 +97,21 @@ class Callback(WithPeers):
         self.assertIn((1, {"cost": 2.5}), [(event.get("successRate"), event.get("info")) for event in events])
 
     def test_processes_with_one_seed_play_different_episodes(self):
-        starts, address = [], None
-        for name in "abc":
-            model, callback = ppo(1), self.callback(name, join=address)
+        starts = []
+
+        def learn(names, address):
+            model, callback = ppo(1), self.callback(names[0], join=address)
 
             def look():
-                nonlocal address
-                address = address or callback.swarm.address
                 starts.append(model.get_env().get_original_obs().tobytes())
+                if names[1:]:
+                    with ThreadPoolExecutor() as other:
+                        other.submit(learn, names[1:], address or callback.swarm.address).result()
 
             model.learn(1, callback=[callback, Watching(look)])
+
+        learn("abc", None)
+        self.assertEqual(len(starts), 3)
         self.assertEqual(len(set(starts)), 3)
 
     def test_a_second_model_joins_and_every_tensor_is_averaged_target_networks_too(self):
