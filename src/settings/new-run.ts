@@ -45,6 +45,7 @@ import { checkEffects, checkHyperparameters } from './hyperparameter-faults.ts'
 import { underOurNames, yieldingTo } from './hyperparameters.ts'
 import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
+import { withPresetForBudget } from './preset-choice.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
 import { entryFlags, startsFromSb3 } from './sb3/entry.ts'
 import { readEnvWrappers } from './sb3/env-wrappers.ts'
@@ -133,8 +134,9 @@ function proposeFor(asked: Asked, { given: typed, environment, options, randomSe
   const { algorithm, reason } = hindsight
     ? { algorithm: forGoals, reason: 'goals' as const }
     : chooseAlgorithm(subject, typed, sets.map(hyperparametersIn), game)
-  const given = withoutPooling(typed, algorithm)
   const isEntry = !faults.has('algo') && startsFromSb3(asked, algorithm)
+  const budgeted = isEntry || faults.has('algo') ? typed : withPresetForBudget(typed, Object.assign({}, ...sets), algorithm, subject)
+  const given = withoutPooling(budgeted, algorithm)
   const usual =
     faults.has('env') || faults.has('algo')
       ? undefined

@@ -159,6 +159,8 @@ export interface Preset {
   readonly normalisesValues?: true
   /** Steps per peer over which the schedules run. */
   readonly horizonSteps: number
+  /** With a smaller budget, the general preset is the default (`npm run bench -- presets`). */
+  readonly leastSteps?: number
   /** Updates between two averaging rounds. */
   readonly period: number
   /** When absent, the learning rate does not rise with the number of peers. */
