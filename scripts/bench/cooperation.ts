@@ -93,5 +93,7 @@ function curveOf({ side, results }: Row) {
     const near = results.map(({ curve }) => mean(curve!.flatMap(([at, value]) => (Math.abs(at - seconds) <= PLOTTED_SECONDS ? value : []))))
     return { steps: seconds, low: quantile(near, 0.25), median: quantile(near, 0.5), high: quantile(near, 0.75) }
   })
-  return { name: LABELS[side] ?? side, points }
+  // A run has no return before its first evaluation.
+  const start = Math.max(...results.map(({ curve }) => curve![0]![0]))
+  return { name: LABELS[side] ?? side, points: points.filter(({ steps }) => steps + PLOTTED_SECONDS >= start) }
 }

@@ -5,7 +5,7 @@
  */
 
 import { algorithmNamed, FEWEST_STEPS_ALGORITHM } from '../learn/algorithms/registry.ts'
-import { CLASSIC_PRESET, DEFAULT_PRESET, hasPreset, MODERN_PRESET } from '../learn/presets.ts'
+import { CLASSIC_PRESET, MODERN_PRESET, preset } from '../learn/presets.ts'
 import { planTask } from '../learn/task-plan.ts'
 import type { NetworkSpec } from '../ports/model.ts'
 import type { Architecture } from '../ports/tensors.ts'
@@ -73,10 +73,13 @@ export function fewestDifferences(newRun: NewRun, algorithm: string, differences
   const found = differences(newRun)
   if (found.length === 0) return found
   const untimed = newRun.reason === 'slow_steps' ? proposedWith(newRun, {}) : forSlowSteps(newRun)
-  const classic = withoutDefaults(newRun.asked.given).preset === undefined ? proposedWith(newRun, { preset: CLASSIC_PRESET }) : null
-  // A later call may have a budget that selects another preset than the first call's did.
-  const isByBudget = newRun.asked.given.preset === undefined && hasPreset(newRun.algorithm, newRun.environment)
-  const budgeted = isByBudget ? proposedWith(newRun, { preset: newRun.preset === undefined ? MODERN_PRESET : DEFAULT_PRESET }) : null
+  const isUnnamed = withoutDefaults(newRun.asked.given).preset === undefined
+  const classic = isUnnamed ? proposedWith(newRun, { preset: CLASSIC_PRESET }) : null
+  // The first call may have had a budget that selected the other preset.
+  const isByBudget = isUnnamed && preset(newRun.algorithm, newRun.environment).leastSteps !== undefined
+  const budgeted = isByBudget
+    ? proposedWith(newRun, { algo: newRun.algorithm, preset: newRun.adapts ? CLASSIC_PRESET : MODERN_PRESET })
+    : null
   const alike = [newRun, untimed, classic, budgeted, withoutHindsight(newRun)].flatMap((other) =>
     other?.algorithm === algorithm ? [differences(other)] : [],
   )

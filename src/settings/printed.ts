@@ -133,7 +133,8 @@ function newRunOf(manifest: Map, settings: Map, { fitted, averaging: derived }: 
   const served = strategy === 'server' ? { server: partner === 'this peer' ? undefined : partner } : { partner }
   // A run of the user's training loop refuses --share-experience.
   const unshared = algo === undefined ? undefined : 'none'
-  const base = fitted !== undefined ? MODERN_PRESET : presetOf(manifest)?.adapts ? CLASSIC_PRESET : undefined
+  const usual = presetOf(manifest)
+  const base = fitted !== undefined ? MODERN_PRESET : usual?.adapts || usual?.leastSteps ? CLASSIC_PRESET : undefined
   const { environments, rolloutLength } = presetOf(manifest, base)?.hyperparameters ?? {}
   // Drop rollout sizes that equal their defaults. If kept, they would count as the user's choice, and a peer could then no longer add
   // parallel environments to suit its machine.

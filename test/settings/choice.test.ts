@@ -85,7 +85,9 @@ test('--preset classic changes nothing where the defaults stayed, and needs no a
   const others = ['a2c', 'a3c', 'impala'].map((algo) => ({ env: SWITCH, algo }))
   // The first has a tuned preset of Ape-X, and the second has none.
   const ofApex = ['CartPole-v1', 'MinAtar/Asterix-v0'].map((env) => ({ env, algo: 'apex' }))
-  const builtIn = ['CartPole-v1', 'LunarLander-v3', 'ConnectFour-v0'].map((env) => ({ env }))
+  const builtIn = ['CartPole-v1', 'ConnectFour-v0'].map((env) => ({ env }))
+  const long = { env: 'LunarLander-v3', until: 'steps=1M' }
+  assert.deepEqual(planned({ ...long, preset: 'classic' }), planned(long))
   for (const flags of [...others, ...ofApex, ...builtIn, { env: SWITCH, set: ['trialEpisodes=2'] }])
     assert.deepEqual(planned({ ...flags, until: 'steps=9k', preset: 'classic' }), planned({ ...flags, until: 'steps=9k' }))
   assert.deepEqual(planned({ env: ARM, preset: 'modern' }), planned({ env: ARM }))

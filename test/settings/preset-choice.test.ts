@@ -26,7 +26,7 @@ test('the tuned preset stays for long runs, by name, and where it is better in s
     { until: 'steps=1000000' },
     { until: 'plateau,steps=100000' },
     { ...SHORT, set: { horizonSteps: 1_000_000 } },
-    { ...SHORT, preset: 'default' },
+    { ...SHORT, algo: 'ppo', preset: 'classic' },
     { ...SHORT, env: 'MinAtar/Breakout-v0' },
   ])
     assert.equal(proposed(flags).adapts, undefined, JSON.stringify(flags))
