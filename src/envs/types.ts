@@ -60,15 +60,20 @@ export interface ObservationPart {
  * An action space with several discrete components and any continuous ones. An action is a row of floats: first one integer from 0 per
  * entry of `choices`, which gives that component's number of options, then one number per pair of bounds.
  */
-export interface CompositeSpace {
+export interface CompositeSpace extends Ordering {
   readonly kind: 'composite'
   readonly choices: readonly number[]
   readonly low: Float32Array
   readonly high: Float32Array
 }
 
+export interface Ordering {
+  /** For each discrete component, whether its values are amounts, as in Gymnasium's integer Box. Absent if none are. */
+  readonly ordered?: readonly boolean[]
+}
+
 /** An action space: discrete, continuous, or a composite of both. Observation spaces are always boxes. */
-export type Space = { readonly kind: 'discrete'; readonly n: number } | BoxSpace | CompositeSpace
+export type Space = ({ readonly kind: 'discrete'; readonly n: number } & Ordering) | BoxSpace | CompositeSpace
 
 /** How an episode begins. */
 export interface ResetOptions {

@@ -20,6 +20,7 @@ import type { LearnerState, MomentMix, Normaliser, Replica, SaveOptions } from '
 import type { SearchAnswer, SearchCall } from '../ports/search.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
+import { flatCopyScaleOf, recipeOf } from './algorithms/ppo/recipe-versions.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
 import { type Iteration, UpdateStep } from './algorithms/update.ts'
 import { type ActorThreads, NO_FAULTS } from './collect/actors.ts'
@@ -153,7 +154,8 @@ export class LearnerCore {
     }
     this.member = algorithm.group ? new GroupMember(algorithm, algorithm.group, normalisers, this, sizer) : null
     const scheme = settings.algorithm.hyperparameters.orthogonalInit === false ? 'uniform' : 'orthogonal'
-    const initial = network.initial ?? initialParameters(settings.network, settings.weightsSeed, scheme)
+    const flatCopyScale = flatCopyScaleOf(recipeOf(settings.algorithm.hyperparameters), settings.network)
+    const initial = network.initial ?? initialParameters(settings.network, settings.weightsSeed, scheme, flatCopyScale)
     network.write(parameters, initial)
     if (target !== null) network.write(target, initial)
   }

@@ -223,6 +223,7 @@ function fittedTo(
     isNormalised,
     actionSpace,
     policyLag: defaultLag(task, hasMemory(task) || task.source?.network.memory !== undefined),
+    isPretrained: task.source !== undefined || task.isCloned === true,
     agents,
     budget,
     given,

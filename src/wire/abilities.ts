@@ -62,6 +62,7 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
     ['noiseCorrelation', 'noiseSteps', 'noiseFadeSteps'].some((name) => name in hyperparameters),
   'timed-exploration': ({ algorithm }) => algorithm?.hyperparameters?.prolongsExploration !== undefined,
   'log-barrier': ({ algorithm }) => algorithm?.hyperparameters?.logBarrier !== undefined,
+  'recipe-2': ({ algorithm: { hyperparameters = {} } = {} }) => 'recipeVersion' in hyperparameters || 'gammaWarmupSteps' in hyperparameters,
   'action-reach': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'rescaleAction' && 'reach' in options),
   'action-ranges': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'boundAction' || Array.isArray(options.reach)),
   'table-views': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'copyPart' || (id === 'table' && 'turned' in options)),

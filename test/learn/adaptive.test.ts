@@ -9,6 +9,7 @@ import { HYPERPARAMETERS } from '../../src/learn/algorithms/ppo/hyperparameters.
 import { PolicyRate } from '../../src/learn/algorithms/ppo/policy-rate.ts'
 import { withDefaults } from '../../src/learn/algorithms/rules.ts'
 import { fittedPreset, type Situation } from '../../src/learn/defaults/recipe.ts'
+import { smoothAmounts } from '../../src/learn/maths/amounts.ts'
 
 const ROBOT = {
   observationSpace: boxSpace([17], -10, 10),
@@ -67,6 +68,29 @@ test('the floor under the entropy waits for a reward, and then falls away', () =
     return Number(adaptation.entropyBonus.toFixed(4))
   })
   assert.deepEqual(bonuses, [0, 0.15, 0.15, 0.0975, 0.045, 0, 0])
+})
+
+test('the horizon grows from the length of a truncated episode, and a copy goes on alike', () => {
+  const horizons = (truncations: number) => {
+    const [adaptation, copy] = [0, 1].map(() => adapting({ gamma: 1 - 1 / 480, gammaWarmupSteps: 1_000 })) as [Adaptation, Adaptation]
+    adaptation.observe({ ...SEEN, steps: 600, truncations }, 0)
+    copy.numbers = adaptation.numbers
+    return [0, 500, 1_000, 9_000].map((steps) => {
+      copy.scheduleSteps = steps
+      return Math.round(1 / (1 - copy.gamma))
+    })
+  }
+  assert.deepEqual(horizons(5), [120, 240, 480, 480])
+  assert.deepEqual(horizons(600), [30, 120, 480, 480])
+  for (const few of [0, 1]) assert.deepEqual(horizons(few), [480, 480, 480, 480])
+})
+
+test('an amount shares its gradient with its neighbours, and with no other component or row', () => {
+  const space = { kind: 'composite', choices: [2, 20], ordered: [false, true], low: new Float32Array(), high: new Float32Array() } as const
+  const gradient = new Float32Array(44).with(23, 3).with(25, 1)
+  smoothAmounts(space, gradient)
+  const ofAmounts = Array.from({ length: 20 }, (_, i) => Math.tanh(0.5) * Math.exp(-Math.abs(i - 1)) + (i === 1 ? 0.1 : 0))
+  for (const [i, expected] of [...Array(23).fill(0), 3, ...ofAmounts].entries()) assert.ok(Math.abs(gradient[i]! - expected) < 1e-6, `${i}`)
 })
 
 test('the short horizon holds until an episode terminates, and a copy goes on alike', () => {

@@ -27,12 +27,12 @@ const OF_PPO = 'learning/collapse training/delayed training/invariance python/de
 
 /** The algorithm, the environment, the steps, the digest, and the learning tests that stand behind that digest. */
 const RUNS = [
-  ['ppo', 'Small/Lottery', 20_000, '67fcb1846228', OF_PPO],
-  ['ppo', 'Small/Dispatch', 4_000, '20be7bc45192', OF_PPO],
-  ['ppo', 'Small/Acrobot', 4_000, '6e3730b94661', OF_PPO],
-  ['ppo', 'Small/Arm', 4_000, '5093ba26f1a2', OF_PPO],
-  ['ppo', 'Small/WideDials', 4_000, 'cd6782fcd988', OF_PPO],
-  ['ppo', 'Small/Portfolio', 2_000, 'dbb85bcd3739', 'learning/'],
+  ['ppo', 'Small/Lottery', 20_000, '2efef7bf1dab', OF_PPO],
+  ['ppo', 'Small/Dispatch', 4_000, '23861299362f', OF_PPO],
+  ['ppo', 'Small/Acrobot', 4_000, '5a6f3b221cd4', OF_PPO],
+  ['ppo', 'Small/Arm', 4_000, '5a35f9341a90', OF_PPO],
+  ['ppo', 'Small/WideDials', 4_000, 'f58ae59898d3', OF_PPO],
+  ['ppo', 'Small/Portfolio', 2_000, 'a58ce6cf121a', 'learning/'],
   ['ppo', 'CartPole-v1', 2_000, 'd43d483df769', 'learning/'],
   ['ppo', 'MinAtar/Breakout-v0', 1_000, 'a89c78db40e8', 'learning/ e2e/environments'],
   ['a2c', 'CartPole-v1', 4_000, '96845125b16b', 'learning/ training/algorithms'],
@@ -42,8 +42,8 @@ const RUNS = [
   ['sac', 'Small/Arm', 1_200, '2af22d874196', 'learning/sac training/invariance'],
 ] as const
 
-async function digestOf(algo: string, env: string, steps: number) {
-  const flags = { env, algo, seed: 1, cores: 1, actors: 0, deterministic: true, until: `steps=${steps}` }
+async function digestOf(algo: string, env: string, steps: number, set: string[] = []) {
+  const flags = { env, algo, set, seed: 1, cores: 1, actors: 0, deterministic: true, until: `steps=${steps}` }
   const peer = await withSurvey(resolveSettings({ command: 'start', addresses: [], file: null, modules: [], randomSeed: 0, flags }))
   const { experience: _, ...plan } = planRun((peer.run as { newRun: NewRun }).newRun, seededRandom(1), 'digests')
   const learner = await createLearner(learnerSettings(plan, peer, 'digests', false))
@@ -63,6 +63,15 @@ for (const [algo, env, steps, expected, tests] of RUNS)
       expected,
       `Learning has changed. Before you renew the digest to '${digest}', run: npm run test:release -- ${tests}`,
     )
+  })
+
+for (const [env, steps, expected] of [
+  ['Small/Lottery', 20_000, '67fcb1846228'],
+  ['Small/Dispatch', 4_000, '20be7bc45192'],
+  ['Small/Arm', 4_000, '5093ba26f1a2'],
+] as const)
+  test(`the recipe of stored runs never changes on ${env}`, async () => {
+    assert.equal(await digestOf('ppo', env, steps, ['recipeVersion=1']), expected)
   })
 
 test('the learning tests that a failure names exist', () => {

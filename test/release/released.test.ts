@@ -103,7 +103,7 @@ for (const [release, more] of [
 ] as const)
   test(`a peer of ${release} averages snapshots with one that gossips changes: ${more.join(' ')}`, async (context) => {
     const flags = ['--no-http', '--set', 'maxStepsPerSecond=500']
-    const creator = TestDaemon.spawn(context, ['start', '--preset', 'modern', ...more, ...flags])
+    const creator = TestDaemon.spawn(context, ['start', '--preset', 'modern', '--set', 'recipeVersion=1', ...more, ...flags])
     const { addresses } = await creator.event('listening', DEADLINE_MS)
     const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags], { launcher: installed(release).launcher })
     for (const daemon of [creator, joiner]) await daemon.status(DEADLINE_MS, ({ peers }) => peers.some(({ mixes }) => mixes > 5))
@@ -115,6 +115,7 @@ test('a peer of 0.4.0 and one with shards train together with the adaptive PPO o
   const before = { launcher: installed('c3625b9').launcher }
   const flags = ['--env', join(import.meta.dirname, '../../scripts/bench/machines/computing.ts'), '--no-http']
   const asBefore = [
+    'recipeVersion=1',
     'leastLambda=null',
     'prolongsExploration=true',
     'logBarrier=0',

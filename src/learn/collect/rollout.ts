@@ -188,6 +188,12 @@ export class Rollout {
     return this.#experience.terminated.includes(1)
   }
 
+  /** The episodes of the completed rollout that were truncated without terminating. */
+  get truncations(): number {
+    const { truncated, terminated } = this.#experience
+    return truncated.reduce((sum, flag, i) => sum + (flag & ~terminated[i]!), 0)
+  }
+
   /** Generalised advantages and value targets of the complete rollout [rows]. */
   estimate(lambda: number, advantages: Float32Array, returns: Float32Array, units?: ValueUnits): void {
     generalisedAdvantages(this.trajectory, lambda, advantages, returns, null, units)

@@ -8,6 +8,7 @@ import type { BoxSpace, Space } from '../../envs/types.ts'
 import type { HyperValue, Sizing } from '../../ports/learner-settings.ts'
 import { log, pow } from '../../util/maths.ts'
 import type { Preset } from '../algorithms/definition.ts'
+import { recipeOf } from '../algorithms/ppo/recipe-versions.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import { hasPicture } from '../networks/pictures.ts'
 import { isTable, numbersOfRow } from '../networks/tables.ts'
@@ -24,6 +25,8 @@ export interface Situation {
   /** Whether observations are normalised. */
   readonly isNormalised: boolean
   readonly policyLag: number
+  /** Whether the run starts from a trained or cloned policy. */
+  readonly isPretrained?: boolean
   /** The rows per environment. */
   readonly agents: number
   /** Steps over which the schedules run. */
@@ -52,7 +55,7 @@ const FIRST_STD = { inAll: 2, least: 0.25, most: 0.8 }
  */
 const CORRELATED_START = { correlation: 0.5, share: 0.15, mostSteps: 100_000 }
 
-/** A discrete policy's log-barrier, or its entropy floor, falls to 0 over this share of the budget, but at most `mostSteps` steps. */
+/** A discrete policy's log-barrier, or its entropy floor, falls over this share of the budget, but at most `mostSteps` steps. */
 const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
 
 /**
@@ -93,6 +96,7 @@ const ADAPTED_BY = {
   learningRate: { adaptiveKl: null },
   entropyCoefficient: { explorationSteps: 0, logBarrier: 0 },
   noiseCorrelation: { noiseFadeSteps: null },
+  gamma: { gammaWarmupSteps: 0 },
   lambda: { adaptiveLambda: false, leastLambda: null },
 }
 
@@ -100,10 +104,12 @@ const ADAPTED_BY = {
 export function fittedPreset(preset: Preset, situation: Situation): Preset & { readonly sizing: Sizing } {
   const { actionSpace, given, searched } = situation
   const actions = actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length
+  const { mostWarmupSteps, leastBarrierShare } = recipeOf({ ...preset.hyperparameters, ...given })
   const usual: Values = {
     ...preset.hyperparameters,
     policyLag: situation.policyLag,
-    ...exploration(actions, situation),
+    gammaWarmupSteps: situation.isPretrained ? 0 : Math.min(mostWarmupSteps, situation.budget),
+    ...exploration(actions, situation, leastBarrierShare),
     // The KL divergences of independent action dimensions add up, so the target grows with their number.
     adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.6)),
     ...(!situation.isNormalised && actionSpace.kind === 'discrete' && { noveltyBonus: NOVELTY_BONUS }),
@@ -126,12 +132,15 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset & { r
 }
 
 /** `actions` counts the continuous ones. */
-function exploration(actions: number, { actionSpace, budget, isNormalised }: Situation): Values {
+function exploration(actions: number, { actionSpace, budget, isNormalised }: Situation, leastBarrierShare: number): Values {
   const stepsOf = ({ share, mostSteps }: typeof EXPLORATION): number => Math.min(mostSteps, Math.ceil(share * budget))
   if (actions > 0)
     return { noiseCorrelation: rounded(CORRELATED_START.correlation / actions), noiseFadeSteps: stepsOf(CORRELATED_START), logStdRate: 1 }
-  const barrier = isNormalised && { logBarrier: firstBarrier(actionSpace) }
-  return { ...barrier, explorationSteps: stepsOf(EXPLORATION), prolongsExploration: false }
+  if (!isNormalised) return { explorationSteps: stepsOf(EXPLORATION), prolongsExploration: false }
+  // A lower barrier falls at the same pace, and so ends sooner.
+  const logBarrier = firstBarrier(actionSpace)
+  const share = Math.max(leastBarrierShare, EXPLORATION.share * (logBarrier / LOG_BARRIER.most))
+  return { logBarrier, explorationSteps: stepsOf({ ...EXPLORATION, share }), prolongsExploration: false }
 }
 
 function firstBarrier(space: Space): number {

@@ -14,11 +14,12 @@ import type { NetworkSpec, Slice } from '../../ports/model.ts'
 import { standardNormal } from '../../util/normal.ts'
 import { type SeededRandom, seededRandom } from '../../util/random.ts'
 import { MAX_ORTHOGONAL_WORK } from '../limits.ts'
+import { flatCopySlices } from './tables.ts'
 
 export type InitialScheme = 'orthogonal' | 'uniform'
 
 /** All initial parameters [parameterCount], in canonical (engine-independent) order. */
-export function initialParameters(spec: NetworkSpec, seed: number, scheme: InitialScheme = 'orthogonal'): Float32Array {
+export function initialParameters(spec: NetworkSpec, seed: number, scheme: InitialScheme = 'orthogonal', flatCopyScale = 1): Float32Array {
   const whole = layout(spec)
   const parameters = new Float32Array(whole.parameterCount)
   const fill = (layer: Layer, outputGain: number | null) => {
@@ -44,6 +45,7 @@ export function initialParameters(spec: NetworkSpec, seed: number, scheme: Initi
     }
     for (const vector of vectors) view(parameters, vector.slice).fill(vector.initial)
   }
+  for (const { offset, length } of flatCopySlices(spec)) for (let i = offset; i < offset + length; i++) parameters[i]! *= flatCopyScale
   return parameters
 }
 

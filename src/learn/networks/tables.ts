@@ -2,10 +2,11 @@
  * Finds where actions line up with the rows of a table. Each row then adds outputs of its own to those of the ordinary head, so a wrong
  * match costs only time.
  */
-import type { Layer } from '../../engines/layout/layers.ts'
+import type { DenseLayer, Layer } from '../../engines/layout/layers.ts'
+import { layout } from '../../engines/layout/layout.ts'
 import { MAX_ROW_OUTPUTS } from '../../engines/layout/limits.ts'
 import type { BoxSpace, ObservationPart, Space } from '../../envs/types.ts'
-import type { HeadSpec, LayerSpec, NetworkSpec, PartSpec, RowRange } from '../../ports/model.ts'
+import type { HeadSpec, LayerSpec, NetworkSpec, PartSpec, RowRange, Slice } from '../../ports/model.ts'
 import { product } from '../../util/shapes.ts'
 
 /** The units of the layers that the rows of a table share. */
@@ -16,6 +17,15 @@ export const FLAT_LAYER = { kind: 'dense', units: 32, activation: 'linear' } as 
 
 export function isFlatCopy({ layers }: { readonly layers: readonly (LayerSpec | Layer)[] }): boolean {
   return layers.length === 1 && layers[0]!.kind === 'dense' && layers[0]!.activation === 'linear'
+}
+
+/** The parameters of the layers that read the flat copies of tables. */
+export function flatCopySlices(network: NetworkSpec): readonly Slice[] {
+  if (!hasTables(network)) return []
+  const layers = layout(network)
+    .parts.filter(isFlatCopy)
+    .map((part) => part.layers[0] as DenseLayer)
+  return layers.flatMap(({ kernel, bias }) => [kernel, bias])
 }
 
 /** The most actions, such as "wait", that may come before or after one action for each row. */

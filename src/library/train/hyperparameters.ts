@@ -81,6 +81,8 @@ export interface Hyperparameters {
   readonly gaeLambda?: number
   /** Discount factor. */
   readonly gamma?: number
+  /** Steps of the schedule over which gamma rises to its value, where short episodes are truncated. */
+  readonly gammaWarmupSteps?: number
   readonly gradientSteps?: Value
   /** Hindsight experience replay (HER); on by default for goal-conditioned environments. */
   readonly hindsight?: boolean
@@ -202,6 +204,8 @@ export interface Hyperparameters {
   readonly rateCap?: Value
   readonly rateFrom?: Value
   readonly rateRule?: Value
+  /** The version of PPO's general defaults; 1 is that of Grapevine 0.5.0. */
+  readonly recipeVersion?: number
   readonly replayBufferClass?: Value
   readonly replayBufferKwargs?: Value
   /** Size of the replay buffer. */

@@ -215,12 +215,13 @@ export function observationSpaceOf({ observation: { shape: native, parts }, role
 }
 
 export function actionSpaceOf({ action }: Form): Space {
-  if (action.kind === 'discrete') return { kind: 'discrete', n: action.n }
+  const order = 'ordered' in action && Array.isArray(action.ordered) && { ordered: action.ordered }
+  if (action.kind === 'discrete') return { kind: 'discrete', n: action.n, ...order }
   const sized = [{ ...action, shape: [action.size] }]
   const bounds = { low: joined(sized, 'low'), high: joined(sized, 'high') }
   return action.kind === 'box'
     ? { kind: 'box', shape: [action.size], ...bounds }
-    : { kind: 'composite', choices: action.choices, ...bounds }
+    : { kind: 'composite', choices: action.choices, ...bounds, ...order }
 }
 
 function joined(parts: readonly (Bounds & { readonly shape: readonly number[] })[], side: 'low' | 'high'): Float32Array {

@@ -1,9 +1,10 @@
 /**
- * What PPO adapts between iterations instead of needing tuning: the policy's learning rate, the entropy and novelty bonuses, and
+ * What PPO adapts between iterations instead of needing tuning: the policy's learning rate, the entropy and novelty bonuses, gamma and
  * lambda. Each is off unless its hyperparameter is set. In a group of peers that average their gradients, the adaptation reads only sums
  * over the whole group, so all members adapt identically.
  */
 import type { StateFields } from '../../state.ts'
+import { warmedGamma } from './gamma-warmup.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 import { continuousBonus, horizonOf, type ReleasedSigns } from './released.ts'
 import type { TraceLength } from './trace-length.ts'
@@ -33,6 +34,8 @@ export interface Observed extends ReleasedSigns {
   /** The policy's mean entropy in nats. */
   readonly entropy: number
   readonly steps: number
+  /** The episodes that were truncated. They are counted only with `gammaWarmupSteps`. */
+  readonly truncations?: number
 }
 
 type Settings = Pick<
@@ -43,6 +46,7 @@ type Settings = Pick<
   | 'endlessGamma'
   | 'endlessLambda'
   | 'gamma'
+  | 'gammaWarmupSteps'
   | 'lambda'
   | 'normaliseAdvantages'
   | 'criticWarmupSteps'
@@ -56,6 +60,8 @@ export class Adaptation {
   entropyBonus = 0
   /** The weight of the novelty bonus in this iteration. */
   noveltyWeight = 0
+  /** The schedules' position in this iteration. */
+  scheduleSteps = 0
   /** Null unless lambda is chosen from the rollouts. */
   readonly trace: TraceLength | null
   #firstEntropy: number | null = null
@@ -63,6 +69,8 @@ export class Adaptation {
   #unrewardedSteps = 0
   #hasTerminated = false
   #variance = 0
+  /** The steps and the truncated episodes of all rollouts so far. */
+  #seen = { steps: 0, truncations: 0 }
   readonly #settings: Settings
   readonly #continuousActions: number
 
@@ -73,13 +81,20 @@ export class Adaptation {
     this.policyRate = settings.adaptiveKl === null ? 1 : POLICY_RATE.first
   }
 
+  get warmsGamma(): boolean {
+    return this.#settings.gammaWarmupSteps > 0
+  }
+
   get isOn(): boolean {
+    if (this.warmsGamma) return true
     const { adaptiveKl, explorationSteps, endlessGamma, endlessLambda, normaliseAdvantages } = this.#settings
     return (adaptiveKl ?? endlessGamma ?? endlessLambda ?? this.trace) !== null || explorationSteps > 0 || normaliseAdvantages === 'running'
   }
 
   get gamma(): number {
-    return horizonOf(this.#settings, this.#hasTerminated).gamma
+    const { gamma } = horizonOf(this.#settings, this.#hasTerminated)
+    const { steps, truncations } = this.#seen
+    return truncations === 0 ? gamma : warmedGamma(gamma, steps / truncations, this.scheduleSteps / this.#settings.gammaWarmupSteps)
   }
 
   get lambda(): number {
@@ -114,6 +129,8 @@ export class Adaptation {
     const { kl, rateShare, entropy, steps, terminated, isUnrewarded } = observed
     const { adaptiveKl, explorationSteps, logBarrier } = this.#settings
     this.#hasTerminated ||= terminated
+    this.#seen.steps += steps
+    this.#seen.truncations += observed.truncations ?? 0
     if (!Number.isFinite(kl) || !Number.isFinite(entropy)) return
     if (adaptiveKl !== null && this.warmth(stepsBefore) > 0)
       this.policyRate = within(
@@ -138,18 +155,20 @@ export class Adaptation {
       this.#hasTerminated,
       first !== null,
       first,
+      ...(this.warmsGamma ? [this.#seen.steps, this.#seen.truncations] : []),
       ...(this.trace?.shared ?? []),
     ].map(Number)
   }
 
-  set numbers([policyRate, entropyBonus, variance, unrewardedSteps, hasTerminated, hasFirst, firstEntropy, ...trace]: readonly number[]) {
+  set numbers([policyRate, entropyBonus, variance, unrewardedSteps, hasTerminated, hasFirst, firstEntropy, ...rest]: readonly number[]) {
     this.policyRate = policyRate!
     this.entropyBonus = entropyBonus!
     this.#variance = variance!
     this.#unrewardedSteps = unrewardedSteps!
     this.#hasTerminated = hasTerminated === 1
     this.#firstEntropy = hasFirst === 1 ? firstEntropy! : null
-    this.trace?.shared.set(trace)
+    if (this.warmsGamma) this.#seen = { steps: rest.shift()!, truncations: rest.shift()! }
+    this.trace?.shared.set(rest)
   }
 
   state(fields: StateFields): void {

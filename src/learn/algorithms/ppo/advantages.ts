@@ -10,6 +10,7 @@ import type { Adaptation, Observed } from './adaptation.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 import { Novelty, rarityOfRewards } from './novelty.ts'
 import type { PopArt } from './pop-art.ts'
+import { recipeOf } from './recipe-versions.ts'
 import type { PpoSamples } from './samples.ts'
 import { subtractShorter } from './trace-length.ts'
 
@@ -32,7 +33,7 @@ export class Advantages {
   /** Call this before `rollout` is collected. */
   prepare(rollout: Rollout): void {
     rollout.gamma = this.#adaptation.gamma
-    this.#popArt?.remember()
+    this.#popArt?.remember(this.#adaptation.warmsGamma ? rollout.gamma : undefined)
   }
 
   /**
@@ -44,8 +45,10 @@ export class Advantages {
     rateShare: number,
     inGroup: boolean,
     share: number,
-  ): Reducing<Pick<Observed, 'steps' | 'terminated' | 'isUnrewarded' | 'gains'>> {
-    const [adaptation, popArt, novelty] = [this.#adaptation, this.#popArt, this.#novelty]
+  ): Reducing<Pick<Observed, 'steps' | 'truncations' | 'terminated' | 'isUnrewarded' | 'gains'>> {
+    const adaptation = this.#adaptation
+    const popArt = this.#popArt
+    const novelty = this.#novelty
     const { trace } = adaptation
     const { advantages, returns, tails, absent = null } = samples
     if (trace && tails) rollout.estimate(trace.testedLambda, tails, returns, popArt?.units)
@@ -57,7 +60,11 @@ export class Advantages {
     const flags = [rollout.terminates, returnMean !== null, haveOneReturn].map(Number)
     // Peers of version 0.3.0 sum exactly eight numbers here. So further numbers are appended only for features that this version lacks,
     // whose runs it cannot join anyway.
-    const added = [...(novelty ? [rollout.rows * rarityOfRewards(this.#episodes)] : []), ...(trace?.pending ?? [])]
+    const added = [
+      ...(novelty ? [rollout.rows * this.#rarity(rollout)] : []),
+      ...(adaptation.warmsGamma ? [rollout.truncations] : []),
+      ...(trace?.pending ?? []),
+    ]
     const own = [rollout.rows, returnMean ?? 0, ...flags, ...powerSums(advantages, absent), ...added]
     const [steps = 0, gain = 0, terminated = 0, ended = 0, unrewarded = 0, ...rest] = inGroup ? yield* summed(own) : own
     const spread = rest.splice(0, 3)
@@ -65,9 +72,10 @@ export class Advantages {
     spread[1]! *= share
     const rarity = novelty ? rest.shift()! / steps : 0
     adaptation.weighNovelty(rarity, rateShare)
+    const truncations = adaptation.warmsGamma ? rest.shift()! : 0
     trace?.observe(rest)
 
-    const unit = popArt?.normalise(samples, Math.ceil(share * steps), rarity > 0) || 1
+    const unit = popArt?.normalise(samples, Math.ceil(share * steps), rarity > 0 && recipeOf(this.#settings).remembersRareRewards) || 1
     // In a rollout without a reward, the advantages are only the critic's noise. Standardising would scale that noise up until it drowns
     // the novelty bonus, so the variance gets this lower bound while rewards are rare.
     const least = rarity * rarity * unit * unit
@@ -80,6 +88,7 @@ export class Advantages {
     const lengthsVary = popArt?.lengthsVary
     return {
       steps,
+      truncations,
       terminated: lengthsVary ?? terminated > 0,
       isUnrewarded: this.#settings.prolongsExploration && ended > 0 && (unrewarded === ended || rarity > 0),
       gains: gain > 0 && lengthsVary !== false,
@@ -90,5 +99,11 @@ export class Advantages {
     if (this.#novelty === null) return
     this.#novelty.state(fields)
     this.#episodes.lowestState(fields)
+  }
+
+  /** A policy that has learned to avoid all penalties, and has found no goal, gets equal rewards but not the lowest return. */
+  #rarity({ trajectory: { rewards } }: Rollout): number {
+    const mayBeStuck = recipeOf(this.#settings).exploresEqualRewards && this.#popArt?.lengthsVary === false
+    return mayBeStuck && rewards.every((reward) => reward === rewards[0]) ? 1 : rarityOfRewards(this.#episodes)
   }
 }

@@ -8,6 +8,7 @@
  */
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
+import type { Space } from '../../../envs/types.ts'
 import type { GroupDescription } from '../../../ports/group.ts'
 import { type SeededRandom, seededRandom } from '../../../util/random.ts'
 import { CorrelatedNoise } from '../../collect/correlated-noise.ts'
@@ -17,6 +18,7 @@ import type { Rollout } from '../../collect/rollout.ts'
 import { SizedRollouts } from '../../collect/sized-rollouts.ts'
 import type { Tempo } from '../../collect/tempo.ts'
 import { ofPresent, standardisePresent } from '../../maths/absent.ts'
+import { smoothAmounts } from '../../maths/amounts.ts'
 import { explainedVariance } from '../../maths/returns.ts'
 import { linearSchedule } from '../../maths/schedules.ts'
 import type { PolicyHead } from '../../networks/heads/head.ts'
@@ -36,6 +38,7 @@ import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import { type PpoCoefficients, PpoLoss, type PpoTerms } from './loss.ts'
 import { PolicyRate } from './policy-rate.ts'
 import { PopArt } from './pop-art.ts'
+import { flatCopyScaleOf, recipeOf } from './recipe-versions.ts'
 import { normalises, type PpoSamples, samplesOf, weighSamples } from './samples.ts'
 import { badTerms, meansOf, Sums, weighted } from './sums.ts'
 import { TraceLength } from './trace-length.ts'
@@ -59,6 +62,8 @@ export class PPO implements Algorithm {
   readonly #horizonSteps: number
   readonly #gradient: Arena
   readonly #policy: PolicyHead
+  /** The action space, if the gradient of its amounts is smoothed. */
+  readonly #amounts: Space | null
   readonly #noise: CorrelatedNoise | null
   readonly #sizer: Sizer
   readonly #source: SizedRollouts
@@ -95,6 +100,7 @@ export class PPO implements Algorithm {
     this.update = makeUpdateStep(this.network, this.parameters)
     requireOutput(this.network, 'value', 1)
     this.#policy = createPolicyHead(this.network, actionSpace, this.network.maxBatch)
+    this.#amounts = recipeOf(own).smoothsAmounts && 'ordered' in actionSpace ? actionSpace : null
     this.episodes = new Episodes(count, settings.threshold)
     this.#noise = CorrelatedNoise.of(own, environment)
     const acting = {
@@ -118,7 +124,9 @@ export class PPO implements Algorithm {
     const trace = own.adaptiveLambda ? new TraceLength(own, this.network, this.#policy, batchRows) : null
     this.#adaptation = new Adaptation(own, actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length, trace)
     const hasOneRate = own.adaptiveKl === null && own.criticWarmupSteps === 0 && !hasTables(settings.network)
-    this.#policyRate = hasOneRate ? null : new PolicyRate(this.network, this.parameters, own.logStdRate)
+    this.#policyRate = hasOneRate
+      ? null
+      : new PolicyRate(this.network, this.parameters, own.logStdRate, flatCopyScaleOf(recipeOf(own), settings.network))
     this.critic = environment.values && new PopArt(environment.values, this.network, this.parameters)
     this.#advantages = new Advantages(own, this.#adaptation, this.episodes, this.critic, count)
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own
@@ -143,7 +151,10 @@ export class PPO implements Algorithm {
     const iteration = this.update.begin(steps, rateFactor)
     this.#coefficients.clipRange = linearSchedule(clipRange, finalClipRange, this.#horizonSteps, this.update.scheduleSteps)
     this.#coefficients.entropyCoefficient = entropyCoefficient + adaptation.entropyBonus
-    this.#coefficients.logBarrier = linearSchedule(this.#settings.logBarrier, 0, this.#settings.explorationSteps, steps)
+    const { logBarrier, explorationSteps } = this.#settings
+    const lastingBarrier = logBarrier * recipeOf(this.#settings).lastingBarrier
+    this.#coefficients.logBarrier = linearSchedule(logBarrier, lastingBarrier, explorationSteps, steps)
+    adaptation.scheduleSteps = this.update.scheduleSteps
     if (this.#noise && noiseFadeSteps)
       this.#noise.nextShare = linearSchedule(noiseCorrelation, 0, noiseFadeSteps, this.update.scheduleSteps)
 
@@ -287,6 +298,7 @@ export class PPO implements Algorithm {
     forbidChoices(network, masks)
     if (this.#sums.epochs === 1) this.#adaptation.trace?.measure(batch)
     const terms = this.#loss.evaluate(batch, this.#coefficients)
+    if (this.#amounts) smoothAmounts(this.#amounts, network.outputGradient('logits'))
     this.actor?.keepUp()
     network.backward(parameters, observations, rows, this.#gradient)
     return terms

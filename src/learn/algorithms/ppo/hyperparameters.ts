@@ -153,6 +153,22 @@ export const HYPERPARAMETERS = {
     added: true,
     about: 'with adaptiveLambda, lambda falls as far as this while rewards are immediate; null: never below the given one',
   },
+  gammaWarmupSteps: {
+    kind: 'integer',
+    initial: 0,
+    min: 0,
+    max: 1e12,
+    added: true,
+    about: 'steps of the schedule over which gamma rises to its value, where short episodes are truncated',
+  },
+  recipeVersion: {
+    kind: 'integer',
+    initial: 1,
+    min: 1,
+    max: 2,
+    added: true,
+    about: "the version of PPO's general defaults; 1 is that of Grapevine 0.5.0",
+  },
   endlessGamma: {
     kind: 'optional',
     initial: null,

@@ -1,16 +1,17 @@
 /**
  * Gives the policy a different learning rate from the value head's within one optimiser step. Shared layers count as the policy's. Where
- * the rows of a table give outputs of their own, the ordinary head learns those outputs more slowly.
+ * the rows of a table give outputs of their own, the ordinary head learns those outputs more slowly. A table's flat copy is slower too.
  */
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { DenseLayer } from '../../../engines/layout/layers.ts'
 import { layout } from '../../../engines/layout/layout.ts'
+import { flatCopySlices } from '../../networks/tables.ts'
 
 /**
  * The part of the network to which a parameter belongs. VALUE is 0 because the padding between parameters in the engine's buffer (arena)
  * reads as 0, and must stay unscaled like the value head.
  */
-const [VALUE, POLICY, LOG_STD, BESIDE_ROWS] = [0, 1, 2, 3]
+const [VALUE, POLICY, LOG_STD, BESIDE_ROWS, FLAT_COPY] = [0, 1, 2, 3, 4]
 
 /**
  * Beside n rows, the ordinary head learns at this number over n of the policy's rate, if that is less. It has weights for each row, which
@@ -23,18 +24,21 @@ export class PolicyRate {
   readonly #before: Arena
   readonly #logStdRate: number
   readonly #besideRowsRate: number
+  readonly #flatCopyRate: number
   /** The owner (VALUE, POLICY or LOG_STD) of each parameter slice. */
   readonly #owners: readonly number[]
   readonly #rateFactors: Float64Array | undefined
   /** The ranges of the arena whose updates are scaled. */
   readonly #ranges: { readonly owner: number; readonly from: number; to: number }[] = []
 
-  constructor(network: EngineNetwork, parameters: Arena, logStdRate: number) {
+  constructor(network: EngineNetwork, parameters: Arena, logStdRate: number, flatCopyRate = 1) {
+    this.#flatCopyRate = flatCopyRate
     this.#logStdRate = logStdRate
     const owners = new Float32Array(network.parameterCount)
     this.#owners = network.slices.map(({ name }) => (name === 'logStd' ? LOG_STD : name.startsWith('value/') ? VALUE : POLICY))
     this.#rateFactors = network.rateFactors
     for (const [i, { offset, length }] of network.slices.entries()) owners.fill(this.#owners[i]!, offset, offset + length)
+    for (const { offset, length } of flatCopySlices(network.spec)) owners.fill(FLAT_COPY, offset, offset + length)
     this.#besideRowsRate = Math.min(1, FULL_RATE_ROWS / markBesideRows(network, owners))
     this.#parameters = parameters
     this.#before = network.allocate()
@@ -54,6 +58,7 @@ export class PolicyRate {
     const factorOf = (owner: number) => {
       if (owner === VALUE) return 1
       const usual = warmth * (adapted === null ? 1 : owner === LOG_STD ? this.#logStdRate : adapted)
+      if (owner === FLAT_COPY) return usual * this.#flatCopyRate
       return owner === BESIDE_ROWS ? usual * this.#besideRowsRate : usual
     }
     if (this.#rateFactors !== undefined) {

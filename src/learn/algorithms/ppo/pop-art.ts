@@ -32,6 +32,7 @@ export class PopArt implements NormalisedCritic {
   readonly #room: Float32Array
   #units: ValueUnits
   #wasEndless = false
+  #gamma = 1
 
   /** Throws `wrapper` if the option `popArt` is set for a custom model, whose last layer is unknown. */
   constructor(values: ValueNormaliser, network: EngineNetwork, parameters: Arena) {
@@ -50,9 +51,10 @@ export class PopArt implements NormalisedCritic {
 
   /**
    * Records the current units: the mean and standard deviation that convert the critic's outputs to returns. Call this before a rollout is
-   * collected, while all group members have the same statistics.
+   * collected, while all group members have the same statistics. `gamma` is that rollout's discount factor.
    */
-  remember(): void {
+  remember(gamma = this.#values.options.gamma): void {
+    this.#gamma = gamma
     this.#units = this.#values.units()
     this.#wasEndless = !this.#values.hasTerminated
   }
@@ -68,8 +70,8 @@ export class PopArt implements NormalisedCritic {
    * Without it, a first goal would seem to save no costs, and a first fall to lose no rewards.
    */
   get #returned(): number {
-    const { gamma, keepsEnds } = this.#values.options
-    const ends = keepsEnds && gamma < 1 && this.#wasEndless && this.#values.hasTerminated && this.lengthsVary
+    const gamma = this.#gamma
+    const ends = this.#values.options.keepsEnds && gamma < 1 && this.#wasEndless && this.#values.hasTerminated && this.lengthsVary
     return ends ? this.#units.centre / (1 - gamma) : 0
   }
 

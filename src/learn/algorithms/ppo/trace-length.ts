@@ -14,11 +14,12 @@ import type { PolicyHead } from '../../networks/heads/head.ts'
 import type { Samples } from '../minibatches.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 import { addImmediacy, IMMEDIACY_SUMS, weighImmediacy } from './immediacy.ts'
+import { recipeOf } from './recipe-versions.ts'
 
 /** The initial and the longest trace length, 1 / (1 - lambda), in steps. The trace starts long, because a new critic foresees nothing. */
 const TRACE_STEPS = { first: 30, most: 100 }
-/** The factors by which the trace length changes in one iteration: on evidence, and back towards the usual length. */
-const CHANGE = { late: 1.1, immediate: 0.9, backDown: 0.95, backUp: 1.01 }
+/** The factors by which the trace length changes in one iteration: on evidence, and back up towards the usual length. */
+const CHANGE = { late: 1.1, immediate: 0.9, backUp: 1.01 }
 /**
  * The length of the longer trace whose tail is tested. A slow effect grows in proportion to this length, and the noise only with its square
  * root.
@@ -41,6 +42,7 @@ export class TraceLength {
   /** The factor by which this iteration's advantages were divided. */
   advantageUnit = 1
   readonly #usualSteps: number
+  readonly #decay: number
   /** Null if the trace never gets shorter than usual. */
   readonly #leastSteps: number | null
   readonly #network: EngineNetwork
@@ -50,12 +52,13 @@ export class TraceLength {
   readonly #ratios: Float32Array
 
   constructor(
-    { lambda, leastLambda }: Pick<Hyperparameters, 'lambda' | 'leastLambda'>,
+    { lambda, leastLambda, recipeVersion }: Pick<Hyperparameters, 'lambda' | 'leastLambda' | 'recipeVersion'>,
     network: EngineNetwork,
     policy: PolicyHead,
     maxRows: number,
   ) {
     this.#usualSteps = 1 / (1 - lambda)
+    this.#decay = recipeOf({ recipeVersion }).traceDecay
     this.#leastSteps = leastLambda === null ? null : 1 / (1 - Math.min(lambda, leastLambda))
     this.pending = new Float64Array(COLUMNS + 1 + (leastLambda === null ? 0 : IMMEDIACY_SUMS))
     this.shared = new Float64Array(this.pending.length + 1)
@@ -118,12 +121,14 @@ export class TraceLength {
       squares += shared[k]! * shared[k]!
     }
     shared[COLUMNS] = EVIDENCE_DECAY * EVIDENCE_DECAY * shared[COLUMNS]! + 1
-    const [steps, usual, least] = [shared[COLUMNS + 1]!, this.#usualSteps, this.#leastSteps]
+    const steps = shared[COLUMNS + 1]!
+    const usual = this.#usualSteps
+    const least = this.#leastSteps
     const isLate = squares > SIGNIFICANT * shared[COLUMNS]!
     const isImmediate = least !== null && weighImmediacy(shared.subarray(COLUMNS + 2), pooled.slice(COLUMNS + 1), EVIDENCE_DECAY)
     if (isLate) shared[COLUMNS + 1] = Math.min(Math.max(usual, TRACE_STEPS.most), steps * CHANGE.late)
     else if (isImmediate) shared[COLUMNS + 1] = Math.max(least, steps * CHANGE.immediate)
-    else shared[COLUMNS + 1] = Math.min(steps * CHANGE.backUp, Math.max(usual, steps * CHANGE.backDown))
+    else shared[COLUMNS + 1] = Math.min(steps * CHANGE.backUp, Math.max(usual, steps * this.#decay))
   }
 }
 

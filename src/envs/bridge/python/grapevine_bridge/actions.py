@@ -15,6 +15,8 @@ from .observations import bounds, refuse
 
 # Whole numbers of more values than this are told as numbers and rounded, not as choices.
 CHOICES_MAX = 1_024
+# An integer Box with at least this many values is taken for an amount, whose neighbouring values have similar effects.
+AMOUNTS_MIN = 16
 # How far a float32 may be from the float64 that it stands for, relative to it; four times the rounding, for what scaled it before.
 ROUNDING = 2**-21
 
@@ -22,8 +24,9 @@ ROUNDING = 2**-21
 class Choices:
     """Whole numbers from `start` on, one for each of `counts`."""
 
-    def __init__(self, counts, start, shape, dtype):
+    def __init__(self, counts, start, shape, dtype, is_box=False):
         self.counts = [int(count) for count in numpy.asarray(counts).reshape(-1)]
+        self.ordered = [is_box and count >= AMOUNTS_MIN for count in self.counts]
         self.start = numpy.asarray(start).reshape(-1)
         self.shape = shape
         self.dtype = dtype
@@ -38,6 +41,7 @@ class Numbers:
     """A box of numbers."""
 
     counts = []
+    ordered = []
 
     def __init__(self, space):
         self.space = space
@@ -75,7 +79,7 @@ def leaf_of(space):
     if space.dtype.kind != "f":
         counts = space.high.astype(numpy.float64) - space.low + 1
         if (counts <= CHOICES_MAX).all():
-            return Choices(counts, space.low, space.shape, space.dtype)
+            return Choices(counts, space.low, space.shape, space.dtype, is_box=True)
     return Numbers(space)
 
 
@@ -106,11 +110,13 @@ class Actions:
         return next
 
     def described(self):
+        ordered = [flag for leaf in self.leaves for flag in leaf.ordered]
+        order = {"ordered": ordered} if any(ordered) else {}
         if self.is_discrete:
-            return {"kind": "discrete", "n": self.choices[0]}
+            return {"kind": "discrete", "n": self.choices[0], **order}
         low, high = (numpy.concatenate([[], *(getattr(leaf, side) for leaf in self.numbers)]) for side in ("low", "high"))
         numbers = {"size": len(low), **(bounds(low, high) if len(low) > 0 else {"low": 0, "high": 0})}
-        return {"kind": "composite", "choices": self.choices, **numbers} if self.choices else {"kind": "box", **numbers}
+        return {"kind": "composite", "choices": self.choices, **numbers, **order} if self.choices else {"kind": "box", **numbers}
 
     def read(self, payload, rows, batched=False):
         """The actions of `rows` rows: i32[rows] where they are one choice, else f32[rows, width]."""
