@@ -1,5 +1,5 @@
 /**
- * The defaults beside Stable-Baselines3 on 16 environments that other people wrote. `quarter` is Grapevine with a quarter of the steps.
+ * The defaults beside Stable-Baselines3 on 22 environments that other people wrote. `quarter` is Grapevine with a quarter of the steps.
  * Runs in public/stored.jsonl are not repeated; delete the rival's there to time it on your machine. It needs public/requirements.txt.
  */
 import { execFile } from 'node:child_process'
@@ -11,9 +11,28 @@ import { overall } from './public/report.ts'
 import { useBuiltPackage } from './python/package.ts'
 import type { Result, Run, Study } from './runner/study.ts'
 
-const SEEN = ['InvSerial', 'OrInventory', 'Newsvendor', 'BinPacking', 'Knapsack', 'Sepsis', 'Stocks', 'Sailboat', 'Flappy', 'BlindCartPole']
-/** Grapevine first ran on these after its recipe was designed. LavaGap then led to one change (public/README.md). */
-const UNSEEN = ['JobShop', 'VMPacking', 'LaneKeeping', 'Forex', 'LavaGap', 'Swimmer']
+const SEEN = [
+  'InvSerial',
+  'InvNetwork',
+  'OrInventory',
+  'Newsvendor',
+  'BinPacking',
+  'Knapsack',
+  'Sepsis',
+  'Stocks',
+  'Sailboat',
+  'Flappy',
+  'BlindCartPole',
+  'JobShop',
+  'VMPacking',
+  'LaneKeeping',
+  'Forex',
+  'LavaGap',
+  'Swimmer',
+  'Aircraft',
+]
+/** Grapevine first ran on these after its recipe was fixed. */
+const UNSEEN = ['Pusher', 'Reservoir', 'FourRoom', 'HigherLower']
 
 interface PublicRun extends Run<'steps' | 'python'> {
   readonly task: string
@@ -35,7 +54,7 @@ async function measure({ task, player, share, steps, seed, python }: PublicRun):
     cwd: scratchFolder(),
     env,
   })
-  const { missing, ...figures } = JSON.parse(stdout.trimEnd().split('\n').at(-1)!)
+  const { missing, ...figures } = JSON.parse(stdout.split('\n').findLast((line) => line.startsWith('{'))!)
   if (missing !== undefined) console.error(`${task} is left out, because it cannot be made: ${missing}`)
   return { figures }
 }
@@ -54,5 +73,5 @@ export const study: Study<PublicRun> = {
   figure: { name: 'greedy', better: 'higher' },
   isLight: true,
   measure,
-  overall,
+  overall: (rows) => overall(rows, UNSEEN),
 }

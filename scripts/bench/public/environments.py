@@ -46,6 +46,15 @@ def flappy() -> Env:
     return gym.make("flappy_bird_gymnasium:FlappyBird-v0", use_lidar=False, max_episode_steps=1000)
 
 
+def summed(name: str, **arguments: Any) -> Env:
+    """An environment of MO-Gymnasium whose objectives all have the weight 1."""
+    import mo_gymnasium
+
+    env = mo_gymnasium.make(name, **arguments)
+    weighted: Env = mo_gymnasium.wrappers.LinearReward(env, np.ones(env.unwrapped.reward_dim))
+    return weighted
+
+
 def flap_near_lower_pipe(o: Any) -> int:
     return int(o[9] > (o[2] if o[0] > 0.02 else o[5]) - 0.07)
 
@@ -72,6 +81,12 @@ SUITE: dict[str, tuple[str | Callable[[], Env], float | Callable[[Any], Any]]] =
     "Forex": ("gym_anytrading:forex-v0", lambda o: int(o[-1, 1] < 0)),
     "LavaGap": (lava_gap, 1),
     "Swimmer": ("Swimmer-v5", 360),
+    "Aircraft": ("jsbgym:C172-HeadingControlTask-Shaping.STANDARD-NoFG-v0", 300),
+    "InvNetwork": ("gym_invmgmt:GymInvMgmt/MultiEchelon-v0", lambda _: np.full(11, 5.0)),
+    "Pusher": ("Pusher-v5", 0),
+    "Reservoir": (lambda: summed("water-reservoir-v0", normalized_action=True), lambda o: np.minimum(1, 50 / np.maximum(o, 1))),
+    "FourRoom": (lambda: summed("four-room-v0"), 15),
+    "HigherLower": ("popgym:popgym-HigherLowerEasy-v0", lambda card: int(card > 6)),
 }
 
 

@@ -22,7 +22,7 @@ function compared([task, rows]: [string, readonly Row[]]) {
     sideOf(rows, 'random').mean,
     sideOf(rows, 'reference').mean,
   ]
-  const zero = random < -RUINOUS * Math.abs(reference) ? 0 : random
+  const zero = reference > 0 && random < -RUINOUS * reference ? 0 : random
   const noise = Math.max(CLEAR.errors * Math.hypot(ours.error, rival.error), CLEAR.score * (reference - zero) || 0)
   const verdict = ours.mean > rival.mean + noise ? 'ahead' : ours.mean < rival.mean - noise ? '**behind**' : 'level'
   const share = ([sideOf(rows, 'quarter'), ours].find((side) => side.mean >= rival.mean)?.seconds ?? Infinity) / rival.seconds
@@ -34,15 +34,52 @@ type Compared = ReturnType<typeof compared>
 const shown = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
 const shareText = (share: number): string => (Number.isFinite(share) ? share.toFixed(2) : 'not reached')
 
-export function overall(rows: readonly Row[]): { readonly text: string; readonly svg: string } {
+/**
+ * The mean scores over `all`, with 95 % intervals of two standard errors over the seeds, so they hold for these environments and for no
+ * others. A score is clipped as in the picture, or memorised price series would decide the mean.
+ */
+function summary(title: string, all: readonly Compared[]): string {
+  const scoreOf = (side: 'ours' | 'rival'): string => {
+    const each = all.map((row) => meanWithError(row[side].returns.map((value) => clipped(row.score(value)))))
+    const error = Math.hypot(...each.map((task) => task.error)) / all.length
+    const centre = mean(each.map((task) => task.mean))
+    return `${centre.toFixed(2)} [${(centre - 2 * error).toFixed(2)}, ${(centre + 2 * error).toFixed(2)}]`
+  }
+  const counts = ['ahead', 'level', '**behind**'].map((wanted) => all.filter(({ verdict }) => verdict === wanted).length)
+  return `| ${[title, ...counts, scoreOf('rival'), scoreOf('ours')].join(' | ')} |`
+}
+
+function clipped(score: number): number {
+  return Math.max(AT.least, Math.min(AT.most, score))
+}
+
+export function overall(rows: readonly Row[], unseen: readonly string[]): { readonly text: string; readonly svg: string } {
   const all = [...Map.groupBy(rows, ({ task }) => task)].map(compared).filter(({ ours, rival }) => !Number.isNaN(ours.mean + rival.mean))
   const head = ['environment', 'random', 'reference', 'Stable-Baselines3', 'Grapevine', '', 'CPU s of both', 'time to its return']
   const cells = all.map(({ task, random, reference, rival, ours, verdict, share }) => [
-    ...[task, shown(random), shown(reference), rival.returns.map(shown).join('; '), ours.returns.map(shown).join('; ')],
-    ...[verdict, `${rival.seconds.toFixed(0)}, ${ours.seconds.toFixed(0)}`, shareText(share)],
+    unseen.includes(task) ? `${task}, held out` : task,
+    shown(random),
+    shown(reference),
+    rival.returns.map(shown).join('; '),
+    ours.returns.map(shown).join('; '),
+    verdict,
+    `${rival.seconds.toFixed(0)}, ${ours.seconds.toFixed(0)}`,
+    shareText(share),
   ])
   const table = [head, head.map(() => '---'), ...cells].map((row) => `| ${row.join(' | ')} |`).join('\n')
-  return { text: `${table}\n\nMedian time to the rival's return: ${shareText(median(all.map(({ share }) => share)))}.`, svg: picture(all) }
+  const summaries = [
+    '| environments | ahead | level | behind | mean score: Stable-Baselines3 | Grapevine |',
+    '|---|---|---|---|---|---|',
+    summary('all', all),
+    summary(
+      'held out',
+      all.filter(({ task }) => unseen.includes(task)),
+    ),
+  ].join('\n')
+  return {
+    text: `${summaries}\n\n${table}\n\nMedian time to the rival's return: ${shareText(median(all.map(({ share }) => share)))}.`,
+    svg: picture(all),
+  }
 }
 
 /** Positions in pixels. Scores beyond `least` and `most` are drawn at the edge. */
@@ -58,7 +95,7 @@ function picture(all: readonly Compared[]): string {
     const marks = (['rival', 'ours'] as const).flatMap((side, k) => {
       const [{ returns, seconds }, fill, middle] = [row[side], `fill="${COLOURS[side]}"`, y - 5 + 10 * k]
       const width = Math.round((AT.longest * seconds) / longest)
-      const xOf = (value: number) => Math.round(AT.zero + AT.score * Math.max(AT.least, Math.min(AT.most, row.score(value))))
+      const xOf = (value: number) => Math.round(AT.zero + AT.score * clipped(row.score(value)))
       return [
         ...returns.map((value) => `<circle cx="${xOf(value)}" cy="${middle}" r="4" opacity="0.7" ${fill}/>`),
         `<rect x="${AT.bars}" y="${middle - 4}" width="${width}" height="8" ${fill}/>`,
