@@ -1,5 +1,5 @@
 /**
- * Surveys a custom environment before a run is created, so that the run's algorithm and wrappers suit it and the user is warned of
+ * Surveys a custom environment before a run is created, so that the run's network and wrappers suit it and the user is warned of
  * problems. The survey plays a few random steps, times them, and looks for observations outside their bounds, instances that interfere with
  * each other, and unseeded randomness. For a Sequence it also chooses `maxRows`.
  */
@@ -11,22 +11,17 @@ import { makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { MOST_TOGETHER } from '../envs/step-cost.ts'
 import { withoutTrials } from '../envs/trials/option.ts'
-import { replayPays, SLOW_STEP_MS } from '../learn/defaults/algorithm.ts'
-import { type Holder, whyTooLarge } from '../learn/footprint.ts'
 import { mostlyWaits } from '../learn/machine/costs.ts'
 import { changedByMoreEnvironments } from '../learn/machine/run-sizes.ts'
 import { hasPreset, preset } from '../learn/presets.ts'
-import { planTask } from '../learn/task-plan.ts'
-import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
 import { measuredModule, surveyOf } from '../platform/node/threads/preflight.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
 import type { StepCost } from '../ports/machine.ts'
-import { forSlowSteps } from '../settings/alternatives.ts'
 import { ENVIRONMENT_PREFIX } from '../settings/assignments.ts'
 import type { NewRun } from '../settings/new-run.ts'
 import { GrapevineError } from '../util/errors.ts'
 
-interface Settings extends Holder {
+interface Settings {
   readonly run: object
   readonly modules: readonly OwnModule[]
   readonly deterministic: boolean
@@ -75,8 +70,7 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
   const environments = cost && mostlyWaits(cost) ? instancesFor(newRun, cost) : instances
   if (survey !== null && environments > instances) survey = { ...survey, environments }
   const surveyed = { ...withMaxRows(isFree ? withFewerInstances(newRun) : newRun, maxRows), survey }
-  const stepMs = settings.deterministic ? 0 : ((survey?.stepMs ?? 0) * instances) / environments
-  return { ...settings, run: { newRun: withFewerSteps(surveyed, stepMs, settings) ?? surveyed } }
+  return { ...settings, run: { newRun: surveyed } }
 }
 
 /** The number of instances if they wait side by side. It grows only where the rollout's sizes follow it, and the user gave none of them. */
@@ -107,17 +101,6 @@ function withMaxRows(newRun: NewRun, maxRows: number | undefined): NewRun {
   const { asked, environmentOptions } = newRun
   const sets = [...asked.sets.slice(0, -1), { ...asked.sets.at(-1), [ENVIRONMENT_PREFIX + MAX_ROWS_OPTION]: maxRows }]
   return { ...newRun, asked: { ...asked, sets }, environmentOptions: { ...environmentOptions, [MAX_ROWS_OPTION]: maxRows } }
-}
-
-/** The run with SAC instead of the default algorithm, if steps are slow enough for that to pay and it fits into memory. Otherwise null. */
-function withFewerSteps(newRun: NewRun, stepMs: number, holder: Holder): NewRun | null {
-  if (stepMs < SLOW_STEP_MS || newRun.reason !== 'general') return null
-  const one = makeVectorEnv(newRun.environment, 1, newRun.environmentOptions)
-  one.close()
-  const other = replayPays(stepMs, one) ? forSlowSteps(newRun) : null
-  if (other === null) return null
-  const { hyperparameters, network } = planTask(other)
-  return whyTooLarge({ algorithm: { id: other.algorithm, hyperparameters }, network }, holder, defaultMemoryLimit()) === null ? other : null
 }
 
 /**

@@ -1,7 +1,6 @@
 /**
- * The run that a command creates also depends on things outside the command: slow environment steps or an initial policy from SAC can
- * switch it to SAC, an initial policy can rule out hindsight replay, and earlier releases had other defaults. This file derives those
- * alternative runs.
+ * The run that a command creates also depends on things outside the command: an initial policy can switch it to SAC or rule out hindsight
+ * replay, and earlier releases had other defaults. This file derives those alternative runs.
  */
 
 import { algorithmNamed, FEWEST_STEPS_ALGORITHM } from '../learn/algorithms/registry.ts'
@@ -10,17 +9,12 @@ import { planTask } from '../learn/task-plan.ts'
 import type { NetworkSpec } from '../ports/model.ts'
 import type { Architecture } from '../ports/tensors.ts'
 import { GrapevineError } from '../util/errors.ts'
+import type { Assigned } from './assignments.ts'
 import { withoutDefaults } from './averaging.ts'
 import { Faults } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
 import { givenHindsight, obstacleText, wrapperObstacle } from './hindsight-choice.ts'
 import { type NewRun, proposeRun } from './new-run.ts'
-
-/** The run with SAC instead of the general default, or null if the user's settings rule that out. */
-export function forSlowSteps(newRun: NewRun): NewRun | null {
-  const { deterministic, 'init-from': initFrom } = newRun.asked.given
-  return deterministic || initFrom !== undefined ? null : withSac(newRun, 'slow_steps')
-}
 
 /**
  * Switches the run to SAC if its initial policy was trained by SAC and the settings allow it. The user may never have asked for SAC
@@ -48,9 +42,12 @@ export function forGoalPolicy(newRun: NewRun, source: Architecture): NewRun {
 
 /** The run without hindsight replay, or null unless hindsight replay was chosen by default. */
 function withoutHindsight(newRun: NewRun): NewRun | null {
-  const { sets } = newRun.asked
   if (newRun.reason !== 'goals' || givenHindsight(newRun.asked) !== undefined) return null
-  return proposedWith({ ...newRun, asked: { ...newRun.asked, sets: [...sets, { hindsight: false }] } }, {})
+  return withAssigned(newRun, { hindsight: false })
+}
+
+function withAssigned(newRun: NewRun, assigned: Assigned): NewRun | null {
+  return proposedWith({ ...newRun, asked: { ...newRun.asked, sets: [...newRun.asked.sets, assigned] } }, {})
 }
 
 function withSac(newRun: NewRun, reason: NewRun['reason']): NewRun | null {
@@ -65,14 +62,15 @@ function withSac(newRun: NewRun, reason: NewRun['reason']): NewRun | null {
 }
 
 /**
- * Lists how an existing run differs from what a command describes. The list is empty if the command would create that run here, on a faster
- * or slower machine, or with the defaults of earlier releases. Otherwise it has the differences from the closest of those runs that uses
- * `algorithm`.
+ * Lists how an existing run differs from what a command describes. The list is empty if the command would create that run with today's
+ * defaults or those of an earlier release. Otherwise it has the differences from the closest of those runs that uses `algorithm`.
  */
 export function fewestDifferences(newRun: NewRun, algorithm: string, differences: (described: NewRun) => string[]): string[] {
   const found = differences(newRun)
   if (found.length === 0) return found
-  const untimed = newRun.reason === 'slow_steps' ? proposedWith(newRun, {}) : forSlowSteps(newRun)
+  // Versions 0.3.0 to 0.5.0 chose SAC where a step took 20 ms.
+  const slow = withSac(newRun, 'general')
+  const firstRecipe = newRun.adapts && !newRun.given?.includes('recipeVersion') ? withAssigned(newRun, { recipeVersion: 1 }) : null
   const isUnnamed = withoutDefaults(newRun.asked.given).preset === undefined
   const classic = isUnnamed ? proposedWith(newRun, { preset: CLASSIC_PRESET }) : null
   // The first call may have had a budget that selected the other preset.
@@ -80,7 +78,7 @@ export function fewestDifferences(newRun: NewRun, algorithm: string, differences
   const budgeted = isByBudget
     ? proposedWith(newRun, { algo: newRun.algorithm, preset: newRun.adapts ? CLASSIC_PRESET : MODERN_PRESET })
     : null
-  const alike = [newRun, untimed, classic, budgeted, withoutHindsight(newRun)].flatMap((other) =>
+  const alike = [newRun, slow, firstRecipe, classic, budgeted, withoutHindsight(newRun)].flatMap((other) =>
     other?.algorithm === algorithm ? [differences(other)] : [],
   )
   return alike.sort((one, other) => one.length - other.length)[0] ?? found

@@ -1,6 +1,5 @@
 /** Explains what was chosen for a new run and why, for `start`, `--dry-run` and `train`. */
 
-import { DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { isConvolutional } from '../learn/networks/pictures.ts'
 import { hasTables, isFlatCopy } from '../learn/networks/tables.ts'
 import { DEFAULT_PRESET, hasPreset } from '../learn/presets.ts'
@@ -54,18 +53,17 @@ function budgetText({ horizonSteps, horizonCounts, horizonSeconds, horizonOpen }
   return horizonCounts === undefined ? minutes : `${steps} or ${minutes}`
 }
 
-function reasonText({ reason, survey, asked }: NewRun): string {
+function reasonText({ reason, adapts, asked }: NewRun): string {
   if (reason !== 'goals' && asked.sets.some(isEntry))
     return asked.given.algo === undefined ? 'the default for an entry of rl-zoo3' : 'as given'
   return {
     given: 'as given',
-    best_result: 'whose preset has the best measured return here, or ties for it',
+    best_result: adapts ? 'the default for this environment' : 'whose preset has the best measured return here, or ties for it',
     general: 'the default for an environment without a preset',
     classic: 'the default of earlier releases',
     settings: 'since the usual algorithm does not accept the given settings',
     goals: 'with hindsight replay, since the environment has goals and compute_reward',
     policy: 'which trained the initial policy',
-    slow_steps: `which needs fewer steps, since each takes ${Math.round(survey?.stepMs ?? 0)} ms (${flag('algo', DEFAULT_ALGORITHM)} uses less CPU time)`,
   }[reason]
 }
 

@@ -6,7 +6,6 @@ import { withSurvey } from '../../src/daemon/surveyed.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import type { Space } from '../../src/envs/types.ts'
-import { SLOW_STEP_MS } from '../../src/learn/defaults/algorithm.ts'
 import { keepsEnvironments, runSizesOf } from '../../src/learn/machine/run-sizes.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import { requireProposed } from '../../src/peer/joining/proposed.ts'
@@ -40,7 +39,6 @@ const TWO = { kind: 'discrete', n: 2 } as const
 const ARM = custom('Arm-v0', [3], boxSpace([2], -1, 1))
 const CAMERA = custom('Camera-v0', [32, 32, 3], boxSpace([2], -1, 1))
 const SWITCH = custom('Switch-v0', [3], TWO)
-const UNBOUNDED = custom('Unbounded-v0', [3], boxSpace([1], -Infinity, Infinity))
 const AGENT = declareAgent({ observationSpace: { kind: 'box', shape: [3], low: 0, high: 255 }, actionSpace: TWO }).id
 
 function resolved(flags: Flags, values?: unknown): PeerSettings {
@@ -57,7 +55,7 @@ const planned = (flags: Flags) => manifestOf(resolved(flags))
 const printOf = (settings: PeerSettings) => JSON.parse(dryRun(settings, { flags: {}, file: null }, true))
 const reread = (settings: PeerSettings, set: Assigned = {}) => resolved({ set }, settingsIn(printOf(settings), set))
 
-async function surveyed(flags: Flags, stepMs = SLOW_STEP_MS): Promise<PeerSettings> {
+async function surveyed(flags: Flags, stepMs = 20): Promise<PeerSettings> {
   clock.stepMs = stepMs
   const now = test.mock.method(performance, 'now', () => clock.nowMs)
   return await withSurvey(resolved({ env: ARM, ...flags })).finally(() => now.mock.restore())
@@ -97,18 +95,30 @@ test('--preset classic changes nothing where the defaults stayed, and needs no a
   assert.deepEqual([needs, averaging.outer], [undefined, { learningRate: 1, momentum: 0 }])
 })
 
-test('a slow environment with bounded continuous actions gets SAC, unless a setting speaks for PPO', async () => {
-  const slow = await surveyed({ set: ['gamma=0.9'] })
-  assert.deepEqual(manifestOf(slow), planned({ env: ARM, algo: 'sac', set: ['gamma=0.9'] }))
-  assert.deepEqual(runOf(slow).cooperation, runOf(resolved({ env: ARM, algo: 'sac' })).cooperation)
-  assert.match(printOf(slow).choice.algorithm, new RegExp(`^sac, .* ${SLOW_STEP_MS} ms .*--algo ppo`))
-  assert.equal(runOf(await surveyed({}, SLOW_STEP_MS - 1)).algorithm, 'ppo')
-  for (const flags of [
-    ...[CAMERA, SWITCH, UNBOUNDED].map((env) => ({ env })),
-    ...['n_epochs=2', 'n_steps=16', 'rolloutLength=16', 'memory=8', 'shrink=2', 'log_std_init=-1'].map((set) => ({ set: [set] })),
-    ...[{ algo: 'ppo' }, { preset: 'classic' }, { deterministic: true }, { engine: 'tfjs' }, { outer: 'rounds' }, { search: 'epochs' }],
-  ])
-    assert.equal(runOf(await surveyed(flags)).algorithm, 'ppo', JSON.stringify(flags))
+test('slow steps change neither the algorithm nor its settings', async () => {
+  const slow = manifestOf(await surveyed({}, 100))
+  assert.equal(slow.algorithm.id, 'ppo')
+  assert.deepEqual(slow, manifestOf(await surveyed({}, 0)))
+})
+
+test('train without keywords continues the run that an earlier release created for the same call', () => {
+  for (const earlier of EARLIER) {
+    const continued = { manifest: planned({ env: ARM, ...earlier }), steps: 5_000, totalSteps: 5_000 }
+    const call = (keywords = {}) => {
+      const { flags } = callOf({ env: ARM, set: [], threshold: null, dataDir: 'run', steps: 100, join: null, keywords }, continued)
+      const settings = resolved(flags.settings)
+      requireSameRun(continued, runOf(settings), settings)
+    }
+    call()
+    assert.throws(() => call({ gamma: 0.5 }), /gamma.* 0.5 here/)
+  }
+})
+
+test('a gamma that the user chose does not warm up, and the first recipe needs no new ability', () => {
+  const warmup = (set: string[]) => planned({ env: ARM, until: 'steps=30k', set }).algorithm.hyperparameters.gammaWarmupSteps
+  assert.deepEqual([[], ['gamma=0.9'], ['recipeVersion=1']].map(warmup), [30_000, undefined, undefined])
+  assert.ok(planned({ env: ARM }).needs!.includes('recipe-2'))
+  assert.ok(!planned({ env: ARM, set: ['recipeVersion=1'] }).needs!.includes('recipe-2'))
 })
 
 test('an initial policy decides between PPO and SAC, whatever a step takes', async () => {
@@ -116,11 +126,14 @@ test('an initial policy decides between PPO and SAC, whatever a step takes', asy
   for (const algo of ['ppo', 'sac']) assert.equal(forPolicy(newRun, planned({ env: ARM, algo }).network).algorithm, algo)
 })
 
+/** What earlier releases chose without being asked. */
+const EARLIER = [{ preset: 'classic' }, { algo: 'sac' }, { set: ['recipeVersion=1'] }]
+
 test('a rendezvous accepts the run of the same command from a faster or slower machine, or an earlier release', async () => {
   const [fast, slow] = [await surveyed({}, 0), await surveyed({})]
   for (const here of [fast, slow]) {
     const meet = (there: PeerSettings) => requireProposed(manifestOf(there), { newRun: runOf(here) }, here)
-    for (const there of [fast, slow, resolved({ env: ARM, preset: 'classic' })]) meet(there)
+    for (const there of [fast, slow, ...EARLIER.map((flags) => resolved({ env: ARM, ...flags }))]) meet(there)
     assert.throws(() => meet(resolved({ env: ARM, algo: 'sac', set: ['tau=0.5'] })), /settings: targetShare is 0.5 there/)
     assert.throws(() => meet(resolved({ env: ARM, algo: 'a2c' })), /--algo is a2c there/)
   }
