@@ -6,7 +6,7 @@
 import { type Command, Option } from 'commander'
 import type { PeerFlags } from '../session/flags.ts'
 import type { Fault } from '../settings/faults.ts'
-import { COMMAND_FLAGS, FLAGS, type Flag, REPEATABLE, RUN_FLAGS } from '../settings/flag-table.ts'
+import { COMMAND_FLAGS, FLAGS, type Flag, type LOCAL_FLAGS, REPEATABLE, RUN_FLAGS } from '../settings/flag-table.ts'
 import { HOSTS_GO_WITH_START } from '../settings/machines/hosts.ts'
 import { readAddress } from '../util/addresses/address.ts'
 import { looksLikeInvitation, withoutTokens } from '../wire/invitation.ts'
@@ -14,7 +14,81 @@ import { givenFlags } from './command.ts'
 import { unknownFlag } from './unknown-flag.ts'
 
 /** The flags that `--help` shows. */
-const COMMON = ['--env', '--algo', '--set', '--data-dir', '--hosts', '--detach', '--lan', '--until', '--json', '--dry-run', '--help-all']
+const COMMON = [
+  '--env',
+  '--algo',
+  '--set',
+  '--data-dir',
+  '--hosts',
+  '--detach',
+  '--resume',
+  '--lan',
+  '--until',
+  '--json',
+  '--dry-run',
+  '--help-all',
+]
+
+type FlagName = keyof typeof RUN_FLAGS | keyof typeof LOCAL_FLAGS | 'config' | 'detach'
+
+/** The sections of `--help-all`. Any other flag stands under OTHER_SECTION. */
+const SECTIONS: Readonly<Record<string, readonly FlagName[]>> = {
+  'What is trained': [
+    'env',
+    'algo',
+    'preset',
+    'seed',
+    'set',
+    'config',
+    'search',
+    'init-from',
+    'demonstrations',
+    'network',
+    'include',
+    'exclude',
+  ],
+  'Stopping and evaluating': ['until', 'threshold', 'eval-every', 'eval-env'],
+  'Saving and resuming': ['name', 'data-dir', 'resume', 'continue', 'checkpoint-replay'],
+  'Other machines': [
+    'hosts',
+    'requirements',
+    'detach',
+    'rendezvous',
+    'lan',
+    'no-mdns',
+    'listen',
+    'announce',
+    'relay',
+    'upnp',
+    'browsers',
+    'peer-name',
+    'observe',
+  ],
+  Access: ['swarm-key', 'allow', 'trust', 'allow-python', 'strict-quotas'],
+  Averaging: [
+    'cooperation',
+    'strategy',
+    'expect',
+    'partner',
+    'server',
+    'codec',
+    'period',
+    'moments',
+    'outer',
+    'robust',
+    'share-experience',
+  ],
+  'This machine': ['cores', 'actors', 'threads', 'nice', 'max-memory', 'engine', 'backend', 'deterministic'],
+}
+const OTHER_SECTION = 'Output'
+
+function inSections(options: readonly Option[]): Map<string, Option[]> {
+  const titleOf = ({ long }: Option): string =>
+    Object.keys(SECTIONS).find((title) => SECTIONS[title]!.some((name) => long === `--${name}`)) ?? OTHER_SECTION
+  return new Map(
+    [...Object.keys(SECTIONS), OTHER_SECTION].map((title) => [`${title}:`, options.filter((option) => titleOf(option) === title)]),
+  )
+}
 
 export function optionOf(name: string, row: Flag): Option {
   const usual = row.default ?? row.otherwise
@@ -26,6 +100,10 @@ export function addPeerOptions(command: Command, creates: boolean): void {
   if (!creates) command.option('--env <module>', "the run's environment, if it is a custom one")
   for (const [name, row] of Object.entries(FLAGS))
     if (creates || !(name in RUN_FLAGS || row.startOnly)) command.addOption(optionOf(name, row))
+  command.on('option:help-all', () => {
+    const groupItems = <Item>(_: Item[], visible: Item[]) => inSections(visible as Option[]) as Map<string, Item[]>
+    command.configureHelp({ ...command.configureHelp(), groupItems })
+  })
   addHelpAll(command, COMMON)
   // Let unknown flags and excess arguments through for `readWords` to collect, because commander would stop at the first one.
   command.allowUnknownOption().allowExcessArguments()
@@ -39,7 +117,7 @@ export function collected(value: string, before: readonly string[] | true | unde
 /** `--help` shows the `common` flags, so that it fits a small terminal; `--help-all` shows every flag. */
 export function addHelpAll(command: Command, common: readonly string[]): void {
   let all = false
-  command.addOption(new Option('--help-all', 'show every flag; these are the common ones'))
+  command.addOption(new Option('--help-all', 'show every flag, not only the common ones'))
   command.on('option:help-all', () => {
     all = true
     command.help()

@@ -77,7 +77,12 @@ export class Summariser {
     const isStopped = ofRun.reason === 'stopped'
     const judging = isStopped && evaluations?.obstacle === null ? this.#judging : undefined
     const summary = (figures: SummaryFigures, notes: ResultNotes): RunSummary =>
-      withLines(figures, resultLine(figures, { ...notes, judging, ignoresSeed: evaluations?.ignoresSeed }), this.#taking)
+      withLines(
+        figures,
+        resultLine(figures, { ...notes, judging, ignoresSeed: evaluations?.ignoresSeed }),
+        this.#taking,
+        this.#peer.solved.isReached,
+      )
     if (judged === null) {
       const { mean = null, std = null, count: episodes = 0 } = trainingPoint(progress) ?? {}
       const why = evaluations?.obstacle ?? (isStopped ? 'the run was stopped first' : 'evaluations get only a small share of the time')

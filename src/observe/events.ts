@@ -118,7 +118,14 @@ export type PeerEvent =
   /** `traceback` is the multi-line traceback of an exception on a host. */
   | { readonly event: 'warning'; readonly code: string; readonly message: string; readonly traceback?: string }
   | { readonly event: 'checkpoint'; readonly path: string }
-  | { readonly event: 'solved'; readonly steps: number; readonly seconds: number; readonly returnMean: number }
+  | {
+      readonly event: 'solved'
+      readonly steps: number
+      readonly seconds: number
+      readonly returnMean: number
+      /** Set if other peers played some or all of the episodes. */
+      readonly pooled?: true
+    }
   /**
    * Sent before `stopped` by a peer that has trained, and by a launcher (the process that was given `--hosts`) whose hosts have finished.
    */

@@ -17,10 +17,14 @@ export function findingsText({ findings: { hiddenState, stuck, quits } = {} }: F
   return sentences.filter(Boolean).join('')
 }
 
-/** Continues "Next: ". `taking` says how to get the best policy, which is advised only for one that is known to be better than chance. */
-export function nextStep(figures: Figures, taking: string): string {
+/**
+ * The words after "Next: ". `taking` says how to get the best policy, which is advised only if that policy is known to be better than
+ * chance. `wasSolved` is true if the run reached its threshold and then trained on.
+ */
+export function nextStep(figures: Figures, taking: string, wasSolved = false): string {
   const { mean, learned, improving, reason, randomMean, findings = {} } = figures
   if (reason === 'failed') return 'follow the advice of the error, or fix its cause and resume the run.'
+  if (wasSolved && learned === null) return taking
   if (mean === null) return 'train for longer, or give the episodes a time limit.'
   if ((reason === 'solved' || reason === 'success') && learned !== false) return taking
   const memory = `a new run with a recurrent layer (${assignment('memory', MEMORY_UNITS)})`

@@ -44,14 +44,14 @@ export function endOf(reason: string): string {
 }
 
 /** `result` is the first line. `taking` says how to get the best policy. */
-export function withLines(figures: SummaryFigures, result: string, taking: string): RunSummary {
+export function withLines(figures: SummaryFigures, result: string, taking: string, wasSolved = false): RunSummary {
   const { steps, reason, improving } = figures
   const peerSteps = figures.peerSteps?.filter((made) => made > 0).sort((a, b) => b - a) ?? []
   const unknown = reason === 'steps' || reason === 'minutes' ? '; whether more steps would help is not known' : ''
   const trend = improving === null ? unknown : `; the return was ${improving ? 'still' : 'no longer'} rising`
   const ending = reason && [
     `The run ended after ${plural(steps, 'step')}, because ${ENDS[reason] ?? 'it was stopped'}${trend}.${sharesText(peerSteps)}${findingsText(figures)}`,
-    `Next: ${nextStep(figures, taking)}`,
+    `Next: ${nextStep(figures, taking, wasSolved)}`,
   ]
   return { ...figures, peerSteps, lines: [result, ...(ending || [])] }
 }

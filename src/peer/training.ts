@@ -35,7 +35,13 @@ export class Training {
     return solved.on(({ steps, returnMean }) => {
       if (this.#solvedReported) return
       this.#solvedReported = true
-      emit({ event: 'solved', steps, seconds: (clock.now() - this.#startedAtMs) / 1_000, returnMean })
+      emit({
+        event: 'solved',
+        steps,
+        seconds: (clock.now() - this.#startedAtMs) / 1_000,
+        returnMean,
+        ...(solved.isPooled && { pooled: true }),
+      })
     })
   }
 

@@ -125,7 +125,7 @@ async function resolveAndRun(
   }
   const create = settings.hosts === undefined ? await loadDaemon() : await launcher(io)
   const claimed = settings.hosts === undefined ? await claimBesideHosts(settings, io) : null
-  const shown = { ...flags, command, version, program: programOf(io), concludes, ...claimed }
+  const shown = { ...flags, command, version, program: programOf(io), remoteProgram: programOf(io, true), concludes, ...claimed }
   return runDaemon(around?.(create) ?? create, settings, shown, io, systemClock).finally(claimed?.folder?.release)
 }
 

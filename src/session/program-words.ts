@@ -1,7 +1,7 @@
 /**
  * Works out the command that starts this program, for lines that the user pastes. It is the command that the Python package supplies if
  * that started us, or an npm command if npm did, or the bare name if the shell would find this same file. Otherwise it is the path of node
- * and of grapevine.cjs.
+ * and of grapevine.cjs. The command works in any folder of this machine.
  */
 import { readFileSync, realpathSync } from 'node:fs'
 import { delimiter, dirname, join, relative } from 'node:path'
@@ -16,12 +16,14 @@ export interface Started {
   /** process.execPath */
   readonly node: string
   readonly cwd: string
+  /** Set for a command that is pasted on another machine, where this machine's absolute paths mean nothing. */
+  readonly isRemote?: boolean
 }
 
 /** The command that starts this program, for the current process. */
-export function programOf({ env }: Pick<Started, 'env'>): string {
+export function programOf({ env }: Pick<Started, 'env'>, isRemote = false): string {
   const shell = userShell(process.platform, env)
-  return programWords({ env, shell, launcher: process.argv[1] ?? '', node: process.execPath, cwd: process.cwd() })
+  return programWords({ env, shell, launcher: process.argv[1] ?? '', node: process.execPath, cwd: process.cwd(), isRemote })
 }
 
 /**
@@ -32,20 +34,22 @@ export function withProgram(message: string, program: string): string {
   return message.replace(/(?<=`|: |\(|then )grapevine(?= [a-z]+ (?!--help))/g, () => program)
 }
 
-export function programWords({ env, shell, launcher, node, cwd }: Started): string {
+export function programWords({ env, shell, launcher, node, cwd, isRemote }: Started): string {
   if (env.GRAPEVINE_COMMAND !== undefined) return env.GRAPEVINE_COMMAND
   const onWindows = shell !== 'sh'
+  // With forward slashes, most paths need no quotes in any Windows shell.
+  const slashed = (file: string) => (onWindows ? file.replaceAll('\\', '/') : file)
+  // npm runs its scripts in the clone.
+  const prefix = isRemote ? '' : ` --prefix ${quoted(slashed(cwd), shell)}`
   // PowerShell prefers npm's .ps1 files, which its version 5.1 refuses to run by default, and older versions of npm.ps1 also drop the `--`.
   // So name npm.cmd.
-  if (isThroughNpm(env)) return `${onWindows && shell !== 'git-bash' ? 'npm.cmd' : 'npm'} run grapevine --`
+  if (isThroughNpm(env)) return `${onWindows && shell !== 'git-bash' ? 'npm.cmd' : 'npm'}${prefix} run grapevine --`
   // What `npx` or `npm exec` put into PATH is gone when the line is pasted.
   const path = env.npm_command === 'exec' ? [] : (env.PATH ?? env.Path ?? '').split(delimiter)
   const finds = (name: string, file: string) => firstOnPath(path, onWindows ? [`${name}.exe`, `${name}.cmd`] : [name]) === real(file)
   if (finds('grapevine', launcher)) return shell === 'legacy-powershell' ? 'grapevine.cmd' : 'grapevine'
   const shown = relative(cwd, launcher)
-  const short = shown !== '' && !shown.startsWith('..') && shown.length < launcher.length ? shown : launcher
-  // With forward slashes, most paths need no quotes in any Windows shell.
-  const slashed = (file: string) => (onWindows ? file.replaceAll('\\', '/') : file)
+  const short = isRemote && shown !== '' && !shown.startsWith('..') && shown.length < launcher.length ? shown : launcher
   return `${finds('node', node) ? 'node' : quotedProgram(slashed(node), shell)} ${quoted(slashed(short), shell)}`
 }
 

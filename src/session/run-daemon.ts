@@ -31,6 +31,8 @@ export interface RunOptions extends Pick<PeerFlags, 'json' | 'quiet' | 'verbose'
   readonly version: string
   /** The shell command that starts this program. */
   readonly program: string
+  /** The command that starts this program on another machine. */
+  readonly remoteProgram?: string
   /** True if the caller itself chooses and exports the winner of a hyperparameter search (`--search`). */
   readonly concludes?: boolean | undefined
   /** The data folder, if the caller has already opened it. `warnings` are those from opening it. */

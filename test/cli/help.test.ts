@@ -46,3 +46,9 @@ test('no help text uses a phrase for which the field has a term', async () => {
     for (const [phrase, term] of AVOIDED) assert.doesNotMatch(text.replace(/\s+/g, ' '), phrase, `${usage}: write "${term}" for ${phrase}`)
   }
 })
+
+test('the short help names --resume, and the whole help has sections', async () => {
+  assert.match(await help('start', '--help'), /--resume/)
+  assert.match(await help('start', '--help-all'), /What is trained:\n +--env.*Access:\n +--allow-python.*Output:\n +--metrics/s)
+  assert.doesNotMatch(await help('join', '--help-all'), /Averaging:/)
+})

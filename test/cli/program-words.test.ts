@@ -21,7 +21,10 @@ const unix = { skip: process.platform === 'win32' }
 
 test('started through npm in a clone: through npm', () => {
   const env = { npm_package_name: 'grapevine-rl', npm_lifecycle_event: 'start' }
-  assert.equal(programWords({ shell: 'sh', env, launcher: '/x/src/cli/grapevine.cjs', node: '/x/node', cwd: '/x' }), 'npm run grapevine --')
+  assert.equal(
+    programWords({ shell: 'sh', env, launcher: '/x/src/cli/grapevine.cjs', node: '/x/node', cwd: '/x' }),
+    'npm --prefix /x run grapevine --',
+  )
 })
 
 test('installed where the shell finds it: by its name', unix, async (context) => {
@@ -35,22 +38,19 @@ test('another program of that name is not taken for ours', unix, async (context)
   const { root, launcher, node, bin, env } = await machine(context)
   await writeFile(join(bin, 'grapevine'), '')
   await symlink(node, join(bin, 'node'))
-  assert.equal(programWords({ shell: 'sh', env, launcher, node, cwd: root }), "node 'my lib/grapevine.cjs'")
+  assert.equal(programWords({ shell: 'sh', env, launcher, node, cwd: root }), `node '${launcher}'`)
 })
 
 test('by path, with the Node that runs it where the shell would find another', unix, async (context) => {
   const { root, launcher, node, env } = await machine(context)
-  assert.equal(programWords({ shell: 'sh', env, launcher, node, cwd: join(root, 'my lib') }), `${node} grapevine.cjs`)
+  assert.equal(programWords({ shell: 'sh', env, launcher, node, cwd: join(root, 'my lib'), isRemote: true }), `${node} grapevine.cjs`)
   assert.equal(programWords({ shell: 'sh', env, launcher, node, cwd: '/usr/lib' }), `${node} '${launcher}'`)
 })
 
 test('what npm exec put into PATH is gone when the line is pasted', unix, async (context) => {
   const { root, launcher, node, bin, env } = await machine(context)
   await symlink(launcher, join(bin, 'grapevine'))
-  assert.equal(
-    programWords({ shell: 'sh', env: { ...env, npm_command: 'exec' }, launcher, node, cwd: root }),
-    `${node} 'my lib/grapevine.cjs'`,
-  )
+  assert.equal(programWords({ shell: 'sh', env: { ...env, npm_command: 'exec' }, launcher, node, cwd: root }), `${node} '${launcher}'`)
 })
 
 test('started by the package for Python: as that says', () => {
@@ -59,7 +59,13 @@ test('started by the package for Python: as that says', () => {
 })
 
 test('on Windows npm is npm.cmd, which PowerShell runs as it is typed', () => {
-  const started = { env: { npm_package_name: 'grapevine-rl', npm_lifecycle_event: 'start' }, launcher: 'x', node: 'x', cwd: 'x' }
+  const started = {
+    env: { npm_package_name: 'grapevine-rl', npm_lifecycle_event: 'start' },
+    launcher: 'x',
+    node: 'x',
+    cwd: 'x',
+    isRemote: true,
+  }
   assert.equal(programWords({ ...started, shell: 'legacy-powershell' }), 'npm.cmd run grapevine --')
   assert.equal(programWords({ ...started, shell: 'cmd' }), 'npm.cmd run grapevine --')
   assert.equal(programWords({ ...started, shell: 'git-bash' }), 'npm run grapevine --')
@@ -67,7 +73,7 @@ test('on Windows npm is npm.cmd, which PowerShell runs as it is typed', () => {
 
 test("on Windows node.exe is found, and the launcher behind npm's grapevine.cmd", async (context) => {
   const { root, launcher, bin, env } = await machine(context)
-  const started = { env: { Path: env.PATH }, launcher, node: join(bin, 'node.exe'), cwd: root }
+  const started = { env: { Path: env.PATH }, launcher, node: join(bin, 'node.exe'), cwd: root, isRemote: true }
   const shim = (script: string) =>
     writeFile(
       join(bin, 'grapevine.cmd'),

@@ -32,6 +32,8 @@ export interface Greeting
   readonly dataDir: string
   /** The shell command that starts this program: `grapevine`, or its equivalent on this machine. */
   readonly program: string
+  /** The command that starts this program on another machine. The default is `program`. */
+  readonly remoteProgram?: string
   /** The invite token, which replaces the address in the line to paste. Absent or null if there is none. */
   readonly invitation?: string | null
   /** The flags that a joiner on this machine must add, quoted for a shell. */
@@ -56,9 +58,9 @@ export interface Greeting
 /** The first lines of a start: what is trained, the data folder, the addresses, and how others join. */
 export function greeting(facts: Greeting): string[] {
   const best = bestAddress(facts.addresses)
-  const reach = facts.addresses.every(isLoopback)
-    ? `this machine only; for others: ${facts.command} --lan`
-    : 'other machines that reach these addresses'
+  const isLocal = facts.addresses.every(isLoopback)
+  const program = isLocal ? facts.program : (facts.remoteProgram ?? facts.program)
+  const reach = isLocal ? `this machine only; for others: ${facts.command} --lan` : 'other machines that reach these addresses'
   return [
     `Grapevine ${facts.version}: ${doing(facts)} ${harmless(facts.environment)} with ${facts.algorithm} (${facts.engine})${facts.steps === 0 ? '' : `, resuming from step ${facts.steps.toLocaleString('en-US')}`}`,
     `  data folder  ${facts.dataDir}`,
@@ -78,7 +80,7 @@ export function greeting(facts: Greeting): string[] {
     ...dashboardLines(facts),
     ...(best === undefined
       ? []
-      : ['Paste this to join:', `  ${[facts.program, 'join', facts.invitation ?? best, ...facts.joinFlags].join(' ')}`]),
+      : ['Paste this to join:', `  ${[program, 'join', facts.invitation ?? best, ...facts.joinFlags].join(' ')}`]),
     ...(facts.tabLink == null
       ? []
       : ['Open this in a browser to join:', `  ${facts.tabLink}`, ...renderUnicodeCompact(facts.tabLink).split('\n')]),
@@ -175,7 +177,8 @@ function namesText({ names = [] }: LiveStatus): string[] {
 
 /** `afterwards` says what happens next, such as "going on, Ctrl-C stops". It is empty if the daemon exits. */
 export function solvedLine(solved: EventNamed<'solved'>, environment: string, afterwards: string): string {
-  const facts = `mean return ${mean(solved.returnMean)} over 100 episodes after ${plural(solved.steps, 'step')} in ${duration(solved.seconds)}`
+  const whose = solved.pooled ? ' of the swarm, when this peer had made' : ' after'
+  const facts = `mean return ${mean(solved.returnMean)} over 100 episodes${whose} ${plural(solved.steps, 'step')} in ${duration(solved.seconds)}`
   return `solved ${harmless(environment)}: ${facts}${afterwards === '' ? '' : `; ${afterwards}`}`
 }
 

@@ -22,6 +22,8 @@ type Score = 'returns' | 'successes'
 type Listener = (solved: NonNullable<Progress['solved']>) => void
 
 export class Solved {
+  /** Whether the run was solved with other peers' episodes. */
+  isPooled = false
   readonly #context: PeerContext
   readonly #score: Score
   readonly #threshold: number | null
@@ -67,6 +69,10 @@ export class Solved {
     return () => void this.#listeners.delete(listener)
   }
 
+  get isReached(): boolean {
+    return this.#solved !== null
+  }
+
   get #isHeard(): boolean {
     return this.#pools && this.#isWanted && this.#context.trusted.alive().length > 0
   }
@@ -75,8 +81,10 @@ export class Solved {
     const { steps } = progress
     if (this.#solved === null) {
       const returnMean = this.#window.solved?.returnMean ?? this.#othersMean
-      this.#solved = this.#ownVerdict(progress) ?? (returnMean === undefined || steps === 0 ? null : { steps, returnMean })
+      const own = this.#ownVerdict(progress)
+      this.#solved = own ?? (returnMean === undefined || steps === 0 ? null : { steps, returnMean })
       if (this.#solved === null) return
+      this.isPooled = own === null
       if (this.#isHeard) this.#publish([]).catch(this.#context.onFailure)
     }
     for (const listener of this.#listeners) listener(this.#solved)
